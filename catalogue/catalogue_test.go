@@ -45,7 +45,8 @@ func FuzzParseRef(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, text string) {
 		ref, err := ParseRef(text)
-		if err == nil && ref.Kind == FromGit && (ref.Location[0] == '-' || ref.Tag[0] == '-' || strings.Contains(ref.Tag, ":")) {
+		if err == nil && ref.Kind == FromGit &&
+			(ref.Location[0] == '-' || ref.Tag[0] == '-' || strings.Contains(ref.Tag, ":")) {
 			t.Errorf("git would read an option or a destination in %+v", ref)
 		}
 		_, _ = parseTree(text) // it must not panic
@@ -60,7 +61,11 @@ func TestReadRefusesWhatLeavesThePackage(t *testing.T) {
 		{"graph/A/link", "", "graph/A/link is a symbolic link"},
 		{`a\..\..\up`, "", `\\up" leaves the package`},
 		{"graph/A/files/.htaccess", "", ".htaccess is hidden"},
-		{"graph/main.graph", "import ../../../graph/main.graph;\n", "imports ../../../graph/main.graph, a path that leaves"},
+		{
+			"graph/main.graph",
+			"import ../../../graph/main.graph;\n",
+			"imports ../../../graph/main.graph, a path that leaves",
+		},
 		{"graph/main.graph", "A {\ninstaller: Target;\n}\n", "A is a machine"},
 		{"graph/main.graph", "A {\nexports: a = ${secret:bank};\n}\n", "graph/main.graph has ${secret:bank}"},
 		{"graph/main.graph", "A {\nexports: a = \"${random:/db:password}\";\n}\n", "has ${random:/db:password}"},
@@ -68,7 +73,11 @@ func TestReadRefusesWhatLeavesThePackage(t *testing.T) {
 		{"graph/A/recipe.properties", "source = .\n", "source = ., a path that leaves"},
 		{"installers/a.properties", "source = .\n", "source = ., a path that leaves"},
 		{"tests/graph/A/recipe.properties", "a = ${exec:id}\n", "has ${exec:id}"},
-		{"example.instances", example("data.docker.option.run.privileged: true;"), "sets data.docker.option.run.privileged"},
+		{
+			"example.instances",
+			example("data.docker.option.run.privileged: true;"),
+			"sets data.docker.option.run.privileged",
+		},
 		{"example.instances", example("data.machine.volumes: /etc:/host;"), "mounts /etc, a path that leaves"},
 		{"example.instances", "instance of VM {\nname: a;\n}\n", "one instance of Machine"},
 		{"package.properties", "name = ../a\nversion = 1\n", "package.properties:1"},
@@ -83,7 +92,8 @@ func TestReadRefusesWhatLeavesThePackage(t *testing.T) {
 		if fsys[c.file] = (&fstest.MapFile{Data: []byte(c.text)}); strings.HasSuffix(c.file, "link") {
 			fsys[c.file].Mode = fs.ModeSymlink
 		}
-		if _, err := Read(fsys); (err == nil) != (c.want == "") || err != nil && !strings.Contains(err.Error(), c.want) {
+		if _, err := Read(fsys); (err == nil) != (c.want == "") ||
+			err != nil && !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s %q: %v, want %q", c.file, c.text, err, c.want)
 		}
 	}

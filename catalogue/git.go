@@ -58,7 +58,8 @@ func fetchGit(ctx context.Context, ref Ref, dir string) (*Package, error) {
 	if _, err := g.run(ctx, "", "init", "--quiet", "--bare", "--template="); err != nil {
 		return nil, err
 	}
-	if _, err := g.run(ctx, "", "fetch", "--quiet", "--depth=1", "--no-tags", "--", ref.Location, "refs/tags/"+ref.Tag); err != nil {
+	if _, err := g.run(ctx, "", "fetch", "--quiet", "--depth=1",
+		"--no-tags", "--", ref.Location, "refs/tags/"+ref.Tag); err != nil {
 		return nil, err
 	}
 	commit, err := g.run(ctx, "", "rev-parse", "FETCH_HEAD^{commit}")
@@ -170,7 +171,8 @@ func Latest(ctx context.Context, ref Ref, dir string, have packages.Version) (_ 
 	var newer []packages.Version
 	for line := range strings.Lines(string(out)) {
 		_, numbers, _ := strings.Cut(strings.TrimSpace(line), "\trefs/tags/"+ref.tagPrefix())
-		if v, err := packages.ParseVersion(numbers); err == nil && numbers == v.String() && v != have && v.Satisfies(have) {
+		if v, err := packages.ParseVersion(numbers); err == nil &&
+			numbers == v.String() && v != have && v.Satisfies(have) {
 			newer = append(newer, v)
 		}
 	}

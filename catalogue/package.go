@@ -71,7 +71,8 @@ func readFiles(fsys fs.FS) (fstest.MapFS, error) {
 			return err
 		}
 		switch hidden := textfile.IsHidden(d.Name()); {
-		case hidden && strings.Count(name, "/") >= 2 && strings.HasPrefix(name, "graph/") && !textfile.IsStray(d.Name()):
+		case hidden && strings.Count(name, "/") >= 2 &&
+			strings.HasPrefix(name, "graph/") && !textfile.IsStray(d.Name()):
 			return i18n.Errorf("%s is hidden, and packages have no hidden files: let a script create it", name)
 		case hidden && d.IsDir():
 			return fs.SkipDir

@@ -126,7 +126,12 @@ func TestChecks(t *testing.T) {
 		{lamp(t, "deploy all\nsettle\nexecute add-app\nsettle\n"), "rule ran add-app", false}, // a user ran it
 		{broken, "1 machines lost", true},
 		{broken, "2 machines lost", false},
-		{lamp(t, "deploy all\nsettle\ncrash /back\nrun 40s\nheal /back\nsettle\ncrash /app1\nrun 40s\n"), "2 machines lost", false}, // one after the other
+		// one after the other
+		{
+			lamp(t, "deploy all\nsettle\ncrash /back\nrun 40s\nheal /back\nsettle\ncrash /app1\nrun 40s\n"),
+			"2 machines lost",
+			false,
+		},
 		{lamp(t, "deploy all\nsettle\ncrash /back\ncrash /app1\nrun 40s\n"), "2 machines lost", true},
 	} {
 		c, err := ParseCheck(tt.line)

@@ -43,7 +43,8 @@ func TestSolutionsHaveNoFinding(t *testing.T) {
 func TestExercisesSpeakBothLanguages(t *testing.T) {
 	each(t, func(t *testing.T, e *Exercise) {
 		en, fr := e.In(diag.English), e.In(diag.French)
-		if en.Title == "" || fr.Title == "" || en.Body == fr.Body || en.After == fr.After || en.After == "" || fr.After == "" {
+		if en.Title == "" || fr.Title == "" || en.Body == fr.Body ||
+			en.After == fr.After || en.After == "" || fr.After == "" {
 			t.Errorf("a text is missing, or not translated: %q, %q", en.Title, fr.Title)
 		}
 		for i := range Hints {

@@ -38,7 +38,8 @@ func TestPackAndUnpack(t *testing.T) {
 		t.Fatalf("%q has %d exercises", got.Name, len(got.Exercises))
 	}
 	for i, e := range got.Exercises {
-		if !reflect.DeepEqual(e.Texts, want.Exercises[i].Texts) || !reflect.DeepEqual(e.Solution, want.Exercises[i].Solution) {
+		if !reflect.DeepEqual(e.Texts, want.Exercises[i].Texts) ||
+			!reflect.DeepEqual(e.Solution, want.Exercises[i].Solution) {
 			t.Errorf("%s is another one", e.Name)
 		}
 	}
@@ -46,13 +47,18 @@ func TestPackAndUnpack(t *testing.T) {
 
 // A packed file without a version is accepted, and one with a newer version is rejected with its number.
 func TestFormatsOfPacks(t *testing.T) {
-	for comment, want := range map[string]string{"": "", family + version: "", family + "2": `format of the exercises is "2"`} {
+	for comment, want := range map[string]string{
+		"":               "",
+		family + version: "",
+		family + "2":     `format of the exercises is "2"`,
+	} {
 		var b bytes.Buffer
 		z := zip.NewWriter(&b)
 		if err := errors.Join(z.SetComment(comment), z.Close()); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := Unpack(b.Bytes()); (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {
+		if _, err := Unpack(b.Bytes()); (err == nil) != (want == "") ||
+			err != nil && !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: %v", comment, err)
 		}
 	}
@@ -84,13 +90,17 @@ func TestUnpackRefuses(t *testing.T) {
 		many[i] = &zip.FileHeader{Name: strings.Repeat("a", i+1)}
 	}
 	for want, packed := range map[string][]byte{
-		`"../exercise" is outside of the folder`:    pack(&zip.FileHeader{Name: "../exercise"}),
-		`"/etc/exercise" is outside of the folder`:  pack(&zip.FileHeader{Name: "/etc/exercise"}),
-		`"a/../../b" is outside of the folder`:      pack(&zip.FileHeader{Name: "a/../../b"}),
-		`"..\\exercise" is outside of the folder`:   pack(&zip.FileHeader{Name: `..\exercise`}),
-		`"C:/exercise" is outside of the folder`:    pack(&zip.FileHeader{Name: "C:/exercise"}),
-		"exercise is not a regular file":            pack(link),
-		"there are more than 16 MiB":                pack(&zip.FileHeader{Name: "big", Method: zip.Deflate, UncompressedSize64: mostBytes + 1}),
+		`"../exercise" is outside of the folder`:   pack(&zip.FileHeader{Name: "../exercise"}),
+		`"/etc/exercise" is outside of the folder`: pack(&zip.FileHeader{Name: "/etc/exercise"}),
+		`"a/../../b" is outside of the folder`:     pack(&zip.FileHeader{Name: "a/../../b"}),
+		`"..\\exercise" is outside of the folder`:  pack(&zip.FileHeader{Name: `..\exercise`}),
+		`"C:/exercise" is outside of the folder`:   pack(&zip.FileHeader{Name: "C:/exercise"}),
+		"exercise is not a regular file":           pack(link),
+		"there are more than 16 MiB": pack(&zip.FileHeader{
+			Name:               "big",
+			Method:             zip.Deflate,
+			UncompressedSize64: mostBytes + 1,
+		}),
 		"there are more than 2000 files":            pack(many...),
 		"no file of exercises: roboconf learn pack": []byte("hello"),
 	} {

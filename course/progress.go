@@ -8,7 +8,8 @@ type Progress struct {
 	Step, Steps int
 	// Hints is the number of hints that were shown.
 	Hints int
-	// Solved is set if the exercise was solved, now or earlier. Skipped is set if it was left out for lack of an engine.
+	// Solved is set if the exercise was solved, now or earlier. Skipped is set if it was left out for lack of an
+	// engine.
 	Solved, Skipped bool
 }
 

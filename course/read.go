@@ -68,7 +68,12 @@ type reader struct {
 
 // readExercise reads a folder. The exercise is never nil; invalid parts are left out.
 func readExercise(place, name string, folder fs.FS, before []*Exercise) (*Exercise, error) {
-	r := &reader{before: before, folder: folder, place: place, Exercise: &Exercise{Name: name, Texts: map[diag.Language]Text{}}}
+	r := &reader{
+		before:   before,
+		folder:   folder,
+		place:    place,
+		Exercise: &Exercise{Name: name, Texts: map[diag.Language]Text{}},
+	}
 	for _, l := range languages {
 		if text, ok := r.text(l.file, "the text in this language"); ok {
 			r.Texts[l.lang] = r.words(l.file, text)
@@ -125,10 +130,12 @@ func (r *reader) words(file, text string) (t Text) {
 		}
 	}
 	if hints < Hints {
-		r.add(r.place+file, 0, "there are %d hints instead of %d: begin each with %q, from a small tip to almost the solution", hints, Hints, hintHeading)
+		r.add(r.place+file, 0, "there are %d hints instead of %d: begin each with %q, from a small tip to almost the "+
+			"solution", hints, Hints, hintHeading)
 	}
 	if !after {
-		r.add(r.place+file, 0, "add a last part with the heading %q: it is shown when the exercise is solved", afterHeading)
+		r.add(r.place+file, 0, "add a last part with the heading %q: it is shown when the exercise is solved",
+			afterHeading)
 	}
 	t.Body, t.After = strings.TrimSpace(t.Body), strings.TrimSpace(t.After)
 	for i := range t.Hints {
@@ -248,7 +255,8 @@ func (r *reader) projects() {
 		_ = vendor(r.Solution, name) // define has reported an unknown package, and check reports a wrong lock file
 	}
 	if len(r.Start) == 0 {
-		r.add(r.place+"start", 0, "the project is missing: put an application there, or write \"from lamp\" in %s", definition)
+		r.add(r.place+"start", 0, "the project is missing: put an application there, or write \"from lamp\" in %s",
+			definition)
 	}
 }
 
@@ -287,7 +295,9 @@ func gather(place string, folder fs.FS) (Project, error) {
 		}
 		files[name] = string(text)
 		if bytes += len(text); bytes > mostBytes || len(files) > mostFiles {
-			return &Error{place + name, 0, i18n.Textf("an exercise has at most %d files and %d MiB", mostFiles, mostBytes>>20)}
+			return &Error{
+				place + name, 0, i18n.Textf("an exercise has at most %d files and %d MiB", mostFiles, mostBytes>>20),
+			}
 		}
 		return nil
 	})

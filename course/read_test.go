@@ -10,7 +10,11 @@ import (
 // sound returns a valid exercise.
 func sound() Project {
 	text := "# A title\n\nA task.\n## Hint\n1\n## Hint\n2\n## Hint\n3\n## Solved\nWell.\n"
-	return Project{"exercise": "from hello\nat least 2 Server\n", "en.md": text, "fr.md": text, "solution/instances/model.instances": `instance of VM {
+	return Project{
+		"exercise": "from hello\nat least 2 Server\n",
+		"en.md":    text,
+		"fr.md":    text,
+		"solution/instances/model.instances": `instance of VM {
 	name: vm;
 	count: 2;
 
@@ -18,13 +22,15 @@ func sound() Project {
 		name: server;
 	}
 }
-`}
+`,
+	}
 }
 
 // Each mistake in an exercise is reported with a message, the file and the line.
 func TestMistakesOfTrainers(t *testing.T) {
 	c, err := Read("mine", sound())
-	if err != nil || len(c.Exercises) != 1 || c.Exercises[0].Name != "mine" || c.Exercises[0].Prove(diag.English) != nil {
+	if err != nil || len(c.Exercises) != 1 || c.Exercises[0].Name != "mine" ||
+		c.Exercises[0].Prove(diag.English) != nil {
 		t.Fatalf("the sound one: %v, %v", err, c.Exercises[0].Prove(diag.English))
 	}
 	for _, tt := range []struct{ file, from, to, want string }{
@@ -34,11 +40,21 @@ func TestMistakesOfTrainers(t *testing.T) {
 		{"fr.md", "## Solved", "## Hint\n4\n## Solved", "fr.md:10: too many hints"},
 		{"fr.md", "## Solved", "## Résolu", `fr.md:10: the only headings are "## Hint" and "## Solved"`},
 		{"fr.md", "## Solved", "", `fr.md: add a last part with the heading "## Solved"`},
-		{"exercise", "from hello", "from nobody", `exercise:1: no previous exercise has this name, and unknown sample "nobody"`},
+		{
+			"exercise",
+			"from hello",
+			"from nobody",
+			`exercise:1: no previous exercise has this name, and unknown sample "nobody"`,
+		},
 		{"exercise", "from hello", "", "start: the project is missing"},
 		{"exercise", "at least", "at most", `exercise:2: "at most 2 Server" is not a check`},
 		{"exercise", "at least 2 Server", "# nothing", "exercise: there are no checks"},
-		{"exercise", "from hello", "from hello\nstep 1: all started", ":2: the list of the task in en.md has no item 1"},
+		{
+			"exercise",
+			"from hello",
+			"from hello\nstep 1: all started",
+			":2: the list of the task in en.md has no item 1",
+		},
 		{"exercise", "from hello", "from hello\nstep one: all started", `:2: "step one: all started" is not a step`},
 		{"exercise", "at least 2 Server", "runs in a lab", `add the line "needs an engine"`},
 		{"exercise", "at least 2 Server", `page contains " "`, "the text is empty"},
@@ -61,7 +77,8 @@ func TestMistakesOfTrainers(t *testing.T) {
 			t.Errorf("%s: got %v, want %s", tt.file, err, tt.want)
 		}
 	}
-	if _, err := Read("mine", Project{"readme": ""}); err == nil || !strings.Contains(err.Error(), "no exercise found") {
+	if _, err := Read("mine", Project{"readme": ""}); err == nil ||
+		!strings.Contains(err.Error(), "no exercise found") {
 		t.Errorf("an empty course: %v", err)
 	}
 }

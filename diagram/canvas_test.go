@@ -11,7 +11,16 @@ import (
 func shop(apps int) Graph {
 	g := Graph{}
 	add := func(id, parent, name, kind string, machine bool, lines ...string) {
-		g.Nodes = append(g.Nodes, Node{ID: id, Parent: parent, Name: name, Kind: kind, Machine: machine, Mark: true, Lines: lines, Summary: "inside"})
+		g.Nodes = append(g.Nodes, Node{
+			ID:      id,
+			Parent:  parent,
+			Name:    name,
+			Kind:    kind,
+			Machine: machine,
+			Mark:    true,
+			Lines:   lines,
+			Summary: "inside",
+		})
 	}
 	add("/front", "", "front", "VM", true)
 	add("/front/balancer", "/front", "balancer", "HAProxy", false, "needs Tomcat")
@@ -20,7 +29,9 @@ func shop(apps int) Graph {
 		add(vm, "", vm[1:], "VM", true)
 		add(vm+"/tomcat", vm, "tomcat", "Tomcat", false, "gives Tomcat.ip, port = 8080")
 		add(vm+"/tomcat/book", vm+"/tomcat", "guestbook", "GuestBook", false, "needs MySQL")
-		g.Edges = append(g.Edges, Edge{"/front/balancer", vm + "/tomcat", "Tomcat", false}, Edge{vm + "/tomcat/book", "/back/mysql", "MySQL", false})
+		g.Edges = append(g.Edges, Edge{
+			"/front/balancer", vm + "/tomcat", "Tomcat", false,
+		}, Edge{vm + "/tomcat/book", "/back/mysql", "MySQL", false})
 	}
 	add("/back", "", "back", "VM", true)
 	add("/back/mysql", "/back", "mysql", "MySQL", false, "gives MySQL.ip, port = 3306")

@@ -30,7 +30,14 @@ func (g Graph) Chains(from string) map[string][]Step {
 	if !known {
 		return nil
 	}
-	s := search{g: g, parent: parent, out: make([][]int, len(g.Nodes)), byID: byID, inner: []int{first}, chains: map[string][]Step{}}
+	s := search{
+		g:      g,
+		parent: parent,
+		out:    make([][]int, len(g.Nodes)),
+		byID:   byID,
+		inner:  []int{first},
+		chains: map[string][]Step{},
+	}
 	for k, e := range g.Edges {
 		if i, ok := byID[e.From]; ok && e.From != e.To {
 			s.out[i] = append(s.out[i], k)
@@ -93,7 +100,14 @@ func (s *search) walk(starts []int, optional bool) {
 		for _, k := range s.out[at] {
 			e := s.g.Edges[k]
 			if i, ok := s.byID[e.To]; ok && (optional || !e.Optional) {
-				reach(i, Step{From: e.From, To: e.To, Link: Imports, Label: e.Label, Optional: e.Optional, Others: s.others(at, e)})
+				reach(i, Step{
+					From:     e.From,
+					To:       e.To,
+					Link:     Imports,
+					Label:    e.Label,
+					Optional: e.Optional,
+					Others:   s.others(at, e),
+				})
 			}
 		}
 		if up := s.parent[at]; up >= 0 {

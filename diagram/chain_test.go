@@ -21,7 +21,11 @@ func tiers() Graph {
 			{ID: "db", Parent: "back"},
 			{ID: "cache", Parent: "back"},
 		},
-		Edges: []Edge{{"web", "app1", "App", false}, {"web", "app2", "App", false}, {"app1", "db", "DB", false}, {"app2", "db", "DB", false}, {"app1", "cache", "Cache", true}},
+		Edges: []Edge{{
+			"web", "app1", "App", false,
+		}, {
+			"web", "app2", "App", false,
+		}, {"app1", "db", "DB", false}, {"app2", "db", "DB", false}, {"app1", "cache", "Cache", true}},
 	}
 }
 
@@ -70,7 +74,8 @@ func TestChainsAreTrue(t *testing.T) {
 			chains := g.Chains(a.ID)
 			for _, b := range g.Nodes {
 				steps := chains[b.ID]
-				if want := a.ID != b.ID && reach[[2]string{a.ID, b.ID}]; (steps != nil) != want && (steps == nil || steps[0].Link != Holds) {
+				if want := a.ID != b.ID && reach[[2]string{a.ID, b.ID}]; (steps != nil) != want &&
+					(steps == nil || steps[0].Link != Holds) {
 					t.Fatalf("seed %d: %s to %s: %v, a way exists: %v", seed, a.ID, b.ID, steps, want)
 				}
 				at := a.ID

@@ -24,7 +24,16 @@ func random(rnd *rand.Rand, nodes, prefixes int) Graph {
 		}
 		id := fmt.Sprintf("n%d", i)
 		depth[id] = depth[parent] + 1
-		g.Nodes = append(g.Nodes, Node{ID: id, Parent: parent, Name: strings.Repeat("n", 1+rnd.IntN(9)) + id, Kind: "Kind", Mark: i%2 == 0, Machine: parent == "", Lines: []string{"gives x"}[:rnd.IntN(2)], Summary: "1 inside"})
+		g.Nodes = append(g.Nodes, Node{
+			ID:      id,
+			Parent:  parent,
+			Name:    strings.Repeat("n", 1+rnd.IntN(9)) + id,
+			Kind:    "Kind",
+			Mark:    i%2 == 0,
+			Machine: parent == "",
+			Lines:   []string{"gives x"}[:rnd.IntN(2)],
+			Summary: "1 inside",
+		})
 	}
 	any := func() string { return g.Nodes[rnd.IntN(nodes)].ID }
 	for p := range prefixes {
@@ -118,7 +127,8 @@ func overlaid(p *Picture) error {
 					}
 					k := key{at, l.Y1 == l.Y2}
 					if o, again := used[k]; again && o != i+1 {
-						return fmt.Errorf("wires %v and %v run over each other at %v", w.Labels, p.Wires[o-1].Labels, at)
+						return fmt.Errorf("wires %v and %v run over each other at %v",
+							w.Labels, p.Wires[o-1].Labels, at)
 					}
 					used[k] = i + 1
 				}

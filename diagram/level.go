@@ -50,7 +50,15 @@ func (t *tree) levels() []*level {
 			out[i] = &level{box: i, kids: kids, of: make([][]int, len(kids))}
 		}
 	}
-	r := registrar{t: t, levels: out, count: make([]int, len(t.nodes)), stamp: make([]int, len(t.nodes)), own: make([]role, len(t.nodes)), at: make([]int, len(t.nodes)), seen: make([]int, len(t.nodes))}
+	r := registrar{
+		t:      t,
+		levels: out,
+		count:  make([]int, len(t.nodes)),
+		stamp:  make([]int, len(t.nodes)),
+		own:    make([]role, len(t.nodes)),
+		at:     make([]int, len(t.nodes)),
+		seen:   make([]int, len(t.nodes)),
+	}
 	for i := range t.nets {
 		r.register(i)
 	}

@@ -22,16 +22,25 @@ func TestOddGraphs(t *testing.T) {
 		}
 	}
 	for name, g := range map[string]Graph{
-		"nothing":          {},
-		"an edge of none":  {Edges: []Edge{{From: "a", To: "b"}}},
-		"its own parent":   {Nodes: []Node{{ID: "a", Parent: "a"}}},
-		"parents in rings": {Nodes: []Node{{ID: "a", Parent: "b"}, {ID: "b", Parent: "c"}, {ID: "c", Parent: "a"}, {ID: "d", Parent: "a"}}},
-		"twice the same":   {Nodes: []Node{{ID: "a", Name: "one"}, {ID: "a", Name: "two"}, {ID: "b", Parent: "a"}}},
-		"no names":         {Nodes: []Node{{}, {ID: "b"}}, Edges: []Edge{{From: "", To: "b"}}},
-		"child and parent": {Nodes: []Node{{ID: "a"}, {ID: "b", Parent: "a"}}, Edges: []Edge{{From: "a", To: "b", Label: "x"}, {From: "b", To: "a", Label: "y"}}},
-		"deep":             deep,
-		"dense":            dense,
-		"wide characters":  {Nodes: []Node{{ID: "a", Name: strings.Repeat("日", 40), Lines: []string{strings.Repeat("本", 400)}}}},
+		"nothing":         {},
+		"an edge of none": {Edges: []Edge{{From: "a", To: "b"}}},
+		"its own parent":  {Nodes: []Node{{ID: "a", Parent: "a"}}},
+		"parents in rings": {
+			Nodes: []Node{
+				{ID: "a", Parent: "b"}, {ID: "b", Parent: "c"}, {ID: "c", Parent: "a"}, {ID: "d", Parent: "a"},
+			},
+		},
+		"twice the same": {Nodes: []Node{{ID: "a", Name: "one"}, {ID: "a", Name: "two"}, {ID: "b", Parent: "a"}}},
+		"no names":       {Nodes: []Node{{}, {ID: "b"}}, Edges: []Edge{{From: "", To: "b"}}},
+		"child and parent": {
+			Nodes: []Node{{ID: "a"}, {ID: "b", Parent: "a"}},
+			Edges: []Edge{{From: "a", To: "b", Label: "x"}, {From: "b", To: "a", Label: "y"}},
+		},
+		"deep":  deep,
+		"dense": dense,
+		"wide characters": {
+			Nodes: []Node{{ID: "a", Name: strings.Repeat("日", 40), Lines: []string{strings.Repeat("本", 400)}}},
+		},
 	} {
 		for z := Machines; z <= Details; z++ {
 			for _, o := range []Options{{Zoom: z}, {Width: 1, Height: 1, Zoom: z}, {Width: 500, Height: 3, Zoom: z}} {
@@ -64,7 +73,11 @@ func unique(g Graph) Graph {
 func TestImportersStandFirst(t *testing.T) {
 	g := Graph{
 		Nodes: []Node{{ID: "db"}, {ID: "app"}, {ID: "lb"}, {ID: "probe"}},
-		Edges: []Edge{{From: "lb", To: "app", Label: "App"}, {From: "app", To: "db", Label: "DB"}, {From: "probe", To: "db", Label: "DB"}},
+		Edges: []Edge{
+			{From: "lb", To: "app", Label: "App"},
+			{From: "app", To: "db", Label: "DB"},
+			{From: "probe", To: "db", Label: "DB"},
+		},
 	}
 	for _, f := range []Flow{Down, Right} {
 		p := Layout(g, Options{Width: 80, Height: 24, Flow: f, Zoom: Names}, nil)
@@ -106,7 +119,13 @@ func TestNets(t *testing.T) {
 
 // The members of a cluster import from each other: each end of the wire is an importer and an exporter.
 func TestPeers(t *testing.T) {
-	g := Graph{Nodes: []Node{{ID: "a", Name: "a"}, {ID: "b", Name: "b"}}, Edges: []Edge{{From: "a", To: "b", Label: "N", Optional: true}, {From: "b", To: "a", Label: "N", Optional: true}}}
+	g := Graph{
+		Nodes: []Node{{ID: "a", Name: "a"}, {ID: "b", Name: "b"}},
+		Edges: []Edge{
+			{From: "a", To: "b", Label: "N", Optional: true},
+			{From: "b", To: "a", Label: "N", Optional: true},
+		},
+	}
 	p := Layout(g, Options{Zoom: Names, Flow: Down}, nil)
 	if len(p.Wires) != 1 || len(p.Wires[0].Ends) != 2 {
 		t.Fatalf("wires: %+v", p.Wires)
@@ -119,7 +138,10 @@ func TestPeers(t *testing.T) {
 }
 
 func TestOptionalImportsAreDashed(t *testing.T) {
-	g := Graph{Nodes: []Node{{ID: "a", Name: "a"}, {ID: "b", Name: "b"}}, Edges: []Edge{{From: "a", To: "b", Label: "N", Optional: true}}}
+	g := Graph{
+		Nodes: []Node{{ID: "a", Name: "a"}, {ID: "b", Name: "b"}},
+		Edges: []Edge{{From: "a", To: "b", Label: "N", Optional: true}},
+	}
 	text := Layout(g, Options{Zoom: Names, Flow: Down}, nil).Text(Unicode())
 	if !strings.Contains(text, "┆") {
 		t.Errorf("no dashed line:\n%s", text)
@@ -145,13 +167,16 @@ func TestSmallChangesMoveLittle(t *testing.T) {
 				}
 				ka, _ := after.Find(a.ID)
 				kb, _ := after.Find(b.ID)
-				if was, is := sooner(before.Flow, a.Rect, b.Rect), sooner(before.Flow, after.Boxes[ka].Rect, after.Boxes[kb].Rect); was != is {
-					t.Errorf("%d columns: %s and %s changed places\n%s\n%s", w, a.ID, b.ID, before.Text(Unicode()), after.Text(Unicode()))
+				if was, is := sooner(before.Flow, a.Rect, b.Rect),
+					sooner(before.Flow, after.Boxes[ka].Rect, after.Boxes[kb].Rect); was != is {
+					t.Errorf("%d columns: %s and %s changed places\n%s\n%s",
+						w, a.ID, b.ID, before.Text(Unicode()), after.Text(Unicode()))
 				}
 			}
 		}
 		if again := Layout(g, o, before); again.Text(Unicode()) != before.Text(Unicode()) {
-			t.Errorf("%d columns: the same graph again looks otherwise\n%s\n%s", w, before.Text(Unicode()), again.Text(Unicode()))
+			t.Errorf("%d columns: the same graph again looks otherwise\n%s\n%s",
+				w, before.Text(Unicode()), again.Text(Unicode()))
 		}
 	}
 }
@@ -200,7 +225,8 @@ func TestKeepAndAround(t *testing.T) {
 	if got, want := ids(g.Keep(func(n Node) bool { return n.Kind == "MySQL" })), "/back /back/mysql"; got != want {
 		t.Errorf("kept %s, want %s", got, want)
 	}
-	if got, want := ids(g.Around("/front")), "/front /front/balancer /app1 /app1/tomcat /app2 /app2/tomcat"; got != want {
+	if got, want := ids(g.Around("/front")),
+		"/front /front/balancer /app1 /app1/tomcat /app2 /app2/tomcat"; got != want {
 		t.Errorf("around /front: %s, want %s", got, want)
 	}
 	if got := ids(g.Around("/nobody")); got != ids(g) {
@@ -220,14 +246,21 @@ func FuzzLayout(f *testing.F) {
 		var g Graph
 		for i, p := range parents {
 			g.Nodes = append(g.Nodes, Node{
-				ID: string(rune('a' + i)), Parent: string(rune('a' + int(p)%(len(parents)+3))), Machine: p%3 == 0,
-				Name: strings.Repeat("x", int(p)%20), Mark: p%2 == 0, Kind: "K", Lines: []string{"one", "two"}[:int(p)%3],
+				ID:      string(rune('a' + i)),
+				Parent:  string(rune('a' + int(p)%(len(parents)+3))),
+				Machine: p%3 == 0,
+				Name:    strings.Repeat("x", int(p)%20),
+				Mark:    p%2 == 0,
+				Kind:    "K",
+				Lines:   []string{"one", "two"}[:int(p)%3],
 			})
 		}
 		for i := 0; i+1 < len(edges) && len(parents) > 0; i += 2 {
 			g.Edges = append(g.Edges, Edge{
-				From: string(rune('a' + int(edges[i])%len(parents))), To: string(rune('a' + int(edges[i+1])%len(parents))),
-				Label: string("PQR"[edges[i]%3]), Optional: edges[i+1]%5 == 0,
+				From:     string(rune('a' + int(edges[i])%len(parents))),
+				To:       string(rune('a' + int(edges[i+1])%len(parents))),
+				Label:    string("PQR"[edges[i]%3]),
+				Optional: edges[i+1]%5 == 0,
 			})
 		}
 		for z := Machines; z <= Details; z++ {

@@ -32,7 +32,12 @@ type Cell struct {
 // Cells calls yield for each cell with a line in a part of the picture, row by row; X and Y are relative to the part.
 // Texts are not included: they are in the boxes, and the cells under them are omitted.
 func (p *Picture) Cells(view cell.Rect, yield func(Cell)) {
-	view = view.Intersect(cell.Rect{X: min(view.X, 0), Y: min(view.Y, 0), W: p.W - min(view.X, 0), H: p.H - min(view.Y, 0)})
+	view = view.Intersect(cell.Rect{
+		X: min(view.X, 0),
+		Y: min(view.Y, 0),
+		W: p.W - min(view.X, 0),
+		H: p.H - min(view.Y, 0),
+	})
 	if view.Empty() {
 		return
 	}
@@ -136,7 +141,9 @@ func ends(at, first, last int, back, forth Arms) Arms {
 
 func (c *painter) border(i int, r cell.Rect) {
 	x, y := r.X+r.W-1, r.Y+r.H-1
-	for _, l := range [...]Line{{r.X, r.Y, x, r.Y, false}, {r.X, y, x, y, false}, {r.X, r.Y, r.X, y, false}, {x, r.Y, x, y, false}} {
+	for _, l := range [...]Line{{
+		r.X, r.Y, x, r.Y, false,
+	}, {r.X, y, x, y, false}, {r.X, r.Y, r.X, y, false}, {x, r.Y, x, y, false}} {
 		c.line(l, func(x *dot, a Arms) { x.box, x.arms = int32(i+1), x.arms|a })
 	}
 }

@@ -109,7 +109,15 @@ func (d *drawer) put(v int, at Point, e extent) {
 		rect = cell.Rect{X: at.X, Y: at.Y, W: e.along, H: e.across}
 	}
 	l := d.levels[v]
-	b := Box{Rect: rect, ID: n.src.ID, Parent: d.index[n.parent], Depth: n.depth, Leaf: l == nil, Self: n.self, Hidden: n.hidden}
+	b := Box{
+		Rect:   rect,
+		ID:     n.src.ID,
+		Parent: d.index[n.parent],
+		Depth:  n.depth,
+		Leaf:   l == nil,
+		Self:   n.self,
+		Hidden: n.hidden,
+	}
 	if l == nil {
 		d.labels[v].write(&b, Point{rect.X + 2, rect.Y + 1}, Point{rect.X + 2, rect.Y + 2})
 	} else {
@@ -255,7 +263,15 @@ func (w *wirer) exit(i int) {
 	}
 	if !n.outer {
 		p := w.d.point(x, y)
-		w.add(i, End{Point: p, Box: w.d.index[w.l.box], Side: w.d.side(n.side), Inside: true, Imports: n.own&imports != 0, Exports: n.own&exports != 0, Optional: n.own.optional()})
+		w.add(i, End{
+			Point:    p,
+			Box:      w.d.index[w.l.box],
+			Side:     w.d.side(n.side),
+			Inside:   true,
+			Imports:  n.own&imports != 0,
+			Exports:  n.own&exports != 0,
+			Optional: n.own.optional(),
+		})
 	}
 }
 
@@ -268,7 +284,14 @@ func (w *wirer) end(net, kid, x, y int, side Side) {
 		return
 	}
 	r := terms[i].role
-	w.add(net, End{Point: w.d.point(x, y), Box: w.d.index[v], Side: w.d.side(side), Imports: r&imports != 0, Exports: r&exports != 0, Optional: r.optional()})
+	w.add(net, End{
+		Point:    w.d.point(x, y),
+		Box:      w.d.index[v],
+		Side:     w.d.side(side),
+		Imports:  r&imports != 0,
+		Exports:  r&exports != 0,
+		Optional: r.optional(),
+	})
 }
 
 func (w *wirer) add(net int, e End) {

@@ -72,8 +72,14 @@ type ranker struct {
 func newRanker(l *level) *ranker {
 	n := len(l.kids)
 	r := &ranker{
-		l: l, out: make([][]int, n+len(l.nets)), reached: make([]bool, n), bound: make([]bool, n),
-		state: make([]uint8, n+len(l.nets)), place: make([]int, n+len(l.nets)), layer: make([]int, n), under: make([]int, len(l.nets)),
+		l:       l,
+		out:     make([][]int, n+len(l.nets)),
+		reached: make([]bool, n),
+		bound:   make([]bool, n),
+		state:   make([]uint8, n+len(l.nets)),
+		place:   make([]int, n+len(l.nets)),
+		layer:   make([]int, n),
+		under:   make([]int, len(l.nets)),
 	}
 	for i := range l.nets {
 		upper, lower := sides(l.nets[i].members)

@@ -215,7 +215,14 @@ func (c *channel) detours(bent []int, reserved func(int) bool) (more []int) {
 			r.lows[k] = beside
 			r.lo, r.hi = min(r.lo, beside), max(r.hi, beside)
 			more = append(more, len(c.runs))
-			c.runs = append(c.runs, run{net: r.net, ups: []int{beside}, lows: []int{x}, lo: min(x, beside), hi: max(x, beside), detour: i + 1})
+			c.runs = append(c.runs, run{
+				net:    r.net,
+				ups:    []int{beside},
+				lows:   []int{x},
+				lo:     min(x, beside),
+				hi:     max(x, beside),
+				detour: i + 1,
+			})
 		}
 	}
 	return more

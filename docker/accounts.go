@@ -37,7 +37,8 @@ if [ -n "$5" ]; then "$own" --quiet set_topic_permissions "$1" "$5" '.*' "$6"; f
 
 // Remove deletes a user. It succeeds if the user does not exist.
 func (r *Rabbit) Remove(ctx context.Context, name string) error {
-	const script = ctl + `said=$("$own" --quiet delete_user "$1" 2>&1) || case $said in *no_such_user* | *"not found"* | *"does not exist"*) ;; *) echo "$said"; exit 1 ;; esac`
+	const script = ctl + `said=$("$own" --quiet delete_user "$1" 2>&1) || case $said in *no_such_user* | *"not ` +
+		`found"* | *"does not exist"*) ;; *) echo "$said"; exit 1 ;; esac`
 	if _, err := r.engine.exec(ctx, r.id, "", "bash", "-c", script, "bash", name); err != nil {
 		return i18n.Errorf("delete the RabbitMQ user %s: %w", name, err)
 	}

@@ -30,10 +30,12 @@ func (e *Engine) ImportFrame(ctx context.Context, i Image, progress Progress) er
 		return err
 	}
 	progress.say("making %s of the programs of this host, which its machines can use, not change", i.Tag)
-	if wanted := slices.DeleteFunc(slices.Clone(i.Packages), func(p string) bool { return slices.Contains(hostimage.Minimal, p) }); len(wanted) > 0 {
+	if wanted := slices.DeleteFunc(slices.Clone(i.Packages),
+		func(p string) bool { return slices.Contains(hostimage.Minimal, p) }); len(wanted) > 0 {
 		progress.say("what recipes need of %s has to be installed on this host", strings.Join(wanted, ", "))
 	}
-	if err := e.importImage(ctx, i, imageChanges(borrower, i.Packages), func(to io.Writer) error { return hostimage.WriteFrame(to, "/") }); err != nil {
+	if err := e.importImage(ctx, i, imageChanges(borrower, i.Packages),
+		func(to io.Writer) error { return hostimage.WriteFrame(to, "/") }); err != nil {
 		return i18n.Errorf("create an image that uses the programs of this host: %w", err)
 	}
 	return nil

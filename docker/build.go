@@ -175,7 +175,8 @@ func (e *Engine) sharesStorage(ctx context.Context) bool {
 	const format = "--format={{.Host.ServiceIsRemote}} {{.Host.Hostname}} {{.Store.GraphRoot}}"
 	own, _ := exec.CommandContext(ctx, "podman", "info", format).Output() // empty without that command
 	found, err := e.api.Info(ctx, client.InfoOptions{})
-	return err == nil && near(e.host) && strings.TrimSpace(string(own)) == "false "+found.Info.Name+" "+found.Info.DockerRootDir
+	return err == nil && near(e.host) &&
+		strings.TrimSpace(string(own)) == "false "+found.Info.Name+" "+found.Info.DockerRootDir
 }
 
 const (

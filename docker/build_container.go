@@ -41,7 +41,8 @@ var errBusy = i18n.Errorf("it is being built already")
 func (e *Engine) openBuildContainer(ctx context.Context, name, image string) (*buildContainer, error) {
 	mounts := []mount.Mount{{Type: mount.TypeVolume, Target: scratch}}
 	for _, dir := range busy {
-		mounts = append(mounts, mount.Mount{Type: mount.TypeVolume, Target: dir}) // the engine copies the files of the image into it
+		// the engine copies the files of the image into it
+		mounts = append(mounts, mount.Mount{Type: mount.TypeVolume, Target: dir})
 	}
 	return e.openContainer(ctx, name, image, mounts, "host")
 }
@@ -124,8 +125,8 @@ func (e *Engine) awaitGone(ctx context.Context, name string) error {
 	}
 }
 
-// unstartedMaxAge is how long a build container may exist without running. The engine removes a running one when its creator
-// dies, but it keeps one that was never started.
+// unstartedMaxAge is how long a build container may exist without running. The engine removes a running one when its
+// creator dies, but it keeps one that was never started.
 const unstartedMaxAge = time.Minute
 
 // awaitTurn waits until a build container with a name is gone. It removes one that was not started within the given
@@ -154,7 +155,9 @@ func (w *buildContainer) run(ctx context.Context, env []string, script string, o
 // export writes the file system as a tar archive, without the files that the engine added.
 func (w *buildContainer) export(ctx context.Context, to io.Writer) error {
 	const script = `cd / && tar -c --numeric-owner --xattrs --xattrs-include=security.capability --sort=name --exclude=./proc/* --exclude=./sys/* \
-	--exclude=./dev/* --exclude=./run/.containerenv --exclude=./run/secrets --exclude=.` + scratch + `/* --exclude=./.dockerenv --exclude=./etc/hosts --exclude=./etc/hostname --exclude=./etc/resolv.conf . || [ $? = 1 ] # 1: something changed meanwhile, /proc for instance`
+	--exclude=./dev/* --exclude=./run/.containerenv --exclude=./run/secrets --exclude=.` + scratch +
+		`/* --exclude=./.dockerenv --exclude=./etc/hosts --exclude=./etc/hostname --exclude=./etc/resolv.conf . ` +
+		`|| [ $? = 1 ] # 1: something changed meanwhile, /proc for instance`
 	var complaints bytes.Buffer
 	err := w.engine.execTo(ctx, w.id, client.ExecCreateOptions{Cmd: []string{"sh", "-s"}}, script, to, &complaints)
 	if err != nil {

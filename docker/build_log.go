@@ -235,7 +235,8 @@ func (l *buildLog) failure() *BuildError {
 	e := &BuildError{Reason: "the build failed", Output: l.last}
 	if s := l.failed; s != nil && s.base != "" {
 		e.Line, e.Output = s.line, s.output
-		e.Reason = i18n.Textf("the base image %s could not be pulled; check its name, the network and docker login", s.base)
+		e.Reason = i18n.Textf("the base image %s could not be pulled; check its name, the network and docker login",
+			s.base)
 	} else if s != nil {
 		e.Line, e.Output, e.Reason = s.line, s.output, i18n.Textf("the step %s failed", s.name)
 		if s.errors != nil {

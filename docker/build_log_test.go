@@ -35,9 +35,13 @@ func TestAFailedBuildLeadsToItsLine(t *testing.T) {
 		},
 		"after scratch": {"#7 [stage-1 2/2] COPY b /b\n#7 ERROR: not found\n", "COPY b /b failed", 9},
 		"a base image": {
-			"#3 [internal] load metadata for docker.io/library/golang:1\n#3 ERROR: no route\n", "base image golang:1", 2,
+			"#3 [internal] load metadata for docker.io/library/golang:1\n#3 ERROR: no route\n",
+			"base image golang:1", 2,
 		},
-		"typo":    {"#2 DONE 0.0s\nERROR: failed to solve: dockerfile parse error line 2: unknown instruction: RNU", "instruction: RNU", 2},
+		"typo": {
+			"#2 DONE 0.0s\nERROR: failed to solve: dockerfile parse error line 2: unknown instruction: RNU",
+			"instruction: RNU", 2,
+		},
 		"syntax":  {"Dockerfile:3\n------\nERROR: unknown instruction", "unknown instruction", 3},
 		"classic": {"Step 1/6 : FROM golang:1\nStep 3/6 : RUN go build\nno Go files\n", "| no Go files", 4},
 		"podman":  {"[2/2] STEP 3/3: COPY b /b\nError: no such file\n", "no such file", 9},

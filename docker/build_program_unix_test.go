@@ -38,7 +38,8 @@ func TestAnotherProgramBuilds(t *testing.T) {
 		t.Setenv("WANT", "")
 		failed, is := errors.AsType[*BuildError](build())
 		if !is || failed.Reason.String() != program+" failed" ||
-			!slices.ContainsFunc(failed.Output, func(line string) bool { return strings.HasPrefix(line, "unknown arguments") }) {
+			!slices.ContainsFunc(failed.Output,
+				func(line string) bool { return strings.HasPrefix(line, "unknown arguments") }) {
 			t.Errorf("a failure of %s: %v", program, failed)
 		}
 	}

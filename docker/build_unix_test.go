@@ -58,7 +58,10 @@ func TestPodmanBuildsOnlyInTheStorageOfTheEngine(t *testing.T) {
 		"/version": `{"Components":[{"Name":"Podman Engine"}]}`, "/info": `{"Name":"here","DockerRootDir":"/store"}`,
 	})}
 	for info, want := range map[string]builderKind{
-		"false here /store": podman, "true here /store": engineAPI, "false there /store": engineAPI, "false here /home": engineAPI,
+		"false here /store":  podman,
+		"true here /store":   engineAPI,
+		"false there /store": engineAPI,
+		"false here /home":   engineAPI,
 	} {
 		if t.Setenv("INFO", info); b.findBuilder(t.Context()) != want {
 			t.Errorf("with %s, want the builder %d", info, want)

@@ -45,7 +45,8 @@ func (e *Engine) check(ctx context.Context, tag string) (debian.System, error) {
 	var missing, release strings.Builder
 	c, err := e.openContainer(ctx, "", tag, nil, "host")
 	if err == nil {
-		script := "for p in " + strings.Join(hostimage.Essential, " ") + "; do command -v $p >/dev/null || echo $p; done"
+		script := "for p in " + strings.Join(hostimage.Essential, " ") +
+			"; do command -v $p >/dev/null || echo $p; done"
 		err = errors.Join(c.run(ctx, nil, script, &missing),
 			c.run(ctx, nil, "cat /etc/os-release || true", &release), c.close(ctx))
 	}

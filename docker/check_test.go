@@ -43,9 +43,11 @@ func TestArchivesAreChecked(t *testing.T) {
 	if got, err := copied(whole); err != nil || !bytes.Equal(got, whole) {
 		t.Errorf("a complete one: %d of %d bytes, %v", len(got), len(whole), err)
 	}
-	broken := systemWith(t, slices.DeleteFunc(slices.Clone(hostimage.Essential), func(p string) bool { return p == "ldconfig" }))
+	broken := systemWith(t,
+		slices.DeleteFunc(slices.Clone(hostimage.Essential), func(p string) bool { return p == "ldconfig" }))
 	got, err := copied(broken)
-	if !errors.Is(err, hostimage.ErrIncomplete) || !strings.HasSuffix(err.Error(), ": ldconfig") || len(got) > len(broken)-1024 {
+	if !errors.Is(err, hostimage.ErrIncomplete) ||
+		!strings.HasSuffix(err.Error(), ": ldconfig") || len(got) > len(broken)-1024 {
 		t.Errorf("without ldconfig: %d of %d bytes, %v", len(got), len(broken), err)
 	}
 }
@@ -53,7 +55,8 @@ func TestArchivesAreChecked(t *testing.T) {
 // An image of this host's packages replaces the whole chain of images.
 func TestPackagesOfAllLayers(t *testing.T) {
 	got := MachineImage("", []string{"jq"}).With([]string{"bash", "vim"}).allPackages()
-	if want := slices.Sorted(slices.Values(append([]string{"jq", "vim"}, hostimage.Minimal...))); !slices.Equal(got, want) {
+	if want := slices.Sorted(slices.Values(append([]string{"jq", "vim"}, hostimage.Minimal...))); !slices.Equal(got,
+		want) {
 		t.Errorf("%q, want %q", got, want)
 	}
 }

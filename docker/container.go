@@ -90,7 +90,8 @@ func (h *Handler) launch(
 	none := target.Machine{Key: s.Key}
 	made := h.createFor(ctx, e, s, with, tag)
 	if made != nil && !conflicts(made) {
-		if _, err := os.Stat(with.told); with.told != "" && errors.Is(err, fs.ErrNotExist) { // another process destroys the machine
+		// another process destroys the machine
+		if _, err := os.Stat(with.told); with.told != "" && errors.Is(err, fs.ErrNotExist) {
 			return none, &target.Error{
 				Op: i18n.Key("create the machine"), Target: Name, Scope: s.Key.Scope,
 				Class: target.Conflict, Retry: true, Err: made,
@@ -179,7 +180,9 @@ func (h *Handler) createFor(ctx context.Context, e *Engine, s target.Spec, with 
 
 // createContainer creates a container. An engine goes on with a creation whose request is cancelled, so its end is
 // awaited for a while: the caller can then find the container and remove it.
-func (e *Engine) createContainer(ctx context.Context, o client.ContainerCreateOptions) (client.ContainerCreateResult, error) {
+func (e *Engine) createContainer(
+	ctx context.Context, o client.ContainerCreateOptions,
+) (client.ContainerCreateResult, error) {
 	if err := ctx.Err(); err != nil {
 		return client.ContainerCreateResult{}, err
 	}
@@ -209,7 +212,10 @@ func (s settings) container(m target.Spec, tag string, near bool) client.Contain
 		host.Init = new(!s.alone) // an init process is needed for processes that recipes leave behind
 	}
 	if host.RestartPolicy.Name == "" {
-		host.RestartPolicy = container.RestartPolicy{Name: container.RestartPolicyOnFailure, MaximumRetryCount: restarts}
+		host.RestartPolicy = container.RestartPolicy{
+			Name:              container.RestartPolicyOnFailure,
+			MaximumRetryCount: restarts,
+		}
 	}
 	s.publishPorts(o.Config, host.PortBindings)
 	if s.borrows {
@@ -224,11 +230,21 @@ func (s settings) container(m target.Spec, tag string, near bool) client.Contain
 			o.Config.Entrypoint = append([]string{"bash", "--norc", "-c", parent, "bash"}, o.Config.Entrypoint...)
 		}
 		if near {
-			host.Mounts = append(slices.Clip(host.Mounts), mount.Mount{Type: mount.TypeBind, Source: s.agent, Target: s.inside(), ReadOnly: true})
+			host.Mounts = append(slices.Clip(host.Mounts), mount.Mount{
+				Type:     mount.TypeBind,
+				Source:   s.agent,
+				Target:   s.inside(),
+				ReadOnly: true,
+			})
 		}
 	}
 	if s.told != "" {
-		host.Mounts = append(slices.Clip(host.Mounts), mount.Mount{Type: mount.TypeBind, Source: s.told, Target: userDataPath, ReadOnly: true})
+		host.Mounts = append(slices.Clip(host.Mounts), mount.Mount{
+			Type:     mount.TypeBind,
+			Source:   s.told,
+			Target:   userDataPath,
+			ReadOnly: true,
+		})
 	}
 	if mode := host.NetworkMode; mode.IsUserDefined() {
 		o.NetworkingConfig = &network.NetworkingConfig{EndpointsConfig: map[string]*network.EndpointSettings{
@@ -292,7 +308,8 @@ func alias(k target.Key) string { return path.Base(k.Scope) }
 
 // environment returns the environment variables of the agent (TG-52).
 func (s settings) environment(k target.Key, secrets []string) []string {
-	words := strings.NewReplacer("<application-name>", k.App, "<scoped-instance-path>", k.Scope, "<scoped-messaging_type>", "rabbitmq")
+	words := strings.NewReplacer("<application-name>", k.App,
+		"<scoped-instance-path>", k.Scope, "<scoped-messaging_type>", "rabbitmq")
 	list := []string{
 		"AGENT_PARAMETERS=file:" + userDataPath,
 		"ROBOCONF_AGENT_PARAMETERS=file://" + userDataPath, "ROBOCONF_AGENT_DATA=" + agentData,
@@ -329,8 +346,12 @@ func (e *Engine) machine(ctx context.Context, k target.Key) (inspected, error) {
 	}
 	if found, ours := target.KeyOf(got.Container.Config.Labels); !ours || found != k {
 		return there, &target.Error{
-			Op: i18n.Key("inspect the machine"), Target: Name, Scope: k.Scope, Class: target.Conflict,
-			Err: i18n.Errorf("the container %s belongs to something else", k.Name(nameLimit)), Fix: "remove it, or rename it",
+			Op:     i18n.Key("inspect the machine"),
+			Target: Name,
+			Scope:  k.Scope,
+			Class:  target.Conflict,
+			Err:    i18n.Errorf("the container %s belongs to something else", k.Name(nameLimit)),
+			Fix:    "remove it, or rename it",
 		}
 	}
 	there.InspectResponse = got.Container
@@ -346,7 +367,10 @@ func (e *Engine) settled(ctx context.Context, k target.Key) (inspected, error) {
 		return there, err
 	}
 	name := k.Name(nameLimit)
-	listed, unlisted := e.api.ContainerList(ctx, client.ContainerListOptions{All: true, Filters: client.Filters{}.Add("name", "^/"+name+"$")})
+	listed, unlisted := e.api.ContainerList(ctx, client.ContainerListOptions{
+		All:     true,
+		Filters: client.Filters{}.Add("name", "^/"+name+"$"),
+	})
 	if unlisted != nil {
 		return there, unlisted
 	}
@@ -462,7 +486,9 @@ func (h *Handler) Observe(ctx context.Context, s target.Spec) (target.Machine, e
 }
 
 // Advance implements target.Handler (TG-110). It starts a container that does not run.
-func (h *Handler) Advance(ctx context.Context, s target.Spec, _ target.Machine) (done bool, again time.Duration, err error) {
+func (h *Handler) Advance(
+	ctx context.Context, s target.Spec, _ target.Machine,
+) (done bool, again time.Duration, err error) {
 	done, err = h.advance(ctx, s)
 	return done, 50 * time.Millisecond, failure("advance the machine", s, err)
 }
@@ -540,8 +566,8 @@ func (e *Engine) remove(ctx context.Context, id string) error {
 	return e.removeContainer(ctx, id, true)
 }
 
-// removeContainer removes a container. It removes only one at a time, because engines miscount the containers of a network
-// when several leave it at the same time, and then never delete the network.
+// removeContainer removes a container. It removes only one at a time, because engines miscount the containers of a
+// network when several leave it at the same time, and then never delete the network.
 func (e *Engine) removeContainer(ctx context.Context, id string, volumes bool) error {
 	e.leaving.Lock()
 	defer e.leaving.Unlock()
@@ -551,7 +577,11 @@ func (e *Engine) removeContainer(ctx context.Context, id string, volumes bool) e
 
 // lastLine returns the last line that a container printed, which usually says why it ended.
 func (e *Engine) lastLine(ctx context.Context, id string) string {
-	logs, err := e.api.ContainerLogs(ctx, id, client.ContainerLogsOptions{ShowStdout: true, ShowStderr: true, Tail: "1"})
+	logs, err := e.api.ContainerLogs(ctx, id, client.ContainerLogsOptions{
+		ShowStdout: true,
+		ShowStderr: true,
+		Tail:       "1",
+	})
 	if err != nil {
 		return ""
 	}

@@ -157,7 +157,8 @@ func Connect(ctx context.Context, s Discovery, host string) (*Engine, error) {
 		hosts = []string{host}
 	}
 	if len(hosts) == 0 {
-		return nil, i18n.Errorf("%w: no socket exists at the usual paths; install Docker or Podman, or set DOCKER_HOST", ErrNoEngine)
+		return nil, i18n.Errorf("%w: no socket exists at the usual paths; install Docker or Podman, or set DOCKER_HOST",
+			ErrNoEngine)
 	}
 	var troubles []error
 	for _, h := range hosts {
@@ -167,7 +168,8 @@ func Connect(ctx context.Context, s Discovery, host string) (*Engine, error) {
 		}
 		troubles = append(troubles, i18n.Errorf("%s: %w", h, err))
 		if errors.Is(err, fs.ErrPermission) {
-			return nil, i18n.Errorf("%w: %s; add the user to the group of the socket, or use a rootless engine", ErrPermission, h)
+			return nil, i18n.Errorf("%w: %s; add the user to the group of the socket, or use a rootless engine",
+				ErrPermission, h)
 		}
 	}
 	return nil, i18n.Errorf("%w: %w", ErrNoEngine, errors.Join(troubles...))
@@ -183,7 +185,9 @@ func dial(ctx context.Context, host string) (*Engine, error) {
 		wait *= 3 // the SSH connection takes time
 		options = []client.Opt{
 			client.WithHost("http://docker.example.com"), // the name is never resolved
-			client.WithDialContext(func(ctx context.Context, _, _ string) (net.Conn, error) { return startCommandConn(ctx, command) }),
+			client.WithDialContext(func(ctx context.Context, _, _ string) (net.Conn, error) {
+				return startCommandConn(ctx, command)
+			}),
 		}
 	}
 	api, err := client.New(options...)

@@ -90,7 +90,9 @@ func TestNoNetworkIsLeft(t *testing.T) {
 		"could not find an available, non-overlapping IPv4 address pool among the defaults to assign to the network",
 		"all predefined address pools have been fully subnetted",
 	} {
-		_, err := pretendEngine(t, map[string]string{"/networks/create": `{"message":"` + says + `"}`}).Network(t.Context(), "x")
+		_, err := pretendEngine(t, map[string]string{
+			"/networks/create": `{"message":"` + says + `"}`,
+		}).Network(t.Context(), "x")
 		var e *target.Error
 		if !errors.As(err, &e) || e.Class != target.Quota || e.Retry || e.Fix.String() != noNetwork {
 			t.Errorf("%s: %+v", says, err)
@@ -105,7 +107,8 @@ func TestLoadedImages(t *testing.T) {
 	for _, says := range []string{
 		`{"stream":"Loaded image: a:1\n"}{"stream":"Loaded image: b:2\n"}`, `{"stream":"Loaded image: a:1,b:2"}`,
 	} {
-		tags, err := pretendEngine(t, map[string]string{"/images/load": says}).Load(t.Context(), bytes.NewReader(head), nil)
+		tags, err := pretendEngine(t, map[string]string{"/images/load": says}).Load(t.Context(),
+			bytes.NewReader(head), nil)
 		if err != nil || !slices.Equal(tags, []string{"a:1", "b:2"}) {
 			t.Errorf("%s: %q, %v", says, tags, err)
 		}
@@ -157,12 +160,14 @@ done`)
 	if near(e.Host()) || e.Close() != nil {
 		t.Errorf("%s is near, or cannot be left", e.Host())
 	}
-	const want = "-T -o BatchMode=yes -o ConnectTimeout=10 -l ann -p 2222 -- far docker --host 'unix:///run/user/7/docker.sock' system dial-stdio\n"
+	const want = "-T -o BatchMode=yes -o ConnectTimeout=10 -l ann -p 2222 -- far docker --host 'unix:///run/user/7/" +
+		"docker.sock' system dial-stdio\n"
 	if got, err := os.ReadFile(told); err != nil || string(got) != want {
 		t.Errorf("ssh is told %q, %v", got, err)
 	}
 	ssh("echo 'ann@far: Permission denied (publickey).' >&2; exit 255")
-	if _, err := Connect(t.Context(), HostDiscovery(), "ssh://far"); !errors.Is(err, ErrNoEngine) || !strings.Contains(err.Error(), "Permission denied (publickey)") {
+	if _, err := Connect(t.Context(), HostDiscovery(), "ssh://far"); !errors.Is(err, ErrNoEngine) ||
+		!strings.Contains(err.Error(), "Permission denied (publickey)") {
 		t.Errorf("refused: %v", err)
 	}
 	for _, address := range []string{"ssh://", "ssh://ann:secret@far", "ssh://far?x=1"} {
@@ -191,11 +196,16 @@ func TestPullIsToldOnce(t *testing.T) {
 func TestAContainerInCreationIsNotAbsent(t *testing.T) {
 	key := target.Key{Domain: "d", App: "lamp", Scope: "/front", Gen: 1}
 	listed := func(name string) string { return `[{"Id":"1","Names":["/` + name + `"],"State":"created"}]` }
-	for answer, absence := range map[string]bool{`[]`: true, listed(key.Name(nameLimit)): false, listed("another"): true} {
+	for answer, absence := range map[string]bool{
+		`[]`:                        true,
+		listed(key.Name(nameLimit)): false,
+		listed("another"):           true,
+	} {
 		e := pretendEngine(t, map[string]string{"/containers/json": answer})
 		_, err := e.settled(t.Context(), key)
 		var unknown *target.Error
-		if absent(err) != absence || !absence && (!errors.As(err, &unknown) || unknown.Class != target.Conflict || !unknown.Retry) {
+		if absent(err) != absence ||
+			!absence && (!errors.As(err, &unknown) || unknown.Class != target.Conflict || !unknown.Retry) {
 			t.Errorf("the engine lists %s: %v", answer, err)
 		}
 	}
@@ -237,7 +247,10 @@ func TestACancelledCreationIsAwaited(t *testing.T) {
 		_, _ = io.WriteString(w, `{"Id":"0123456789abcdef"}`)
 	})
 	create := func() (string, error) {
-		made, err := e.createContainer(ctx, client.ContainerCreateOptions{Name: "vm", Config: &container.Config{Image: "base"}})
+		made, err := e.createContainer(ctx, client.ContainerCreateOptions{
+			Name:   "vm",
+			Config: &container.Config{Image: "base"},
+		})
 		return made.ID, err
 	}
 	if id, err := create(); id != "0123456789abcdef" || err != nil {

@@ -31,7 +31,9 @@ type exitError int
 func (e exitError) Error() string { return fmt.Sprintf("exit code %d", int(e)) }
 
 // execTo works like exec, but writes the output to out and complaints while the program runs.
-func (e *Engine) execTo(ctx context.Context, id string, o client.ExecCreateOptions, input string, out, complaints io.Writer) error {
+func (e *Engine) execTo(
+	ctx context.Context, id string, o client.ExecCreateOptions, input string, out, complaints io.Writer,
+) error {
 	session, err := e.startExec(ctx, id, o)
 	if err != nil {
 		return err

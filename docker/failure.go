@@ -39,7 +39,12 @@ var said = []struct {
 }{
 	{"port is already allocated", target.Conflict, false, portAdvice},
 	{"address already in use", target.Conflict, false, portAdvice},
-	{"no space left on device", target.Quota, false, "free some disk space of the engine, for example with roboconf image remove or docker system prune"},
+	{
+		"no space left on device",
+		target.Quota,
+		false,
+		"free some disk space of the engine, for example with roboconf image remove or docker system prune",
+	},
 	{"is marked for removal", target.Conflict, true, ""},
 	{"removal of container", target.Conflict, true, ""},
 	{"no available", target.Quota, false, noNetwork},

@@ -15,8 +15,10 @@ func TestFailuresAreShort(t *testing.T) {
 	const taken = "create the machine /front: port 8081 of this host is in use; " + portAdvice
 	spec := target.Spec{Key: target.Key{Scope: "/front"}}
 	for said, want := range map[string]string{
-		"Error response from daemon: driver failed programming external connectivity on endpoint lamp-front (1696765d): Bind for 0.0.0.0:8081 failed: port is already allocated":                                 taken,
-		"Error response from daemon: driver failed programming external connectivity on endpoint lamp-front (1696765d): Error starting userland proxy: listen tcp4 127.0.0.1:8081: bind: address already in use": taken,
+		"Error response from daemon: driver failed programming external connectivity on endpoint lamp-front " +
+			"(1696765d): Bind for 0.0.0.0:8081 failed: port is already allocated": taken,
+		"Error response from daemon: driver failed programming external connectivity on endpoint lamp-front " +
+			"(1696765d): Error starting userland proxy: listen tcp4 127.0.0.1:8081: bind: address already in use": taken,
 		"Error response from daemon: no such thing": "create the machine /front: no such thing",
 	} {
 		cause := fmt.Errorf("%s%w", said, silent{errdefs.ErrInternal})
@@ -37,8 +39,10 @@ func (silent) Error() string   { return "" }
 func (s silent) Unwrap() error { return s.error }
 
 func TestANameThatIsTaken(t *testing.T) {
-	podman := errors.New(`container create: creating container storage: the container name "x" is already in use by 26ae. You have to remove that container: that name is already in use`)
-	if !conflicts(podman) || !conflicts(errdefs.ErrConflict) || conflicts(errors.New("no such image")) || conflicts(nil) {
+	podman := errors.New(`container create: creating container storage: the container name "x" is already in use by ` +
+		`26ae. You have to remove that container: that name is already in use`)
+	if !conflicts(podman) || !conflicts(errdefs.ErrConflict) ||
+		conflicts(errors.New("no such image")) || conflicts(nil) {
 		t.Error("it is not seen")
 	}
 }

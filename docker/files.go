@@ -31,11 +31,14 @@ func (e *Engine) renames(ctx context.Context) bool {
 // look asks the engine once how it accesses the files of this host. If the engine does not answer, files are copied.
 func (e *Engine) look(ctx context.Context) {
 	e.files.Do(func() {
-		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), connectTimeout) // the answer is used by later calls too
+		// the answer is used by later calls too
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), connectTimeout)
 		defer cancel()
 		info, err := e.api.Info(ctx, client.InfoOptions{})
 		here, unnamed := os.Hostname()
-		guarded := slices.ContainsFunc(info.Info.SecurityOptions, func(o string) bool { return strings.HasPrefix(o, "name=selinux") })
+		guarded := slices.ContainsFunc(info.Info.SecurityOptions, func(o string) bool {
+			return strings.HasPrefix(o, "name=selinux")
+		})
 		e.shown = near(e.host) && err == nil && unnamed == nil && info.Info.Name == here && !guarded
 		e.others = err != nil || slices.Contains(info.Info.SecurityOptions, "name=userns")
 	})
@@ -102,7 +105,13 @@ func archive(w io.Writer, files []file) error {
 		if err := out.WriteHeader(&dir); err != nil {
 			return err
 		}
-		head := tar.Header{Typeflag: tar.TypeReg, Name: strings.TrimPrefix(f.path, "/"), Mode: f.mode, Size: f.size, ModTime: time.Unix(0, 0)}
+		head := tar.Header{
+			Typeflag: tar.TypeReg,
+			Name:     strings.TrimPrefix(f.path, "/"),
+			Mode:     f.mode,
+			Size:     f.size,
+			ModTime:  time.Unix(0, 0),
+		}
 		if err := out.WriteHeader(&head); err != nil {
 			return err
 		}

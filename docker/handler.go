@@ -76,7 +76,8 @@ type Handler struct {
 
 var _ target.Handler = (*Handler)(nil)
 
-// NewHandler returns a handler that finds its engine with from. progress receives the progress of images; it may be nil.
+// NewHandler returns a handler that finds its engine with from. progress receives the progress of images; it may be
+// nil.
 func NewHandler(from Discovery, progress Progress) *Handler {
 	return &Handler{
 		from: from, progress: progress, step: func(string) {}, engines: map[string]*Engine{},
@@ -125,12 +126,22 @@ func (h *Handler) engine(ctx context.Context, endpoint string) (*Engine, error) 
 // Describe implements target.Handler (TG-110).
 func (h *Handler) Describe() target.Description {
 	about, _ := targetkeys.Find(Name)
-	d := target.Description{Handler: Name, Help: about.Does.String(), Nested: true, Properties: []target.Property{target.Waits()}}
+	d := target.Description{
+		Handler:    Name,
+		Help:       about.Does.String(),
+		Nested:     true,
+		Properties: []target.Property{target.Waits()},
+	}
 	for _, k := range about.Keys {
 		if k.Name == targetkeys.VolumeSize.Name { // a model has it for clouds; volumes of an engine have no size
 			continue
 		}
-		d.Properties = append(d.Properties, target.Property{Key: k.Name, Type: k.TypeName(), Default: k.Default, Help: k.Does.String()})
+		d.Properties = append(d.Properties, target.Property{
+			Key:     k.Name,
+			Type:    k.TypeName(),
+			Default: k.Default,
+			Help:    k.Does.String(),
+		})
 	}
 	return d
 }
@@ -173,10 +184,18 @@ type published struct {
 func (h *Handler) read(properties map[string]string) (settings, *target.Reader) {
 	r := target.Read(h.Describe(), model.WithDockerNames(properties))
 	s := settings{
-		endpoint: r.Text(keyEndpoint), network: r.Text(keyNetwork), agent: r.Text(keyAgent), args: strings.Fields(r.Text(keyArgs)),
-		recipes: r.OneOf(keyRecipes, really, pretend), env: r.Family(keyEnv),
-		imageID: r.Text(model.DockerImageID), platform: r.Text(model.DockerPlatform), mounts: parseMounts(r, properties),
-		hostname: r.Text(model.DockerHostname), aliases: r.List(model.DockerAliases), labels: r.Family(keyLabel),
+		endpoint: r.Text(keyEndpoint),
+		network:  r.Text(keyNetwork),
+		agent:    r.Text(keyAgent),
+		args:     strings.Fields(r.Text(keyArgs)),
+		recipes:  r.OneOf(keyRecipes, really, pretend),
+		env:      r.Family(keyEnv),
+		imageID:  r.Text(model.DockerImageID),
+		platform: r.Text(model.DockerPlatform),
+		mounts:   parseMounts(r, properties),
+		hostname: r.Text(model.DockerHostname),
+		aliases:  r.List(model.DockerAliases),
+		labels:   r.Family(keyLabel),
 	}
 	s.image = readImage(r)
 	for key, text := range targetkeys.Refusals(Name, properties) {
@@ -276,7 +295,13 @@ func (h *Handler) List(ctx context.Context, properties map[string]string, domain
 		if domain == "" && h.isNeighbour(c.Labels) {
 			continue
 		}
-		m := target.Machine{Key: key, Origin: target.OriginOf(c.Labels), ID: c.ID, Phase: phases[c.State], Published: outside(c)}
+		m := target.Machine{
+			Key:       key,
+			Origin:    target.OriginOf(c.Labels),
+			ID:        c.ID,
+			Phase:     phases[c.State],
+			Published: outside(c),
+		}
 		if c.NetworkSettings != nil {
 			m.Address = address(c.NetworkSettings.Networks, c.HostConfig.NetworkMode)
 		}
@@ -292,9 +317,13 @@ func (h *Handler) Network(map[string]string) target.Network {
 
 // phases maps the states of a container to those of a machine.
 var phases = map[container.ContainerState]target.Phase{
-	container.StateCreated: target.Creating, container.StateRestarting: target.Creating, container.StateRunning: target.Running,
-	container.StatePaused: target.Running, container.StateExited: target.Stopped, container.StateDead: target.Deleting,
-	container.StateRemoving: target.Deleting,
+	container.StateCreated:    target.Creating,
+	container.StateRestarting: target.Creating,
+	container.StateRunning:    target.Running,
+	container.StatePaused:     target.Running,
+	container.StateExited:     target.Stopped,
+	container.StateDead:       target.Deleting,
+	container.StateRemoving:   target.Deleting,
 }
 
 // address returns the address in the machine's own network, or else in any other one.

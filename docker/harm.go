@@ -78,8 +78,11 @@ func (h *Handler) there(ctx context.Context, s target.Spec, do func(inspected, s
 
 // kill kills a container and waits until it has ended.
 func (i inspected) kill(ctx context.Context) error {
-	over := i.engine.api.ContainerWait(ctx, i.ID, client.ContainerWaitOptions{Condition: container.WaitConditionNotRunning})
-	if _, err := i.engine.api.ContainerKill(ctx, i.ID, client.ContainerKillOptions{}); err != nil && !conflicts(err) { // it ended meanwhile
+	over := i.engine.api.ContainerWait(ctx, i.ID, client.ContainerWaitOptions{
+		Condition: container.WaitConditionNotRunning,
+	})
+	// it ended meanwhile
+	if _, err := i.engine.api.ContainerKill(ctx, i.ID, client.ContainerKillOptions{}); err != nil && !conflicts(err) {
 		return err
 	}
 	select {
@@ -115,7 +118,10 @@ func (h *Handler) plug(ctx context.Context, c inspected, name string, aliases []
 	h.mu.Unlock()
 	connect := func(at netip.Addr) error {
 		end := endpoint(append([]string{alias(c.key)}, aliases...), at)
-		_, err := c.engine.api.NetworkConnect(ctx, name, client.NetworkConnectOptions{Container: c.ID, EndpointConfig: end})
+		_, err := c.engine.api.NetworkConnect(ctx, name, client.NetworkConnectOptions{
+			Container:      c.ID,
+			EndpointConfig: end,
+		})
 		return err
 	}
 	err := connect(old)
@@ -137,7 +143,9 @@ func (h *Handler) Slow(ctx context.Context, s target.Spec, factor float64) error
 			}
 			share = int64(info.Info.NCPU) * one
 		}
-		_, err := c.engine.api.ContainerUpdate(ctx, c.ID, client.ContainerUpdateOptions{Resources: &container.Resources{NanoCPUs: share}})
+		_, err := c.engine.api.ContainerUpdate(ctx, c.ID, client.ContainerUpdateOptions{
+			Resources: &container.Resources{NanoCPUs: share},
+		})
 		if absent(err) { // the container exists, so this call is missing in Podman
 			return i18n.Errorf("%w by this engine", errors.ErrUnsupported)
 		}

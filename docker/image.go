@@ -155,8 +155,8 @@ func (e *Engine) Has(ctx context.Context, tag string) (bool, error) {
 	return false, nil
 }
 
-// ImageID returns the id of an image; "" if it is missing. It is not current then, and neither if it has packages on top
-// of an image of the user whose tag names other content by now. Prepare makes it again.
+// ImageID returns the id of an image; "" if it is missing. It is not current then, and neither if it has packages on
+// top of an image of the user whose tag names other content by now. Prepare makes it again.
 func (e *Engine) ImageID(ctx context.Context, i Image) (id string, current bool, err error) {
 	found, err := e.api.ImageInspect(ctx, i.Tag)
 	if absent(err) {
@@ -255,7 +255,9 @@ func (e *Engine) pullFor(ctx context.Context, i Image, platform []ocispec.Platfo
 	options := client.ImagePullOptions{RegistryAuth: HostDiscovery().registryAuth(ctx, i.Pull), Platforms: platform}
 	heard, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	silence := time.AfterFunc(RegistryIdleTimeout, func() { cancel(i18n.Errorf("the registry sent nothing for %s", RegistryIdleTimeout)) })
+	silence := time.AfterFunc(RegistryIdleTimeout, func() {
+		cancel(i18n.Errorf("the registry sent nothing for %s", RegistryIdleTimeout))
+	})
 	defer silence.Stop()
 	answered := false
 	hear := func(m jsonstream.Message) {
@@ -286,7 +288,9 @@ func (e *Engine) pullFor(ctx context.Context, i Image, platform []ocispec.Platfo
 }
 
 // pulled reads the messages of a pull and reports the progress of all layers together.
-func pulled(messages iter.Seq2[jsonstream.Message, error], heard func(jsonstream.Message), progress func(i18n.Text)) error {
+func pulled(
+	messages iter.Seq2[jsonstream.Message, error], heard func(jsonstream.Message), progress func(i18n.Text),
+) error {
 	have, all := map[string]int64{}, map[string]int64{}
 	var before i18n.Text
 	for m, err := range messages {
@@ -362,7 +366,10 @@ func (e *Engine) importImage(ctx context.Context, i Image, changes []string, fil
 		write.CloseWithError(err)
 		filled <- err
 	}()
-	got, err := e.api.ImageImport(ctx, client.ImageImportSource{Source: read, SourceName: "-"}, i.Tag, client.ImageImportOptions{Changes: changes})
+	got, err := e.api.ImageImport(ctx, client.ImageImportSource{
+		Source:     read,
+		SourceName: "-",
+	}, i.Tag, client.ImageImportOptions{Changes: changes})
 	if err == nil {
 		err = answered(got)
 		_ = got.Close() // it was read to the end
@@ -376,7 +383,8 @@ func (e *Engine) importImage(ctx context.Context, i Image, changes []string, fil
 		return err
 	}
 	if now, err := e.api.ImageInspect(ctx, i.Tag); err == nil && old.ID != "" && old.ID != now.ID {
-		_, _ = e.api.ImageRemove(ctx, old.ID, client.ImageRemoveOptions{}) // the engine keeps it while a machine uses it
+		// the engine keeps it while a machine uses it
+		_, _ = e.api.ImageRemove(ctx, old.ID, client.ImageRemoveOptions{})
 	}
 	return nil
 }

@@ -47,8 +47,11 @@ func (h *Handler) imageFor(ctx context.Context, e *Engine, domain string, s sett
 		}
 	}
 	return "", &target.Error{
-		Op: i18n.Key("create the machine"), Target: Name, Class: target.NotFound,
-		Err: i18n.Errorf("the engine does not have the image %s any more", s.image.Tag), Fix: "apply the files again, which builds it",
+		Op:     i18n.Key("create the machine"),
+		Target: Name,
+		Class:  target.NotFound,
+		Err:    i18n.Errorf("the engine does not have the image %s any more", s.image.Tag),
+		Fix:    "apply the files again, which builds it",
 	}
 }
 
@@ -105,7 +108,8 @@ func (h *Handler) fixedAddress(ctx context.Context, e *Engine, networkName strin
 	lowerHalf := netip.PrefixFrom(subnet.Addr(), subnet.Bits()+1)
 	for address := last(lowerHalf).Next().Next(); address.Less(last(subnet)); address = address.Next() {
 		if !used[address] {
-			return address, errors.Join(os.MkdirAll(filepath.Dir(own), 0o700), atomicfile.Write(own, []byte(address.String()), 0o600))
+			return address, errors.Join(os.MkdirAll(filepath.Dir(own), 0o700),
+				atomicfile.Write(own, []byte(address.String()), 0o600))
 		}
 	}
 	return netip.Addr{}, nil

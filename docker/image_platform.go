@@ -114,7 +114,8 @@ func (e *Engine) containerPlatform(ctx context.Context, name, platform string) (
 	// An engine before platformAPI may have the platform without showing it. The classic store has nothing to choose
 	// from, and would refuse an image that its own builder has labelled wrongly.
 	info, err := e.api.Info(ctx, client.InfoOptions{})
-	if err != nil || !slices.Contains(info.Info.DriverStatus, [2]string{"driver-type", "io.containerd.snapshotter.v1"}) {
+	if err != nil ||
+		!slices.Contains(info.Info.DriverStatus, [2]string{"driver-type", "io.containerd.snapshotter.v1"}) {
 		return nil, err
 	}
 	return wanted, nil

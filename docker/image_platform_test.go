@@ -209,7 +209,9 @@ func TestEachRequestGetsThePlatformOfTheComponent(t *testing.T) {
 func exportedLayer(t *testing.T, e *Engine, platform string) string {
 	t.Helper()
 	var sent, archive strings.Builder
-	err := e.Export(t.Context(), indexID, platform, func(i transfer.Image) error { return i.Send(&sent, 0, io.Discard) })
+	err := e.Export(t.Context(), indexID, platform, func(i transfer.Image) error {
+		return i.Send(&sent, 0, io.Discard)
+	})
 	if err != nil {
 		t.Fatal(err)
 	}

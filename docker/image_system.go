@@ -21,7 +21,11 @@ func BaseOf(r debian.Release) Image { return baseOf(r.System()) }
 
 // baseOf is BaseOf for any system. Those that are no debian.Release can only be made of this host.
 func baseOf(s debian.System) Image {
-	i := Image{Tag: strings.TrimSuffix("roboconf/base:"+s.ID+"-"+s.Version, "-"), Packages: hostimage.Minimal, system: s}
+	i := Image{
+		Tag:      strings.TrimSuffix("roboconf/base:"+s.ID+"-"+s.Version, "-"),
+		Packages: hostimage.Minimal,
+		system:   s,
+	}
 	if r, known := s.Release(); known {
 		i.On = &Image{Tag: r.Image(), Pull: r.Image(), system: s}
 	}

@@ -103,7 +103,10 @@ func (w *buildContainer) install(ctx context.Context, i Image, changes []string,
 	}
 	progress.say("saving %s", i.Tag)
 	fill := func(to io.Writer) error {
-		return w.export(ctx, &counter{to: to, progress: func(mb int64) { progress.count(i18n.Textf("saving %s", i.Tag), "%d MB", mb) }})
+		return w.export(ctx, &counter{
+			to:       to,
+			progress: func(mb int64) { progress.count(i18n.Textf("saving %s", i.Tag), "%d MB", mb) },
+		})
 	}
 	if i.ofHost() { // an image of the user may lack programs on purpose
 		fill = checked(fill)
@@ -120,7 +123,8 @@ func (w *buildContainer) boot(ctx context.Context) error {
 	}
 	script := "find /run -mindepth 1 ! -type d -delete 2>/dev/null\n"
 	for _, f := range hostimage.RuntimeFolders(text.String()) {
-		script += fmt.Sprintf("[ -e '%[1]s' ] || install -d -m %[2]o -o '%[3]s' -g '%[4]s' '%[1]s' 2>/dev/null\n", f.Path, f.Mode, f.User, f.Group)
+		script += fmt.Sprintf("[ -e '%[1]s' ] || install -d -m %[2]o -o '%[3]s' -g '%[4]s' '%[1]s' 2>/dev/null\n",
+			f.Path, f.Mode, f.User, f.Group)
 	}
 	return w.run(ctx, nil, script+"true", io.Discard)
 }
@@ -139,7 +143,8 @@ func imageChanges(role string, packages []string) []string {
 const chooseMirrors = `set -e
 export DEBIAN_FRONTEND=noninteractive LC_ALL=C APT_CONFIG=` + scratch + `/apt.conf
 . /etc/os-release
-if [ "$ID $VERSION_CODENAME" != "$RELEASE" ]; then rm -rf ` + scratch + `/etc/apt; cp -r /etc/apt ` + scratch + `/etc/; fi
+if [ "$ID $VERSION_CODENAME" != "$RELEASE" ]; then rm -rf ` +
+	scratch + `/etc/apt; cp -r /etc/apt ` + scratch + `/etc/; fi
 `
 
 // installScript installs PACKAGES. It uses the mirrors of this host only for an image of the same release. Services
@@ -156,7 +161,8 @@ if lacks; then
 	# What is known of the image's own mirrors stays: packages can be installed without an update first, as on any server.
 	for list in $(env -u APT_CONFIG apt-get indextargets --format '$(FILENAME)' 'Created-By: Packages'); do
 		of=${list##*/}
-		cp -p ` + scratch + `/lists/"$of"* ` + scratch + `/lists/"${of%%_dists_*}"_dists_*_InRelease /var/lib/apt/lists/ 2>/dev/null || true
+		cp -p ` + scratch + `/lists/"$of"* ` + scratch +
+	`/lists/"${of%%_dists_*}"_dists_*_InRelease /var/lib/apt/lists/ 2>/dev/null || true
 	done
 fi
 if [ "$policy" ]; then rm $policy; fi
@@ -191,7 +197,10 @@ func (a *aptReader) line(line string) {
 		if done, err := strconv.ParseFloat(fields[min(1, len(fields)-1)], 64); err == nil && int(done)/5 != a.percent {
 			a.percent = int(done) / 5
 			a.progress.count(
-				map[string]i18n.Text{"dlstatus": "downloading packages", "pmstatus": "installing packages"}[kind], "%.0f %%", done)
+				map[string]i18n.Text{
+					"dlstatus": "downloading packages",
+					"pmstatus": "installing packages",
+				}[kind], "%.0f %%", done)
 		}
 	case "E", "Err", "W":
 		a.problems = append(a.problems, line)

@@ -9,7 +9,8 @@ import (
 )
 
 func TestTheSamePackagesAreTheSameImage(t *testing.T) {
-	one, same := MachineImage("", []string{"tomcat10", "haproxy", "tomcat10"}), MachineImage("", []string{"haproxy", "tomcat10"})
+	one, same := MachineImage("", []string{"tomcat10", "haproxy", "tomcat10"}),
+		MachineImage("", []string{"haproxy", "tomcat10"})
 	if one.Tag != same.Tag || one.Tag != "roboconf/machine:haproxy_tomcat10" {
 		t.Errorf("%s, %s", one.Tag, same.Tag)
 	}
@@ -18,7 +19,8 @@ func TestTheSamePackagesAreTheSameImage(t *testing.T) {
 	}
 	tags := map[string]bool{}
 	for _, i := range []Image{
-		MachineImage("", []string{"g++"}), MachineImage("", []string{"gxx"}), Image{Tag: "other:1"}.With([]string{"gxx"}),
+		MachineImage("", []string{"g++"}), MachineImage("", []string{"gxx"}),
+		Image{Tag: "other:1"}.With([]string{"gxx"}),
 		MachineImage("", []string{strings.Repeat("a", 101)}), MachineImage("", []string{strings.Repeat("a", 102)}),
 	} {
 		if tags[i.Tag] || len(i.Tag) > 120 || strings.Contains(i.Tag, "+") {
@@ -34,7 +36,8 @@ func TestGeneratedImages(t *testing.T) {
 	if i.Tag != "demo" || i.Pull != "" || i.On == nil || i.On.Tag != Base().Tag || i.Foreign() != "" {
 		t.Errorf("%+v", i)
 	}
-	if i := ImageOf(map[string]string{keyImage: "demo", keyGenerate: "true", keyPackages: "jq"}); i.On == nil || i.On.Tag != "demo" || i.Foreign() != "" {
+	if i := ImageOf(map[string]string{keyImage: "demo", keyGenerate: "true", keyPackages: "jq"}); i.On == nil ||
+		i.On.Tag != "demo" || i.Foreign() != "" {
 		t.Errorf("with packages: %+v", i)
 	}
 	if i := ImageOf(map[string]string{keyImage: "demo"}); i.Pull != "demo" {
@@ -44,10 +47,13 @@ func TestGeneratedImages(t *testing.T) {
 
 func TestWhatAptSays(t *testing.T) {
 	for text, want := range map[string]string{
-		"E: Unable to locate package foo\nE: Package 'bar' has no installation candidate\n": "no mirror has the package foo, bar; correct its name",
-		"W: Failed to fetch http://m/x  Could not resolve 'm'\nE: Unable to locate package foo\n": "packages cannot be downloaded: W: Failed to fetch http://m/x  Could not resolve 'm'; " +
+		"E: Unable to locate package foo\nE: Package 'bar' has no installation candidate\n": "" +
+			"no mirror has the package foo, bar; correct its name",
+		"W: Failed to fetch http://m/x  Could not resolve 'm'\nE: Unable to locate package foo\n": "" +
+			"packages cannot be downloaded: W: Failed to fetch http://m/x  Could not resolve 'm'; " +
 			"check the network, or copy the image from another host (roboconf image save, load)",
-		"dpkg: error processing archive x\ntar: No space left on device\n": "dpkg: error processing archive x; tar: No space left on device",
+		"dpkg: error processing archive x\ntar: No space left on device\n": "" +
+			"dpkg: error processing archive x; tar: No space left on device",
 		"Done.\n": "exit code 100",
 	} {
 		var a aptReader
@@ -60,8 +66,11 @@ func TestWhatAptSays(t *testing.T) {
 	}
 	var said []string
 	a := aptReader{progress: func(text i18n.Text) { said = append(said, text.String()) }}
-	_, _ = a.Write([]byte("Need to get 2,389 kB of archives.\ndlstatus:1:20.4:Retrieving\ndlstatus:1:21.4:Retrieving\npmstatus:jq:40.0:Unpacking jq\n"))
-	if want := []string{"need to get 2,389 kB", "downloading packages: 20 %", "installing packages: 40 %"}; !slices.Equal(said, want) {
+	_, _ = a.Write([]byte("Need to get 2,389 kB of archives.\ndlstatus:1:20.4:Retrieving\ndlstatus:1:21.4:Retrieving\n" +
+		"pmstatus:jq:40.0:Unpacking jq\n"))
+	if want := []string{
+		"need to get 2,389 kB", "downloading packages: 20 %", "installing packages: 40 %",
+	}; !slices.Equal(said, want) {
 		t.Errorf("%q", said)
 	}
 }

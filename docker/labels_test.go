@@ -15,7 +15,10 @@ func TestOnlyOwnThingsAreListedAndRemoved(t *testing.T) {
 	type object = map[string]any
 	containers, volumes := []object{}, []object{{"Name": "of-the-user"}}
 	for _, domain := range []string{"production", "staging"} {
-		containers = append(containers, object{"Id": domain, "Labels": target.Key{Domain: domain, App: "a", Scope: "/vm"}.Labels()})
+		containers = append(containers, object{
+			"Id":     domain,
+			"Labels": target.Key{Domain: domain, App: "a", Scope: "/vm"}.Labels(),
+		})
 		volumes = append(volumes, object{"Name": domain, "Labels": object{labelData: domain}})
 	}
 	answers := map[string]any{
@@ -39,7 +42,8 @@ func TestOnlyOwnThingsAreListedAndRemoved(t *testing.T) {
 	})
 	h := NewHandler(Discovery{}, nil)
 	h.engines[e.Host()] = e
-	if list, err := h.List(t.Context(), map[string]string{keyEndpoint: e.Host()}, "staging"); err != nil || len(list) != 1 || list[0].ID != "staging" {
+	if list, err := h.List(t.Context(), map[string]string{keyEndpoint: e.Host()}, "staging"); err != nil ||
+		len(list) != 1 || list[0].ID != "staging" {
 		t.Errorf("machines: %+v, %v", list, err)
 	}
 	if list, err := e.Volumes(t.Context(), "staging"); err != nil || len(list) != 1 || list[0].Name != "staging" {

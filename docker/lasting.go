@@ -15,6 +15,9 @@ func makeLasting(host *container.HostConfig) {
 		host.RestartPolicy.Name = container.RestartPolicyUnlessStopped
 	}
 	if host.LogConfig.Type == "" && len(host.LogConfig.Config) == 0 {
-		host.LogConfig = container.LogConfig{Type: "json-file", Config: map[string]string{"max-size": "10m", "max-file": "3"}}
+		host.LogConfig = container.LogConfig{
+			Type:   "json-file",
+			Config: map[string]string{"max-size": "10m", "max-file": "3"},
+		}
 	}
 }

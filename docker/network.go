@@ -86,7 +86,10 @@ func (e *Engine) createNetwork(ctx context.Context, name, deployment string) err
 // tryNetwork creates the network twice. The first time the engine chooses a free subnet. The second time that
 // subnet is given explicitly, because the engine accepts fixed addresses only then.
 func (e *Engine) tryNetwork(ctx context.Context, name, deployment string) error {
-	o := client.NetworkCreateOptions{Driver: "bridge", Labels: map[string]string{LabelDeployment: deployment, LabelRole: "network"}}
+	o := client.NetworkCreateOptions{
+		Driver: "bridge",
+		Labels: map[string]string{LabelDeployment: deployment, LabelRole: "network"},
+	}
 	free, err := e.api.NetworkCreate(ctx, name, o)
 	if err != nil {
 		return err
@@ -185,7 +188,9 @@ func (e *Engine) Apart(ctx context.Context, n Network) (i18n.Text, error) {
 	if err != nil {
 		return "", i18n.Errorf("listen on the gateway of the network %s: %w", n.Name, err)
 	}
-	if w.apart() == "" { // another interface of this host may have the gateway's address, so the engine is asked for its type, which takes Podman a second
+	// another interface of this host may have the gateway's address, so the engine is asked for its type, which takes
+	// Podman a second
+	if w.apart() == "" {
 		if w.podman, w.rootless, err = e.kind(ctx); err != nil {
 			return "", failureOf("ask how containers reach this host", err)
 		}
@@ -196,7 +201,8 @@ func (e *Engine) Apart(ctx context.Context, n Network) (i18n.Text, error) {
 // kind returns the type of an engine.
 func (e *Engine) kind(ctx context.Context) (podman, rootless bool, err error) {
 	version, err := e.api.ServerVersion(ctx, client.ServerVersionOptions{})
-	if err != nil || slices.ContainsFunc(version.Components, func(c system.ComponentVersion) bool { return c.Name == "Podman Engine" }) {
+	if err != nil || slices.ContainsFunc(version.Components,
+		func(c system.ComponentVersion) bool { return c.Name == "Podman Engine" }) {
 		return err == nil, false, err
 	}
 	info, err := e.api.Info(ctx, client.InfoOptions{})

@@ -18,11 +18,24 @@ func TestOptions(t *testing.T) {
 		{"tmpfs", "/run", `"Tmpfs":{"/run":""}`},
 		{"tmpfs", "/run:size=64m,mode=755, /tmp", `"Tmpfs":{"/run":"size=64m,mode=755","/tmp":""}`},
 		{"tmpfs", "size=64m", ""},
-		{"sysctls", "net.core.somaxconn=1024, kernel.msgmax=1", `"Sysctls":{"kernel.msgmax":"1","net.core.somaxconn":"1024"}`},
+		{
+			"sysctls",
+			"net.core.somaxconn=1024, kernel.msgmax=1",
+			`"Sysctls":{"kernel.msgmax":"1","net.core.somaxconn":"1024"}`,
+		},
 		{"sysctls", "net", ""},
-		{"devices", "/dev/fuse, /dev/a:/dev/b:r", `"Devices":[{"PathOnHost":"/dev/fuse","PathInContainer":"/dev/fuse","CgroupPermissions":"rwm"},{"PathOnHost":"/dev/a","PathInContainer":"/dev/b","CgroupPermissions":"r"}]`},
+		{
+			"devices",
+			"/dev/fuse, /dev/a:/dev/b:r",
+			`"Devices":[{"PathOnHost":"/dev/fuse","PathInContainer":"/dev/fuse","CgroupPermissions":"rwm"},` +
+				`{"PathOnHost":"/dev/a","PathInContainer":"/dev/b","CgroupPermissions":"r"}]`,
+		},
 		{"devices", "fuse", ""},
-		{"ulimits", "nofile=1024:2048, core=0", `"Ulimits":[{"Name":"nofile","Hard":2048,"Soft":1024},{"Name":"core","Hard":0,"Soft":0}]`},
+		{
+			"ulimits",
+			"nofile=1024:2048, core=0",
+			`"Ulimits":[{"Name":"nofile","Hard":2048,"Soft":1024},{"Name":"core","Hard":0,"Soft":0}]`,
+		},
 		{"ulimits", "nofile", ""},
 		{"dns", "9.9.9.9", `"Dns":["9.9.9.9"]`},
 		{"dns", "quad9", ""},
@@ -74,13 +87,24 @@ func TestOptionsAreThoseOfTheEngine(t *testing.T) {
 
 func TestVolumes(t *testing.T) {
 	for text, want := range map[string]kept{
-		"data:/var/lib/mysql": {"data", "/var/lib/mysql"}, "/host:/x": {}, "data": {}, "data:relative": {}, "data:/": {}, "data:/a/../b": {}, "data:/a:ro": {},
+		"data:/var/lib/mysql": {"data", "/var/lib/mysql"},
+		"/host:/x":            {},
+		"data":                {},
+		"data:relative":       {},
+		"data:/":              {},
+		"data:/a/../b":        {},
+		"data:/a:ro":          {},
 	} {
 		if got, err := keep(text); got != want || (err == nil) != (want != kept{}) {
 			t.Errorf("%s: %+v, %v", text, got, err)
 		}
 	}
-	one, again := target.Key{Domain: "d", App: "a", Scope: "/vm", Gen: 1}, target.Key{Domain: "d", App: "a", Scope: "/vm", Gen: 2}
+	one, again := target.Key{
+		Domain: "d",
+		App:    "a",
+		Scope:  "/vm",
+		Gen:    1,
+	}, target.Key{Domain: "d", App: "a", Scope: "/vm", Gen: 2}
 	other := target.Key{Domain: "d", App: "a", Scope: "/vm2", Gen: 1}
 	k := kept{"data", "/x"}
 	if k.volume(one) != k.volume(again) || k.volume(one) == k.volume(other) {

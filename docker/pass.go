@@ -39,7 +39,12 @@ func (e *Engine) Images(ctx context.Context) ([]Made, error) {
 				continue // replaced by a newer image with the same tag
 			}
 			packages := strings.FieldsFunc(i.Labels[LabelPackages], func(r rune) bool { return r == ',' })
-			list = append(list, Made{Tag: tag, Packages: packages, Bytes: i.Size, Created: time.Unix(i.Created, 0).UTC()})
+			list = append(list, Made{
+				Tag:      tag,
+				Packages: packages,
+				Bytes:    i.Size,
+				Created:  time.Unix(i.Created, 0).UTC(),
+			})
 		}
 	}
 	slices.SortFunc(list, func(x, y Made) int { return strings.Compare(x.Tag, y.Tag) })

@@ -30,7 +30,8 @@ func (e *Engine) RunningMachines(ctx context.Context, domain, app string) (list 
 	with := client.Filters{}.Add("label", target.LabelDomain+"="+domain)
 	found, err := e.api.ContainerList(ctx, client.ContainerListOptions{Filters: with})
 	for _, c := range found.Items {
-		if k, ours := target.KeyOf(c.Labels); ours && k.Domain == domain && k.App == app && c.State == container.StateRunning {
+		if k, ours := target.KeyOf(c.Labels); ours && k.Domain == domain &&
+			k.App == app && c.State == container.StateRunning {
 			list = append(list, RunningMachine{Path: k.Scope, Container: c.ID, Image: c.ImageID})
 		}
 	}
@@ -82,7 +83,9 @@ func (p *pipe) refused(flag string) bool { return strings.Contains(p.problem, fl
 
 // Patched reports whether a container has got files that no Reset has undone. It need not run.
 func (e *Engine) Patched(ctx context.Context, id string) (bool, error) {
-	_, err := e.api.ContainerStatPath(ctx, id, client.ContainerStatPathOptions{Path: path.Join(patch.Dir, patch.Marker)})
+	_, err := e.api.ContainerStatPath(ctx, id, client.ContainerStatPathOptions{
+		Path: path.Join(patch.Dir, patch.Marker),
+	})
 	return err == nil, ignoreAbsent(err)
 }
 

@@ -70,7 +70,8 @@ func TestStartingMachineIsNotAnotherProgram(t *testing.T) {
 			_, _ = io.WriteString(w, answer)
 		})
 
-		choices, err := handlerWith(t, e).ChoosePorts(t.Context(), "d", "shop", func(host hostport.Host) []hostport.Choice {
+		choices, err := handlerWith(t,
+			e).ChoosePorts(t.Context(), "d", "shop", func(host hostport.Host) []hostport.Choice {
 			for i := range host.Holders {
 				host.Holders[i].Leaves = true
 			}
@@ -123,7 +124,8 @@ func TestReadDataThroughTheMachineThatHasTheVolume(t *testing.T) {
 		case strings.HasSuffix(r.URL.Path, "/volumes/"+volume):
 			_, _ = io.WriteString(w, "{}")
 		case strings.HasSuffix(r.URL.Path, "/containers/json"):
-			fmt.Fprintf(w, `[{"Id":"db","State":"exited","Mounts":[{"Type":"volume","Name":%q,"Destination":"/old"}]}]`, volume)
+			fmt.Fprintf(w, `[{"Id":"db","State":"exited","Mounts":[{"Type":"volume","Name":%q,"Destination":"/old"}]}]`,
+				volume)
 		case strings.HasSuffix(r.URL.Path, "/containers/db/archive") && r.URL.Query().Get("path") == "/old/PG_VERSION":
 			w.Header().Set("X-Docker-Container-Path-Stat", base64.StdEncoding.EncodeToString([]byte("{}")))
 			archive := tar.NewWriter(w)

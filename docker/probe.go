@@ -125,7 +125,11 @@ func (e *Engine) Sees(ctx context.Context, path, image string) (bool, error) {
 		return near(e.host), nil
 	}
 	made, err := e.createContainer(ctx, client.ContainerCreateOptions{
-		Config: &container.Config{Image: image, Entrypoint: []string{"none"}, Labels: map[string]string{LabelRole: "probe"}},
+		Config: &container.Config{
+			Image:      image,
+			Entrypoint: []string{"none"},
+			Labels:     map[string]string{LabelRole: "probe"},
+		},
 		HostConfig: &container.HostConfig{
 			Mounts: []mount.Mount{{Type: mount.TypeBind, Source: path, Target: imageAgentFolder, ReadOnly: true}},
 		},

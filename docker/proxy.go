@@ -87,9 +87,15 @@ func (p *Proxy) create(ctx context.Context, script string, progress Progress) er
 			NetworkMode: "host", ReadonlyRootfs: true, Tmpfs: map[string]string{"/run": ""},
 			CapDrop: []string{"ALL"}, CapAdd: []string{"NET_BIND_SERVICE"}, SecurityOpt: []string{"no-new-privileges"},
 			RestartPolicy: container.RestartPolicy{Name: container.RestartPolicyUnlessStopped},
-			LogConfig:     container.LogConfig{Type: "json-file", Config: map[string]string{"max-size": "5m", "max-file": "2"}},
+			LogConfig: container.LogConfig{
+				Type:   "json-file",
+				Config: map[string]string{"max-size": "5m", "max-file": "2"},
+			},
 			Mounts: []mount.Mount{{
-				Type: mount.TypeVolume, Source: ProxyName, Target: SidecarDir, VolumeOptions: &mount.VolumeOptions{Labels: labels},
+				Type:          mount.TypeVolume,
+				Source:        ProxyName,
+				Target:        SidecarDir,
+				VolumeOptions: &mount.VolumeOptions{Labels: labels},
 			}},
 		},
 	})
@@ -99,7 +105,8 @@ func (p *Proxy) create(ctx context.Context, script string, progress Progress) er
 // Run runs a script of the shell in the volume, and returns its output. After another exit code than 0, the error has
 // the last line of that.
 func (p *Proxy) Run(ctx context.Context, script, input string, args ...string) (out string, exit int, err error) {
-	out, err = p.engine.exec(ctx, cmp.Or(p.id, ProxyName), input, append([]string{"sh", "-ec", script, "sh"}, args...)...)
+	out, err = p.engine.exec(ctx, cmp.Or(p.id, ProxyName), input,
+		append([]string{"sh", "-ec", script, "sh"}, args...)...)
 	code, failed := errors.AsType[exitError](err)
 	if text := strings.TrimSpace(out); failed && text != "" {
 		err = errors.New(text[strings.LastIndexByte(text, '\n')+1:])

@@ -19,16 +19,21 @@ import (
 
 // RabbitImage returns the image for a RabbitMQ container.
 func RabbitImage() Image {
-	return Image{Tag: "roboconf/rabbitmq:latest", Pull: "rabbitmq:4-management", Packages: []string{"bash", "rabbitmq-server"}}
+	return Image{
+		Tag:      "roboconf/rabbitmq:latest",
+		Pull:     "rabbitmq:4-management",
+		Packages: []string{"bash", "rabbitmq-server"},
+	}
 }
 
 // RabbitOptions configures a RabbitMQ container.
 type RabbitOptions struct {
-	Deployment     string         // deployment that it belongs to; part of the container's name
-	User, Password string         // the only account; the default one is not created
-	Image          Image          // RabbitImage when zero
-	Bind           netip.AddrPort // address of this host to listen on; loopback when zero, a free port when the port is 0
-	Progress       Progress
+	Deployment     string // deployment that it belongs to; part of the container's name
+	User, Password string // the only account; the default one is not created
+	Image          Image  // RabbitImage when zero
+	// address of this host to listen on; loopback when zero, a free port when the port is 0
+	Bind     netip.AddrPort
+	Progress Progress
 }
 
 // Rabbit is a RabbitMQ in a container.
@@ -84,14 +89,17 @@ func (e *Engine) RunRabbit(ctx context.Context, o RabbitOptions) (*Rabbit, error
 		return nil, errors.Join(i18n.Errorf("start the container %s: %w", name, err), undo(context.WithoutCancel(ctx)))
 	}
 	if err := r.await(ctx); err != nil {
-		return nil, errors.Join(i18n.Errorf("wait for RabbitMQ in the container %s: %w", name, err), undo(context.WithoutCancel(ctx)))
+		return nil, errors.Join(i18n.Errorf("wait for RabbitMQ in the container %s: %w", name, err),
+			undo(context.WithoutCancel(ctx)))
 	}
 	return r, nil
 }
 
 // createRabbit creates the container, or returns the existing one if it belongs to the deployment. made reports
 // whether it is new.
-func (e *Engine) createRabbit(ctx context.Context, name, tag string, o RabbitOptions) (id, address string, made bool, err error) {
+func (e *Engine) createRabbit(
+	ctx context.Context, name, tag string, o RabbitOptions,
+) (id, address string, made bool, err error) {
 	port, _ := network.PortFrom(amqpPort, network.TCP)
 	if there, err := e.api.ContainerInspect(ctx, name, client.ContainerInspectOptions{}); err == nil {
 		if there.Container.Config.Labels[LabelDeployment] != o.Deployment {
@@ -116,7 +124,8 @@ func (e *Engine) createRabbit(ctx context.Context, name, tag string, o RabbitOpt
 			Labels:       map[string]string{LabelDeployment: o.Deployment, LabelRole: "broker"},
 		},
 		HostConfig: &container.HostConfig{
-			PortBindings: network.PortMap{port: {{HostIP: o.Bind.Addr(), HostPort: strconv.Itoa(int(o.Bind.Port()))}}}, // the same port after a restart
+			// the same port after a restart
+			PortBindings: network.PortMap{port: {{HostIP: o.Bind.Addr(), HostPort: strconv.Itoa(int(o.Bind.Port()))}}},
 			Init:         new(true),
 		},
 	})
@@ -190,7 +199,11 @@ func checkGreeting(ctx context.Context, address string) error {
 
 // lastOutput returns the last lines that the container printed.
 func (r *Rabbit) lastOutput(ctx context.Context) string {
-	logs, err := r.engine.api.ContainerLogs(ctx, r.id, client.ContainerLogsOptions{ShowStdout: true, ShowStderr: true, Tail: "20"})
+	logs, err := r.engine.api.ContainerLogs(ctx, r.id, client.ContainerLogsOptions{
+		ShowStdout: true,
+		ShowStderr: true,
+		Tail:       "20",
+	})
 	if err != nil {
 		return err.Error()
 	}

@@ -14,16 +14,20 @@ import (
 // the container access to files, devices, processes or networks of the engine's host. The names are those of
 // container.HostConfig.
 var contained = []string{
-	"autoremove", "blkioweight", "capdrop", "consolesize", "cpucount", "cpupercent", "cpuperiod", "cpuquota", "cpurealtimeperiod", "cpurealtimeruntime",
-	"cpusetcpus", "cpusetmems", "cpushares", "dns", "dnsoptions", "dnssearch", "extrahosts", "groupadd", "init", "iomaximumbandwidth", "iomaximumiops",
-	"kernelmemory", "kernelmemorytcp", "memory", "memoryreservation", "memoryswap", "memoryswappiness", "nanocpus", "oomkilldisable", "oomscoreadj",
+	"autoremove", "blkioweight", "capdrop", "consolesize", "cpucount", "cpupercent",
+	"cpuperiod", "cpuquota", "cpurealtimeperiod", "cpurealtimeruntime",
+	"cpusetcpus", "cpusetmems", "cpushares", "dns", "dnsoptions", "dnssearch",
+	"extrahosts", "groupadd", "init", "iomaximumbandwidth", "iomaximumiops",
+	"kernelmemory", "kernelmemorytcp", "memory", "memoryreservation", "memoryswap",
+	"memoryswappiness", "nanocpus", "oomkilldisable", "oomscoreadj",
 	"pidslimit", "readonlyrootfs", "restartpolicy", "shmsize", "storageopt", "sysctls", "tmpfs", "ulimits", "umask",
 }
 
 // ownCapabilities lists the capabilities that affect only the container itself: those that every container gets by
 // default, and some for its network, memory and process priorities (capabilities(7)).
 var ownCapabilities = []string{
-	"AUDIT_WRITE", "CHOWN", "DAC_OVERRIDE", "FOWNER", "FSETID", "KILL", "MKNOD", "NET_BIND_SERVICE", "NET_RAW", "SETFCAP", "SETGID", "SETPCAP", "SETUID",
+	"AUDIT_WRITE", "CHOWN", "DAC_OVERRIDE", "FOWNER", "FSETID", "KILL", "MKNOD",
+	"NET_BIND_SERVICE", "NET_RAW", "SETFCAP", "SETGID", "SETPCAP", "SETUID",
 	"SYS_CHROOT", "NET_ADMIN", "IPC_LOCK", "SYS_NICE",
 }
 
@@ -39,7 +43,9 @@ func OpensHost(key, value string) bool {
 	}
 	name = targetkeys.OptionName(name)
 	if name == "securityopt" {
-		return slices.ContainsFunc(strings.Split(value, ","), func(o string) bool { return !restriction.MatchString(strings.TrimSpace(o)) })
+		return slices.ContainsFunc(strings.Split(value, ","), func(o string) bool {
+			return !restriction.MatchString(strings.TrimSpace(o))
+		})
 	}
 	if name == "capadd" {
 		return slices.ContainsFunc(strings.Split(value, ","), func(c string) bool {
@@ -48,7 +54,8 @@ func OpensHost(key, value string) bool {
 		})
 	}
 	var o container.HostConfig
-	if setOption(&o, name, value) == nil && (name == "privileged" && !o.Privileged || name == "publishallports" && !o.PublishAllPorts) {
+	if setOption(&o, name, value) == nil &&
+		(name == "privileged" && !o.Privileged || name == "publishallports" && !o.PublishAllPorts) {
 		return false
 	}
 	return !slices.Contains(contained, name)

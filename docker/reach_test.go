@@ -36,8 +36,13 @@ func TestOpensHost(t *testing.T) {
 // A model names packages. It cannot pass options to the program that installs them.
 func TestPackagesAreNames(t *testing.T) {
 	for packages, fine := range map[string]bool{
-		"python3, libstdc++6, g++": true, "redis-server=5:7.0.15-1~deb12u1": true, "libc6:amd64, vim/bookworm-backports": true,
-		"-oDPkg::Pre-Invoke::=id": false, "jq, --reinstall": false, "a b": false, "$(id)": false,
+		"python3, libstdc++6, g++":            true,
+		"redis-server=5:7.0.15-1~deb12u1":     true,
+		"libc6:amd64, vim/bookworm-backports": true,
+		"-oDPkg::Pre-Invoke::=id":             false,
+		"jq, --reinstall":                     false,
+		"a b":                                 false,
+		"$(id)":                               false,
 	} {
 		if found := new(Handler).Check(map[string]string{keyPackages: packages}); (len(found) == 0) != fine {
 			t.Errorf("%s: %v", packages, found)

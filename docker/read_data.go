@@ -157,7 +157,11 @@ func (e *Engine) readUnmounted(ctx context.Context, name string, holder mount.Mo
 	}
 
 	made, err := e.createContainer(ctx, client.ContainerCreateOptions{
-		Config:     &container.Config{Image: name, Entrypoint: []string{"none"}, Labels: map[string]string{LabelRole: "probe"}},
+		Config: &container.Config{
+			Image:      name,
+			Entrypoint: []string{"none"},
+			Labels:     map[string]string{LabelRole: "probe"},
+		},
 		HostConfig: &container.HostConfig{NetworkMode: "none", Mounts: []mount.Mount{holder}},
 	})
 	if err != nil {

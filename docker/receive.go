@@ -75,7 +75,8 @@ func (e *Engine) checkSpace(ctx context.Context, size int64) error {
 	info, err := e.api.Info(ctx, client.InfoOptions{})
 	needed := uint64(2*size + diskReserve)
 	if free, known := disk.Free(info.Info.DockerRootDir); known && free < needed {
-		return i18n.Errorf("%w: %s has %d MB free, and needs %d MB", ErrNoSpace, info.Info.DockerRootDir, free>>20, needed>>20)
+		return i18n.Errorf("%w: %s has %d MB free, and needs %d MB",
+			ErrNoSpace, info.Info.DockerRootDir, free>>20, needed>>20)
 	}
 	return err
 }

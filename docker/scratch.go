@@ -9,7 +9,8 @@ import (
 	"github.com/moby/moby/client"
 )
 
-// Scratch is a container in which scripts run, with the folder and the variables of its image. It ends with this process.
+// Scratch is a container in which scripts run, with the folder and the variables of its image. It ends with this
+// process.
 type Scratch struct {
 	container *buildContainer
 	next      *execSession // the shell for the next script, because its start takes a tenth of a second; may be nil

@@ -52,7 +52,11 @@ func (e *Engine) Export(ctx context.Context, name, platform string, use func(tra
 
 // saved passes the archive of some images to a function.
 func (e *Engine) saved(
-	ctx context.Context, names []string, dir string, use func(*io.SectionReader) error, options ...client.ImageSaveOption,
+	ctx context.Context,
+	names []string,
+	dir string,
+	use func(*io.SectionReader) error,
+	options ...client.ImageSaveOption,
 ) error {
 	file, err := os.CreateTemp(dir, "roboconf-image-")
 	if err != nil {

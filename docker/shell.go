@@ -64,7 +64,8 @@ func (e *Engine) Shell(ctx context.Context, id string, t Terminal, command []str
 	note := fmt.Sprintf("/dev/shm/.roboconf-shell-%d", time.Now().UnixNano()) // every container can write there
 	o := client.ExecCreateOptions{
 		WorkingDir: dir,
-		Env:        append(env, "TERM=xterm-256color"), Cmd: append([]string{"sh", "-c", shellRun, "sh", note}, command...),
+		Env:        append(env, "TERM=xterm-256color"),
+		Cmd:        append([]string{"sh", "-c", shellRun, "sh", note}, command...),
 	}
 	defer func() { // it has usually ended already
 		last, cancel := context.WithTimeout(context.WithoutCancel(ctx), connectTimeout)
@@ -130,7 +131,8 @@ func (e *Engine) shellStart(ctx context.Context, id string) (dir string, env []s
 func (e *Engine) follow(ctx context.Context, id string, t Terminal, ended <-chan struct{}) {
 	for {
 		width, height := t.Size()
-		_, _ = e.api.ExecResize(ctx, id, client.ExecResizeOptions{Width: uint(width), Height: uint(height)}) // a wrong size is not worth an error
+		// a wrong size is not worth an error
+		_, _ = e.api.ExecResize(ctx, id, client.ExecResizeOptions{Width: uint(width), Height: uint(height)})
 		select {
 		case <-t.Resized:
 		case <-ended:

@@ -78,7 +78,9 @@ func (e *Engine) runSidecar(ctx context.Context, name string, o SidecarOptions) 
 	case err != nil:
 	case there.Container.Config.Labels[LabelDeployment] != o.Deployment:
 		err = i18n.Errorf("a container with that name exists that does not belong to this deployment; remove or rename it")
-	case there.Container.Config.Labels[labelProgram] != alone.sum, there.Container.State.Status == container.StateCreated: // the latter never ran
+	case there.Container.Config.Labels[labelProgram] != alone.sum,
+		there.Container.State.Status == container.StateCreated:
+		// the latter never ran
 		if err = e.remove(ctx, there.Container.ID); err == nil || absent(err) {
 			err = b.create(ctx, alone, n.Name, o)
 		}
@@ -95,7 +97,8 @@ func (b *Sidecar) create(ctx context.Context, p static, in string, o SidecarOpti
 	labels := map[string]string{LabelDeployment: o.Deployment, LabelRole: "broker", labelProgram: p.sum}
 	image := Image{Tag: besideImage(o.Deployment)}
 	changes := []string{"LABEL " + LabelDeployment + "=" + o.Deployment, "LABEL " + LabelRole + "=broker"}
-	if err := b.engine.importImage(ctx, image, changes, func(to io.Writer) error { return lone(to, p.file) }); err != nil {
+	if err := b.engine.importImage(ctx, image, changes,
+		func(to io.Writer) error { return lone(to, p.file) }); err != nil {
 		return err
 	}
 	if _, err := b.engine.api.VolumeCreate(ctx, client.VolumeCreateOptions{Name: b.Name, Labels: labels}); err != nil {
@@ -107,9 +110,15 @@ func (b *Sidecar) create(ctx context.Context, p static, in string, o SidecarOpti
 			Image: image.Tag, Labels: labels, Entrypoint: append([]string{b.program}, o.Program[1:]...),
 		},
 		HostConfig: &container.HostConfig{
-			NetworkMode: container.NetworkMode(in), ReadonlyRootfs: true, CapDrop: []string{"ALL"}, SecurityOpt: []string{"no-new-privileges"},
-			Mounts:        []mount.Mount{{Type: mount.TypeVolume, Source: b.Name, Target: SidecarDir}},
-			RestartPolicy: container.RestartPolicy{Name: container.RestartPolicyOnFailure, MaximumRetryCount: restarts},
+			NetworkMode:    container.NetworkMode(in),
+			ReadonlyRootfs: true,
+			CapDrop:        []string{"ALL"},
+			SecurityOpt:    []string{"no-new-privileges"},
+			Mounts:         []mount.Mount{{Type: mount.TypeVolume, Source: b.Name, Target: SidecarDir}},
+			RestartPolicy: container.RestartPolicy{
+				Name:              container.RestartPolicyOnFailure,
+				MaximumRetryCount: restarts,
+			},
 		},
 		NetworkingConfig: &network.NetworkingConfig{EndpointsConfig: map[string]*network.EndpointSettings{
 			in: {IPAMConfig: &network.EndpointIPAMConfig{IPv4Address: b.Address}},

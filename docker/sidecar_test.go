@@ -28,7 +28,11 @@ func TestWhichContainersReachThisHost(t *testing.T) {
 
 func TestTheLastAddressOfASubnet(t *testing.T) {
 	for subnet, want := range map[string]string{
-		"172.18.0.0/16": "172.18.255.254", "10.89.0.0/24": "10.89.0.254", "10.89.4.7/24": "10.89.4.254", "192.168.1.16/30": "192.168.1.18", "172.16.0.0/12": "172.31.255.254",
+		"172.18.0.0/16":   "172.18.255.254",
+		"10.89.0.0/24":    "10.89.0.254",
+		"10.89.4.7/24":    "10.89.4.254",
+		"192.168.1.16/30": "192.168.1.18",
+		"172.16.0.0/12":   "172.31.255.254",
 	} {
 		if got := last(netip.MustParsePrefix(subnet)); got.String() != want {
 			t.Errorf("%s: %s, want %s", subnet, got, want)
@@ -40,7 +44,8 @@ func TestAnEngineWithoutInit(t *testing.T) {
 	if lacksInit(nil) || lacksInit(errors.New("no such image")) {
 		t.Error("it is seen everywhere")
 	}
-	if !lacksInit(errors.New("container create: container-init binary not found on the host: stat /usr/libexec/podman/catatonit: no such file or directory")) {
+	if !lacksInit(errors.New("container create: container-init binary not found on the host: " +
+		"stat /usr/libexec/podman/catatonit: no such file or directory")) {
 		t.Error("Podman's words are not known")
 	}
 }

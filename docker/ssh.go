@@ -38,7 +38,8 @@ func sshCommand(address string) ([]string, error) {
 	}
 	command = append(command, "--", u.Hostname(), "docker")
 	if socket := strings.TrimSuffix(u.Path, "/"); socket != "" {
-		command = append(command, "--host", "'unix://"+strings.ReplaceAll(socket, "'", `'\''`)+"'") // the remote shell parses it
+		// the remote shell parses it
+		command = append(command, "--host", "'unix://"+strings.ReplaceAll(socket, "'", `'\''`)+"'")
 	}
 	return append(command, "system", "dial-stdio"), nil
 }

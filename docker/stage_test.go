@@ -43,7 +43,11 @@ func TestABackupHasDataThatWait(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for state, want := range map[container.ContainerState]int{"": 1, container.StateCreated: 1, container.StateExited: 0} {
+	for state, want := range map[container.ContainerState]int{
+		"":                     1,
+		container.StateCreated: 1,
+		container.StateExited:  0,
+	} {
 		var c collection
 		var machines []inspected
 		if state != "" {

@@ -176,7 +176,12 @@ func (e *Engine) mounts(ctx context.Context, k target.Key, owner Owner, volumes 
 			if err := e.createHostFolder(ctx, v.Source); err != nil {
 				return nil, invalid(err)
 			}
-			list = append(list, mount.Mount{Type: mount.TypeBind, Source: v.Source, Target: v.Target, ReadOnly: v.ReadOnly})
+			list = append(list, mount.Mount{
+				Type:     mount.TypeBind,
+				Source:   v.Source,
+				Target:   v.Target,
+				ReadOnly: v.ReadOnly,
+			})
 			continue
 		}
 

@@ -119,7 +119,9 @@ func (e *Engine) fillVolume(ctx context.Context, from, to string, labels map[str
 	}
 
 	noFiles := func(w io.Writer) error { return tar.NewWriter(w).Close() }
-	if err := e.importImage(ctx, Image{Tag: copyImage(to)}, []string{"LABEL " + LabelRole + "=" + roleCopy}, noFiles); err != nil {
+	if err := e.importImage(ctx, Image{Tag: copyImage(to)}, []string{
+		"LABEL " + LabelRole + "=" + roleCopy,
+	}, noFiles); err != nil {
 		return err
 	}
 	for name, volume := range map[string]string{copyReader(to): from, copyWriter(to): to} {
@@ -136,7 +138,9 @@ func (e *Engine) fillVolume(ctx context.Context, from, to string, labels map[str
 		}
 	}
 
-	archive, err := e.api.CopyFromContainer(ctx, copyReader(to), client.CopyFromContainerOptions{SourcePath: copyFolder})
+	archive, err := e.api.CopyFromContainer(ctx, copyReader(to), client.CopyFromContainerOptions{
+		SourcePath: copyFolder,
+	})
 	if err != nil {
 		return err
 	}

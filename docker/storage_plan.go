@@ -139,7 +139,9 @@ func projectOf(source string) string {
 }
 
 func (in inventory) sortedVolumes() []volume.Volume {
-	return slices.SortedFunc(maps.Values(in.volumes), func(a, b volume.Volume) int { return cmp.Compare(a.Name, b.Name) })
+	return slices.SortedFunc(maps.Values(in.volumes), func(a, b volume.Volume) int {
+		return cmp.Compare(a.Name, b.Name)
+	})
 }
 
 // nameOf returns the name of the volume that the machine gets for a storage.
@@ -259,7 +261,9 @@ func (in inventory) addWrittenFiles(plan *target.VolumePlan) {
 	}
 
 	// The volume ends when a machine starts, so only the lack of other volumes tells that the deployment is new.
-	hasData := slices.ContainsFunc(plan.Wanted, func(w target.WantedVolume) bool { return w.Existing != nil && !w.Fixed })
+	hasData := slices.ContainsFunc(plan.Wanted, func(w target.WantedVolume) bool {
+		return w.Existing != nil && !w.Fixed
+	})
 	if former := in.formerOfMove(s); former != nil && !hasData {
 		plan.Wanted = append(plan.Wanted, target.WantedVolume{Name: s.ownName(), Former: former, Transient: true})
 	}

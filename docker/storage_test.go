@@ -51,7 +51,9 @@ func (f *volumeEngine) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case route == "containers/json":
 		answer(f.containers)
 	case route == "containers/always/json":
-		answer(container.InspectResponse{HostConfig: &container.HostConfig{RestartPolicy: container.RestartPolicy{Name: "always"}}})
+		answer(container.InspectResponse{
+			HostConfig: &container.HostConfig{RestartPolicy: container.RestartPolicy{Name: "always"}},
+		})
 	case route == "containers/starting/json":
 		answer(container.InspectResponse{State: &container.State{Status: container.StateRunning}})
 	case route == "containers/create", route == "images/create":
@@ -78,7 +80,12 @@ func (f *volumeEngine) create(body io.Reader) volume.Volume {
 		return f.volumes[at]
 	}
 
-	f.volumes = append(f.volumes, volume.Volume{Name: q.Name, Driver: q.Driver, Options: q.DriverOpts, Labels: q.Labels})
+	f.volumes = append(f.volumes, volume.Volume{
+		Name:    q.Name,
+		Driver:  q.Driver,
+		Options: q.DriverOpts,
+		Labels:  q.Labels,
+	})
 
 	return f.volumes[len(f.volumes)-1]
 }
@@ -280,24 +287,30 @@ func TestOtherWriters(t *testing.T) {
 		says    string // "" if it is no writer
 		harmful bool
 	}{
-		"Compose":               {pgdata, running(bind(pgdata), compose(s.project)), "run docker compose stop", true},
-		"Compose before a move": {pgdata, running(bind("/gone/shop/pgdata"), compose("/gone/shop")), "run docker compose stop", true},
-		"another project":       {pgdata, running(bind(pgdata), compose("/")), "docker compose -p shop stop", true},
-		"docker run":            {in("uploads"), running(bind(in("uploads")), nil), "docker stop other", true},
-		"a folder in ours":      {in("uploads"), running(bind(in("uploads/a")), nil), "docker stop other", true},
-		"a volume for it":       {pgdata, running(named("alias"), nil), "docker stop other", true},
-		"our volume":            {"rows", running(named(rows.Name), nil), "docker stop other", true},
-		"another deployment":    {pgdata, stopped("", running(bind(pgdata), machineOf("there"))), "remove that deployment", true},
-		"restart: always":       {pgdata, stopped("always", running(bind(pgdata), nil)), "when the engine restarts", false},
-		"source code":           {in("src"), running(bind(in("src")), nil), "can write", false},
-		"pages":                 {in("www"), running(bind(in("www")), machineOf("there")), "can write", false},
-		"a nested database":     {in("pg"), running(bind(in("pg")), nil), "docker stop other", true},
-		"this deployment":       {pgdata, running(bind(pgdata), machineOf(shopKey.Domain)), "", false},
-		"stopped":               {pgdata, stopped("", running(bind(pgdata), nil)), "", false},
-		"a reader":              {pgdata, running(readOnly, nil), "", false},
-		"an editor":             {pgdata, running(bind(s.project), nil), "", false},
-		"a similar name":        {pgdata, running(bind(pgdata+"2"), nil), "", false},
-		"the socket":            {"/var/run/docker.sock", running(bind("/var/run/docker.sock"), nil), "", false},
+		"Compose": {pgdata, running(bind(pgdata), compose(s.project)), "run docker compose stop", true},
+		"Compose before a move": {
+			pgdata, running(bind("/gone/shop/pgdata"), compose("/gone/shop")), "run docker compose stop", true,
+		},
+		"another project":  {pgdata, running(bind(pgdata), compose("/")), "docker compose -p shop stop", true},
+		"docker run":       {in("uploads"), running(bind(in("uploads")), nil), "docker stop other", true},
+		"a folder in ours": {in("uploads"), running(bind(in("uploads/a")), nil), "docker stop other", true},
+		"a volume for it":  {pgdata, running(named("alias"), nil), "docker stop other", true},
+		"our volume":       {"rows", running(named(rows.Name), nil), "docker stop other", true},
+		"another deployment": {
+			pgdata, stopped("", running(bind(pgdata), machineOf("there"))), "remove that deployment", true,
+		},
+		"restart: always": {
+			pgdata, stopped("always", running(bind(pgdata), nil)), "when the engine restarts", false,
+		},
+		"source code":       {in("src"), running(bind(in("src")), nil), "can write", false},
+		"pages":             {in("www"), running(bind(in("www")), machineOf("there")), "can write", false},
+		"a nested database": {in("pg"), running(bind(in("pg")), nil), "docker stop other", true},
+		"this deployment":   {pgdata, running(bind(pgdata), machineOf(shopKey.Domain)), "", false},
+		"stopped":           {pgdata, stopped("", running(bind(pgdata), nil)), "", false},
+		"a reader":          {pgdata, running(readOnly, nil), "", false},
+		"an editor":         {pgdata, running(bind(s.project), nil), "", false},
+		"a similar name":    {pgdata, running(bind(pgdata+"2"), nil), "", false},
+		"the socket":        {"/var/run/docker.sock", running(bind("/var/run/docker.sock"), nil), "", false},
 	} {
 		s.mu.Lock()
 		s.containers = []container.Summary{tt.other}
@@ -307,7 +320,8 @@ func TestOtherWriters(t *testing.T) {
 		if tt.says == "" && writers == nil {
 			continue
 		}
-		if tt.says == "" || len(writers) != 1 || writers[0].Harmful != tt.harmful || !strings.Contains(writers[0].Text.String(), tt.says) {
+		if tt.says == "" || len(writers) != 1 || writers[0].Harmful != tt.harmful ||
+			!strings.Contains(writers[0].Text.String(), tt.says) {
 			t.Errorf("%s: got %+v", name, writers)
 		}
 
@@ -364,8 +378,12 @@ func TestCopyOfAVolume(t *testing.T) {
 	}{
 		"complete":    {func(*volumeEngine) {}, "", []string{source, own.Name}},
 		"a full disk": {func(f *volumeEngine) { f.diskFull = true }, "no space left", []string{source}},
-		"a writer":    {func(f *volumeEngine) { f.containers = append(f.containers, writer) }, "still writes", []string{source}},
-		"too late":    {func(f *volumeEngine) { f.volumes = append(f.volumes, own) }, "exists already", []string{source, own.Name}},
+		"a writer": {
+			func(f *volumeEngine) { f.containers = append(f.containers, writer) }, "still writes", []string{source},
+		},
+		"too late": {
+			func(f *volumeEngine) { f.volumes = append(f.volumes, own) }, "exists already", []string{source, own.Name},
+		},
 	} {
 		s := newShop(t)
 		s.volumes = []volume.Volume{composeVolume("shop", "rows")}

@@ -139,7 +139,9 @@ func (in inventory) locate(name string, d image.VolumeDefinition) location {
 var serverAddress = regexp.MustCompile(`\baddr=[^,]*`)
 
 // writer describes a container if it writes at a location, or will do so without being asked.
-func (in inventory) writer(c container.Summary, at location, restartsAlways func(id string) bool) (target.Writer, bool) {
+func (in inventory) writer(
+	c container.Summary, at location, restartsAlways func(id string) bool,
+) (target.Writer, bool) {
 	what, isData := in.overlap(c, at)
 	if what == "" {
 		return target.Writer{}, false
@@ -163,7 +165,8 @@ func (in inventory) writer(c container.Summary, at location, restartsAlways func
 		return target.Writer{Text: i18n.Textf("the container %s can write %s too", name, what)}, true
 	case in.isOfProject(c):
 		return target.Writer{Harmful: true, Text: i18n.Textf("this project runs under Docker Compose, "+
-			"and its container %s writes %s; two writers can destroy data, so run docker compose stop first", name, what)}, true
+			"and its container %s writes %s; two writers can destroy data, so run docker compose stop first",
+			name, what)}, true
 	}
 
 	return target.Writer{Harmful: true, Text: i18n.Textf("the container %s writes %s; two writers can destroy data, "+
@@ -171,7 +174,8 @@ func (in inventory) writer(c container.Summary, at location, restartsAlways func
 		name, what, stopCommand(c), image.LabelSharedData)}, true
 }
 
-// overlap names what a container can write at a location; "" for nothing. Data need a single writer, unlike source code.
+// overlap names what a container can write at a location; "" for nothing. Data need a single writer, unlike source
+// code.
 func (in inventory) overlap(c container.Summary, at location) (what i18n.Text, isData bool) {
 	for _, m := range c.Mounts {
 		var theirs location
@@ -181,7 +185,8 @@ func (in inventory) overlap(c container.Summary, at location) (what i18n.Text, i
 		case m.Type == mount.TypeVolume:
 			theirs = in.locate(m.Name, image.VolumeDefinition{})
 		case m.Type == mount.TypeBind:
-			theirs = location{folder: realPath(strings.TrimPrefix(m.Source, "/host_mnt"))} // the prefix of Docker Desktop
+			// the prefix of Docker Desktop
+			theirs = location{folder: realPath(strings.TrimPrefix(m.Source, "/host_mnt"))}
 		default:
 			continue
 		}

@@ -35,8 +35,12 @@ func (s settings) asTemporaryCopy() settings {
 	s.ports, s.aliases, s.hostname = nil, nil, ""
 
 	private := snapshotFolders(s.labels)
-	s.volumes = slices.DeleteFunc(slices.Clone(s.volumes), func(v kept) bool { return slices.Contains(private, v.folder) })
-	s.mounts = slices.DeleteFunc(slices.Clone(s.mounts), func(v image.Volume) bool { return slices.Contains(private, v.Target) })
+	s.volumes = slices.DeleteFunc(slices.Clone(s.volumes), func(v kept) bool {
+		return slices.Contains(private, v.folder)
+	})
+	s.mounts = slices.DeleteFunc(slices.Clone(s.mounts), func(v image.Volume) bool {
+		return slices.Contains(private, v.Target)
+	})
 	return s
 }
 

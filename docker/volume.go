@@ -82,7 +82,8 @@ func (e *Engine) Volumes(ctx context.Context, deployment string) ([]Volume, erro
 		})
 	}
 	slices.SortFunc(list, func(x, y Volume) int {
-		return cmp.Or(strings.Compare(x.App, y.App), strings.Compare(x.Deployment, y.Deployment), strings.Compare(x.Name, y.Name))
+		return cmp.Or(strings.Compare(x.App, y.App),
+			strings.Compare(x.Deployment, y.Deployment), strings.Compare(x.Name, y.Name))
 	})
 	return list, nil
 }

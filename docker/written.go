@@ -91,8 +91,12 @@ func (c inspected) withWrittenVolume(ctx context.Context, do func(id string) err
 	name := writtenVolume.volume(c.heir())
 	_ = c.engine.remove(ctx, name) // only a crash leaves one
 	made, err := c.engine.createContainer(ctx, client.ContainerCreateOptions{
-		Name:       name,
-		Config:     &container.Config{Image: c.Image, Entrypoint: []string{"none"}, Labels: map[string]string{LabelRole: "workshop"}},
+		Name: name,
+		Config: &container.Config{
+			Image:      c.Image,
+			Entrypoint: []string{"none"},
+			Labels:     map[string]string{LabelRole: "workshop"},
+		},
 		HostConfig: &container.HostConfig{NetworkMode: "none", Mounts: mounts},
 	})
 	if err != nil {
@@ -205,14 +209,17 @@ func (h *Handler) restoreWritten(ctx context.Context, c inspected) (restored boo
 	if !c.movesFiles() || c.Config.Labels[labelSurgeOf] != "" {
 		return false, nil
 	}
-	if _, err := c.engine.api.VolumeInspect(ctx, writtenVolume.volume(c.key), client.VolumeInspectOptions{}); err != nil {
+	if _, err := c.engine.api.VolumeInspect(ctx,
+		writtenVolume.volume(c.key), client.VolumeInspectOptions{}); err != nil {
 		return false, ignoreAbsent(err)
 	}
 	h.step("restore the files of the program")
 	h.restoring.Lock()
 	defer h.restoring.Unlock()
 	return true, c.withWrittenVolume(ctx, func(id string) error {
-		got, err := c.engine.api.CopyFromContainer(ctx, id, client.CopyFromContainerOptions{SourcePath: writtenVolume.folder})
+		got, err := c.engine.api.CopyFromContainer(ctx, id, client.CopyFromContainerOptions{
+			SourcePath: writtenVolume.folder,
+		})
 		if err != nil {
 			return ignoreAbsent(err)
 		}
@@ -259,10 +266,10 @@ func (c inspected) hasEqual(ctx context.Context, head *tar.Header, archive *io.S
 }
 
 // copyNewer copies the files of an archive into a container. A file that has become a link or a part of a volume goes
-// there. The newer of two files gets the name, and the older one is kept beside it, unless the image has it. In a volume,
-// which other processes may have filled, an empty file replaces nothing. The engine answers no other request about the
-// files of a container during a copy, so the choice is first written to a file. own are the written files of the
-// container, sorted. They keep their names while it runs, because its program may have them open.
+// there. The newer of two files gets the name, and the older one is kept beside it, unless the image has it. In a
+// volume, which other processes may have filled, an empty file replaces nothing. The engine answers no other request
+// about the files of a container during a copy, so the choice is first written to a file. own are the written files of
+// the container, sorted. They keep their names while it runs, because its program may have them open.
 func (c inspected) copyNewer(ctx context.Context, saved *io.SectionReader, own []string, chosen *os.File) error {
 	archive, missing := tar.NewWriter(chosen), map[string]bool{}
 	var names []string
@@ -316,7 +323,10 @@ func (c inspected) copyNewer(ctx context.Context, saved *io.SectionReader, own [
 		_, err = chosen.Seek(0, io.SeekStart)
 	}
 	if err == nil {
-		_, err = c.engine.api.CopyToContainer(ctx, c.ID, client.CopyToContainerOptions{DestinationPath: "/", Content: io.NopCloser(chosen)})
+		_, err = c.engine.api.CopyToContainer(ctx, c.ID, client.CopyToContainerOptions{
+			DestinationPath: "/",
+			Content:         io.NopCloser(chosen),
+		})
 	}
 	return err
 }

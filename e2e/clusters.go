@@ -37,8 +37,12 @@ func swarm() (string, error) {
 
 func kubernetes() (string, error) {
 	if err := bed(map[string]string{
-		"busybox-static": "/bin/busybox", "containerd": "containerd", "containernetworking-plugins": "/usr/lib/cni/bridge",
-		"docker.io": "dockerd", "etcd-server": "etcd", "openssl": "openssl",
+		"busybox-static":              "/bin/busybox",
+		"containerd":                  "containerd",
+		"containernetworking-plugins": "/usr/lib/cni/bridge",
+		"docker.io":                   "dockerd",
+		"etcd-server":                 "etcd",
+		"openssl":                     "openssl",
 	}); err != nil {
 		return "", err
 	}
@@ -71,7 +75,8 @@ func bed(programs map[string]string) error {
 	if len(missing) > 0 {
 		return fmt.Errorf("packages are not installed (Debian: %s)", strings.Join(missing, " "))
 	}
-	if output, err := exec.Command("unshare", "--net", "--mount", "--pid", "--fork", "true").CombinedOutput(); err != nil {
+	if output, err := exec.Command("unshare", "--net", "--mount",
+		"--pid", "--fork", "true").CombinedOutput(); err != nil {
 		return fmt.Errorf("create namespaces: %w: %s", err, output)
 	}
 	_, err := engine()

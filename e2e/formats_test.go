@@ -106,7 +106,8 @@ func TestCommitsOfCompatibilityBeganTheirFormats(t *testing.T) {
 		case !slices.Contains(releasedCommits, e.commit):
 			if !m.isAddedBy(t, e.commit) {
 				t.Errorf("%s: %s did not begin version %s, because it adds no line like %s to %s; "+
-					"name another commit, or give the format a marker", e.format, e.commit, e.version, m.pattern, m.path)
+					"name another commit, or give the format a marker",
+					e.format, e.commit, e.version, m.pattern, m.path)
 			}
 		case isOwn && !m.isIn(e.commit):
 			t.Errorf("%s: %s does not have version %s", e.format, e.commit, e.version)

@@ -130,7 +130,10 @@ func ping(network, where string) error {
 	dial := func(ctx context.Context, _, _ string) (net.Conn, error) {
 		return (&net.Dialer{}).DialContext(ctx, network, where)
 	}
-	client := &http.Client{Transport: &http.Transport{DialContext: dial, DisableKeepAlives: true}, Timeout: 5 * time.Second}
+	client := &http.Client{
+		Transport: &http.Transport{DialContext: dial, DisableKeepAlives: true},
+		Timeout:   5 * time.Second,
+	}
 	answer, err := client.Get("http://engine/_ping")
 	if err != nil {
 		return fmt.Errorf("no engine answers: %w", err)
@@ -143,7 +146,8 @@ func ping(network, where string) error {
 }
 
 func rabbitmq() (string, error) {
-	installed, _ := filepath.Glob("/usr/lib/rabbitmq/lib/rabbitmq_server-*/sbin/rabbitmq-server") // the pattern is valid
+	// the pattern is valid
+	installed, _ := filepath.Glob("/usr/lib/rabbitmq/lib/rabbitmq_server-*/sbin/rabbitmq-server")
 	if len(installed) > 0 {
 		return installed[len(installed)-1], nil
 	}

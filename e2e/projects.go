@@ -26,7 +26,8 @@ func compose() (string, error) {
 
 func standIns() (string, error) {
 	const images = "busybox nginx:alpine redis:7-alpine debian:trixie-slim node:22-slim python:3.13-slim"
-	if err := exec.Command("docker", append([]string{"image", "inspect"}, strings.Fields(images)...)...).Run(); err != nil {
+	if err := exec.Command("docker", append([]string{"image", "inspect"}, strings.Fields(images)...)...).
+		Run(); err != nil {
 		return "", fmt.Errorf("the engine lacks one of %s: pull them, or run make stand-ins IMAGES=%[1]q", images)
 	}
 	return images, nil

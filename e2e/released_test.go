@@ -36,7 +36,8 @@ func TestCommitsOfCompatibilityAreInTheHistory(t *testing.T) {
 	}
 	slices.Sort(commits)
 	for _, commit := range slices.Compact(commits) {
-		if output, err := exec.Command("git", "merge-base", "--is-ancestor", commit, "HEAD").CombinedOutput(); err != nil {
+		if output, err := exec.Command("git", "merge-base", "--is-ancestor", commit, "HEAD").
+			CombinedOutput(); err != nil {
 			t.Errorf("%s is not in the history: %v\n%s", commit, err, output)
 		}
 	}

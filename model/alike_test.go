@@ -8,7 +8,11 @@ import (
 
 func TestAlike(t *testing.T) {
 	facet := &model.Facet{Name: "f", Exports: []model.Variable{{Name: "x"}}}
-	machine := &model.Component{Name: "vm", Installer: model.Ref{Name: "target"}, Exports: []model.Variable{{Name: "ip"}}}
+	machine := &model.Component{
+		Name:      "vm",
+		Installer: model.Ref{Name: "target"},
+		Exports:   []model.Variable{{Name: "ip"}},
+	}
 	g := model.NewGraph([]*model.Component{machine}, []*model.Facet{facet})
 	changed := func(change func(*model.Component, *model.Facet)) *model.Graph {
 		c, f := *machine, *facet
@@ -26,14 +30,20 @@ func TestAlike(t *testing.T) {
 		}
 	}
 	for name, next := range map[string]*model.Graph{
-		"an export":            changed(func(c *model.Component, _ *model.Facet) { c.Exports = []model.Variable{{Name: "host"}} }),
+		"an export": changed(func(c *model.Component, _ *model.Facet) {
+			c.Exports = []model.Variable{{Name: "host"}}
+		}),
 		"an export of a facet": changed(func(_ *model.Component, f *model.Facet) { f.Exports = nil }),
-		"an import":            changed(func(c *model.Component, _ *model.Facet) { c.Imports = []model.Import{{Prefix: "vm", Name: "ip"}} }),
-		"an installer":         changed(func(c *model.Component, _ *model.Facet) { c.Installer.Name = "script" }),
-		"a facet's installer":  changed(func(_ *model.Component, f *model.Facet) { f.Installer.Name = "script" }),
-		"a reference":          changed(func(c *model.Component, _ *model.Facet) { c.Facets = []model.Ref{{Name: "f"}} }),
-		"another graph":        model.NewGraph([]*model.Component{machine}, []*model.Facet{facet}),
-		"nothing":              nil,
+		"an import": changed(func(c *model.Component, _ *model.Facet) {
+			c.Imports = []model.Import{{Prefix: "vm", Name: "ip"}}
+		}),
+		"an installer":        changed(func(c *model.Component, _ *model.Facet) { c.Installer.Name = "script" }),
+		"a facet's installer": changed(func(_ *model.Component, f *model.Facet) { f.Installer.Name = "script" }),
+		"a reference": changed(func(c *model.Component, _ *model.Facet) {
+			c.Facets = []model.Ref{{Name: "f"}}
+		}),
+		"another graph": model.NewGraph([]*model.Component{machine}, []*model.Facet{facet}),
+		"nothing":       nil,
 	} {
 		if g.Alike(next) || next != nil && next.Alike(g) {
 			t.Errorf("%s is a difference", name)

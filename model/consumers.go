@@ -67,8 +67,8 @@ func (g *Graph) Admits(consumers []string, component string) bool {
 	})
 }
 
-// StandInMark among the consumers of an instance marks a stand-in for a service that exists elsewhere (MOD-119). It is no
-// valid name, so files cannot contain it.
+// StandInMark among the consumers of an instance marks a stand-in for a service that exists elsewhere (MOD-119). It is
+// no valid name, so files cannot contain it.
 const StandInMark = "(own machine)"
 
 // IsStandIn reports whether an instance stands for a service that exists elsewhere. Its variable ip keeps its value.

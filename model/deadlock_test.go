@@ -31,7 +31,8 @@ func (s *slowly) providers(c *model.Component, prefix string) (out []*model.Comp
 		if s.count(p) == 0 || p == c && s.count(c) < 2 {
 			continue
 		}
-		if slices.ContainsFunc(s.g.Exports(p), func(v model.Variable) bool { return strings.HasPrefix(v.Name, prefix+".") }) {
+		if slices.ContainsFunc(s.g.Exports(p),
+			func(v model.Variable) bool { return strings.HasPrefix(v.Name, prefix+".") }) {
 			out = append(out, p)
 		}
 	}
@@ -61,7 +62,8 @@ func (s *slowly) groups() (out []string) {
 		}
 	}
 	stuck := slices.DeleteFunc(slices.Clone(s.g.Components()), func(c *model.Component) bool {
-		return s.count(c) == 0 || s.start[c] || slices.ContainsFunc(s.g.Imports(c), func(i model.Import) bool { return !i.External && !s.g.Exported(i) })
+		return s.count(c) == 0 || s.start[c] ||
+			slices.ContainsFunc(s.g.Imports(c), func(i model.Import) bool { return !i.External && !s.g.Exported(i) })
 	})
 	imports, holders := s.edges(stuck)
 	reach := closure(len(stuck), func(a, b int) bool { return imports[[2]int{a, b}] || holders[[2]int{a, b}] })
@@ -157,7 +159,12 @@ func tangle(r *rand.Rand) *model.Graph {
 			c.Exports = vars("x")
 		}
 		for range r.IntN(4) {
-			i := model.Import{Prefix: types[r.IntN(len(types))], Name: []string{"x", "*", "x", "y"}[r.IntN(4)], Optional: r.IntN(6) == 0, External: r.IntN(9) == 0}
+			i := model.Import{
+				Prefix:   types[r.IntN(len(types))],
+				Name:     []string{"x", "*", "x", "y"}[r.IntN(4)],
+				Optional: r.IntN(6) == 0,
+				External: r.IntN(9) == 0,
+			}
 			if !slices.ContainsFunc(c.Imports, func(o model.Import) bool { return o.Full() == i.Full() }) {
 				c.Imports = append(c.Imports, i)
 			}
@@ -210,7 +217,8 @@ func TestDeadlocksAreExact(t *testing.T) {
 func tangled(g *model.Graph) string {
 	var b strings.Builder
 	for _, c := range g.Components() {
-		fmt.Fprintln(&b, c.Name, "extends", c.Extends.Name, "facets", c.Facets, "children", c.Children, "exports", shown(c.Exports), "imports", c.Imports)
+		fmt.Fprintln(&b, c.Name, "extends", c.Extends.Name, "facets", c.Facets,
+			"children", c.Children, "exports", shown(c.Exports), "imports", c.Imports)
 	}
 	for _, f := range g.Facets() {
 		fmt.Fprintln(&b, f.Name, "extends", f.Extends, "children", f.Children, "exports", shown(f.Exports))

@@ -31,7 +31,8 @@ func NewEnv(values map[string]string) Env {
 		b.WriteString(name + "=")
 		for text := values[name]; text != ""; {
 			before, ref, after, found := cutSecretRef(text)
-			if tag := text[len(before) : len(text)-len(after)]; !found || ref.Generated() || strings.ContainsAny(tag, "%\n") {
+			if tag := text[len(before) : len(text)-len(after)]; !found ||
+				ref.Generated() || strings.ContainsAny(tag, "%\n") {
 				b.WriteString(envEscaper.Replace(before + tag))
 			} else {
 				b.WriteString(envEscaper.Replace(before) + tag)
@@ -79,7 +80,12 @@ func (e Env) secretUses(path string) (uses []SecretUse) {
 		name, value, _ := strings.Cut(strings.TrimSuffix(line, "\n"), "=")
 		for ref := range SecretRefs(value) {
 			if !ref.Generated() {
-				uses = append(uses, SecretUse{Ref: ref, Path: path, Variable: "$env." + name, Whole: value == ref.String()})
+				uses = append(uses, SecretUse{
+					Ref:      ref,
+					Path:     path,
+					Variable: "$env." + name,
+					Whole:    value == ref.String(),
+				})
 			}
 		}
 	}

@@ -7,12 +7,17 @@ import (
 )
 
 func FuzzEnv(f *testing.F) {
-	for _, seed := range []string{"", "a\nB=c\n", `{"a": "100%25"}`, "$(ip) ${random:/a:b} ${secret:\n}", "x://${secret:a}"} {
+	for _, seed := range []string{
+		"", "a\nB=c\n", `{"a": "100%25"}`, "$(ip) ${random:/a:b} ${secret:\n}", "x://${secret:a}",
+	} {
 		f.Add(seed)
 	}
 	f.Fuzz(func(t *testing.T, value string) {
 		want := map[string]string{"A": value, "Z": "z"}
-		secret := NewEnv(map[string]string{"A": "${secret:a}", "Z": "z"}).WithSecrets(func(SecretRef) string { return value })
+		secret := NewEnv(map[string]string{
+			"A": "${secret:a}",
+			"Z": "z",
+		}).WithSecrets(func(SecretRef) string { return value })
 		if plain := NewEnv(want); !maps.Equal(plain.Values(), want) || !maps.Equal(secret.Values(), want) {
 			t.Errorf("%q became %q, and as a secret %q", value, plain, secret)
 		}

@@ -87,13 +87,16 @@ func TestExports(t *testing.T) {
 		{"A", "", "", "x=1, x=2, A.x=3", "A.x=3"},
 		{"R", "", "", "random p, ip", "R.ip, random R.p"},
 	} {
-		types := []*model.Component{{Name: c.name, Extends: model.Ref{Name: c.extends}, Facets: refs(c.facets), Exports: vars(c.exports)}}
+		types := []*model.Component{
+			{Name: c.name, Extends: model.Ref{Name: c.extends}, Facets: refs(c.facets), Exports: vars(c.exports)},
+		}
 		if c.name != "My" {
 			types = append(types, my)
 		}
 		graph := model.NewGraph(types, []*model.Facet{k, g, f})
 		if got := shown(graph.Exports(graph.Component(c.name))); got != c.want {
-			t.Errorf("%s extends %q, facets %q, exports %q:\n got %s\nwant %s", c.name, c.extends, c.facets, c.exports, got, c.want)
+			t.Errorf("%s extends %q, facets %q, exports %q:\n got %s\nwant %s",
+				c.name, c.extends, c.facets, c.exports, got, c.want)
 		}
 	}
 }
@@ -110,7 +113,12 @@ func TestFacetExports(t *testing.T) {
 		{Name: "N", Extends: refs("F"), Exports: vars("F.a=8")},
 	})
 	for name, want := range map[string]string{
-		"F": "F.a=1, F.b=2", "G": "F.a=1, F.b=6, G.a=5", "X": "", "Y": "", "Z": "Z.z=1", "M": "F.a=8, F.b=2, G.a=5, M.m",
+		"F": "F.a=1, F.b=2",
+		"G": "F.a=1, F.b=6, G.a=5",
+		"X": "",
+		"Y": "",
+		"Z": "Z.z=1",
+		"M": "F.a=8, F.b=2, G.a=5, M.m",
 	} {
 		if got := shown(g.FacetExports(g.Facet(name))); got != want {
 			t.Errorf("%s exports %q, want %q", name, got, want)
@@ -158,13 +166,15 @@ func TestContainment(t *testing.T) {
 			t.Errorf("%s: got %q, want %q", what, pair[0], pair[1])
 		}
 	}
-	if !g.MayContain(of("S"), of("A")) || g.MayContain(of("A"), of("S")) || !g.IsMachine(of("S")) || g.IsMachine(of("A")) {
+	if !g.MayContain(of("S"), of("A")) || g.MayContain(of("A"), of("S")) ||
+		!g.IsMachine(of("S")) || g.IsMachine(of("A")) {
 		t.Error("S holds A, and is a machine")
 	}
 	if !g.Extends(of("B"), of("A")) || g.Extends(of("A"), of("B")) || !g.IsRoot(of("R")) || g.IsRoot(of("A")) {
 		t.Error("B extends A; R is a root")
 	}
-	if g.Component("X") != nil || g.Facet("X") != nil || g.Exports(nil) != nil || g.Children(nil) != nil || g.FacetExports(nil) != nil || g.Installer(nil) != "" {
+	if g.Component("X") != nil || g.Facet("X") != nil || g.Exports(nil) != nil ||
+		g.Children(nil) != nil || g.FacetExports(nil) != nil || g.Installer(nil) != "" {
 		t.Error("nothing is known of nothing")
 	}
 }
@@ -174,7 +184,9 @@ func TestNames(t *testing.T) {
 	first, second := &model.Component{Name: "a", Children: refs("both lost")}, &model.Component{Name: "a"}
 	both := &model.Component{Name: "both", Extends: model.Ref{Name: "gone"}, Facets: refs("nowhere")}
 	member := &model.Component{Name: "m", Facets: refs("both")}
-	g := model.NewGraph([]*model.Component{first, second, both, member}, []*model.Facet{{Name: "both", Extends: refs("away"), Children: refs("far")}, {Name: "both"}})
+	g := model.NewGraph([]*model.Component{first, second, both, member}, []*model.Facet{
+		{Name: "both", Extends: refs("away"), Children: refs("far")}, {Name: "both"},
+	})
 	if g.Component("a") != first || len(g.Components()) != 3 || len(g.Facets()) != 1 {
 		t.Error("the first declaration counts")
 	}
@@ -196,9 +208,15 @@ func TestNames(t *testing.T) {
 func TestImportsAreInherited(t *testing.T) {
 	g := model.NewGraph([]*model.Component{
 		{Name: "a", Imports: []model.Import{{Prefix: "x", Name: "ip"}, {Prefix: "y", Name: "*", Optional: true}}},
-		{Name: "b", Extends: model.Ref{Name: "a"}, Imports: []model.Import{{Prefix: "y", Name: "*"}, {Prefix: "z", Name: "ip", External: true}}},
+		{
+			Name:    "b",
+			Extends: model.Ref{Name: "a"},
+			Imports: []model.Import{{Prefix: "y", Name: "*"}, {Prefix: "z", Name: "ip", External: true}},
+		},
 	}, nil)
-	want := []model.Import{{Prefix: "x", Name: "ip"}, {Prefix: "y", Name: "*"}, {Prefix: "z", Name: "ip", External: true}}
+	want := []model.Import{
+		{Prefix: "x", Name: "ip"}, {Prefix: "y", Name: "*"}, {Prefix: "z", Name: "ip", External: true},
+	}
 	if got := g.Imports(g.Component("b")); !slices.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
 	}
@@ -271,14 +289,24 @@ func random(r *rand.Rand) *model.Graph {
 	var components []*model.Component
 	var facets []*model.Facet
 	for range r.IntN(9) {
-		c := &model.Component{Name: string(rune('a' + r.IntN(7))), Facets: pick(3), Children: pick(3), Exports: vars("ip, p=1")}
+		c := &model.Component{
+			Name:     string(rune('a' + r.IntN(7))),
+			Facets:   pick(3),
+			Children: pick(3),
+			Exports:  vars("ip, p=1"),
+		}
 		if r.IntN(2) == 0 {
 			c.Extends = model.Ref{Name: string(rune('a' + r.IntN(8)))}
 		}
 		components = append(components, c)
 	}
 	for range r.IntN(6) {
-		facets = append(facets, &model.Facet{Name: string(rune('f' + r.IntN(6))), Extends: pick(2), Children: pick(3), Exports: vars("q=2")})
+		facets = append(facets, &model.Facet{
+			Name:     string(rune('f' + r.IntN(6))),
+			Extends:  pick(2),
+			Children: pick(3),
+			Exports:  vars("q=2"),
+		})
 	}
 	return model.NewGraph(components, facets)
 }
@@ -319,7 +347,9 @@ func checkCycles(t *testing.T, seed uint64, g *model.Graph) {
 	t.Helper()
 	cycles := g.ContainmentCycles()
 	at := 0
-	for _, c := range slices.SortedFunc(slices.Values(g.Components()), func(x, y *model.Component) int { return strings.Compare(x.Name, y.Name) }) {
+	for _, c := range slices.SortedFunc(slices.Values(g.Components()), func(x, y *model.Component) int {
+		return strings.Compare(x.Name, y.Name)
+	}) {
 		reached := map[*model.Component]bool{}
 		todo := g.Children(c)
 		for len(todo) > 0 {
@@ -356,7 +386,18 @@ func TestAnswers(t *testing.T) {
 	}
 	exports := vars("a-b.x, a.x, a.y.z, ab.x")
 	for full, want := range map[string]bool{
-		"a.x": true, "a.*": true, "a.y.z": true, "a.y": false, "a.y.*": false, "a-b.*": true, "ab.*": true, "a-.*": false, "b.*": false, "a.": false, "A.x": false, "zz.*": false,
+		"a.x":   true,
+		"a.*":   true,
+		"a.y.z": true,
+		"a.y":   false,
+		"a.y.*": false,
+		"a-b.*": true,
+		"ab.*":  true,
+		"a-.*":  false,
+		"b.*":   false,
+		"a.":    false,
+		"A.x":   false,
+		"zz.*":  false,
 	} {
 		if got := model.Answered(exports, imp(full)); got != want {
 			t.Errorf("%s: %v", full, got)
@@ -370,10 +411,17 @@ func BenchmarkNewGraph(b *testing.B) {
 	for i := range 10_000 {
 		if i%10 == 0 {
 			facets = append(facets, &model.Facet{Name: fmt.Sprint("f", i/10), Exports: vars("zone=a")})
-			components = append(components, &model.Component{Name: fmt.Sprint("m", i), Children: refs(fmt.Sprint("f", i/10))})
+			components = append(components, &model.Component{
+				Name:     fmt.Sprint("m", i),
+				Children: refs(fmt.Sprint("f", i/10)),
+			})
 			continue
 		}
-		components = append(components, &model.Component{Name: fmt.Sprint("c", i), Facets: refs(fmt.Sprint("f", i/10)), Exports: vars("ip, port=1")})
+		components = append(components, &model.Component{
+			Name:    fmt.Sprint("c", i),
+			Facets:  refs(fmt.Sprint("f", i/10)),
+			Exports: vars("ip, port=1"),
+		})
 	}
 	b.ReportAllocs()
 	for b.Loop() {

@@ -20,7 +20,11 @@ func overrides(list string) (out []model.Override) {
 func shop() *model.Graph {
 	return model.NewGraph([]*model.Component{
 		{Name: "My", Exports: vars("ip, port=3306, random admin, a.b.ip")},
-		{Name: "Sub", Extends: model.Ref{Name: "My"}, Exports: vars("own=$(ROBOCONF_INSTANCE_NAME) on $(ROBOCONF_COMPONENT_NAME), odd=$(OTHER)")},
+		{
+			Name:    "Sub",
+			Extends: model.Ref{Name: "My"},
+			Exports: vars("own=$(ROBOCONF_INSTANCE_NAME) on $(ROBOCONF_COMPONENT_NAME), odd=$(OTHER)"),
+		},
 		{Name: "vm", Installer: model.Ref{Name: "target"}},
 	}, nil)
 }
@@ -31,12 +35,38 @@ func TestEffectiveExports(t *testing.T) {
 		{"defaults", "My", "", "", "My.a.b.ip, random My.admin, My.ip, My.port=3306"},
 		{"a local name", "My", "port=1", "", "My.a.b.ip, random My.admin, My.ip, My.port=1"},
 		{"a full name", "My", "My.port=1", "", "My.a.b.ip, random My.admin, My.ip, My.port=1"},
-		{"the full name wins, whatever the order", "My", "My.port=1, port=2", "", "My.a.b.ip, random My.admin, My.ip, My.port=1"},
+		{
+			"the full name wins, whatever the order",
+			"My",
+			"My.port=1, port=2",
+			"",
+			"My.a.b.ip, random My.admin, My.ip, My.port=1",
+		},
 		{"a dotted local name", "My", "a.b.ip=x", "", "My.a.b.ip=x, random My.admin, My.ip, My.port=3306"},
 		{"a variable of its own", "My", "x=1, x=2", "", "My.a.b.ip, random My.admin, My.ip, My.port=3306, x=2"},
-		{"the address, even over an override", "My", "ip=9", "10.0.0.1", "My.a.b.ip, random My.admin, My.ip=10.0.0.1, My.port=3306"},
-		{"MOD-111 a full name leaves the replicas", "Sub", "My.port=1", "", "My.a.b.ip, random My.admin, My.ip, My.port=1, Sub.a.b.ip, random Sub.admin, Sub.ip, Sub.odd=$(OTHER), Sub.own=s on Sub, Sub.port=3306"},
-		{"a local name of several", "Sub", "port=1, Sub.port=2", "", "My.a.b.ip, random My.admin, My.ip, My.port=1, Sub.a.b.ip, random Sub.admin, Sub.ip, Sub.odd=$(OTHER), Sub.own=s on Sub, Sub.port=2, port=1"},
+		{
+			"the address, even over an override",
+			"My",
+			"ip=9",
+			"10.0.0.1",
+			"My.a.b.ip, random My.admin, My.ip=10.0.0.1, My.port=3306",
+		},
+		{
+			"MOD-111 a full name leaves the replicas",
+			"Sub",
+			"My.port=1",
+			"",
+			"My.a.b.ip, random My.admin, My.ip, My.port=1, Sub.a.b.ip, random Sub.admin, Sub.ip, Sub.odd=$(OTHER), " +
+				"Sub.own=s on Sub, Sub.port=3306",
+		},
+		{
+			"a local name of several",
+			"Sub",
+			"port=1, Sub.port=2",
+			"",
+			"My.a.b.ip, random My.admin, My.ip, My.port=1, Sub.a.b.ip, random Sub.admin, Sub.ip, Sub.odd=$(OTHER), " +
+				"Sub.own=s on Sub, Sub.port=2, port=1",
+		},
 		{"an unknown component", "lost", "ip=1, x=2", "10.0.0.1", "ip=10.0.0.1, x=2"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -52,7 +82,8 @@ func TestEffectiveExports(t *testing.T) {
 func TestMetaVariables(t *testing.T) {
 	i := &model.Instance{Name: "tomcat-a", Component: "Tomcat", Overrides: overrides(
 		"a=$(ROBOCONF_INSTANCE_NAME), b=$(ROBOCONF_INSTANCE_PATH), c=$(ROBOCONF_COMPONENT_NAME), d=$(ROBOCONF_CLEAN_INSTANCE_PATH), " +
-			"e=$(ROBOCONF_CLEAN_REVERSED_INSTANCE_PATH), f=$(roboconf_instance_name), g=[$(ROBOCONF_INSTANCE_NAME)$(ROBOCONF_COMPONENT_NAME)]")}
+			"e=$(ROBOCONF_CLEAN_REVERSED_INSTANCE_PATH), f=$(roboconf_instance_name), " +
+			"g=[$(ROBOCONF_INSTANCE_NAME)$(ROBOCONF_COMPONENT_NAME)]")}
 	want := "a=tomcat-a, b=/vm 1/tomcat-a, c=Tomcat, d=vm_1_tomcat_a, e=tomcat_a_vm_1, f=$(roboconf_instance_name), g=[tomcat-aTomcat]"
 	if got := shown(model.EffectiveExports(shop(), "/vm 1/tomcat-a", i, "")); got != want {
 		t.Errorf("got  %s\nwant %s", got, want)
@@ -63,7 +94,11 @@ func TestMetaVariables(t *testing.T) {
 func TestEffectiveExportsLeaveTheGraphAlone(t *testing.T) {
 	g := shop()
 	before := shown(g.Exports(g.Component("My")))
-	model.EffectiveExports(g, "/a", &model.Instance{Name: "a", Component: "My", Overrides: overrides("port=1, ip=2, admin=3")}, "x")
+	model.EffectiveExports(g, "/a", &model.Instance{
+		Name:      "a",
+		Component: "My",
+		Overrides: overrides("port=1, ip=2, admin=3"),
+	}, "x")
 	if after := shown(g.Exports(g.Component("My"))); after != before {
 		t.Errorf("got %s, want %s", after, before)
 	}
@@ -85,7 +120,9 @@ func TestPaths(t *testing.T) {
 	for path := range model.Walk(tree()) {
 		got = append(got, path)
 	}
-	if want := []string{"/vm 1", "/vm 1/a", "/vm 1/a/b", "/vm 1/box", "/vm 1/box/c", "/d", "/d/e"}; !slices.Equal(got, want) {
+	if want := []string{
+		"/vm 1", "/vm 1/a", "/vm 1/a/b", "/vm 1/box", "/vm 1/box/c", "/d", "/d/e",
+	}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 	for path := range model.Walk(tree()) {
@@ -94,7 +131,15 @@ func TestPaths(t *testing.T) {
 		}
 	}
 	roots := tree()
-	for path, name := range map[string]string{"/vm 1/a/b": "b", "vm 1/a": "a", "/vm 1/x": "", "": "", "/": "", "/vm 1/": "", "/VM 1": ""} {
+	for path, name := range map[string]string{
+		"/vm 1/a/b": "b",
+		"vm 1/a":    "a",
+		"/vm 1/x":   "",
+		"":          "",
+		"/":         "",
+		"/vm 1/":    "",
+		"/VM 1":     "",
+	} {
 		i := model.Find(roots, path)
 		if i == nil && name != "" || i != nil && i.Name != name {
 			t.Errorf("%q leads to %v, want %q", path, i, name)
@@ -125,7 +170,10 @@ func TestPorts(t *testing.T) {
 		{"vm", "", nil},
 		{"lost", "", nil},
 	} {
-		if got := model.Unset(g, &model.Instance{Component: c.component, Overrides: overrides(c.overrides)}); !slices.Equal(got, c.want) {
+		if got := model.Unset(g, &model.Instance{
+			Component: c.component,
+			Overrides: overrides(c.overrides),
+		}); !slices.Equal(got, c.want) {
 			t.Errorf("%s with %q: %q, want %q", c.component, c.overrides, got, c.want)
 		}
 	}
@@ -168,12 +216,17 @@ func TestNamePatterns(t *testing.T) {
 		{"a.zip", true, true, true, false, true, false},
 		{"a.b.Ip", true, true, true, false, true, true},
 	} {
-		got := [...]bool{model.IsID(c.s), model.IsFlexID(c.s), model.IsAppName(c.s), model.IsTypeName(c.s), model.IsImportRef(c.s), model.IsNetworkName(c.s)}
+		got := [...]bool{
+			model.IsID(c.s), model.IsFlexID(c.s), model.IsAppName(c.s),
+			model.IsTypeName(c.s), model.IsImportRef(c.s), model.IsNetworkName(c.s),
+		}
 		if want := [...]bool{c.id, c.flex, c.app, c.typeName, c.ref, c.networks}; got != want {
 			t.Errorf("%q: got %v, want %v", c.s, got, want)
 		}
 	}
-	for _, c := range [][3]string{{"A", "x", "A.x"}, {"A", "A.x", "A.x"}, {"A", "A", "A.A"}, {"A", "Ab.x", "A.Ab.x"}, {"A", "B.x", "A.B.x"}} {
+	for _, c := range [][3]string{{
+		"A", "x", "A.x",
+	}, {"A", "A.x", "A.x"}, {"A", "A", "A.A"}, {"A", "Ab.x", "A.Ab.x"}, {"A", "B.x", "A.B.x"}} {
 		if got := model.FullName(c[0], c[1]); got != c[2] {
 			t.Errorf("%s of %s: %s, want %s", c[1], c[0], got, c[2])
 		}

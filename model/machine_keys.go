@@ -16,10 +16,11 @@ const (
 	DockerImage = "docker.image"
 	// DockerImageID is the id that DockerImage had then. Only such machines have it.
 	DockerImageID = "docker.image-id"
-	// DockerMountPrefix is followed by a folder of the machine. The value is an item of the key volumes: a named volume that
-	// machines share, or an absolute path of the host.
+	// DockerMountPrefix is followed by a folder of the machine. The value is an item of the key volumes: a named volume
+	// that machines share, or an absolute path of the host.
 	DockerMountPrefix = "docker.mount."
-	// DockerReads has a line for each file outside of the project that the build or the program got, and for the host network.
+	// DockerReads has a line for each file outside of the project that the build or the program got, and for the host
+	// network.
 	DockerReads       = "docker.reads"
 	DockerHostname    = "docker.hostname"
 	DockerAliases     = "docker.aliases"
@@ -27,7 +28,8 @@ const (
 	DockerPlatform    = "docker.platform"
 	// DockerTrial is true for a temporary copy that only shows whether a new version works, and gets no requests.
 	DockerTrial = DockerLabelPrefix + "rbc.trial"
-	// DockerSnapshots lists the folders of which such a copy gets a snapshot instead of the volume, separated by colons.
+	// DockerSnapshots lists the folders of which such a copy gets a snapshot instead of the volume, separated by
+	// colons.
 	DockerSnapshots = DockerLabelPrefix + "rbc.snapshots"
 )
 

@@ -41,8 +41,8 @@ type Policy struct {
 	// Image means that the component is a container image, which its machine runs. As in Compose, its imports only
 	// order its start, and a slow start is never ended.
 	Image bool `json:"image,omitempty"`
-	// EarlyFor are the components that get the exports of an image as soon as its program runs, before it is ready. They
-	// are sorted, and separated by blanks.
+	// EarlyFor are the components that get the exports of an image as soon as its program runs, before it is ready.
+	// They are sorted, and separated by blanks.
 	EarlyFor string `json:"earlyFor,omitempty"`
 
 	// Variables come from the environment or the lab, not from the recipe.

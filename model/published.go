@@ -48,7 +48,8 @@ func ParsePublishedPort(text string) (PublishedPort, error) {
 	if named {
 		p.Address, errs[2] = netip.ParseAddr(strings.Trim(address, "[]"))
 	}
-	if errors.Join(errs[:]...) != nil || p.Machine == 0 || !slices.Contains([]string{"tcp", "udp", "sctp"}, p.Protocol) {
+	if errors.Join(errs[:]...) != nil || p.Machine == 0 ||
+		!slices.Contains([]string{"tcp", "udp", "sctp"}, p.Protocol) {
 		return PublishedPort{}, errNoPublishedPort
 	}
 	return p, nil

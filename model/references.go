@@ -28,7 +28,8 @@ func FinderOf(roots []*Instance) Finder {
 	return func(path string) *Instance { return Find(roots, path) }
 }
 
-// References returns each ID between "$(" and ")" in a value, with its span there. An ID that names no variable is text.
+// References returns each ID between "$(" and ")" in a value, with its span there. An ID that names no variable is
+// text.
 func References(value string) iter.Seq[Ref] {
 	return func(yield func(Ref) bool) {
 		for at := 0; ; {
@@ -42,15 +43,16 @@ func References(value string) iter.Seq[Ref] {
 				end++
 			}
 			name := value[at:end]
-			if strings.HasPrefix(value[end:], ")") && IsID(name) && !yield(Ref{name, source.Span{Start: at, End: end}}) {
+			if strings.HasPrefix(value[end:], ")") && IsID(name) &&
+				!yield(Ref{name, source.Span{Start: at, End: end}}) {
 				return
 			}
 		}
 	}
 }
 
-// Referred returns the position of the export that a name refers to; -1 for none. If several have that local name, it is
-// the one that recipes get: that of the component, else the first with a prefix (PL-36).
+// Referred returns the position of the export that a name refers to; -1 for none. If several have that local name, it
+// is the one that recipes get: that of the component, else the first with a prefix (PL-36).
 func Referred(component string, exports []Variable, name string) int {
 	found, best := -1, 0
 	for k := range exports {
@@ -73,8 +75,9 @@ func Referred(component string, exports []Variable, name string) int {
 	return found
 }
 
-// ReferredAbove returns the position of the export of a component that a name such as ANCESTOR_Tomcat_port refers to; -1
-// for none. named is the component in the name: c, or one that c extends. As in recipes, "_" can stand for "-" and ".".
+// ReferredAbove returns the position of the export of a component that a name such as ANCESTOR_Tomcat_port refers to;
+// -1 for none. named is the component in the name: c, or one that c extends. As in recipes, "_" can stand for "-" and
+// ".".
 func (g *Graph) ReferredAbove(c *Component, exports []Variable, name string) (at int, named *Component) {
 	rest, is := strings.CutPrefix(name, AncestorPrefix)
 	if !is {

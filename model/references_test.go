@@ -24,7 +24,10 @@ func binding(exports, values string) (*model.Graph, model.Finder) {
 	g := model.NewGraph([]*model.Component{
 		{Name: "Outer", Installer: model.Ref{Name: "target"}, Exports: variables("zone=a")},
 		{Name: "VM", Installer: model.Ref{Name: "target"}, Exports: variables("size=2")},
-		{Name: "Base-SQL", Exports: variables("ip port=5432 admin.port=1 at=$(ip):$(port) id=$(ROBOCONF_INSTANCE_NAME)")},
+		{
+			Name:    "Base-SQL",
+			Exports: variables("ip port=5432 admin.port=1 at=$(ip):$(port) id=$(ROBOCONF_INSTANCE_NAME)"),
+		},
 		{Name: "Server", Extends: model.Ref{Name: "Base-SQL"}},
 		{Name: "Binding", Facets: []model.Ref{{Name: "sql"}}, Exports: variables(exports)},
 	}, []*model.Facet{{Name: "sql", Exports: variables("user=nobody")}})

@@ -110,7 +110,8 @@ func (c *comparison) touch() map[string]bool {
 		switch {
 		case w == none || !c.own[r]:
 			g.touchAll(g.ancestors[r], g.children[r], nil)
-		case !alike(g.subs[r], old.subs[w], c.was), !held.same(g.ancestors[r], old.ancestors[w]), !holds.same(g.children[r], old.children[w]):
+		case !alike(g.subs[r], old.subs[w], c.was), !held.same(g.ancestors[r], old.ancestors[w]),
+			!holds.same(g.children[r], old.children[w]):
 			g.touched[r] = true
 		}
 	}

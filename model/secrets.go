@@ -108,8 +108,9 @@ type SecretUse struct {
 	Consumers []string // of the instance, see Consumers
 }
 
-// SecretUses returns the references in the values of all instances, parents first. It leaves out a generated secret that
-// belongs neither to the instance nor to one above it, so that nothing gets a password by spelling out its reference.
+// SecretUses returns the references in the values of all instances, parents first. It leaves out a generated secret
+// that belongs neither to the instance nor to one above it, so that nothing gets a password by spelling out its
+// reference.
 func SecretUses(g *Graph, roots []*Instance) (uses []SecretUse) {
 	if !mayHaveSecrets(g, roots) {
 		return envSecretUses(g, roots)
@@ -131,7 +132,8 @@ func mayHaveSecrets(g *Graph, roots []*Instance) bool {
 	declared := func(v Variable) bool { return v.RandomSecret() || HasSecretRef(v.Value.Text) }
 	set := func(o Override) bool { return HasSecretRef(o.Value) }
 	return slices.ContainsFunc(roots, func(i *Instance) bool {
-		return slices.ContainsFunc(i.Overrides, set) || slices.ContainsFunc(g.Exports(g.Component(i.Component)), declared) ||
+		return slices.ContainsFunc(i.Overrides, set) ||
+			slices.ContainsFunc(g.Exports(g.Component(i.Component)), declared) ||
 			mayHaveSecrets(g, i.Children)
 	})
 }

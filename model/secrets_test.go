@@ -45,7 +45,8 @@ func TestSecretRefs(t *testing.T) {
 			t.Errorf("%s has %v, want %v", text, got, want)
 		}
 	}
-	if got := ReplaceSecretRefs("a${secret:x}b", func(SecretRef) string { return "${secret:y}" }); got != "a${secret:y}b" {
+	if got := ReplaceSecretRefs("a${secret:x}b",
+		func(SecretRef) string { return "${secret:y}" }); got != "a${secret:y}b" {
 		t.Errorf("replaced: %s", got)
 	}
 }

@@ -32,8 +32,8 @@ func (a *Application) variableNames(i *Instance) []string {
 	return append(locals, full...)
 }
 
-// WithValues returns the application with other values of variables, by the names of Settable. They win over those of the instances. It also returns
-// the names that are unknown, sorted. The application itself does not change.
+// WithValues returns the application with other values of variables, by the names of Settable. They win over those of
+// the instances. It also returns the names that are unknown, sorted. The application itself does not change.
 func (a *Application) WithValues(values map[string]string) (with *Application, unknown []string) {
 	if len(values) == 0 {
 		return a, nil

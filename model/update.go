@@ -95,7 +95,8 @@ func sameImport(a, b Import) bool {
 
 // sameShape reports whether the types have the same names, in the same order, with the same references.
 func (g *Graph) sameShape(components []*Component, facets []*Facet) bool {
-	if len(components) != len(g.components) || len(facets) != len(g.facets) || len(components)+len(facets) != g.declared {
+	if len(components) != len(g.components) || len(facets) != len(g.facets) ||
+		len(components)+len(facets) != g.declared {
 		return false
 	}
 	for i, c := range components {
@@ -107,7 +108,8 @@ func (g *Graph) sameShape(components []*Component, facets []*Facet) bool {
 	}
 	for i, f := range facets {
 		old := g.facets[i]
-		if old != f && (old.Name != f.Name || !sameNames(old.Extends, f.Extends) || !sameNames(old.Children, f.Children)) {
+		if old != f &&
+			(old.Name != f.Name || !sameNames(old.Extends, f.Extends) || !sameNames(old.Children, f.Children)) {
 			return false
 		}
 	}

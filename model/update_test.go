@@ -41,7 +41,11 @@ func (w *world) component() *model.Component {
 		c.Extends.Name = w.name("c")
 	}
 	for range w.r.IntN(3) {
-		i := model.Import{Prefix: w.name([]string{"c", "f"}[w.r.IntN(2)]), Name: []string{"a", "b", "*"}[w.r.IntN(3)], Optional: w.r.IntN(2) == 0}
+		i := model.Import{
+			Prefix:   w.name([]string{"c", "f"}[w.r.IntN(2)]),
+			Name:     []string{"a", "b", "*"}[w.r.IntN(3)],
+			Optional: w.r.IntN(2) == 0,
+		}
 		c.Imports = append(c.Imports, i)
 	}
 	if w.r.IntN(2) == 0 {
@@ -111,12 +115,15 @@ func (w *world) step() {
 
 // about returns all properties of a component in a graph.
 func about(g *model.Graph, c *model.Component) string {
-	return fmt.Sprint(names(g.Supers(c)), "|", names(g.Subs(c)), "|", facetNames(g.FacetsOf(c)), "|", names(g.Children(c)), "|", names(g.Ancestors(c)), "|",
-		g.Installer(c), "|", shown(g.Exports(c)), "|", g.Imports(c), "|", asked(g, c.Name), "|", asking(g.Unresolved(), c.Name), "|", asking(g.SelfImports(), c.Name))
+	return fmt.Sprint(names(g.Supers(c)), "|", names(g.Subs(c)), "|",
+		facetNames(g.FacetsOf(c)), "|", names(g.Children(c)), "|", names(g.Ancestors(c)), "|",
+		g.Installer(c), "|", shown(g.Exports(c)), "|", g.Imports(c), "|", asked(g, c.Name),
+		"|", asking(g.Unresolved(), c.Name), "|", asking(g.SelfImports(), c.Name))
 }
 
 func aboutFacet(g *model.Graph, f *model.Facet) string {
-	return fmt.Sprint(names(g.Members(f)), "|", facetNames(g.SuperFacets(f)), "|", shown(g.FacetExports(f)), "|", asked(g, f.Name))
+	return fmt.Sprint(names(g.Members(f)), "|", facetNames(g.SuperFacets(f)),
+		"|", shown(g.FacetExports(f)), "|", asked(g, f.Name))
 }
 
 func asked(g *model.Graph, prefix string) (out []bool) {
@@ -220,10 +227,17 @@ func BenchmarkRename(b *testing.B) {
 	for i := range 10_000 {
 		if i%10 == 0 {
 			facets = append(facets, &model.Facet{Name: fmt.Sprint("f", i/10), Exports: vars("zone=a")})
-			components = append(components, &model.Component{Name: fmt.Sprint("m", i), Children: refs(fmt.Sprint("f", i/10))})
+			components = append(components, &model.Component{
+				Name:     fmt.Sprint("m", i),
+				Children: refs(fmt.Sprint("f", i/10)),
+			})
 			continue
 		}
-		components = append(components, &model.Component{Name: fmt.Sprint("c", i), Facets: refs(fmt.Sprint("f", i/10)), Exports: vars("ip, port=1")})
+		components = append(components, &model.Component{
+			Name:    fmt.Sprint("c", i),
+			Facets:  refs(fmt.Sprint("f", i/10)),
+			Exports: vars("ip, port=1"),
+		})
 	}
 	g := model.NewGraph(components, facets)
 	other := slices.Clone(components)

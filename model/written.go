@@ -18,9 +18,10 @@ var (
 // IsDerived reports whether a path below the folder of a program is among what programs write again by themselves:
 // caches, compiled files, logs and hidden files.
 func IsDerived(name string) bool {
-	return slices.Contains(derivedEndings, path.Ext(name)) || slices.ContainsFunc(strings.Split(name, "/"), func(part string) bool {
-		return strings.HasPrefix(part, ".") || slices.Contains(derivedFolders, part)
-	})
+	return slices.Contains(derivedEndings, path.Ext(name)) ||
+		slices.ContainsFunc(strings.Split(name, "/"), func(part string) bool {
+			return strings.HasPrefix(part, ".") || slices.Contains(derivedFolders, part)
+		})
 }
 
 // OldName returns the name under which a written file is kept when another one has its name.

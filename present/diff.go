@@ -119,8 +119,10 @@ func Diff(d api.Diff) (lines []DiffLine) {
 }
 
 var omissions = map[api.Omission]i18n.Text{
-	api.OmitPrivate: "not shown: such a file may have secrets", api.OmitBinary: "not shown: it is no text",
-	api.OmitLarge: "not shown: the file or the change is too large", api.OmitRole: "not shown: lines need the role author",
+	api.OmitPrivate:     "not shown: such a file may have secrets",
+	api.OmitBinary:      "not shown: it is no text",
+	api.OmitLarge:       "not shown: the file or the change is too large",
+	api.OmitRole:        "not shown: lines need the role author",
 	api.OmitUnavailable: "not shown: its content was not kept",
 }
 
@@ -143,7 +145,10 @@ func diffGap(d api.Diff) i18n.Text {
 func whereSource(d api.Diff) i18n.Text {
 	both := []api.Origin{d.Old, d.New}
 	switch {
-	case slices.ContainsFunc(both, func(o api.Origin) bool { return o.Snapshot == "" && (o.Commit == "" || o.Modified) }):
+	case slices.ContainsFunc(both, func(o api.Origin) bool {
+		return o.Snapshot == "" &&
+			(o.Commit == "" || o.Modified)
+	}):
 		return "it was not recorded"
 	case cmp.Or(d.Old.Snapshot, d.New.Snapshot) != "":
 		return "only the computer that sent it keeps what was not committed"

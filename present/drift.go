@@ -28,9 +28,17 @@ var (
 		api.DriftOfLabel: "label %s", api.DriftOfVolume: "volume %s", api.DriftOfDisk: "disk %s",
 	}
 	driftSubjects = map[string]i18n.Text{
-		"machine": "machine", "size": "size", "image": "image", "memory": "memory", "labels": "labels", "firewall": "firewall",
-		"address": "address", "public address": "public address", "security group": "security group",
-		"security groups": "[[drift]]security groups", "rules of the security group": "rules of the security group",
+		"machine":                     "machine",
+		"size":                        "size",
+		"image":                       "image",
+		"memory":                      "memory",
+		"labels":                      "labels",
+		"firewall":                    "firewall",
+		"address":                     "address",
+		"public address":              "public address",
+		"security group":              "security group",
+		"security groups":             "[[drift]]security groups",
+		"rules of the security group": "rules of the security group",
 	}
 	driftValues = map[string]i18n.Text{
 		api.Gone: "gone", "running": "running", "stopped": "stopped", "attached": "attached", "detached": "detached",

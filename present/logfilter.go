@@ -8,7 +8,8 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 )
 
-// LogFilter selects lines by a regular expression that ignores case; a first "!" inverts it. The zero value selects all.
+// LogFilter selects lines by a regular expression that ignores case; a first "!" inverts it. The zero value selects
+// all.
 type LogFilter struct {
 	Text    string
 	Problem i18n.Text // why the regular expression is invalid; the plain text is used then

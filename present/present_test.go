@@ -26,10 +26,22 @@ func TestPlanHeading(t *testing.T) {
 		steps bool
 	}{
 		{api.Plan{Empty: true}, "nothing to do, the deployment is up to date", false},
-		{api.Plan{Empty: true, Lines: about(planline.MachineDiffers)}, "nothing to do, but machines differ from the files:", true},
+		{
+			api.Plan{Empty: true, Lines: about(planline.MachineDiffers)},
+			"nothing to do, but machines differ from the files:",
+			true,
+		},
 		{api.Plan{Lines: about(planline.NoInstances)}, "these steps cannot be done:", true},
-		{api.Plan{Empty: true, Retargeted: true, Blockers: []i18n.Text{"x"}}, "the targets of the environment changed", true},
-		{api.Plan{Kept: 1}, "the deployment differs from the files; 1 instance does not change, these steps will be done:", true},
+		{
+			api.Plan{Empty: true, Retargeted: true, Blockers: []i18n.Text{"x"}},
+			"the targets of the environment changed",
+			true,
+		},
+		{
+			api.Plan{Kept: 1},
+			"the deployment differs from the files; 1 instance does not change, these steps will be done:",
+			true,
+		},
 	} {
 		c.plan.App = "shop"
 		heading, steps := PlanHeading(c.plan)

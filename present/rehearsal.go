@@ -101,7 +101,8 @@ func phaseLines(r api.Rehearsal) (lines []planline.Line) {
 		lines = append(lines, planline.Notef("faults that were not tried, to save time: %d of %d", n, n+r.Faults))
 	}
 	if r.Promotions > 0 {
-		lines = append(lines, planline.Notef("gates that wait for promote rollout, which adds to that time: %d", r.Promotions))
+		lines = append(lines,
+			planline.Notef("gates that wait for promote rollout, which adds to that time: %d", r.Promotions))
 	}
 	if r.Back > 0 {
 		lines = append(lines, planline.Notef("the way back takes about %s", about(r.Back)))
@@ -128,15 +129,21 @@ func Faults(r api.Rehearsal) (lines []planline.Line) {
 	case r.Untried > 0:
 		return append(lines, planline.Notef("steps that were not tried, to save time: %d", r.Untried))
 	case lines == nil && !r.Abandoned:
-		return []planline.Line{planline.Notef("if network, agents or manager fail for a minute, the result is the same")}
+		return []planline.Line{
+			planline.Notef("if network, agents or manager fail for a minute, the result is the same"),
+		}
 	}
 	return lines
 }
 
 func fault(f api.TrialFault) i18n.Text {
 	return map[api.TrialFault]i18n.Text{
-		api.NetworkFault: "the network is cut", api.AgentFault: "an agent is killed", api.ManagerFault: "the manager is killed",
-		api.MachineFault: "a machine dies", api.StartFault: "a start fails", api.LinkFault: "a link is slow",
+		api.NetworkFault: "the network is cut",
+		api.AgentFault:   "an agent is killed",
+		api.ManagerFault: "the manager is killed",
+		api.MachineFault: "a machine dies",
+		api.StartFault:   "a start fails",
+		api.LinkFault:    "a link is slow",
 	}[f]
 }
 

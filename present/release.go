@@ -53,7 +53,8 @@ func ReleaseTitle(n api.ReleaseName) i18n.Text {
 	return i18n.Textf("%s (%s)", title, n.Version)
 }
 
-// ReleaseChanges says how a release differs from the one before it. lockFile is the generated file that lists its images.
+// ReleaseChanges says how a release differs from the one before it. lockFile is the generated file that lists its
+// images.
 func ReleaseChanges(r api.Release, lockFile string) i18n.Text {
 	const most = 2
 	var changes []i18n.Text

@@ -25,8 +25,13 @@ const (
 )
 
 var saveWords = [saveResults]i18n.Text{
-	Ran: "[[save]]ran %s", Compiled: "compiled and restarted %s", Restarted: "[[save]]restarted %s", Copied: "copied to %s",
-	Mounted: "mounted in %s", Left: "left to the reloader of %s", Waits: "will reach %s at the next start",
+	Ran:       "[[save]]ran %s",
+	Compiled:  "compiled and restarted %s",
+	Restarted: "[[save]]restarted %s",
+	Copied:    "copied to %s",
+	Mounted:   "mounted in %s",
+	Left:      "left to the reloader of %s",
+	Waits:     "will reach %s at the next start",
 }
 
 // Save is what happened to saved files in a lab.

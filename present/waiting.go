@@ -25,7 +25,9 @@ func Activities(w api.Waiting, now time.Time) (lines []i18n.Text) {
 // names all machines that have it.
 func Troubles(w api.Waiting) (troubles [][]planline.Line) {
 	for _, group := range groups(w, func(p api.Progress) string { return p.Problem.String() }) {
-		troubles = append(troubles, []planline.Line{planline.Notef("%s: %s", api.Few(pathsOf(group)), group[0].Problem)})
+		troubles = append(troubles, []planline.Line{
+			planline.Notef("%s: %s", api.Few(pathsOf(group)), group[0].Problem),
+		})
 	}
 	const mostConsoles = 3 // further machines of one image rarely say anything else
 	consoles := groups(w, func(p api.Progress) string { return strings.Join(p.Console, "\n") })

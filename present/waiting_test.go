@@ -17,7 +17,12 @@ func TestWaiting(t *testing.T) {
 	var w api.Waiting
 	for i, path := range []string{"/a", "/b", "/c", "/d", "/e"} {
 		since := now.Add(-time.Duration(i) * 41 * time.Second)
-		w.Add(path, &api.Progress{Activity: "booting", Since: since, Problem: "no way", Console: []string{"login:"}}, i < 2)
+		w.Add(path, &api.Progress{
+			Activity: "booting",
+			Since:    since,
+			Problem:  "no way",
+			Console:  []string{"login:"},
+		}, i < 2)
 	}
 	w.Add("/f", &api.Progress{Activity: "running recipes", Since: now.Add(-200 * time.Minute)}, false)
 	w.Add("/g", nil, true)
@@ -62,7 +67,10 @@ func TestOutageAgreesWithTheVisitor(t *testing.T) {
 	for interrupted, want := range map[bool]string{
 		true: "stops for about 6s: /a", false: "restarts in about 6s, unnoticed by visitors: /a",
 	} {
-		r := api.Rehearsal{Outages: []api.Outage{{Path: "/a", Lasts: 6e9}}, Visitor: &visit.Result{Interrupted: interrupted}}
+		r := api.Rehearsal{
+			Outages: []api.Outage{{Path: "/a", Lasts: 6e9}},
+			Visitor: &visit.Result{Interrupted: interrupted},
+		}
 		if got := planline.Strings(Rehearsal(r)); !slices.Equal(got, []string{want}) {
 			t.Errorf("%q", got)
 		}

@@ -40,7 +40,11 @@ func TestSamplesHaveNoFinding(t *testing.T) {
 
 // layouts are the formatters of the languages, by extension.
 var layouts = map[string]func(string) string{
-	".graph": syntax.Format, ".instances": syntax.Format, ".commands": command.Format, ".drl": rule.Format, ".measures": probe.Format,
+	".graph":      syntax.Format,
+	".instances":  syntax.Format,
+	".commands":   command.Format,
+	".drl":        rule.Format,
+	".measures":   probe.Format,
 	".properties": properties.Format,
 }
 

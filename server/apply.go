@@ -205,11 +205,14 @@ func (d managed) await(ctx context.Context, release int, started bool, send func
 }
 
 // followBack reports a way back. It needs no confirmation, because a user has asked for it.
-func (d managed) followBack(ctx context.Context, way *release.Rollback[deployment.Plan], send func(api.ApplyPart)) error {
+func (d managed) followBack(
+	ctx context.Context, way *release.Rollback[deployment.Plan], send func(api.ApplyPart),
+) error {
 	if c := way.Plan; c != nil {
 		p := c.Summary()
 		send(api.ApplyPart{Back: &p})
-		if r, err := rehearse(ctx, *c, api.RehearsalQuery{Digest: p.Digest}); err == nil { // the return does not depend on it
+		// the return does not depend on it
+		if r, err := rehearse(ctx, *c, api.RehearsalQuery{Digest: p.Digest}); err == nil {
 			send(api.ApplyPart{Rehearsal: &r})
 		}
 	}

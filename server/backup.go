@@ -58,7 +58,8 @@ func (g *Gateway) restore(ctx context.Context, q api.RestoreRequest, send func(a
 	if err != nil {
 		return err
 	}
-	progress := func(text i18n.Text) { _ = send(api.Report{Text: text}) } // the manager is started also without the client
+	// the manager is started also without the client
+	progress := func(text i18n.Text) { _ = send(api.Report{Text: text}) }
 	for _, note := range notes {
 		progress(note)
 	}
@@ -88,7 +89,8 @@ func reportTakeover(ctx context.Context, c *client.Client, began time.Time, prog
 		}
 	}
 	if names != nil {
-		progress(i18n.Textf("these tokens work, also if they were removed after the backup: %s", strings.Join(names, ", ")))
+		progress(i18n.Textf("these tokens work, also if they were removed after the backup: %s",
+			strings.Join(names, ", ")))
 	}
 	return client.Stream(ctx, c, api.GetHistory, api.HistoryQuery{}, func(r api.Record) error {
 		if r.Kind == managerd.TakeoverRecord && !r.At.Before(began) {

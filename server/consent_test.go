@@ -57,7 +57,8 @@ func TestUpgradeAllowsAllButTheLossOfData(t *testing.T) {
 				digest := `POST /v1/apply {"started": true, "digest": "` + p.Digest + `"`
 				for _, request := range []string{upgradeAndWait, digest + `, "upgrade": true}`} {
 					e := d.refused(http.StatusPreconditionFailed, "loses_data", request, confirming(protected))
-					if e.Args["digest"].String() != p.Digest || !strings.HasPrefix(e.Args["losses"].String(), lost[0]) ||
+					if e.Args["digest"].String() != p.Digest ||
+						!strings.HasPrefix(e.Args["losses"].String(), lost[0]) ||
 						d.states() != before {
 						t.Errorf("%s: %v, then %s", request, e.Args, d.states())
 					}
@@ -71,7 +72,9 @@ func TestUpgradeAllowsAllButTheLossOfData(t *testing.T) {
 func TestJobWithATokenBringsItsDisposableComponents(t *testing.T) {
 	fixture.Run(t, func(t *testing.T) {
 		d := newTeam(t).trustingAuthors()
-		author, dir := d.token(api.Author), d.checkout(fixture.Files{fixture.Instances: "instance of VM { name: vm; }\n"})
+		author, dir := d.token(api.Author), d.checkout(fixture.Files{
+			fixture.Instances: "instance of VM { name: vm; }\n",
+		})
 		upgrade := func() string { return `POST /v1/apply {"upgrade": true, "files": "` + d.upload(dir) + `"}` }
 		d.refused(http.StatusPreconditionFailed, "loses_data", upgrade(), author)
 		fixture.Write(t, dir, fixture.Files{stagingFile: "target = memory\ndisposable = Server\n"})

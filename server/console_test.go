@@ -108,7 +108,8 @@ func TestConsoleRollsOutAndReturns(t *testing.T) {
 		if got := fmt.Sprint(rollout.Stages); got != "[{waiting at this gate: new Server on 1 of 1 instances}]" {
 			t.Error(got)
 		}
-		if plan := d.cards("plan"); len(plan) != 1 || plan[0].Acts != nil || rollout.Title != "Rollout 2, to release 2" {
+		if plan := d.cards("plan"); len(plan) != 1 || plan[0].Acts != nil ||
+			rollout.Title != "Rollout 2, to release 2" {
 			t.Errorf("the plan during %q: %+v", rollout.Title, plan)
 		}
 		d.ok(requestOf(rollout.Acts[0]), confirming(protected))
@@ -216,7 +217,10 @@ func TestConsoleGetsErrorsInItsLanguage(t *testing.T) {
 			{"GET /v1/console/page?view=x", "there is no view", "pas de vue"},
 			{`POST /v1/apply {}`, "role", "rôle"},
 		} {
-			for header, want := range map[string]string{"Accept-Language: fr": c.english, "Roboconf-Language: fr": c.french} {
+			for header, want := range map[string]string{
+				"Accept-Language: fr":   c.english,
+				"Roboconf-Language: fr": c.french,
+			} {
 				if got := d.send(c.request, reader, header).failure.Message; !strings.Contains(got.String(), want) {
 					t.Errorf("%s with %s: %q, want %q", c.request, header, got, want)
 				}

@@ -38,7 +38,8 @@ func TestDiffOfAPlanAndOfItsRelease(t *testing.T) {
 		has(d.ok("GET /v1/releases", reader).lines[0], "Use wheat")
 		has(d.ok("GET /v1/diff", author).lines[0], `"roboconf/graph/main.graph"`, "- exports: flour = rye;")
 		seen := decode[api.Diff](t, d.ok("GET /v1/diff?release=3", reader).lines[0])
-		if len(seen.Values) != 2 || len(seen.Files) != 1 || seen.Files[0].Hunks != "" || seen.Files[0].Omitted != api.OmitRole {
+		if len(seen.Values) != 2 || len(seen.Files) != 1 ||
+			seen.Files[0].Hunks != "" || seen.Files[0].Omitted != api.OmitRole {
 			t.Errorf("a reader gets %+v", seen)
 		}
 		has(d.ok("GET /v1/diff?release=1", reader).lines[0], `"from":0,"to":1`)

@@ -152,8 +152,16 @@ var situations = []struct {
 		d.listen().Close()
 		d.Write(fixture.Files{".roboconf/environments/staging.properties": "target = memory\nbudget = 10\n"})
 	}, nil},
-	{failure{"POST /v1/removal", 428, "confirmation_needed", nil}, func(d *served) { d.listen() }, []string{interactive}},
-	{failure{"POST /v1/removal", 412, "wrong_confirmation", nil}, func(d *served) { d.listen() }, []string{confirming("y")}},
+	{
+		failure{"POST /v1/removal", 428, "confirmation_needed", nil},
+		func(d *served) { d.listen() },
+		[]string{interactive},
+	},
+	{
+		failure{"POST /v1/removal", 412, "wrong_confirmation", nil},
+		func(d *served) { d.listen() },
+		[]string{confirming("y")},
+	},
 	{failure{upgradeAndWait, 412, "loses_data", nil}, func(d *served) {
 		d.listen().Up()
 		d.Edit(fixture.Instances, serverInstance, "")

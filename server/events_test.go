@@ -225,7 +225,8 @@ func (r *replay) take(u api.Update) error {
 			states[st.Path] = st.State.String()
 		}
 		if !maps.Equal(states, r.at[u.Rev]) {
-			return fmt.Errorf("the state at %d is %v, but events up to %d say %v", u.Rev, states, r.revision, r.at[u.Rev])
+			return fmt.Errorf("the state at %d is %v, but events up to %d say %v",
+				u.Rev, states, r.revision, r.at[u.Rev])
 		}
 		return nil
 	case feed.Changed:
@@ -313,7 +314,10 @@ func testStoredStateComesOnce(t *testing.T, d *fixture.Deployment, _ *client.Cli
 func TestOperationsAsJSON(t *testing.T) {
 	child := &model.Instance{Name: "db", Component: "DB", Overrides: []model.Override{{Name: "port", Value: "1"}}}
 	for _, op := range []manager.Op{
-		manager.Add{Parent: "/a", Instance: &model.Instance{Name: "b", Component: "VM", Children: []*model.Instance{child}}},
+		manager.Add{
+			Parent:   "/a",
+			Instance: &model.Instance{Name: "b", Component: "VM", Children: []*model.Instance{child}},
+		},
 		manager.RunCommand{Command: "grow", By: "ada", Given: map[string]string{"a": "b, c with d"}},
 		manager.Request{Path: "/my  vm/all", State: lifecycle.DeployedStopped},
 		manager.Bind{Prefix: "Lamp", Apps: []string{"one to two", "three"}},
@@ -362,7 +366,9 @@ func TestAStoppedClient(t *testing.T) {
 	for range clients {
 		work.Go(func() {
 			next := since + 1
-			err := c.Events(deploymenttest.Context(t), api.EventQuery{Since: since, Each: true}, func(e feed.Event) error {
+			err := c.Events(deploymenttest.Context(t), api.EventQuery{Since: since, Each: true}, func(
+				e feed.Event,
+			) error {
 				if e.Rev != next {
 					return fmt.Errorf("revision %d instead of %d", e.Rev, next)
 				}

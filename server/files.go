@@ -34,7 +34,8 @@ type uploads struct {
 	copy   bool   // that folder is a copy, which applied files replace; the folder of a user is never changed
 }
 
-// uploadsOf returns the uploads for the application in a folder. Those of a copy go with it, others with the deployment.
+// uploadsOf returns the uploads for the application in a folder. Those of a copy go with it, others with the
+// deployment.
 func (p Program) uploadsOf(source string, find func() (deployment.Record, error)) (uploads, error) {
 	resolved, _ := filepath.EvalSymlinks(p.Copies) // records have folders without links
 	below := func(dir string) bool { return dir != "" && strings.HasPrefix(source, dir+string(filepath.Separator)) }
@@ -62,7 +63,8 @@ func (u uploads) folder(digest string) (string, error) {
 // add makes the folder for a list of files, unless contents are missing.
 func (u uploads) add(list api.FileList) (api.Upload, error) {
 	if len(list.Files) > template.MaxPushedEntries {
-		return api.Upload{}, api.ErrBadRequest.Errorf("take the files: there are more than %d", template.MaxPushedEntries)
+		return api.Upload{}, api.ErrBadRequest.Errorf("take the files: there are more than %d",
+			template.MaxPushedEntries)
 	}
 	upload := api.Upload{Digest: digestOf(list)}
 	if _, absent := u.folder(upload.Digest); absent == nil {

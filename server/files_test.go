@@ -26,7 +26,10 @@ func copied(t *testing.T) (c *client.Client, g *Gateway, dir string, sent *[]str
 	t.Helper()
 	copies := t.TempDir()
 	dir = filepath.Join(copies, "staging", "shop")
-	g = &Gateway{Program: Program{Copies: copies, Options: deployment.Options{Root: t.TempDir()}}, Reference: dir + "@staging"}
+	g = &Gateway{
+		Program:   Program{Copies: copies, Options: deployment.Options{Root: t.TempDir()}},
+		Reference: dir + "@staging",
+	}
 	c, disconnect := g.Connect()
 	t.Cleanup(func() { _ = disconnect() })
 	sent = new([]string)
@@ -97,7 +100,8 @@ func TestWrongFilesAreRefused(t *testing.T) {
 	t.Parallel()
 	c, g, dir, _ := copied(t)
 	for _, f := range []api.File{{Path: "../out"}, {Path: "/etc/out"}, {Path: ""}, {Path: "a", SHA256: "../../key"}} {
-		if _, err := client.Get(t.Context(), c, api.PostFiles, api.FileList{Files: []api.File{f}}); !errors.Is(err, api.ErrBadRequest) {
+		if _, err := client.Get(t.Context(), c, api.PostFiles,
+			api.FileList{Files: []api.File{f}}); !errors.Is(err, api.ErrBadRequest) {
 			t.Errorf("%+v: %v", f, err)
 		}
 	}

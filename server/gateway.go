@@ -106,7 +106,9 @@ func (g *Gateway) routes() router {
 	})
 	reply(r, api.GetWhy, with(g.find, why))
 	stream(r, api.GetLogs, g.logs)
-	reply(r, api.GetOutput, with(g.find, func(_ context.Context, f deployment.Record, q api.OutputQuery) ([]string, error) {
+	reply(r, api.GetOutput, with(g.find, func(
+		_ context.Context, f deployment.Record, q api.OutputQuery,
+	) ([]string, error) {
 		return append([]string{}, f.LastOutput(q.Path, q.Op)...), nil
 	}))
 	forward(r, g, api.GetEvents, storedState)
@@ -155,7 +157,9 @@ func (g *Gateway) routes() router {
 
 // forward adds a route that the manager answers. Without one, stored does, with the lock of the deployment; if that is
 // nil, the error says how to start a manager.
-func forward[Q, V any](r router, g *Gateway, route api.Route[Q, V], stored func(deployment.Record, Q, func(V) error) error) {
+func forward[Q, V any](
+	r router, g *Gateway, route api.Route[Q, V], stored func(deployment.Record, Q, func(V) error) error,
+) {
 	stream(r, route, func(ctx context.Context, q Q, send func(V) error) error {
 		f, err := g.find()
 		if err != nil {
@@ -170,7 +174,9 @@ func forward[Q, V any](r router, g *Gateway, route api.Route[Q, V], stored func(
 }
 
 // ask returns the only value of a response of the manager, otherwise that of stored; see forward.
-func ask[Q, V any](ctx context.Context, f deployment.Record, route api.Route[Q, V], q Q, stored func() (V, error)) (V, error) {
+func ask[Q, V any](
+	ctx context.Context, f deployment.Record, route api.Route[Q, V], q Q, stored func() (V, error),
+) (V, error) {
 	var value V
 	var read func() error
 	if stored != nil {

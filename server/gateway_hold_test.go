@@ -10,7 +10,8 @@ import (
 	"github.com/roboconf/workbench/runtime/api"
 )
 
-// A manager without instances and clients removes its deployment. It must not do so while a slow push is busy elsewhere.
+// A manager without instances and clients removes its deployment. It must not do so while a slow push is busy
+// elsewhere.
 func TestGatewayHoldsItsManager(t *testing.T) {
 	t.Parallel()
 	d := prepare(t, onThisHost)

@@ -84,7 +84,8 @@ func (g *Gateway) preflight(ctx context.Context, q api.PreflightQuery) (out api.
 		secrets = o.Secrets().Value
 	}
 	if name == "" {
-		out.Where, out.Needs = g.Options.Platforms.Find(q.Machines).Check(ctx, "", nil, false, secrets, g.Options.Programs())
+		out.Where, out.Needs = g.Options.Platforms.Find(q.Machines).Check(ctx,
+			"", nil, false, secrets, g.Options.Programs())
 		if t, err := deployment.ReadTemplate(dir, ""); err == nil { // the plan reports errors
 			out.Targets = g.Options.Platforms.CheckTargets(t.Targets, os.LookupEnv, secrets)
 		}

@@ -52,12 +52,19 @@ func withoutState(t *testing.T, place string) *served {
 		t.Fatal("the manager goes on without its folder")
 	}
 
-	return d.withLabels(platform.LabelledApplication{Domain: f.Domain, Name: f.Name, Source: f.Source, Environment: place})
+	return d.withLabels(platform.LabelledApplication{
+		Domain:      f.Domain,
+		Name:        f.Name,
+		Source:      f.Source,
+		Environment: place,
+	})
 }
 
 func (d *served) withLabels(application platform.LabelledApplication) *served {
 	open := d.Options.Platforms[0].Open
-	d.Options.Platforms[0].Open = func(p platform.Deployment) platform.Provider { return labelled{open(p), application} }
+	d.Options.Platforms[0].Open = func(p platform.Deployment) platform.Provider {
+		return labelled{open(p), application}
+	}
 
 	return d
 }

@@ -13,7 +13,8 @@ import (
 	"github.com/roboconf/workbench/runtime/deployment/release"
 )
 
-// launchOf describes the manager of a request. That of an environment gets the targets of the files, unless it is known.
+// launchOf describes the manager of a request. That of an environment gets the targets of the files, unless it is
+// known.
 func (g *Gateway) launchOf(q api.ManagerRequest) (launch, error) {
 	l := launch{ManagerRequest: q, Root: g.Options.Root}
 	l.Source, l.Environment = deployment.SplitReference(g.Reference)
@@ -161,8 +162,9 @@ func (g *Gateway) start(ctx context.Context, l launch, progress func(i18n.Text))
 	outdated, retargeted := managed && !l.Keep && isOutdated(st), f.Domain != "" && o.Retargets(f)
 	switch {
 	case managed && !st.Background && (outdated || st.Version == ""):
-		return false, i18n.Errorf("%w (process %d), an older version: end it with Ctrl-C or roboconf down, then run this again",
-			api.ErrHeld, st.Pid)
+		return false,
+			i18n.Errorf("%w (process %d), an older version: end it with Ctrl-C or roboconf down, then run this again",
+				api.ErrHeld, st.Pid)
 	case managed && !st.Background, !outdated && !retargeted:
 	default:
 		if err := g.stop(ctx, l, f, managed, progress); err != nil {
@@ -194,7 +196,9 @@ func (g *Gateway) start(ctx context.Context, l launch, progress func(i18n.Text))
 }
 
 // stop prepares a deployment for a manager of this program, with the targets of a launch.
-func (g *Gateway) stop(ctx context.Context, l launch, f deployment.Record, managed bool, progress func(i18n.Text)) error {
+func (g *Gateway) stop(
+	ctx context.Context, l launch, f deployment.Record, managed bool, progress func(i18n.Text),
+) error {
 	if l.Environment != "" && (!l.Known || l.Back) {
 		if err := g.approveRestart(ctx, l); err != nil {
 			return err
@@ -209,7 +213,8 @@ func (g *Gateway) stop(ctx context.Context, l launch, f deployment.Record, manag
 	} else {
 		progress("the manager is an older version: starting this one")
 	}
-	if err := client.Post(ctx, f.Manager(), api.PostLeave, api.None{}); err != nil && !errors.Is(err, api.ErrNoManager) {
+	if err := client.Post(ctx, f.Manager(), api.PostLeave, api.None{}); err != nil &&
+		!errors.Is(err, api.ErrNoManager) {
 		return err
 	}
 	_, err := f.WaitExit(ctx)
@@ -222,7 +227,8 @@ func join(ctx context.Context, l launch, f deployment.Record, progress func(i18n
 		return err
 	}
 	source, err := filepath.Abs(l.Source)
-	if _, missing := f.OnHost().FindFolder(l.Source, l.Environment); err == nil && errors.Is(missing, api.ErrNoDeployment) {
+	if _, missing := f.OnHost().FindFolder(l.Source, l.Environment); err == nil &&
+		errors.Is(missing, api.ErrNoDeployment) {
 		err = client.Post(ctx, f.Manager(), api.PostApplication, api.JoinRequest{Source: source})
 	}
 	if err != nil || l.Broker == "" {

@@ -50,7 +50,8 @@ func (g *Gateway) volumes(ctx context.Context) (v volumes, err error) {
 		return v, nil
 	}
 	if v.release = func() {}; !remote {
-		return v, i18n.Errorf("the environment %s has no containers and no cloud; on a host, a volume is a folder", e.Name)
+		return v, i18n.Errorf("the environment %s has no containers and no cloud; on a host, a volume is a folder",
+			e.Name)
 	}
 	return v, nil
 }

@@ -66,8 +66,8 @@ type answer struct {
 
 func (a answer) String() string { return fmt.Sprintf("%s: %d %s", a.request, a.status, a.lines) }
 
-// send sends a request such as `POST /v1/apply {"started": true}`, with headers such as "Roboconf-By: ada". It reads the
-// whole response.
+// send sends a request such as `POST /v1/apply {"started": true}`, with headers such as "Roboconf-By: ada". It reads
+// the whole response.
 func (s script) send(request string, headers ...string) answer {
 	s.t.Helper()
 	return s.sendUntil(func(string) bool { return false }, request, headers...)

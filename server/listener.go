@@ -49,7 +49,9 @@ func listen(path string, routes http.Handler) (*listener, error) {
 	s := &listener{stop: stop, http: &http.Server{
 		Handler: routes, ReadHeaderTimeout: ioTimeout, IdleTimeout: ioTimeout,
 		BaseContext: func(net.Listener) context.Context { return ctx },
-		ConnContext: func(ctx context.Context, c net.Conn) context.Context { return context.WithValue(ctx, connKey{}, c) },
+		ConnContext: func(ctx context.Context, c net.Conn) context.Context {
+			return context.WithValue(ctx, connKey{}, c)
+		},
 	}}
 	s.http.ConnState = s.count
 	if err := s.Move(path); err != nil {
@@ -124,7 +126,8 @@ func abandoned(req *http.Request) bool {
 	return err != nil
 }
 
-// serveOne answers the requests of a connection with HTTP/2, until the connection is closed and its handlers have ended.
+// serveOne answers the requests of a connection with HTTP/2, until the connection is closed and its handlers have
+// ended.
 func serveOne(conn net.Conn, handler http.Handler) {
 	var handlers sync.RWMutex // held for reading by each of them
 	s := &http.Server{Protocols: new(http.Protocols), ErrorLog: log.New(io.Discard, "", 0)}

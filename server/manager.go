@@ -36,8 +36,8 @@ type Program struct {
 	Copies string
 }
 
-// Committed returns the time of the commit that this program was built from; zero if that is not known. It orders programs
-// with one version of the API.
+// Committed returns the time of the commit that this program was built from; zero if that is not known. It orders
+// programs with one version of the API.
 var Committed = sync.OnceValue(func() (at time.Time) {
 	if info, known := debug.ReadBuildInfo(); known {
 		for _, s := range info.Settings {
@@ -125,7 +125,9 @@ func (m managerServer) routes(d managed) router {
 	recordRoutes(r, func() (deployment.Record, error) { return d.Current(), nil })
 	m.siteRoutes(r, d)
 	reply(r, api.GetStatus, func(context.Context, api.None) (api.Status, error) { return m.status(d), nil })
-	reply(r, api.GetOpenAPI, func(context.Context, api.None) (api.Bytes, error) { return []byte(reference.OpenAPI), nil })
+	reply(r, api.GetOpenAPI, func(context.Context, api.None) (api.Bytes, error) {
+		return []byte(reference.OpenAPI), nil
+	})
 	r[api.GetEvents.String()] = d.serveEvents
 	stream(r, api.GetHistory, func(_ context.Context, q api.HistoryQuery, send func(api.Record) error) error {
 		return sendHistory(q, d.Manager().History, send)
@@ -230,7 +232,9 @@ func with[Q, V any](
 }
 
 // sendHistory sends the records of a query, the oldest first. read returns the newest first.
-func sendHistory(q api.HistoryQuery, read func(store.Query) ([]store.Record, error), send func(api.Record) error) error {
+func sendHistory(
+	q api.HistoryQuery, read func(store.Query) ([]store.Record, error), send func(api.Record) error,
+) error {
 	if q.Limit < 0 {
 		return api.ErrBadRequest.Errorf("read the history: the limit is negative")
 	}

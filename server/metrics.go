@@ -66,7 +66,8 @@ func (e *exposition) add(name, help string, value float64, labels ...string) {
 			kind = "counter"
 		}
 		at, e.names = len(e.names), append(e.names, name)
-		e.texts = append(e.texts, fmt.Appendf(nil, "# HELP roboconf_%s %s\n# TYPE roboconf_%[1]s %[3]s\n", name, help, kind))
+		e.texts = append(e.texts,
+			fmt.Appendf(nil, "# HELP roboconf_%s %s\n# TYPE roboconf_%[1]s %[3]s\n", name, help, kind))
 	}
 	var pairs []string
 	for l := range slices.Chunk(labels, 2) {
@@ -131,7 +132,8 @@ func (e *exposition) addInstances(app api.App) {
 func (e *exposition) addActivity(app api.App) {
 	r, of := app.Rollout, []string{"application", app.Name}
 	for _, state := range []manager.RolloutState{
-		manager.RolloutRunning, manager.RolloutStalled, manager.RolloutPaused, manager.RolloutDone, manager.RolloutAborted,
+		manager.RolloutRunning, manager.RolloutStalled, manager.RolloutPaused,
+		manager.RolloutDone, manager.RolloutAborted,
 	} {
 		e.add("rollout_state", "1 for the state of the last rollout.", oneIf(r.State == state),
 			"application", app.Name, "state", string(state))
@@ -159,7 +161,8 @@ func (e *exposition) addManager(m managerServer) {
 	e.add("build_info", "Always 1, with the version of the manager.", 1, "version", m.program.Version)
 	e.add("broker_up", "1 while the broker accepts the messages of the manager.", oneIf(brokerWorks(broker)))
 	e.add("broker_unconfirmed_messages", "Messages that the broker has not confirmed.", float64(broker.Outbox))
-	e.add("events_total", "Events for clients since the start of the manager.", float64(events.Revision()-events.First()))
+	e.add("events_total", "Events for clients since the start of the manager.",
+		float64(events.Revision()-events.First()))
 	e.add("event_loop_queue_length", "Messages and requests that wait for the event loop.", float64(running.Queued()))
 	if size, err := running.StoreSize(); err == nil { // otherwise the manager is not healthy
 		e.add("store_bytes", "Size of the database.", float64(size))

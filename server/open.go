@@ -15,7 +15,9 @@ import (
 )
 
 // Open starts the broker and the manager of the application in this process, for a caller that drives them itself.
-func (g *Gateway) Open(ctx context.Context, q api.ManagerRequest, progress func(i18n.Text)) (*deployment.Running, error) {
+func (g *Gateway) Open(
+	ctx context.Context, q api.ManagerRequest, progress func(i18n.Text),
+) (*deployment.Running, error) {
 	l, err := g.launchOf(q)
 	if err != nil {
 		return nil, err

@@ -15,7 +15,11 @@ var errOtherPush = errors.New("another push is in progress")
 // startInTurn is StartRelease for a client, which waits while another push is in progress. The end of ctx ends that
 // wait, but not a release that has begun.
 func (d managed) startInTurn(
-	ctx context.Context, w release.Wanted, approval api.Approval, send func(api.ApplyPart), agree func(deployment.Plan) error,
+	ctx context.Context,
+	w release.Wanted,
+	approval api.Approval,
+	send func(api.ApplyPart),
+	agree func(deployment.Plan) error,
 ) (int, error) {
 	for {
 		var other i18n.Text

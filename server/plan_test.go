@@ -131,7 +131,8 @@ func TestPlanOfBackNamesTheVersion(t *testing.T) {
 	if p.Version == nil || p.Version.Plan != digests[1] || p.Version.By == "" {
 		t.Fatalf("the version is %+v; the plans were %q", p.Version, digests)
 	}
-	if first := p.Lines[0]; !strings.Contains(first.String(), p.Version.Time()) || !strings.HasSuffix(first.String(), digests[1]) {
+	if first := p.Lines[0]; !strings.Contains(first.String(), p.Version.Time()) ||
+		!strings.HasSuffix(first.String(), digests[1]) {
 		t.Errorf("the plan begins with %q", first)
 	}
 	p = d.gatewayPlan(api.PlanQuery{Back: true, Release: 1})

@@ -124,7 +124,8 @@ func TestSecondPushWaitsForTheFirst(t *testing.T) {
 	fixture.Run(t, func(t *testing.T) {
 		d, finish := duringPush(t)
 
-		if lines := strings.Join(d.plan().English, "\n"); !strings.Contains(lines, "waits for it: release 2, which ann pushed") {
+		if lines := strings.Join(d.plan().English, "\n"); !strings.Contains(lines,
+			"waits for it: release 2, which ann pushed") {
 			t.Errorf("the plan does not name the other push:\n%s", lines)
 		}
 

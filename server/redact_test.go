@@ -36,7 +36,10 @@ func TestOnlyAuthorsGetTheValuesThatPlansHide(t *testing.T) {
 
 		// Some streams never end, so this reads up to their first state.
 		get := func(path, token string) string {
-			hasState := func(line string) bool { return strings.Contains(line, `"STATE"`) || strings.Contains(path, "console") }
+			hasState := func(line string) bool {
+				return strings.Contains(line, `"STATE"`) ||
+					strings.Contains(path, "console")
+			}
 			return strings.Join(d.sendUntil(hasState, "GET "+path, token).lines, "")
 		}
 		const state = "/v1/events?state=true&history=100"

@@ -33,7 +33,9 @@ type router map[string]http.HandlerFunc
 
 // stream adds a route whose handler calls send for each value of the response, from any goroutine. Its context has the
 // api.Caller, and ends when the client is gone or the server closes.
-func stream[Q, V any](r router, route api.Route[Q, V], answer func(ctx context.Context, q Q, send func(V) error) error) {
+func stream[Q, V any](
+	r router, route api.Route[Q, V], answer func(ctx context.Context, q Q, send func(V) error) error,
+) {
 	r[route.String()] = func(w http.ResponseWriter, req *http.Request) {
 		out := newResponse(w, req)
 		out.media, out.lines = route.Media, route.Traits&api.Stream != 0

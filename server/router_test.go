@@ -61,7 +61,9 @@ func serve(t testing.TB) string {
 	}
 	path := filepath.Join(dir, "s")
 	routes := router{}
-	stream(routes, testRoute[query, int]("GET /v1/count"), func(_ context.Context, q query, send func(int) error) error {
+	stream(routes, testRoute[query, int]("GET /v1/count"), func(
+		_ context.Context, q query, send func(int) error,
+	) error {
 		for i := range q.N {
 			if err := send(i); err != nil {
 				return err
@@ -144,7 +146,9 @@ func TestParameters(t *testing.T) {
 			{Text: "true", Names: []string{"1"}},
 		} {
 			var got query
-			err := call(t.Context(), path, route, q, func(part json.RawMessage) error { return json.Unmarshal(part, &got) })
+			err := call(t.Context(), path, route, q, func(part json.RawMessage) error {
+				return json.Unmarshal(part, &got)
+			})
 			if err != nil || !reflect.DeepEqual(got, q) {
 				t.Errorf("%s %+v arrives as %+v, %v", route, q, got, err)
 			}
@@ -261,7 +265,8 @@ func FuzzParameters(f *testing.F) {
 		}
 		defer res.Body.Close()
 		var answer map[string]any
-		if err := json.NewDecoder(res.Body).Decode(&answer); err != nil || (res.StatusCode != 200) != (answer["error"] != nil) {
+		if err := json.NewDecoder(res.Body).Decode(&answer); err != nil ||
+			(res.StatusCode != 200) != (answer["error"] != nil) {
 			t.Errorf("%q is answered by %s %v, %v", text, res.Status, answer, err)
 		}
 	})

@@ -23,7 +23,11 @@ func TestServersAnswerTheRoutesOfTheTable(t *testing.T) {
 			routes router
 			not    api.Traits
 		}{
-			{"manager", managerServer{first: d.Running}.withSite(nil).routes(managed{Running: d.Running}), api.GatewayOnly},
+			{
+				"manager",
+				managerServer{first: d.Running}.withSite(nil).routes(managed{Running: d.Running}),
+				api.GatewayOnly,
+			},
 			{"gateway", d.gateway().routes(), api.ManagerOnly},
 		} {
 			var want []string
@@ -47,8 +51,11 @@ func TestResponsesMatchTheOpenAPIDocument(t *testing.T) {
 		d.addStuckInstance()
 		digest := d.plan().Digest
 		queries := map[string]string{
-			"/v1/why": "?path=/vm/server", "/v1/rehearsal": "?digest=" + digest, "/v1/output": "?path=/vm/server&op=start",
-			"/v1/events": "?since=" + strconv.FormatUint(d.Feed().First()+1, 10), "/v1/logs": "?actions=true",
+			"/v1/why":       "?path=/vm/server",
+			"/v1/rehearsal": "?digest=" + digest,
+			"/v1/output":    "?path=/vm/server&op=start",
+			"/v1/events":    "?since=" + strconv.FormatUint(d.Feed().First()+1, 10),
+			"/v1/logs":      "?actions=true",
 		}
 		for _, e := range api.Routes() {
 			if e.Method != http.MethodGet || e.Traits&api.GatewayOnly != 0 {

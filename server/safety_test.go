@@ -76,7 +76,8 @@ func refuseUnapproved(d *served, p api.Plan) {
 		d.refused(http.StatusPreconditionFailed, "wrong_confirmation", request, confirming("yes"))
 	}
 	for _, field := range []string{"digest", "shown"} { // the name does not make up for another plan
-		d.refused(http.StatusOK, "other_plan", `POST /v1/apply {"`+field+`": "0123456789abcdef"}`, confirming(p.Confirm))
+		d.refused(http.StatusOK, "other_plan",
+			`POST /v1/apply {"`+field+`": "0123456789abcdef"}`, confirming(p.Confirm))
 	}
 	d.unchanged()
 }
@@ -117,7 +118,10 @@ var acts = []struct {
 	{operating("deploy all"), never},
 	{`POST /v1/faults {"fault": "heal"}`, never},
 	{`POST /v1/faults {"fault": "kill /vm"}`, ifProtectedOrInteractive},
-	{`POST /v1/drifts {"path": "/vm", "what": "machine", "has": "gone", "choice": "replace"}`, ifProtectedOrInteractive},
+	{
+		`POST /v1/drifts {"path": "/vm", "what": "machine", "has": "gone", "choice": "replace"}`,
+		ifProtectedOrInteractive,
+	},
 	{"POST /v1/down", ifProtectedOrInteractive}, // the last one
 }
 
@@ -210,7 +214,8 @@ func TestFilesWithoutInstancesRemoveNothing(t *testing.T) {
 	fixture.Run(t, func(t *testing.T) {
 		d := started(t, ordinary)
 		d.Write(fixture.Files{fixture.Instances: "", "commands/rest.commands": ""})
-		d.refused(http.StatusConflict, "blocked", `POST /v1/apply {"digest": "`+d.plan().Digest+`"}`, confirming(ordinary))
+		d.refused(http.StatusConflict, "blocked",
+			`POST /v1/apply {"digest": "`+d.plan().Digest+`"}`, confirming(ordinary))
 		d.unchanged()
 	})
 }
@@ -223,14 +228,21 @@ func TestUsesOfTheHostNeedTrust(t *testing.T) {
 		return fmt.Sprintf(`POST /v1/apply {"started": true, "trust": %s}`, list)
 	}
 	fixture.Run(t, func(t *testing.T) {
-		d, later := prepare(t, ordinary), trust.Use{What: "read the variable HOME", Line: "home = ${env:HOME}", Where: "/vm"}
+		d, later := prepare(t, ordinary), trust.Use{
+			What:  "read the variable HOME",
+			Line:  "home = ${env:HOME}",
+			Where: "/vm",
+		}
 		d.uses = []trust.Use{hostUse}
 		p := d.serve().plan()
 		if trusting(p.Untrusted...) != trusting(d.uses...) {
 			t.Errorf("the untrusted uses are %v", p.Untrusted)
 		}
-		for _, request := range []string{applyAndWait, `POST /v1/apply {"digest": "` + p.Digest + `"}`, trusting(later)} {
-			if e := d.refused(http.StatusForbidden, "untrusted", request, confirming(ordinary)); e.Args["folder"].String() != d.Source {
+		for _, request := range []string{
+			applyAndWait, `POST /v1/apply {"digest": "` + p.Digest + `"}`, trusting(later),
+		} {
+			if e := d.refused(http.StatusForbidden, "untrusted", request,
+				confirming(ordinary)); e.Args["folder"].String() != d.Source {
 				t.Errorf("the arguments are %v", e.Args)
 			}
 		}
@@ -240,7 +252,8 @@ func TestUsesOfTheHostNeedTrust(t *testing.T) {
 		d.ok(trusting(hostUse, later))
 		d.uses = []trust.Use{hostUse, later}
 		if p := d.plan(); trusting(p.Untrusted...) != trusting(later) || d.states() != allStarted {
-			t.Errorf("only a use of the plan can be allowed, but the untrusted ones are %v: %s", p.Untrusted, d.states())
+			t.Errorf("only a use of the plan can be allowed, but the untrusted ones are %v: %s",
+				p.Untrusted, d.states())
 		}
 	})
 }

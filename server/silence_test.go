@@ -113,7 +113,8 @@ func TestAbandonedRequestIsNotExecuted(t *testing.T) {
 		executed := false
 		accept(routes, api.PostLeave, func(context.Context, api.None) error { executed = true; return nil })
 		ctx := context.WithValue(t.Context(), connKey{}, conn)
-		routes.ServeHTTP(httptest.NewRecorder(), httptest.NewRequestWithContext(ctx, http.MethodPost, api.PostLeave.Path, nil))
+		routes.ServeHTTP(httptest.NewRecorder(),
+			httptest.NewRequestWithContext(ctx, http.MethodPost, api.PostLeave.Path, nil))
 		if executed == gone {
 			t.Errorf("the client is gone: %t, executed: %t", gone, executed)
 		}

@@ -11,7 +11,8 @@ import (
 func authorize(ctx context.Context, q api.OperationRequest, op manager.Op) (manager.Op, error) {
 	role := api.Operator
 	switch typed := op.(type) {
-	case manager.Delete, manager.DeleteTemplate, manager.RemoveTarget, manager.Associate, manager.Hint, manager.SetLimits:
+	case manager.Delete, manager.DeleteTemplate, manager.RemoveTarget,
+		manager.Associate, manager.Hint, manager.SetLimits:
 		role = api.Admin
 	case manager.Upgrade, manager.Bind:
 		role = api.Author

@@ -86,7 +86,8 @@ func (s siteRequest) addToken(ctx context.Context, q api.TokenRequest) (c api.Cr
 	g := api.Grant{Name: q.Name, Role: q.Role, Expires: time.Now().Add(life)}
 	switch {
 	case err != nil || life < time.Second:
-		return c, api.ErrBadRequest.Errorf("%q does not say when the token expires: write a duration such as 30d", q.Expires)
+		return c, api.ErrBadRequest.Errorf("%q does not say when the token expires: write a duration such as 30d",
+			q.Expires)
 	case q.Only && q.Role != api.Reader:
 		return c, api.ErrBadRequest.Errorf("only a reader can be kept to one application, because they share a broker")
 	case q.Only:
@@ -136,7 +137,8 @@ func (s siteRequest) tunnel(ctx context.Context, q api.TunnelRequest, send func(
 	go func() { _, _ = io.Copy(near, q.Content); _ = near.Close() }() // until the request ends
 	served := make(chan struct{})
 	go func() { serveConn(s.NewServer(ctx), far); close(served) }()
-	_, _ = io.Copy(writerFunc(func(p []byte) error { return send(api.TunnelPart{Data: p}) }), near) // until one side ends
+	// until one side ends
+	_, _ = io.Copy(writerFunc(func(p []byte) error { return send(api.TunnelPart{Data: p}) }), near)
 	_ = near.Close()
 	<-served
 	return nil

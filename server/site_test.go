@@ -119,7 +119,10 @@ var refusedAtThePort = []struct {
 		d.ok("GET /v1/status", d.token(api.Reader))
 		return "Accept: */*"
 	}},
-	{failure{loggingIn(strings.Repeat("x", 4100)), 400, "bad_request", nil}, func(team) string { return "Accept: */*" }},
+	{
+		failure{loggingIn(strings.Repeat("x", 4100)), 400, "bad_request", nil},
+		func(team) string { return "Accept: */*" },
+	},
 }
 
 func TestRequestsThatThePortRefuses(t *testing.T) {
@@ -162,7 +165,8 @@ func TestAReadersLinkShowsOneApplication(t *testing.T) {
 		link := d.owner.credential(`POST /v1/applications/blog/links {"tunnel": true, "role": "reader"}`)
 		session := bearing(d.credential(loggingIn(link.Secret)).Secret)
 		for _, request := range []string{"GET /v1/applications", "GET /v1/status", `POST /v1/links {"tunnel": true}`} {
-			if line := d.ok(request, session).lines[0]; !strings.Contains(line, `"blog"`) || strings.Contains(line, `"shop"`) {
+			if line := d.ok(request, session).lines[0]; !strings.Contains(line, `"blog"`) ||
+				strings.Contains(line, `"shop"`) {
 				t.Errorf("%s: %s", request, line)
 			}
 		}
@@ -197,7 +201,11 @@ func TestAStreamEndsWithItsToken(t *testing.T) {
 		d := newTeam(t)
 		time.AfterFunc(time.Second, func() { d.owner.ok(`POST /v1/tokens/removal {"names": ["reader"]}`) })
 		d.refused(200, "unauthorized", "GET /v1/events?state=true", d.token(api.Reader))
-		c, _ := d.site.Tokens.AddToken(api.Grant{Name: "short", Role: api.Reader, Expires: time.Now().Add(2 * time.Second)})
+		c, _ := d.site.Tokens.AddToken(api.Grant{
+			Name:    "short",
+			Role:    api.Reader,
+			Expires: time.Now().Add(2 * time.Second),
+		})
 		d.refused(200, "expired", "GET /v1/events?state=true", bearing(c.Secret))
 	})
 }

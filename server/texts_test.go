@@ -59,12 +59,16 @@ func TestReportWithAndWithoutTexts(t *testing.T) {
 	r := router{}
 	sent := api.Report{Text: i18n.Textf("not undeployed cleanly: %s", "/vm/db"), Unclean: i18n.Raw("/vm/db")}
 	reply(r, api.PostDown, func(context.Context, api.None) (api.Report, error) { return sent, nil })
-	for texts, want := range map[bool]api.Report{true: sent, false: {Text: i18n.Raw(sent.Text.String()), Unclean: sent.Unclean}} {
+	for texts, want := range map[bool]api.Report{
+		true:  sent,
+		false: {Text: i18n.Raw(sent.Text.String()), Unclean: sent.Unclean},
+	} {
 		w, req := httptest.NewRecorder(), httptest.NewRequest(http.MethodPost, api.PostDown.Path, nil)
 		req.Header = api.Caller{Texts: texts}.Header()
 		r.ServeHTTP(w, req)
 		var got api.Report
-		if err := i18n.Unmarshal(w.Body.Bytes(), &got); err != nil || got != want || (w.Body.Bytes()[0] == '{') != texts {
+		if err := i18n.Unmarshal(w.Body.Bytes(), &got); err != nil ||
+			got != want || (w.Body.Bytes()[0] == '{') != texts {
 			t.Errorf("%s is read as %+v, %v", w.Body, got, err)
 		}
 	}

@@ -27,7 +27,9 @@ func playLamp(t *testing.T, text string, scripts ...string) *Report {
 
 // R24: jobs that change no instance do not keep a world from settling.
 func TestFrequentJobSettles(t *testing.T) {
-	for _, command := range []string{"append a into output/a", "wait 1m", "deploy and start all /back", "append a into /a"} {
+	for _, command := range []string{
+		"append a into output/a", "wait 1m", "deploy and start all /back", "append a into /a",
+	} {
 		r := playLamp(t, "load @HAProxy sessions 100\nsettle 1h", "commands/often.commands", command,
 			"scheduler/often.properties", "job-name = often\ncommand-file-name = often\ncron = 0/20 * * * * ?")
 		if !r.OK() {

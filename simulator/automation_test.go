@@ -44,7 +44,10 @@ func TestLoadWithoutProbe(t *testing.T) {
 	for _, tt := range []struct{ line, want string }{
 		{"load /nowhere sessions 5", "there is no such instance"},
 		{"load /front/haproxy sessions 5 shared by tomcat", "there is no component tomcat; did you mean Tomcat?"},
-		{"load /front/haproxy sessions 5\nload /front/haproxy sessions 5 shared by Queue", "there is no component Queue"},
+		{
+			"load /front/haproxy sessions 5\nload /front/haproxy sessions 5 shared by Queue",
+			"there is no component Queue",
+		},
 		{"load @Queue sessions 5", "there is no component Queue"},
 		{"load /back/mysql sessions 5", "MySQL has no probes"},
 		{"load /front/haproxy requests 5", "no probe of HAProxy measures requests; they measure sessions"},
@@ -87,8 +90,8 @@ func (r *ruled) Step(now time.Time, ev fsm.Event) []fsm.Effect {
 	return effects
 }
 
-// AU-22, AU-30: with any load and faults, and a manager that is killed repeatedly, no rule runs before the end of its sleep
-// period, rules create no more machines than they may, and no run happens twice or is forgotten.
+// AU-22, AU-30: with any load and faults, and a manager that is killed repeatedly, no rule runs before the end of its
+// sleep period, rules create no more machines than they may, and no run happens twice or is forgotten.
 func TestRulesKeepTheirLimits(t *testing.T) {
 	app := twoRuleLamp(t)
 	periods := map[string]time.Duration{}
@@ -112,7 +115,12 @@ func TestRulesKeepTheirLimits(t *testing.T) {
 		w.Do(manager.DeployAndStart{})
 		c := luck(seed, "loads", "")
 		for range 25 {
-			load := scenario.Load{Of: "/front/haproxy", Name: "sessions", Value: float64(c.below(1000)), Shared: "Tomcat"}
+			load := scenario.Load{
+				Of:     "/front/haproxy",
+				Name:   "sessions",
+				Value:  float64(c.below(1000)),
+				Shared: "Tomcat",
+			}
 			if err := w.Load(load); err != nil {
 				t.Fatal(err)
 			}
@@ -148,20 +156,33 @@ func watched(machines, rules int) *model.Application {
 	}
 	var kinds []*model.Component
 	for i := range rules {
-		kinds = append(kinds, &model.Component{Name: fmt.Sprintf("VM%d", i), Installer: model.Ref{Name: model.MachineInstaller}})
+		kinds = append(kinds, &model.Component{
+			Name:      fmt.Sprintf("VM%d", i),
+			Installer: model.Ref{Name: model.MachineInstaller},
+		})
 		app.Scripts = append(app.Scripts,
-			model.Script{Name: fmt.Sprintf("probes/VM%d.measures", i), Text: fmt.Sprintf("[EVENT rest high-%d]\nCheck http://localhost/load THAT value > 80\n", i)},
-			model.Script{Name: fmt.Sprintf("rules.autonomic/r%d.drl", i), Text: fmt.Sprintf("rule \"r%d\"\nsleep period is 600s\nwhen\nhigh-%[1]d\nthen\nnote\nend\n", i)},
+			model.Script{
+				Name: fmt.Sprintf("probes/VM%d.measures", i),
+				Text: fmt.Sprintf("[EVENT rest high-%d]\nCheck http://localhost/load THAT value > 80\n", i),
+			},
+			model.Script{
+				Name: fmt.Sprintf("rules.autonomic/r%d.drl", i),
+				Text: fmt.Sprintf("rule \"r%d\"\nsleep period is 600s\nwhen\nhigh-%[1]d\nthen\nnote\nend\n", i),
+			},
 		)
 	}
 	app.Graph = model.NewGraph(kinds, nil)
 	for i := range machines {
-		app.Instances = append(app.Instances, &model.Instance{Name: fmt.Sprintf("vm%d", i), Component: kinds[i%rules].Name})
+		app.Instances = append(app.Instances, &model.Instance{
+			Name:      fmt.Sprintf("vm%d", i),
+			Component: kinds[i%rules].Name,
+		})
 	}
 	return app
 }
 
-// A day of machines with probes and a hundred rules, in virtual time. In its last hour, every probe raises its event and every rule runs.
+// A day of machines with probes and a hundred rules, in virtual time. In its last hour, every probe raises its event
+// and every rule runs.
 func BenchmarkDay(b *testing.B) {
 	for _, machines := range []int{100, 1000, 10_000} {
 		b.Run(fmt.Sprint(machines), func(b *testing.B) {
@@ -171,7 +192,10 @@ func BenchmarkDay(b *testing.B) {
 				w.Do(manager.SetRule{Do: manager.Accept})
 				w.Do(manager.DeployAndStart{})
 				w.Settle(time.Hour)
-				for _, load := range []scenario.Load{{Name: "value", Value: 50}, {Name: "value", Value: 82.5, Over: 12 * time.Hour}} {
+				for _, load := range []scenario.Load{
+					{Name: "value", Value: 50},
+					{Name: "value", Value: 82.5, Over: 12 * time.Hour},
+				} {
 					for _, kind := range app.Graph.Components() {
 						load.Of = "@" + kind.Name
 						if err := w.Load(load); err != nil {
@@ -180,7 +204,8 @@ func BenchmarkDay(b *testing.B) {
 					}
 					w.Run(w.Now() + 12*time.Hour)
 				}
-				if slices.ContainsFunc(w.Automation().Rules, func(r manager.RuleStatus) bool { return r.Last.IsZero() }) {
+				if slices.ContainsFunc(w.Automation().Rules,
+					func(r manager.RuleStatus) bool { return r.Last.IsZero() }) {
 					b.Fatal("a rule did not run")
 				}
 			}
@@ -265,7 +290,8 @@ func TestRareProbe(t *testing.T) {
 	`)
 }
 
-// With the defaults, machines are added after 30 s, no more than the load needs, and removed one by one after ten minutes of low load.
+// With the defaults, machines are added after 30 s, no more than the load needs, and removed one by one after ten
+// minutes of low load.
 func TestDefaultsOfGrowthAndShrinking(t *testing.T) {
 	w := lampWith(t, withDefaults...)
 	play(t, w, `
@@ -295,7 +321,8 @@ func TestDefaultsOfGrowthAndShrinking(t *testing.T) {
 		expect /app3 gone
 		expect /app2/tomcat started
 	`)
-	if added, removed := told(w, "rule add-app runs"), told(w, "rule remove-app runs"); len(added) != 3 || len(removed) != 3 {
+	if added, removed := told(w, "rule add-app runs"), told(w, "rule remove-app runs"); len(added) != 3 ||
+		len(removed) != 3 {
 		t.Errorf("%q, %q", added, removed)
 	}
 }
@@ -304,7 +331,8 @@ func TestDefaultsOfGrowthAndShrinking(t *testing.T) {
 func TestSlowCommandOfARule(t *testing.T) {
 	play(t, lampWith(t,
 		"rules.autonomic/add-app.drl", "rule \"add-app\"\nsleep period is 10s\nwhen\nbusy\nthen\nadd-app\nend\n",
-		"commands/add-app.commands", "wait 5m\ndefine vm = app$(SMART_INDEX)\nreplicate /app1 as $(vm)\ndeploy and start all /$(vm)\n",
+		"commands/add-app.commands",
+		"wait 5m\ndefine vm = app$(SMART_INDEX)\nreplicate /app1 as $(vm)\ndeploy and start all /$(vm)\n",
 	), `
 		load /front/haproxy sessions 500 shared by Tomcat
 		run 2h
@@ -325,10 +353,13 @@ func TestLimitsOfRules(t *testing.T) {
 				return fmt.Sprintf(text, "vm") + strings.ReplaceAll(more, "%s", verb)
 			}
 			w := lampWith(t,
-				"rules.autonomic/add-app.drl", "rule \"add-app\"\nsleep period is 60s\nat most 5 Tomcat\nwhen\nbusy\nthen\nadd-app\nend\n",
-				"rules.autonomic/remove-app.drl", "rule \"remove-app\"\nsleep period is 60s\nat least 2 Tomcat\nwhen\nidle\nthen\nremove-app\nend\n",
+				"rules.autonomic/add-app.drl",
+				"rule \"add-app\"\nsleep period is 60s\nat most 5 Tomcat\nwhen\nbusy\nthen\nadd-app\nend\n",
+				"rules.autonomic/remove-app.drl",
+				"rule \"remove-app\"\nsleep period is 60s\nat least 2 Tomcat\nwhen\nidle\nthen\nremove-app\nend\n",
 				"commands/add-app.commands", twice(grow, "add"), "commands/add-one.commands", fmt.Sprintf(grow, "vm"),
-				"commands/remove-app.commands", twice(shrink, "remove"), "commands/remove-one.commands", fmt.Sprintf(shrink, "vm"),
+				"commands/remove-app.commands", twice(shrink, "remove"),
+				"commands/remove-one.commands", fmt.Sprintf(shrink, "vm"),
 			)
 			held := func(rule, want string) {
 				t.Helper()
@@ -347,8 +378,10 @@ func TestLimitsOfRules(t *testing.T) {
 // An event that was deferred during a run is handled when that has ended, without another event.
 func TestDeferredUntilARunEnds(t *testing.T) {
 	play(t, lampWith(t,
-		"rules.autonomic/add-app.drl", "rule \"add-app\"\nsleep period is 10s\non-sleep: defer\nwhen\nasked\nthen\nadd-app\nend\n",
-		"commands/add-app.commands", "wait 5m\ndefine vm = app$(SMART_INDEX)\nreplicate /app1 as $(vm)\ndeploy and start all /$(vm)\n",
+		"rules.autonomic/add-app.drl",
+		"rule \"add-app\"\nsleep period is 10s\non-sleep: defer\nwhen\nasked\nthen\nadd-app\nend\n",
+		"commands/add-app.commands",
+		"wait 5m\ndefine vm = app$(SMART_INDEX)\nreplicate /app1 as $(vm)\ndeploy and start all /$(vm)\n",
 	), `
 		raise asked at /front
 		run 1m
@@ -380,7 +413,8 @@ func TestKilledAtEveryStepOfRules(t *testing.T) {
 			run 5m
 			expect /app3 gone
 		`)
-		return fmt.Sprint(len(r.at["add-app"]), len(r.at["remove-app"]), r.most, r.twice, w.Automation().Runs), u.lives > 0
+		return fmt.Sprint(len(r.at["add-app"]), len(r.at["remove-app"]),
+			r.most, r.twice, w.Automation().Runs), u.lives > 0
 	}
 	step := 1
 	for ; ; step++ {

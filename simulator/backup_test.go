@@ -40,12 +40,16 @@ func TestBackups(t *testing.T) {
 	`)
 	var got []string
 	for e := range w.Trace().Since(0) {
-		if what := map[string]string{"deploy /back/db": "restore", "start /back/db/backup": "backup"}[e.From+" "+e.Path]; what != "" && e.To == trace.Began {
+		if what := map[string]string{
+			"deploy /back/db":       "restore",
+			"start /back/db/backup": "backup",
+		}[e.From+" "+e.Path]; what != "" && e.To == trace.Began {
 			got = append(got, Epoch.Add(e.At).Format("Mon 15h ")+what)
 		}
 	}
 	const want = "Thu 00h restore, Thu 00h backup, Thu 03h backup, Fri 03h backup, Fri 12h restore, Fri 12h backup, Sat 03h backup"
-	if got := strings.Join(got, ", "); got != want || len(told(w, "command backup, run by schedule Backup, done")) != 3 {
+	if got := strings.Join(got, ", "); got != want ||
+		len(told(w, "command backup, run by schedule Backup, done")) != 3 {
 		t.Errorf("got  %s\nwant %s\n%q", got, want, told(w, "command"))
 	}
 }

@@ -21,8 +21,10 @@ func fleet(t testing.TB, machines int) *model.Application {
 	fmt.Fprintf(&graph, "facet base {\n}\nVM {\n\tinstaller: target;\n\tchildren: base;\n}\n")
 	for g := range groups {
 		fmt.Fprintf(&graph, "Db%d {\n\tinstaller: script;\n\tfacets: base;\n\texports: ip, port = 3306;\n}\n", g)
-		fmt.Fprintf(&graph, "App%d {\n\tinstaller: script;\n\tfacets: base;\n\tchildren: Mod%d;\n\texports: ip, port = 8080;\n\timports: Db%d.ip, Db%d.port;\n}\n", g, g, g, g)
-		fmt.Fprintf(&graph, "Mod%d {\n\tinstaller: script;\n}\nLog%d {\n\tinstaller: script;\n\tfacets: base;\n}\n", g, g)
+		fmt.Fprintf(&graph, "App%d {\n\tinstaller: script;\n\tfacets: base;\n\tchildren: Mod%d;\n"+
+			"\texports: ip, port = 8080;\n\timports: Db%d.ip, Db%d.port;\n}\n", g, g, g, g)
+		fmt.Fprintf(&graph, "Mod%d {\n\tinstaller: script;\n}\nLog%d {\n\tinstaller: script;\n\tfacets: base;\n}\n",
+			g, g)
 	}
 	for m := range machines {
 		g := m % groups
@@ -33,7 +35,8 @@ func fleet(t testing.TB, machines int) *model.Application {
 			fmt.Fprintf(&instances, "\tinstance of Log%d {\n\t\tname: log;\n\t}\n", g)
 		}
 		for a := range 4 {
-			fmt.Fprintf(&instances, "\tinstance of App%d {\n\t\tname: app%d;\n\t\tinstance of Mod%d {\n\t\t\tname: mod;\n\t\t}\n\t}\n", g, a, g)
+			fmt.Fprintf(&instances, "\tinstance of App%d {\n\t\tname: app%d;\n\t\tinstance of Mod%d {\n"+
+				"\t\t\tname: mod;\n\t\t}\n\t}\n", g, a, g)
 		}
 		instances.WriteString("}\n")
 	}

@@ -312,7 +312,8 @@ func TestAdditionRestartsLowLoad(t *testing.T) {
 			t.Fatalf("%+v", all)
 		}
 		playRuns(t, w, "run 4m; expect /w2 gone", 1)
-		playRuns(t, w, "allow 1 machines of rules; execute grow; raise more at /lb; run 5m; expect /w3/worker started", 1)
+		playRuns(t, w,
+			"allow 1 machines of rules; execute grow; raise more at /lb; run 5m; expect /w3/worker started", 1)
 	}
 }
 

@@ -150,7 +150,11 @@ func (w *World) publish(c *client, p fsm.Publish) {
 		w.observe(c, p.Msg)
 	}
 	if w.options.Messages {
-		w.note(trace.Entry{Kind: trace.Message, Path: c.path, Words: i18n.Textf("sends %s to %s", p.Msg.Type, address(p.To))})
+		w.note(trace.Entry{
+			Kind:  trace.Message,
+			Path:  c.path,
+			Words: i18n.Textf("sends %s to %s", p.Msg.Type, address(p.To)),
+		})
 	}
 	msg := p.Msg
 	if b, is := msg.Body.(*message.AgentHeartbeat); is && w.options.EarlierAgents {

@@ -64,10 +64,12 @@ func TestCorpusCommands(t *testing.T) {
 			}
 			text = bytes.ReplaceAll(text, []byte("into /this/"), []byte("into output/")) // others are refused (CMD-63)
 			files := fstest.MapFS{
-				"descriptor/application.properties": {Data: []byte("application-name = corpus\ngraph-entry-point = main.graph\ninstance-entry-point = main.instances\n")},
-				"graph/main.graph":                  {Data: []byte(e.Setup.Graph)},
-				"instances/main.instances":          {Data: []byte(e.Setup.Instances)},
-				"commands/tried.commands":           {Data: text},
+				"descriptor/application.properties": {
+					Data: []byte("application-name = corpus\ngraph-entry-point = main.graph\ninstance-entry-point = main.instances\n"),
+				},
+				"graph/main.graph":         {Data: []byte(e.Setup.Graph)},
+				"instances/main.instances": {Data: []byte(e.Setup.Instances)},
+				"commands/tried.commands":  {Data: text},
 			}
 			for name, text := range e.Setup.Commands {
 				files["commands/"+name+".commands"] = &fstest.MapFile{Data: []byte(text)}
@@ -75,7 +77,9 @@ func TestCorpusCommands(t *testing.T) {
 			w := New(loadFS(t, files), Options{Seed: 1})
 			m := &ended{StateMachine: w.clients[0].mind}
 			w.clients[0].mind = m
-			w.Do(manager.SetTarget{Target: manager.Target{ID: "1", Properties: map[string]string{"handler": "in-memory"}}})
+			w.Do(manager.SetTarget{
+				Target: manager.Target{ID: "1", Properties: map[string]string{"handler": "in-memory"}},
+			})
 			w.Do(manager.RunCommand{Command: "tried"})
 			if !w.Settle(settleTimeout) || len(m.list) == 0 {
 				t.Fatal("it does not end")

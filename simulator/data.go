@@ -38,7 +38,8 @@ func (o Options) StorageOf(machine *model.Instance) (s Storage) {
 			continue
 		}
 		for _, name := range targetkeys.Items(list) {
-			deleted := keys[cloud+".ebs-delete-on-termination."+name] + keys[cloud+".delete-volume-on-termination."+name]
+			deleted := keys[cloud+".ebs-delete-on-termination."+name] +
+				keys[cloud+".delete-volume-on-termination."+name]
 			if s = max(s, DeletedVolume); !strings.EqualFold(deleted, "true") {
 				s = KeptVolume
 			}
@@ -142,7 +143,8 @@ func (w *World) recordAbandonedVolumes(a *action, path string) {
 func (w *World) LostDataWords(components ...string) i18n.Text {
 	for _, l := range w.audit.losses {
 		back := w.known(l.volumeOf)
-		if slices.Contains(components, l.component) && (back == nil || w.options.StorageOf(back.Declared) != KeptVolume) {
+		if slices.Contains(components, l.component) &&
+			(back == nil || w.options.StorageOf(back.Declared) != KeptVolume) {
 			return l.text
 		}
 	}

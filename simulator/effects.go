@@ -23,7 +23,9 @@ func (w *World) missingEffect() Defect {
 		if len(runs) == 0 || !w.due(runs[0]) {
 			continue
 		}
-		for _, find := range []func([]*action) Defect{w.neverServed, w.leftEmpty, w.notDeleted, w.inVain, w.leftStopped} {
+		for _, find := range []func([]*action) Defect{
+			w.neverServed, w.leftEmpty, w.notDeleted, w.inVain, w.leftStopped,
+		} {
 			if d := find(runs); d.Text != "" {
 				if d.Files == nil {
 					d.Files = w.filesOf(first)
@@ -122,14 +124,17 @@ func (w *World) neverServed(runs []*action) Defect {
 // leftEmpty finds an addition without the software that all such instances of the files carry.
 func (w *World) leftEmpty(runs []*action) Defect {
 	bare := func(i *model.Instance) bool {
-		return !slices.ContainsFunc(i.Children, func(c *model.Instance) bool { return !w.graph.Policy(c.Component).Job })
+		return !slices.ContainsFunc(i.Children, func(c *model.Instance) bool {
+			return !w.graph.Policy(c.Component).Job
+		})
 	}
 	for _, path := range runs[0].added {
 		i := w.known(path)
 		if i == nil || len(i.Children) > 0 || !w.audit.last[path].up || w.everCarried(path) {
 			continue
 		}
-		if all := instancesOf(w.files.Instances, i.Declared.Component); len(all) > 0 && !slices.ContainsFunc(all, bare) {
+		if all := instancesOf(w.files.Instances, i.Declared.Component); len(all) > 0 &&
+			!slices.ContainsFunc(all, bare) {
 			return Defect{
 				Text: i18n.Textf("%s adds %s, but nothing runs on it", runs[0], path),
 				Cure: `copy a whole machine with "replicate", or "create" the software under it`, Inherent: true,
@@ -166,7 +171,8 @@ func (w *World) inVain(runs []*action) Defect {
 	case a.rule != nil || len(runs) < 2:
 	case !slices.ContainsFunc(runs[1:], func(a *action) bool { return a.finished == "" }):
 		return Defect{
-			Text: i18n.Textf("%s does not run %s again: that is done already, so its start changes nothing", a, a.finished),
+			Text: i18n.Textf("%s does not run %s again: that is done already, so its start changes nothing",
+				a, a.finished),
 			Cure: "stop or undeploy it first, and wait until it has that state",
 		}
 	case !slices.ContainsFunc(runs, func(a *action) bool { return !a.skipped || a.requests > 0 }) &&

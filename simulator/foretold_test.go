@@ -60,7 +60,8 @@ func foretell(s *sketch) (app *model.Application, told []string, predicted bool)
 		switch p.Code {
 		case diag.XUnsatisfiedImport:
 			told, predicted = append(told, p.On), true
-		case diag.XImportDeadlock, diag.RMComponentImportsExports, diag.RMUnresolvableVariable, diag.RMUnresolvableFacetVariable:
+		case diag.XImportDeadlock, diag.RMComponentImportsExports,
+			diag.RMUnresolvableVariable, diag.RMUnresolvableFacetVariable:
 			predicted = true
 		}
 	}

@@ -225,7 +225,11 @@ func (w *World) deliver(c *client) {
 		w.active = w.now
 	}
 	if w.options.Messages {
-		w.note(trace.Entry{Kind: trace.Message, Path: c.path, Words: i18n.Textf("receives %s from %s", d.Msg.Type, d.Msg.From.Scope)})
+		w.note(trace.Entry{
+			Kind:  trace.Message,
+			Path:  c.path,
+			Words: i18n.Textf("receives %s from %s", d.Msg.Type, d.Msg.From.Scope),
+		})
 	}
 	w.step(c, fsm.Delivered{Msg: d.Msg})
 	w.broker.Ack(c.queue)

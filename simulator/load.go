@@ -103,7 +103,8 @@ func unmeasured(l *demand, all []checks.Check) error {
 		quantities = append(quantities, c.Quantity())
 	}
 	slices.Sort(quantities)
-	return i18n.Errorf("no probe of %s measures %s; they measure %s", l.component, l.Name, strings.Join(slices.Compact(quantities), ", "))
+	return i18n.Errorf("no probe of %s measures %s; they measure %s",
+		l.component, l.Name, strings.Join(slices.Compact(quantities), ", "))
 }
 
 // watch begins the checks of a demand that do not run yet, and ends those that are not in the probe file any more.
@@ -120,7 +121,12 @@ func (w *World) watch(l *demand) {
 		}
 	}
 	for _, c := range missing {
-		w.polls = append(w.polls, &poll{of: l, check: c, index: slices.Index(all, c), watches: map[string]*checks.Watch{}})
+		w.polls = append(w.polls, &poll{
+			of:      l,
+			check:   c,
+			index:   slices.Index(all, c),
+			watches: map[string]*checks.Watch{},
+		})
 		w.schedule(len(w.polls) - 1)
 	}
 }
@@ -215,8 +221,8 @@ func (w *World) readProbes(e agent.ReadProbes) agent.ProbesRead {
 	return agent.ProbesRead{ID: e.ID, Measured: r.Measured, Holds: r.Holds, Reason: r.Reason}
 }
 
-// manyInstances is the number of instances from which agents report only the measurements that matter to a rule. The others
-// only feed the values that users see, and would be most of the events of a day.
+// manyInstances is the number of instances from which agents report only the measurements that matter to a rule. The
+// others only feed the values that users see, and would be most of the events of a day.
 const manyInstances = 100
 
 // matters reports whether a measurement fails, fulfils the condition of its check, or has a value that a rule reads.
@@ -288,7 +294,12 @@ func (w *World) measure(p *poll, i *property.Instance, m checks.Measurement) {
 	}
 	p.calm = p.calm && watch.Since.IsZero() && !watch.Raised
 	report := message.ProbeReport{
-		Path: i.Path, Check: p.index, Quantity: p.check.Quantity(), Value: m.Value(), Holds: watch.Raised, Every: p.check.Every,
+		Path:     i.Path,
+		Check:    p.index,
+		Quantity: p.check.Quantity(),
+		Value:    m.Value(),
+		Holds:    watch.Raised,
+		Every:    p.check.Every,
 	}
 	if p.of.Fails {
 		report.Value, report.Failure = "", checkFailure
@@ -299,9 +310,20 @@ func (w *World) measure(p *poll, i *property.Instance, m checks.Measurement) {
 	w.step(c, agent.Checked{Report: report})
 	if before != watch.Raised && !p.of.Fails {
 		format := map[bool]i18n.Text{true: "%s begins: %s is %s", false: "%s ends: %s is %s"}[watch.Raised]
-		w.note(trace.Entry{Kind: trace.Note, Path: i.Path, Words: i18n.Textf(format, p.check.Event, p.check.Name, m.Value())})
+		w.note(trace.Entry{
+			Kind:  trace.Note,
+			Path:  i.Path,
+			Words: i18n.Textf(format, p.check.Event, p.check.Name, m.Value()),
+		})
 	}
 	if raised {
-		w.step(c, agent.Probed{Path: i.Path, Handler: p.check.Handler, Event: e.Name, Info: e.Info, Value: e.Value, Once: p.check.OnChange})
+		w.step(c, agent.Probed{
+			Path:    i.Path,
+			Handler: p.check.Handler,
+			Event:   e.Name,
+			Info:    e.Info,
+			Value:   e.Value,
+			Once:    p.check.OnChange,
+		})
 	}
 }

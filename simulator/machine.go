@@ -142,7 +142,12 @@ func (w *World) made(c *client, fails bool) {
 	if fails || w.baseless(c) {
 		c.box.power = gone
 		text := words(w.rule(c, profile.Create), "the target could not create the machine")
-		w.note(trace.Entry{Kind: trace.Machine, Path: c.path, Words: i18n.Textf("not created: %s", text), Problem: true})
+		w.note(trace.Entry{
+			Kind:    trace.Machine,
+			Path:    c.path,
+			Words:   i18n.Textf("not created: %s", text),
+			Problem: true,
+		})
 		w.step(w.clients[0], manager.MachineCreated{App: w.app, Path: c.path, Gen: c.box.gen, Error: text})
 		return
 	}
@@ -185,7 +190,12 @@ func (w *World) configured(c *client, fails bool) {
 	var text i18n.Text
 	if fails {
 		text = words(w.rule(c, profile.Configure), "the target could not configure the machine")
-		w.note(trace.Entry{Kind: trace.Machine, Path: c.path, Words: i18n.Textf("not configured: %s", text), Problem: true})
+		w.note(trace.Entry{
+			Kind:    trace.Machine,
+			Path:    c.path,
+			Words:   i18n.Textf("not configured: %s", text),
+			Problem: true,
+		})
 	}
 	w.step(w.clients[0], manager.MachineConfigured{App: w.app, Path: c.path, Gen: c.box.gen, Error: text})
 }
@@ -300,7 +310,12 @@ func (w *World) Usages() []Usage {
 func (w *World) terminated(c *client, fails bool) {
 	if fails && c.box.power != gone {
 		text := words(w.rule(c, profile.Terminate), "the target could not terminate the machine")
-		w.note(trace.Entry{Kind: trace.Machine, Path: c.path, Words: i18n.Textf("not terminated: %s", text), Problem: true})
+		w.note(trace.Entry{
+			Kind:    trace.Machine,
+			Path:    c.path,
+			Words:   i18n.Textf("not terminated: %s", text),
+			Problem: true,
+		})
 		w.step(w.clients[0], manager.MachineTerminated{App: w.app, Path: c.path, Gen: c.box.gen, Error: text})
 		return
 	}

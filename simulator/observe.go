@@ -218,7 +218,13 @@ func (w *World) moved(c *client, b *message.InstanceChanged) {
 		w.restarted(b.Path)
 		w.recordSurge(c, i)
 	}
-	e := trace.Entry{Kind: trace.State, Path: b.Path, From: i.State.String(), To: b.Status.String(), Words: b.Why.Words()}
+	e := trace.Entry{
+		Kind:  trace.State,
+		Path:  b.Path,
+		From:  i.State.String(),
+		To:    b.Status.String(),
+		Words: b.Why.Words(),
+	}
 	e.Problem = b.Why.Kind == message.WhyFailed || b.Why.Kind == message.WhyInterrupted ||
 		b.Why.Kind == message.WhyCrashed || b.Why.Kind == message.WhyUnready
 	switch b.Why.Kind {
@@ -280,7 +286,11 @@ func (w *World) bury(i *property.Instance, cause i18n.Text) {
 		}
 		if child.State != lifecycle.NotDeployed {
 			w.note(trace.Entry{
-				Kind: trace.State, Path: child.Path, From: child.State.String(), To: lifecycle.NotDeployed.String(), Words: cause,
+				Kind:  trace.State,
+				Path:  child.Path,
+				From:  child.State.String(),
+				To:    lifecycle.NotDeployed.String(),
+				Words: cause,
 			})
 		}
 		child.State = lifecycle.NotDeployed

@@ -252,12 +252,20 @@ func nothingLeft(w *World) []property.Broken {
 	var all []property.Broken
 	for _, i := range w.System().Instances {
 		if i.State != lifecycle.NotDeployed {
-			all = append(all, property.Broken{Property: "undeploy leaves nothing", Path: i.Path, Text: "is " + i.State.String()})
+			all = append(all, property.Broken{
+				Property: "undeploy leaves nothing",
+				Path:     i.Path,
+				Text:     "is " + i.State.String(),
+			})
 		}
 	}
 	for _, c := range w.clients[1:] {
 		if c.box.power != gone || len(w.broker.Bound(c.queue)) > 0 {
-			all = append(all, property.Broken{Property: "no machine without an owner", Path: c.path, Text: "is still there"})
+			all = append(all, property.Broken{
+				Property: "no machine without an owner",
+				Path:     c.path,
+				Text:     "is still there",
+			})
 		}
 	}
 	return all

@@ -41,7 +41,8 @@ func TestLuckStaysInBounds(t *testing.T) {
 	c := luck(1, "test", "bounds")
 	hits := 0
 	for range 10_000 {
-		if d := c.between(2*time.Millisecond, 5*time.Millisecond); d < 2*time.Millisecond || d > 5*time.Millisecond || d%grain != 0 {
+		if d := c.between(2*time.Millisecond, 5*time.Millisecond); d < 2*time.Millisecond ||
+			d > 5*time.Millisecond || d%grain != 0 {
 			t.Fatalf("%v is not between 2 and 5 ms", d)
 		}
 		if c.hits(0.25) {

@@ -27,7 +27,10 @@ type sketch struct {
 // recipes returns the files that make components services.
 func (s *sketch) recipes() (files []txtar.File) {
 	for _, component := range s.services {
-		files = append(files, txtar.File{Name: "graph/" + component + "/recipe.properties", Data: []byte("run = serve\n")})
+		files = append(files, txtar.File{
+			Name: "graph/" + component + "/recipe.properties",
+			Data: []byte("run = serve\n"),
+		})
 	}
 	return files
 }

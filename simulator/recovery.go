@@ -16,8 +16,8 @@ const (
 	day       = 24 * time.Hour
 )
 
-// RecoveryWords lets time pass, until its end or until stop returns true. It describes an instance that should have worked
-// meanwhile but never did, and that no other one has replaced; "" if there is none.
+// RecoveryWords lets time pass, until its end or until stop returns true. It describes an instance that should have
+// worked meanwhile but never did, and that no other one has replaced; "" if there is none.
 func (w *World) RecoveryWords(during time.Duration, stop func() bool) i18n.Text {
 	declared := map[string]int{}
 	for _, i := range model.Walk(w.files.Instances) {

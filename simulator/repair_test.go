@@ -19,7 +19,8 @@ func twoRuleLamp(t testing.TB) *model.Application {
 	return load.Dir(samplestest.TwoRuleLamp(t), load.Options{}, nil).App
 }
 
-// lampWith returns a world of the started sample whose scripts are these pairs of a name and a text. Its rules are accepted.
+// lampWith returns a world of the started sample whose scripts are these pairs of a name and a text. Its rules are
+// accepted.
 func lampWith(t *testing.T, scripts ...string) *World {
 	t.Helper()
 	app := twoRuleLamp(t)
@@ -60,7 +61,8 @@ func TestAlarmAboutSilentMachines(t *testing.T) {
 	w := lampWith(t, "rules.autonomic/heal.drl", drl("heal", "@machine-dead", "@repair"))
 	for outages := 1; outages <= 2; outages++ {
 		play(t, w, "partition /app1\npartition /app2\nrun 1h")
-		if got := told(w, "alarm: nothing is repaired: 2 of 4 machines do not answer"); len(got) != outages || len(w.Automation().Alarms) != 1 {
+		if got := told(w, "alarm: nothing is repaired: 2 of 4 machines do not answer"); len(got) != outages ||
+			len(w.Automation().Alarms) != 1 {
 			t.Errorf("outage %d: told %q, shown %q", outages, got, w.Automation().Alarms)
 		}
 		play(t, w, "freeze rules\nheal\nsettle\nthaw rules")
@@ -109,7 +111,12 @@ func TestEventsOfThePlatform(t *testing.T) {
 	for _, tt := range []struct{ event, before, cause, instance string }{
 		{"@problem", "run 1h", "pause /app1\nrun 5m", "/app1"},
 		{"@recovered", "pause /app1\nrun 5m", "heal\nrun 5m", "/app1"},
-		{"@start-failed", "stop " + book + "\nrun 1m", "fail start " + book + " 1000\nstart " + book + "\nrun 1h", book},
+		{
+			"@start-failed",
+			"stop " + book + "\nrun 1m",
+			"fail start " + book + " 1000\nstart " + book + "\nrun 1h",
+			book,
+		},
 		{"@unresolved-for(10m)", "undeploy /front\nundeploy /app2\nstop /back/mysql\nrun 9m", "run 2m", book},
 	} {
 		t.Run(tt.event, func(t *testing.T) {
@@ -143,7 +150,8 @@ func TestHealingByRestart(t *testing.T) {
 	w := lampWith(t,
 		"probes/MySQL.measures", "[EVENT docker down]\nmysql\n",
 		"rules.autonomic/restart.drl", drl("restart", "down", "restart"),
-		"commands/restart.commands", "change status of /back/mysql to deployed stopped\nchange status of /back/mysql to deployed started\n",
+		"commands/restart.commands",
+		"change status of /back/mysql to deployed stopped\nchange status of /back/mysql to deployed started\n",
 	)
 	from := w.Trace().Len()
 	play(t, w, `
@@ -168,7 +176,10 @@ func TestNightShutdown(t *testing.T) {
 	app.Scripts = []model.Script{
 		{Name: "commands/off.commands", Text: "undeploy all instances of VM\n"},
 		{Name: "commands/on.commands", Text: "deploy and start all instances of VM\n"},
-		{Name: "scheduler/night.properties", Text: "job-name = Night\ncommand-file-name = off\ncron = 0 0 20 ? * MON-FRI\n"},
+		{
+			Name: "scheduler/night.properties",
+			Text: "job-name = Night\ncommand-file-name = off\ncron = 0 0 20 ? * MON-FRI\n",
+		},
 		{Name: "scheduler/day.properties", Text: "job-name = Day\ncommand-file-name = on\ncron = 0 0 7 ? * MON-FRI\n"},
 	}
 	w := New(app, Options{Seed: 1, Heartbeat: 2 * time.Minute})

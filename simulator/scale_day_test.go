@@ -68,7 +68,9 @@ func (k *autoscaler) step(w *World, sum float64, ready int) {
 
 // dayFiles are the ways to scale. The two rules are those of the lamp in commit 7c6d33f.
 var dayFiles = map[string][]string{
-	"scale":      {scaleFile, fmt.Sprintf("scale Web between %d and %d to keep sessions at %d", dayMin, dayMax, dayTarget)},
+	"scale": {
+		scaleFile, fmt.Sprintf("scale Web between %d and %d to keep sessions at %d", dayMin, dayMax, dayTarget),
+	},
 	"kubernetes": {scaleFile, ""},
 	"two-rules": {
 		gateFile, busyProbe + "[EVENT rest idle]\nCheck http://localhost/load THAT sessions < 20\n",
@@ -91,7 +93,12 @@ func (r *dayResult) play(t testing.TB, way string, seed uint64) {
 	for s, total := range dayLoad(seed) {
 		second := time.Duration(s) * time.Second
 		if second%measure.DefaultEvery == 0 {
-			if err := w.Load(scenario.Load{Of: "/front/gate", Name: "sessions", Value: total, Shared: "Web"}); err != nil {
+			if err := w.Load(scenario.Load{
+				Of:     "/front/gate",
+				Name:   "sessions",
+				Value:  total,
+				Shared: "Web",
+			}); err != nil {
 				t.Fatal(err)
 			}
 			sum, ready = total, w.started("Web")
@@ -149,7 +156,8 @@ func BenchmarkManyValues(b *testing.B) {
 			b.Run(fmt.Sprint(c.name, "/", machines), func(b *testing.B) {
 				w := webFarm(b, "", gateFile, "", "probes/Web.measures", busyProbe, scaleFile, c.rule,
 					"commands/note.commands", "append busy into notes.txt\n", "instances/main.instances",
-					fmt.Sprintf("instance of VM {\nname: w;\ncount: %d;\ninstance of Web {\nname: web;\n}\n}\n", machines))
+					fmt.Sprintf("instance of VM {\nname: w;\ncount: %d;\ninstance of Web {\nname: web;\n}\n}\n",
+						machines))
 				if err := w.Load(scenario.Load{Of: "@Web", Name: "sessions", Value: 250}); err != nil {
 					b.Fatal(err)
 				}

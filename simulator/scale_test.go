@@ -104,8 +104,19 @@ func TestScale(t *testing.T) {
 	service := []string{"graph/Web/recipe.properties", "run = serve\n"}
 	const grown = "observe rules heal; total 600; run 10m; "
 	for _, c := range []scalingCase{
-		{name: "a sick copy", files: heal, story: grown + "load /w3/web errors 1; total 400; run 1h; = w1 w2 w4", runs: 2},
-		{name: "a sick original", files: heal, story: grown + "load /w1/web errors 1; total 9; run 1h", runs: 1, hold: "sick"},
+		{
+			name:  "a sick copy",
+			files: heal,
+			story: grown + "load /w3/web errors 1; total 400; run 1h; = w1 w2 w4",
+			runs:  2,
+		},
+		{
+			name:  "a sick original",
+			files: heal,
+			story: grown + "load /w1/web errors 1; total 9; run 1h",
+			runs:  1,
+			hold:  "sick",
+		},
 		{name: "within the tolerance", story: "total 325; run 1h; = w1 w2"},
 		{name: "a short excess", story: "total 350; run 25s; total 300; run 10m; = w1 w2"},
 		{name: "a lasting excess", story: "total 350; run 2m; = w1 w2 w3; run 1h", runs: 1},
@@ -149,17 +160,25 @@ func TestScale(t *testing.T) {
 		{name: "a short silence", story: "total 10; partition /w1; run 2m; heal; run 1h; = w1 w2"},
 		{name: "an outage", story: "total 450; run 10m; partition; run 1h; heal; run 10m; = w1 w2 w3", runs: 1},
 		{
-			name: "stopped copies fill the limit", story: "total 900; run 10m; stop /w5/web; stop /w6/web; run 1h", runs: 1,
+			name:  "stopped copies fill the limit",
+			story: "total 900; run 10m; stop /w5/web; stop /w6/web; run 1h",
+			runs:  1,
 			alarm: "its limit of 6 includes 2 out of service: /w5/web is stopped",
 		},
 		{name: "stopped by a user", story: "total 10; stop /w1/web; run 1h; = w1 w2"},
 		{name: "undeployed", story: "total 300; run 1m; undeploy all; run 1h; = w1 w2", hold: "no Web serves"},
-		{name: "observing", story: "observe rules; total 450; run 1h; = w1 w2; accept rules; run 2s; = w1 w2 w3", runs: 2},
+		{
+			name:  "observing",
+			story: "observe rules; total 450; run 1h; = w1 w2; accept rules; run 2s; = w1 w2 w3",
+			runs:  2,
+		},
 		{name: "frozen", story: "freeze rules; total 450; run 1h; = w1 w2; thaw rules; run 2s; = w1 w2 w3", runs: 1},
 		{name: "a push", story: "hold rules; total 450; run 9m; = w1 w2; release rules; run 2s; = w1 w2 w3", runs: 1},
 		{
-			name: "time of day", files: []string{scaleFile, scaleLine + "at least 4 from 01:00 to 02:00 in UTC\n"},
-			story: "run 49m; = w1 w2; run 61s; = w1 w2 w3 w4; total 0; run 59m; = w1 w2 w3 w4; run 3m; = w1 w2", runs: 3,
+			name:  "time of day",
+			files: []string{scaleFile, scaleLine + "at least 4 from 01:00 to 02:00 in UTC\n"},
+			story: "run 49m; = w1 w2; run 61s; = w1 w2 w3 w4; total 0; run 59m; = w1 w2 w3 w4; run 3m; = w1 w2",
+			runs:  3,
 		},
 		{
 			name: "copies do not start", profile: copiesFail, story: "total 450; run 2h; = w1 w2", runs: 6,
@@ -170,8 +189,11 @@ func TestScale(t *testing.T) {
 			runs: 6, alarm: "did not start; /w3/web: start",
 		},
 		{
-			name: "copies do not help", files: []string{scaleFile, "scale Web between 2 and 90 to keep sessions at 150"},
-			story: "load /front/gate sessions 190; run 2h; = w1 w2 w3 w4 w5 w6", runs: 3, alarm: "did not help",
+			name:  "copies do not help",
+			files: []string{scaleFile, "scale Web between 2 and 90 to keep sessions at 150"},
+			story: "load /front/gate sessions 190; run 2h; = w1 w2 w3 w4 w5 w6",
+			runs:  3,
+			alarm: "did not help",
 		},
 	} {
 		t.Run(c.name, c.run)
@@ -186,7 +208,14 @@ func TestBrakesOfAdditions(t *testing.T) {
 		scarce := []string{gateFile, strings.Replace(busyProbe, ">", "<", 1), scaleFile, text}
 		const stuck = "load /front/gate sessions 300; run 1h"
 		for _, c := range []scalingCase{
-			{name: "no start", files: files, profile: copiesFail, story: "total 900; run 1h", runs: 3, alarm: "did not start"},
+			{
+				name:    "no start",
+				files:   files,
+				profile: copiesFail,
+				story:   "total 900; run 1h",
+				runs:    3,
+				alarm:   "did not start",
+			},
 			{name: "no help", files: files, story: stuck, runs: 3, alarm: "did not help; busy is still raised"},
 			{name: "continued", files: files, story: stuck + "; total 1100; continue rules web; run 1h", runs: 4},
 			{name: "much load", files: files, story: "total 1700; run 1h", runs: 7},

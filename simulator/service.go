@@ -131,7 +131,8 @@ func (w *World) checkProcess(c *client, r agent.Run) {
 
 // checkAdoption checks a report of a new agent process: an instance whose process lives must still run.
 func (w *World) checkAdoption(c *client, i *instance, b *message.InstanceChanged) {
-	restored := b.Why.Kind == message.WhyReport || b.Why.Kind == message.WhyInterrupted || b.Why.Kind == message.WhyReboot
+	restored := b.Why.Kind == message.WhyReport ||
+		b.Why.Kind == message.WhyInterrupted || b.Why.Kind == message.WhyReboot
 	ran := i.State == lifecycle.DeployedStarted || i.State == lifecycle.Starting
 	if restored && ran && c.box.service(b.Path).alive() {
 		w.fail("no service ends with its agent", b.Path,

@@ -134,7 +134,8 @@ func (o Options) manager(epoch string) manager.Config {
 func (w *World) RestartManager() {
 	c := w.clients[0]
 	c.silence()
-	w.manager = manager.Restore(w.options.manager(fmt.Sprintf("manager/%d@%d", w.options.Seed, w.steps)), w.manager.Journal())
+	w.manager = manager.Restore(w.options.manager(fmt.Sprintf("manager/%d@%d", w.options.Seed, w.steps)),
+		w.manager.Journal())
 	c.mind, w.active = w.manager, w.now
 	w.apply(c, w.manager.Start(w.clock()))
 	w.step(c, w.manager.Restored())
@@ -262,11 +263,12 @@ func (w *World) AtRest() bool {
 // quiet returns for how long nothing has happened and the manager has not waited for an agent.
 func (w *World) quiet() time.Duration { return w.now - max(w.active, w.waits) }
 
-// steadyPeriod is for how long nothing must change under a load until the rules have found the right number of instances.
+// steadyPeriod is for how long nothing must change under a load until the rules have found the right number of
+// instances.
 const steadyPeriod = 20 * time.Minute
 
-// quietPeriod returns for how long nothing must happen in a settled world: long enough for the manager to miss heartbeats,
-// and for the slowest link to deliver.
+// quietPeriod returns for how long nothing must happen in a settled world: long enough for the manager to miss
+// heartbeats, and for the slowest link to deliver.
 func (w *World) quietPeriod() time.Duration {
 	slowest := time.Duration(0)
 	for _, c := range w.clients {

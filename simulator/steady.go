@@ -93,7 +93,10 @@ func (w *World) unrest(from time.Duration) Unrest {
 func (u *Unrest) count(c change) {
 	reverses := func(o change) bool { return o.up != c.up && o.path == c.path }
 	switch {
-	case slices.ContainsFunc(c.by.changes, func(o change) bool { return o.up == c.up && o.path == model.Parent(c.path) }):
+	case slices.ContainsFunc(c.by.changes, func(o change) bool {
+		return o.up == c.up &&
+			o.path == model.Parent(c.path)
+	}):
 	case c.by.rule == nil && slices.ContainsFunc(c.by.changes, reverses):
 	case c.up:
 		u.Added++

@@ -102,7 +102,10 @@ func (w *World) Restarts(path string) int {
 
 // restarting reports whether an update is replacing the process of an instance, or that of one above it.
 func (b *box) restarting(path string) bool {
-	return slices.ContainsFunc(b.services, func(s *service) bool { return s.restarting && model.Within(path, s.start.path) })
+	return slices.ContainsFunc(b.services, func(s *service) bool {
+		return s.restarting &&
+			model.Within(path, s.start.path)
+	})
 }
 
 // Unapplied describes the started programs that use other imports than those that are published now.

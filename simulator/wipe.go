@@ -42,7 +42,11 @@ func (w *World) wipe(c *client) {
 	}
 	b.journal, b.epoch, b.evicted, b.touched, b.address = nil, "", false, nil, w.nextAddress()
 	b.boots++
-	w.note(trace.Entry{Kind: trace.Machine, Path: c.path, Words: i18n.Textf("starts with an empty disk, %s", b.address)})
+	w.note(trace.Entry{
+		Kind:  trace.Machine,
+		Path:  c.path,
+		Words: i18n.Textf("starts with an empty disk, %s", b.address),
+	})
 	if i := w.known(c.path); i != nil {
 		i.Address = b.address
 		resetWeights(&i.Instance)

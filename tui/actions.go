@@ -26,7 +26,13 @@ func act(id, key string, title, off i18n.Text, do func()) pane.Action {
 
 // wish returns an action with a single intent.
 func wish(id, key string, title, off i18n.Text, intent pane.Intent) pane.Action {
-	return pane.Action{ID: id, Key: key, Title: title, Off: off, Do: func() []pane.Intent { return []pane.Intent{intent} }}
+	return pane.Action{
+		ID:    id,
+		Key:   key,
+		Title: title,
+		Off:   off,
+		Do:    func() []pane.Intent { return []pane.Intent{intent} },
+	}
 }
 
 // listActions returns actions with the keys of k9s, lazygit and less. They work where no text is typed, unless the
@@ -39,7 +45,9 @@ func (m *Model) listActions() []pane.Action {
 		act("list.quit", "q", "Show how to quit", "", func() { m.message = pane.Tell{Text: "^Q quits"} }),
 		act("list.design", "1", "Design: files, text, picture", "", func() { m.actByID("lens.design") }),
 		act("list.run", "2", "Run: instances, picture, timeline", "", func() { m.actByID("lens.run") }),
-		act("list.promote", "3", "Promote: where it can go, what that needs, the plan", "", func() { m.actByID("lens.promote") }),
+		act("list.promote", "3", "Promote: where it can go, what that needs, the plan", "", func() {
+			m.actByID("lens.promote")
+		}),
 	}
 }
 
@@ -116,7 +124,9 @@ func (m *Model) workActions() []pane.Action {
 		act("problems.next", "f8", "Next problem", sound, m.language.nextProblem),
 		{ID: "problems.cure", Key: "f7", Title: "Quick fix", Off: cure, Do: fix},
 		wish("app.folder", "", "Open a folder", m.apps.dirtyOff(), pane.Ask{
-			Title: "Open a folder", Hint: "its path", Then: func(dir string) []pane.Intent { m.apps.openFolder(dir); return nil },
+			Title: "Open a folder",
+			Hint:  "its path",
+			Then:  func(dir string) []pane.Intent { m.apps.openFolder(dir); return nil },
 		}),
 		act("app.switch", "", "Show another open application", m.apps.switchOff(), func() {
 			m.push(overlay.NewChoiceOf("Applications side by side", m.apps.others()))
@@ -124,7 +134,9 @@ func (m *Model) workActions() []pane.Action {
 		act("app.welcome", "", "Open a sample", m.apps.dirtyOff(), m.first.show),
 		wish("app.new", "", "New application", pane.First(m.apps.createOff(), m.apps.dirtyOff()), m.apps.askNew()),
 		act("app.quit", "ctrl+q", "Quit", "", m.quit),
-		act("app.save-quit", "", "Save everything, then quit", "", func() { m.texts.savedAll(func() { m.runs.confirmLeave(m.sessions.quitNow) }) }),
+		act("app.save-quit", "", "Save everything, then quit", "", func() {
+			m.texts.savedAll(func() { m.runs.confirmLeave(m.sessions.quitNow) })
+		}),
 	}
 }
 

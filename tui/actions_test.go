@@ -44,7 +44,12 @@ func opened(t testing.TB) *desk {
 	}
 	d := &desk{}
 	d.Driver = tuitest.New(t, 120, 40, func(driver *tuitest.Driver) tuitest.Terminal {
-		d.m = New(Config{Workspace: ws, Now: driver.Now, After: driver.After, WaitForUpdate: func(live.Lab) tea.Cmd { return nil }})
+		d.m = New(Config{
+			Workspace:     ws,
+			Now:           driver.Now,
+			After:         driver.After,
+			WaitForUpdate: func(live.Lab) tea.Cmd { return nil },
+		})
 		return Cells{d.m}
 	})
 	return d
@@ -119,7 +124,8 @@ func TestActionsAreWhole(t *testing.T) {
 				t.Errorf("%s: %+v is not whole", name, a)
 			case seen[a.ID]:
 				t.Errorf("%s: two actions are called %s", name, a.ID)
-			case strings.HasSuffix(a.Title.String(), ".") || strings.ToUpper(a.Title.String()[:1]) != a.Title.String()[:1]:
+			case strings.HasSuffix(a.Title.String(), ".") ||
+				strings.ToUpper(a.Title.String()[:1]) != a.Title.String()[:1]:
 				t.Errorf("%s: the title of %s is %q", name, a.ID, a.Title)
 			case a.Off != "" && strings.HasSuffix(a.Off.String(), "."):
 				t.Errorf("%s: the reason of %s is %q", name, a.ID, a.Off)
@@ -133,7 +139,11 @@ func TestActionsAreWhole(t *testing.T) {
 // requirement 2.5).
 func TestKeysAreUnique(t *testing.T) {
 	contexts := func(d *desk) map[string][]pane.Action {
-		return map[string][]pane.Action{"the pane": d.m.panes[d.m.layout.focus].Actions(), "everywhere": d.m.globals(), "after the leader": d.m.sheet()}
+		return map[string][]pane.Action{
+			"the pane":         d.m.panes[d.m.layout.focus].Actions(),
+			"everywhere":       d.m.globals(),
+			"after the leader": d.m.sheet(),
+		}
 	}
 	each(t, func(name string, d *desk) {
 		for where, actions := range contexts(d) {

@@ -27,7 +27,8 @@ func (ap *applications) addActions() []pane.Action {
 	const title = "Add a component: your application from its Procfile, a database, a cache, a package"
 	return []pane.Action{
 		act(pane.AddComponent, "", title, ap.runs.jobs.busy(), ap.addComponent),
-		wish("app.add-service", "", "New component or service: a command, an image, a folder", "", topology.AddService{}),
+		wish("app.add-service", "", "New component or service: a command, an image, a folder",
+			"", topology.AddService{}),
 	}
 }
 
@@ -72,7 +73,9 @@ func (ap *applications) addComponent() {
 
 // writeFiles changes files outside of the loop, reads the folder again, and then calls then.
 func (ap *applications) writeFiles(what i18n.Text, write func(context.Context) error, then func()) {
-	ap.runs.changeFiles(what, func(ctx context.Context) (setup.Changes, error) { return setup.Changes{}, write(ctx) }, then)
+	ap.runs.changeFiles(what, func(ctx context.Context) (setup.Changes, error) {
+		return setup.Changes{}, write(ctx)
+	}, then)
 }
 
 // listPackages reads the packages of the application outside of the loop, and lists them with those of the program.
@@ -273,7 +276,9 @@ func sightsOf(c *edit.Change) []pane.Sight {
 		rows := text.Compare(before, after, 2)
 		added, removed := text.Tally(rows)
 		files = append(files, pane.Sight{
-			Title: i18n.Raw(file.Name), Detail: i18n.Textf("+%d -%d", added, removed), Rows: func() []text.Row { return rows },
+			Title:  i18n.Raw(file.Name),
+			Detail: i18n.Textf("+%d -%d", added, removed),
+			Rows:   func() []text.Row { return rows },
 		})
 	}
 	return slices.Concat([]pane.Sight{summary}, files, folders)
@@ -305,7 +310,10 @@ func (ap *applications) undoAdding(step *undoStep, c *edit.Change) {
 	base := ap.snap.Result.Base
 	for _, file := range c.Files {
 		if name := path.Join(base, file.Name); ap.snap.Dirty[name] {
-			step.off, ap.message = false, pane.Tell{Text: i18n.Textf("not undone: %s has unsaved text", name), Problem: true}
+			step.off, ap.message = false, pane.Tell{
+				Text:    i18n.Textf("not undone: %s has unsaved text", name),
+				Problem: true,
+			}
 			return
 		}
 	}

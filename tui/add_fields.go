@@ -64,7 +64,8 @@ func sourceFolders(snap *workspace.Snapshot) (dirs []string) {
 	for _, file := range snap.All {
 		inModel, inside := strings.CutPrefix(file, strings.TrimPrefix(snap.Result.Base+"/", "/"))
 		first, _, _ := strings.Cut(inModel, "/")
-		if inside && path.Base(file) == "Procfile" && !load.OutsideSource(first) && !strings.Contains(file, "node_modules/") {
+		if inside && path.Base(file) == "Procfile" &&
+			!load.OutsideSource(first) && !strings.Contains(file, "node_modules/") {
 			dirs = append(dirs, path.Dir(inModel))
 		}
 	}
@@ -142,7 +143,8 @@ func appRequest(answers map[string]string) (func(context.Context, *edit.Draft) e
 	var needs []string
 	for _, field := range serviceFields {
 		if name := strings.TrimSpace(answers[field.ID]); name != "" && name != noService {
-			needs, a.Needs = append(needs, name), append(a.Needs, catalogue.Ref{Kind: catalogue.FromProgram, Location: name})
+			needs, a.Needs = append(needs, name),
+				append(a.Needs, catalogue.Ref{Kind: catalogue.FromProgram, Location: name})
 		}
 	}
 	answered := func(f overlay.Field) bool { return strings.TrimSpace(answers[f.ID]) != "" }
@@ -192,7 +194,11 @@ func machineField(r *load.Result, hint i18n.Text) overlay.Field {
 
 // consumerField offers the software of the application. If all of it extends one component, it proposes that one.
 func consumerField(r *load.Result) overlay.Field {
-	field := overlay.Field{ID: forField, Label: "Consumers", Hint: "each gets a binding; by default those that import it"}
+	field := overlay.Field{
+		ID:    forField,
+		Label: "Consumers",
+		Hint:  "each gets a binding; by default those that import it",
+	}
 	field.Closed = true
 	g := r.App.Graph
 	var tops []string

@@ -103,7 +103,12 @@ func ownForms(r *load.Result, project string) []*addForm {
 	name := overlay.Field{ID: nameField, Label: "Name", Hint: "by default after what it runs"}
 	command := overlay.Field{ID: commandField, Label: "Command", Hint: "by default its own"}
 	port := overlay.Field{ID: portField, Label: "Port", Hint: "the one that it listens on, or none"}
-	needs := overlay.Field{ID: needsField, Label: "Needs", Hint: "services or packages, such as postgresql", Closed: true}
+	needs := overlay.Field{
+		ID:     needsField,
+		Label:  "Needs",
+		Hint:   "services or packages, such as postgresql",
+		Closed: true,
+	}
 	serves := false
 	for _, s := range services.Of(r.App).Services {
 		needs.Choices = append(needs.Choices, overlay.Choice{Value: s.Name})

@@ -110,7 +110,8 @@ func TestAProgramWithDependenciesBecomesAnImage(t *testing.T) {
 	p.Type("none\n")
 	p.Keys("end", "enter", "enter")
 	p.See("added app")
-	if recipe := p.read("graph/ShopWeb/recipe.properties"); !strings.Contains(recipe, "build = .") || strings.Contains(recipe, "DATABASE") {
+	if recipe := p.read("graph/ShopWeb/recipe.properties"); !strings.Contains(recipe, "build = .") ||
+		strings.Contains(recipe, "DATABASE") {
 		t.Errorf("the recipe is\n%s", recipe)
 	}
 	if script := p.copied("a"); !strings.Contains(script, "--needs none") {
@@ -197,7 +198,8 @@ func TestWrongAnswersAreCorrectedInTheForm(t *testing.T) {
 	p.Keys("enter", "enter")
 	instances := p.read("instances/" + p.ws.Snapshot().Result.App.Descriptor.InstanceEntry)
 	inPlace, _ := filepath.Rel(p.dir, source)
-	if !strings.Contains(p.read("graph/Lamp/recipe.properties"), "source = "+inPlace) || !strings.Contains(instances, "count: 3;") {
+	if !strings.Contains(p.read("graph/Lamp/recipe.properties"), "source = "+inPlace) ||
+		!strings.Contains(instances, "count: 3;") {
 		t.Error("the answers were not used")
 	}
 }

@@ -115,7 +115,8 @@ func (lang *language) definition() {
 // references shows where the name at the cursor is used.
 func (lang *language) references() {
 	at := lang.editor.Place()
-	lang.goTo("Where it is used", assist.References(lang.querySnapshot(), at.File, at.Span.End, true), "the cursor is on no name")
+	lang.goTo("Where it is used", assist.References(lang.querySnapshot(), at.File, at.Span.End, true),
+		"the cursor is on no name")
 }
 
 // goTo jumps to the only place, or lets the user choose.
@@ -219,8 +220,12 @@ func (lang *language) renameTo(at source.Place, word, to string, then func()) {
 	all.Edits = append(all.Edits[:len(all.Edits):len(all.Edits)], r.Recipes...)
 	lang.do(pane.Choose{
 		Title: "Recipes mention it too", Lines: lang.mentions(r.Recipes), Options: []pane.Action{
-			act("rename.all", "a", "Rename in the recipes as well", "", func() { lang.edits.changeThen(title, all, then) }),
-			act("rename.model", "m", "Rename in the model only", "", func() { lang.edits.changeThen(title, r.Change, then) }),
+			act("rename.all", "a", "Rename in the recipes as well", "", func() {
+				lang.edits.changeThen(title, all, then)
+			}),
+			act("rename.model", "m", "Rename in the model only", "", func() {
+				lang.edits.changeThen(title, r.Change, then)
+			}),
 		},
 	})
 }
@@ -265,8 +270,13 @@ func (lang *language) changes() {
 
 // kinds maps kinds of changes to the words for them.
 var kinds = map[refactor.Kind]i18n.Text{
-	refactor.QuickFix: "fix", refactor.FixFile: "fix", refactor.FixAll: "fix", refactor.Extract: "extract", refactor.MoveTo: "move",
-	refactor.Insert: "add", refactor.Rewrite: "rewrite",
+	refactor.QuickFix: "fix",
+	refactor.FixFile:  "fix",
+	refactor.FixAll:   "fix",
+	refactor.Extract:  "extract",
+	refactor.MoveTo:   "move",
+	refactor.Insert:   "add",
+	refactor.Rewrite:  "rewrite",
 }
 
 // format formats the current file.
@@ -382,6 +392,7 @@ func (lang *language) renameSelected(r pane.Renames) {
 			return
 		}
 		_, name, _ := strings.Cut(r.Instance[len(model.Parent(r.Instance)):], "/")
-		lang.selects(pane.Selected{Instance: model.Parent(r.Instance) + "/" + to + strings.TrimPrefix(name, word)}) // a count adds its index
+		// a count adds its index
+		lang.selects(pane.Selected{Instance: model.Parent(r.Instance) + "/" + to + strings.TrimPrefix(name, word)})
 	})
 }

@@ -14,7 +14,8 @@ func TestCompletion(t *testing.T) {
 	p.See("MySQL.port")
 	p.frame("completion")
 	p.Keys("tab")
-	if line := p.line(mainGraph, "imports: GuestBook.ip"); !strings.HasPrefix(line, "imports: GuestBook.ip, GuestBook.port, MySQL.") {
+	if line := p.line(mainGraph, "imports: GuestBook.ip"); !strings.HasPrefix(line,
+		"imports: GuestBook.ip, GuestBook.port, MySQL.") {
 		t.Errorf("completed: %s", line)
 	}
 	p.Keys("ctrl+z", "ctrl+z")

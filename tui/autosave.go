@@ -160,7 +160,10 @@ func (ss *sessions) takeLost(d autosave.Draft) {
 				return
 			}
 			if conflicts > 0 {
-				ss.message = pane.Tell{Text: "The files changed since: where both did, both texts stand between the marks <<<<<<< and >>>>>>>.", Problem: true}
+				ss.message = pane.Tell{
+					Text:    "The files changed since: where both did, both texts stand between the marks <<<<<<< and >>>>>>>.",
+					Problem: true,
+				}
 			}
 			ss.drafts.taken = append(ss.drafts.taken, d)
 			ss.answered(d)

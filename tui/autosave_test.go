@@ -95,7 +95,8 @@ func TestLostTextIsDroppedOrMerged(t *testing.T) {
 	p.write(mainGraph, strings.Replace(p.read(mainGraph), "port = 8080", "port = 9090", 1))
 	p = open(dir)
 	p.Keys("t")
-	if got := p.text(mainGraph); !strings.Contains(got, "# merged # The way in.") || !strings.Contains(got, "port = 9090") {
+	if got := p.text(mainGraph); !strings.Contains(got, "# merged # The way in.") ||
+		!strings.Contains(got, "port = 9090") {
 		t.Errorf("merged:\n%s", got)
 	}
 }

@@ -142,7 +142,9 @@ func (rs *runs) chooseBranch() {
 		options = append(options, act(fmt.Sprintf("fork.%d", i), "", title, "", func() { rs.switchBranch(i) }))
 	}
 	rs.push(overlay.NewChoice(pane.Choose{
-		Title: "Runs of this simulation", Lines: []i18n.Text{i18n.Textf("This one: %s", rs.branches.name)}, Options: options,
+		Title:   "Runs of this simulation",
+		Lines:   []i18n.Text{i18n.Textf("This one: %s", rs.branches.name)},
+		Options: options,
 	}))
 }
 

@@ -186,7 +186,12 @@ func (ed *edits) applyChange(title i18n.Text, c source.Change) (*undoStep, error
 		known[name] = true
 		old, missing := fs.ReadFile(before, name)
 		now, _ := fs.ReadFile(snap.FS, renamed(name, c.Moves))
-		d.files = append(d.files, changedFile{file: name, before: string(old), after: string(now), made: missing != nil})
+		d.files = append(d.files, changedFile{
+			file:   name,
+			before: string(old),
+			after:  string(now),
+			made:   missing != nil,
+		})
 		ed.editor.Update(pane.Show{File: name, Text: string(old)})
 		ed.editor.Update(pane.Replace{File: name, Text: string(now), Act: d.id}) // the workspace already has this text
 	}
@@ -259,7 +264,10 @@ func (ed *edits) changeAndShow(title i18n.Text, c source.Change) error {
 		at = source.Place{File: c.Files[0].Name}
 	}
 	if at.File != "" {
-		ed.showPlace(pane.Open{File: renamed(at.File, c.Moves), Span: source.Span{Start: at.Span.Start, End: at.Span.Start}})
+		ed.showPlace(pane.Open{
+			File: renamed(at.File, c.Moves),
+			Span: source.Span{Start: at.Span.Start, End: at.Span.Start},
+		})
 	}
 	switch {
 	case len(c.Files)+len(d.moves) > 0:
@@ -377,7 +385,10 @@ func (ed *edits) turn(d *undoStep, on bool) {
 		ed.message.Text = i18n.Textf("redone: %s", d.title)
 	}
 	if left != nil {
-		ed.message = pane.Tell{Text: i18n.Textf("not undone, because they changed since: %s", strings.Join(left, ", ")), Problem: true}
+		ed.message = pane.Tell{
+			Text:    i18n.Textf("not undone, because they changed since: %s", strings.Join(left, ", ")),
+			Problem: true,
+		}
 	}
 	if err != nil {
 		ed.message = problem(err)

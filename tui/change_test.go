@@ -62,7 +62,8 @@ func TestTakeBackKeepsWhatWasTyped(t *testing.T) {
 	p.Type("# mine\n")
 	p.Keys("ctrl+k", "u")
 	p.See("undone: port is now called gate")
-	if !strings.Contains(p.text(mainGraph), "# mine") || strings.Contains(p.text(mainGraph)+p.text("graph/tiers/database.graph"), "gate") {
+	if !strings.Contains(p.text(mainGraph), "# mine") ||
+		strings.Contains(p.text(mainGraph)+p.text("graph/tiers/database.graph"), "gate") {
 		t.Errorf("main:\n%s\ndatabase:\n%s", p.text(mainGraph), p.text("graph/tiers/database.graph"))
 	}
 }
@@ -78,7 +79,8 @@ func TestTakeBackLeavesLinesThatWereChangedSince(t *testing.T) {
 	p.Type("My")
 	p.Keys("ctrl+k", "u")
 	p.See("not undone, because they changed since: graph/main.graph")
-	if !strings.Contains(p.text(mainGraph), "MyCatalina {") || strings.Contains(p.text("instances/main.instances"), "Catalina") {
+	if !strings.Contains(p.text(mainGraph), "MyCatalina {") ||
+		strings.Contains(p.text("instances/main.instances"), "Catalina") {
 		t.Errorf("main:\n%s", p.text(mainGraph))
 	}
 }

@@ -74,7 +74,8 @@ func (rs *runs) confirmLeave(then func()) {
 	}
 	c := pane.Choose{Title: i18n.Textf("Leave %s?", rs.option.where())}
 	stay := act("leave.stay", "n", "Cancel", "", func() {})
-	keep := act("leave.keep", "k", i18n.Textf("Keep the machines running; %s opens them again", rs.option.again()), "", func() {
+	keep := act("leave.keep", "k", i18n.Textf("Keep the machines running; %s opens them again",
+		rs.option.again()), "", func() {
 		rs.closeLab(then)
 	})
 	if rs.lostFile(rs.option) {

@@ -229,7 +229,9 @@ func TestWorkbenchAttachesToTheLab(t *testing.T) {
 func TestTitleNamesWhatIsNotAttached(t *testing.T) {
 	for want, deployed := range map[string]func(p *labour) []tui.Deployment{
 		"the lab is deployed": runningLab(errors.New("its manager ended")),
-		"staging is deployed": func(p *labour) []tui.Deployment { return []tui.Deployment{{Lab: p.environment("staging")}} },
+		"staging is deployed": func(p *labour) []tui.Deployment {
+			return []tui.Deployment{{Lab: p.environment("staging")}}
+		},
 	} {
 		p := returnTo(t, deployed)
 		for _, key := range []string{"2", "l", "g", "R", "n"} {

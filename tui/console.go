@@ -45,7 +45,8 @@ func (rs *runs) reportConsole(url string, err error) {
 		rs.do(pane.Confirm{
 			Title: "Copy the link to the console?", Yes: true,
 			Lines: []i18n.Text{
-				"No browser could be started.", "The link logs in once, within 10 minutes.", "roboconf open --print prints one.",
+				"No browser could be started.", "The link logs in once, within 10 minutes.",
+				"roboconf open --print prints one.",
 			},
 			Then: func() []pane.Intent { return []pane.Intent{pane.Copy{Text: url}} },
 		})

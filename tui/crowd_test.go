@@ -28,9 +28,11 @@ func sitInCrowd(t testing.TB) *labour {
 		fmt.Fprintf(&text, "instance of VM {\n\tname: vm%d;\n\n\tinstance of Server {\n\t\tname: server;\n\t}\n}\n", n)
 	}
 	for name, text := range map[string]string{
-		"descriptor/application.properties": "name = Crowd\nversion = 1.0\ndsl-id = roboconf-1.0\n\ngraph-entry-point = main.graph\ninstance-entry-point = main.instances\n",
-		"graph/main.graph":                  "VM {\n\tinstaller: target;\n\tchildren: Server;\n}\n\nServer {\n\tinstaller: logger;\n\texports: port = 80;\n}\n",
-		"instances/main.instances":          text.String(),
+		"descriptor/application.properties": "" +
+			"name = Crowd\nversion = 1.0\ndsl-id = roboconf-1.0\n\ngraph-entry-point = main.graph\ninstance-entry-point = main.instances\n",
+		"graph/main.graph": "" +
+			"VM {\n\tinstaller: target;\n\tchildren: Server;\n}\n\nServer {\n\tinstaller: logger;\n\texports: port = 80;\n}\n",
+		"instances/main.instances": text.String(),
 	} {
 		file := filepath.Join(dir, filepath.FromSlash(name))
 		if err := os.MkdirAll(filepath.Dir(file), 0o700); err != nil {
@@ -44,7 +46,11 @@ func sitInCrowd(t testing.TB) *labour {
 	p.Keys("f5", "l")
 	p.See(fmt.Sprintf("●%d/%[1]d", crowd))
 	for n := range printed {
-		p.lab.Log.Add(live.Line{Path: fmt.Sprintf("/vm%d/server", n%(crowd/2)), Source: "start", Text: fmt.Sprintf("request %d was answered", n)})
+		p.lab.Log.Add(live.Line{
+			Path:   fmt.Sprintf("/vm%d/server", n%(crowd/2)),
+			Source: "start",
+			Text:   fmt.Sprintf("request %d was answered", n),
+		})
 	}
 	p.hear()
 	return p

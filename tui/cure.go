@@ -54,7 +54,9 @@ func (rs *runs) findRemedy(page *overlay.Page, path string) {
 		})
 		return outcome(func() {
 			if !found {
-				page.Amend([]overlay.Line{{}, heading, {Text: "The simulations found no change that lets it start.", Off: true}})
+				page.Amend([]overlay.Line{
+					{}, heading, {Text: "The simulations found no change that lets it start.", Off: true},
+				})
 				return
 			}
 			lines := append([]overlay.Line{{}, heading}, rs.remedyLines(c)...)
@@ -75,9 +77,15 @@ func (rs *runs) remedyLines(c whatif.Cure) []overlay.Line {
 		if len(c.Changes) > 1 {
 			text = i18n.Textf("%d. %s", i+1, text)
 		}
-		lines = append(lines, overlay.Line{Text: text}, overlay.Line{Text: i18n.Textf("because %s", one.Why), Off: true})
+		lines = append(lines, overlay.Line{Text: text}, overlay.Line{
+			Text: i18n.Textf("because %s", one.Why),
+			Off:  true,
+		})
 	}
-	return append(lines, overlay.Line{Text: i18n.Textf("Tried in a simulation: it is started after %s.", span(c.After)), Off: true})
+	return append(lines, overlay.Line{
+		Text: i18n.Textf("Tried in a simulation: it is started after %s.", span(c.After)),
+		Off:  true,
+	})
 }
 
 // remedyText describes one change of a remedy.
@@ -118,7 +126,11 @@ func (rs *runs) applyRemedy(c whatif.Cure) {
 		case past:
 			steps = append(steps, one.Steps...)
 		case one.Added != nil:
-			rs.edits.addInstance(pane.Adds{Parent: one.Added.Parent, Component: one.Added.Component, Name: one.Added.Name})
+			rs.edits.addInstance(pane.Adds{
+				Parent:    one.Added.Parent,
+				Component: one.Added.Component,
+				Name:      one.Added.Name,
+			})
 		case one.Loosened != nil:
 			edits, err := refactor.Loosen(rs.snap.Result, one.Loosened.Component, one.Loosened.Prefix)
 			rs.edits.reshape(i18n.Textf("%s can do without %s now", one.Loosened.Component, one.Loosened.Prefix),
@@ -187,7 +199,8 @@ func undoOps(before *live.View, steps []scenario.Step) []manager.Op {
 		}
 		gone := "" // everything on an undeployed machine is gone too
 		for _, s := range before.Statuses {
-			if s.Path != top && !strings.HasPrefix(s.Path, top+"/") || gone != "" && strings.HasPrefix(s.Path, gone+"/") {
+			if s.Path != top && !strings.HasPrefix(s.Path, top+"/") ||
+				gone != "" && strings.HasPrefix(s.Path, gone+"/") {
 				continue
 			}
 			switch s.State {

@@ -31,7 +31,8 @@ func (p *driver) startsWhatIsMissing() {
 	p.WaitRest()
 	p.choose("/app1/tomcat/guestbook")
 	p.Keys("w")
-	p.See("The smallest fix", "Start /back/mysql", "because /back/mysql could give MySQL, but it is stopped", "it is started after")
+	p.See("The smallest fix", "Start /back/mysql",
+		"because /back/mysql could give MySQL, but it is stopped", "it is started after")
 	p.frame("cure-1-" + p.String())
 	p.Keys("d")
 	p.WaitRest()

@@ -51,7 +51,9 @@ func (rs *runs) findDeployments(only *string) {
 				rs.attach(found[at])
 			} else if len(found) > 0 && rs.run == nil && rs.message.Text == "" {
 				l := found[0].Lab
-				rs.message = pane.Tell{Text: rs.running(l, i18n.Textf("%s is deployed; %s opens it", l.where(), l.again()))}
+				rs.message = pane.Tell{
+					Text: rs.running(l, i18n.Textf("%s is deployed; %s opens it", l.where(), l.again())),
+				}
 			}
 		})
 	})

@@ -105,7 +105,12 @@ func (m *Model) drawPanes() {
 	for _, s := range m.slots {
 		m.drawSlot(s)
 		if s.area.X > 0 {
-			m.grid.Fill(cell.Rect{X: s.area.X - 1, Y: s.area.Y, W: 1, H: s.area.H}, m.look.Glyphs().V, m.look.Style(theme.Border))
+			m.grid.Fill(cell.Rect{
+				X: s.area.X - 1,
+				Y: s.area.Y,
+				W: 1,
+				H: s.area.H,
+			}, m.look.Glyphs().V, m.look.Style(theme.Border))
 		}
 	}
 	m.drawRolloutBar()
@@ -138,7 +143,9 @@ func (m *Model) drawTitle() {
 			style = t.On(t.Style(theme.TitleFocused), theme.Status)
 		}
 		to := m.grid.Put(x, 0, title, style)
-		m.clickAreas = append(m.clickAreas, clickArea{0, x, to, func() []pane.Intent { return []pane.Intent{pane.Act{ID: lensActs[lens]}} }})
+		m.clickAreas = append(m.clickAreas, clickArea{
+			0, x, to, func() []pane.Intent { return []pane.Intent{pane.Act{ID: lensActs[lens]}} },
+		})
 		x = to + 1
 	}
 	m.drawAddress(x, address)
@@ -202,7 +209,8 @@ func (m *Model) drawRun(left int) int {
 
 // runHint names the key that brings the run up to date; "" if there is no need.
 func (m *Model) runHint(v *live.View) i18n.Text {
-	behind := v.Behind && (!v.Rollout.HasSteps() || len(m.snap.Dirty) > 0) // until a rollout is done, the run differs from its files
+	// until a rollout is done, the run differs from its files
+	behind := v.Behind && (!v.Rollout.HasSteps() || len(m.snap.Dirty) > 0)
 	switch {
 	case m.runs.lag == lagging:
 		return "  Shift+F4 reloads"
@@ -267,7 +275,9 @@ func (m *Model) problemCount() (string, theme.Role) {
 		level diag.Level
 		sign  string
 		role  theme.Role
-	}{{diag.Hint, g.Hint, theme.Text}, {diag.Warning, g.Warning, theme.Warning}, {diag.Severe, g.Severe, theme.Severe}} {
+	}{{
+		diag.Hint, g.Hint, theme.Text,
+	}, {diag.Warning, g.Warning, theme.Warning}, {diag.Severe, g.Severe, theme.Severe}} {
 		if n[l.level] > 0 {
 			text = fmt.Sprintf("%s%d ", l.sign, n[l.level]) + text
 			role = l.role
@@ -292,13 +302,19 @@ func (m *Model) drawSlot(s slot) {
 	}
 	widget.Head(m.grid.Sub(cell.Rect{X: s.area.X, Y: s.area.Y, W: s.area.W, H: 1}), m.look, tabs, note, focused)
 	for i, id := range s.panes {
-		m.clickAreas = append(m.clickAreas, clickArea{s.area.Y, s.area.X + tabs[i].From, s.area.X + tabs[i].To, func() []pane.Intent {
-			return []pane.Intent{pane.Focus{Pane: id}}
-		}})
+		m.clickAreas = append(m.clickAreas, clickArea{
+			s.area.Y, s.area.X + tabs[i].From, s.area.X + tabs[i].To, func() []pane.Intent {
+				return []pane.Intent{pane.Focus{Pane: id}}
+			},
+		})
 	}
 	body := s.body()
 	at := pane.Point{}
-	m.panes[s.shown].Draw(m.grid.Sub(body), pane.Frame{Theme: m.look, Focused: focused && len(m.layers) == 0, Cursor: &at})
+	m.panes[s.shown].Draw(m.grid.Sub(body), pane.Frame{
+		Theme:   m.look,
+		Focused: focused && len(m.layers) == 0,
+		Cursor:  &at,
+	})
 	if focused && at.Show && len(m.layers) == 0 {
 		m.cursor = tea.NewCursor(body.X+at.X, body.Y+at.Y)
 		if at.Bar {

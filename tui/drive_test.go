@@ -79,8 +79,12 @@ func sitWith(t testing.TB, dir string, w, h int, shelf *autosave.Store, env ...s
 	}
 	p := &driver{t: t, dir: dir, ws: ws}
 	p.Driver = drive(t, w, h, tui.Config{
-		Workspace: ws, Group: group, Seed: 1, Getenv: getenv(env...), Language: diag.ParseLanguage(getenv(env...)("LANG")),
-		Autosave: shelf,
+		Workspace: ws,
+		Group:     group,
+		Seed:      1,
+		Getenv:    getenv(env...),
+		Language:  diag.ParseLanguage(getenv(env...)("LANG")),
+		Autosave:  shelf,
 		NewWorld: func(app *model.Application, o simulator.Options) session.World {
 			p.worlds = append(p.worlds, simulator.New(app, o))
 			return p.worlds[len(p.worlds)-1]

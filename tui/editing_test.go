@@ -41,7 +41,8 @@ func TestEarlierTextsOfAFile(t *testing.T) {
 	p.Type("# second try ")
 	p.Advance(65 * time.Second)
 	p.Keys("ctrl+k", "y")
-	p.See("Earlier versions of main.graph", "(undone)", "1 min ago", "when opened", "+ # first try #", "- # second try #")
+	p.See("Earlier versions of main.graph", "(undone)", "1 min ago",
+		"when opened", "+ # first try #", "- # second try #")
 	p.frame("past")
 	p.Keys("enter")
 	p.See("# first try # The way in.", "Restored the earlier version")

@@ -43,7 +43,8 @@ func (p *labour) countApps(from, to string) {
 	p.write(instances, strings.Replace(p.read(instances), "count: "+from, "count: "+to, 1))
 }
 
-// In an environment, a plan that stops something needs the name of the environment, also after Enter in the Promote pane.
+// In an environment, a plan that stops something needs the name of the environment, also after Enter in the Promote
+// pane.
 func TestEnvironmentWantsItsName(t *testing.T) {
 	p := push(t, 80, 24)
 	p.countApps("2", "3")
@@ -91,7 +92,8 @@ func TestCommandsOfAnEnvironment(t *testing.T) {
 	p.Type("xstaging\n")
 	script := p.copied("a")
 	for _, command := range []string{
-		"push --to staging DIR", "do --site DIR@staging stop /back/mysql", "why DIR@staging /back/mysql", "logs --site DIR@staging /back/mysql", "down DIR@staging",
+		"push --to staging DIR", "do --site DIR@staging stop /back/mysql",
+		"why DIR@staging /back/mysql", "logs --site DIR@staging /back/mysql", "down DIR@staging",
 	} {
 		if !strings.Contains(script, "\nroboconf "+command+"\n") {
 			t.Errorf("%q is missing in\n%s", command, script)
@@ -107,7 +109,10 @@ func TestPromoteFollowsTheEnvironment(t *testing.T) {
 	p.countApps("2", "3")
 	p.Keys("ctrl+k", "3", "r", "enter")
 	p.See("add instance /app3", "●13/13", "Done: everything is started")
-	for cause, heading := range map[barrier.Cause]string{barrier.Updating: "In progress", barrier.UpdateFailed: "Failed: "} {
+	for cause, heading := range map[barrier.Cause]string{
+		barrier.Updating:     "In progress",
+		barrier.UpdateFailed: "Failed: ",
+	} {
 		p.lab.Alter = func(v *live.View) { v.Barrier = barrier.Because(cause, "/front/haproxy") }
 		p.hear()
 		p.See("●13/13", heading)
@@ -162,7 +167,9 @@ func TestDriftIsWatched(t *testing.T) {
 	p.driftEvery = time.Minute
 	p.pushes()
 	p.Advance(time.Minute)
-	p.lab.Changed = []live.Drift{{Path: "/back", What: "size", Want: "t3.large", Has: "t3.nano", Choices: []string{live.Accept}}}
+	p.lab.Changed = []live.Drift{
+		{Path: "/back", What: "size", Want: "t3.large", Has: "t3.nano", Choices: []string{live.Accept}},
+	}
 	p.Advance(time.Minute)
 	p.See("others changed the machine /back", "/back: size is t3.nano, not t3.large")
 	p.Keys("down")
@@ -170,7 +177,8 @@ func TestDriftIsWatched(t *testing.T) {
 	p.Miss("others changed the machine")
 }
 
-// The file of a deployed environment is renamed or deleted only after a warning. Messages do not promise to open it then.
+// The file of a deployed environment is renamed or deleted only after a warning. Messages do not promise to open it
+// then.
 func TestFileOfADeployedEnvironment(t *testing.T) {
 	p := sitInLab(t, 80, 24)
 	p.file = ".roboconf/environments/staging.properties"
@@ -203,7 +211,9 @@ func TestFileOfADeployedEnvironment(t *testing.T) {
 func TestDestinationThatIsNotChecked(t *testing.T) {
 	p := sitInLab(t, 80, 24)
 	p.foresees = func(context.Context, string) (live.Preflight, error) {
-		needs := []api.Requirement{{Name: "target", Problem: "not checked, because its secrets are not read here", Unchecked: true}}
+		needs := []api.Requirement{
+			{Name: "target", Problem: "not checked, because its secrets are not read here", Unchecked: true},
+		}
 		d := live.Destination{Lab: "staging", Environment: "staging", Title: "staging: alpha", Needs: needs}
 		return live.Preflight{Destinations: []live.Destination{d}}, nil
 	}

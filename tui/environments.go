@@ -171,7 +171,10 @@ func (rs *runs) changeFiles(
 					return
 				}
 				if then(); c.Notes != nil {
-					rs.do(pane.Read{Title: i18n.Textf("Done: %s", what), Text: i18n.Join("\n", i18n.RawAll(c.Notes)...)})
+					rs.do(pane.Read{
+						Title: i18n.Textf("Done: %s", what),
+						Text:  i18n.Join("\n", i18n.RawAll(c.Notes)...),
+					})
 				}
 			})
 		})
@@ -184,7 +187,10 @@ func (rs *runs) editEnvironment(name string) {
 	rs.later(func() tea.Msg {
 		files := app.Files(name)
 		return outcome(func() {
-			c := pane.Choose{Title: i18n.Textf("The files of %s", name), Lines: []i18n.Text{"After you save, ^K 3 shows the plan."}}
+			c := pane.Choose{
+				Title: i18n.Textf("The files of %s", name),
+				Lines: []i18n.Text{"After you save, ^K 3 shows the plan."},
+			}
 			for _, file := range files {
 				c.Options = append(c.Options, act("destination.file", "", i18n.Raw(file), "", func() {
 					rs.lens(Design, "editor")

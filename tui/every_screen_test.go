@@ -158,7 +158,11 @@ func (c *crawler) config(dir string) Config {
 	folder := func() (string, error) { return dir, nil }
 	exercises := course.Desk{Root: filepath.Join(filepath.Dir(dir), "exercises")}
 	create := planline.Additionf("create machine %s (%s)", "/back", "VM").At("/back")
-	engine := api.Requirement{Name: "container engine", Problem: "no such file or directory", Fix: i18n.Textf("fix %s", "DOCKER_HOST")}
+	engine := api.Requirement{
+		Name:    "container engine",
+		Problem: "no such file or directory",
+		Fix:     i18n.Textf("fix %s", "DOCKER_HOST"),
+	}
 	cfg := Config{
 		Workspace: ws, Group: group, Language: c.lang, Version: "v1.0.0",
 		Getenv: func(name string) string { return map[string]string{"TERM": "xterm", "LANG": "C.UTF-8"}[name] },
@@ -342,7 +346,8 @@ func proposesFile(d *desk) bool {
 	}
 	file := overlay.Hear(prompt, d.m.look).Text
 	return filepath.Ext(file) != "" && filepath.Base(file) == file &&
-		!strings.Contains(overlay.Hear(prompt, d.m.look).Lines[0].String(), file) // the title of a rename in the application
+		// the title of a rename in the application
+		!strings.Contains(overlay.Hear(prompt, d.m.look).Lines[0].String(), file)
 }
 
 // answer presses a key of an overlay. A proposed file goes to a temporary folder, not to the current one.

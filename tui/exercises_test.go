@@ -19,8 +19,8 @@ import (
 	"github.com/roboconf/workbench/tui/session"
 )
 
-// Each exercise can be solved by following its own text: in English on a wide screen, and in French on a small one, with
-// mistakes. e2e/course plays those that need an engine.
+// Each exercise can be solved by following its own text: in English on a wide screen, and in French on a small one,
+// with mistakes. e2e/course plays those that need an engine.
 func TestExercisesByTheKeysOfTheirTexts(t *testing.T) {
 	t.Parallel()
 	own := course.Own()
@@ -38,7 +38,8 @@ func TestExercisesByTheKeysOfTheirTexts(t *testing.T) {
 					same := func(a, b coursetest.Instruction) bool {
 						return a == b || a.Kind == coursetest.Paste || a.Text == "y" && b.Text == "o"
 					}
-					if !slices.EqualFunc(coursetest.Solution(e, diag.English), coursetest.Solution(e, diag.French), same) {
+					if !slices.EqualFunc(coursetest.Solution(e, diag.English),
+						coursetest.Solution(e, diag.French), same) {
 						t.Error("the two texts name other keys")
 					}
 					return

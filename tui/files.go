@@ -245,10 +245,14 @@ func (ed *edits) confirmDelete(name string) {
 		}
 	}
 	ed.warnOfDeployments(name, func(warnings []i18n.Text) {
-		ed.do(pane.Confirm{Title: i18n.Textf("Delete %s?", name), Lines: append(warnings, lines...), Then: func() []pane.Intent {
-			ed.deleteFile(name)
-			return nil
-		}})
+		ed.do(pane.Confirm{
+			Title: i18n.Textf("Delete %s?", name),
+			Lines: append(warnings, lines...),
+			Then: func() []pane.Intent {
+				ed.deleteFile(name)
+				return nil
+			},
+		})
 	})
 }
 

@@ -48,7 +48,8 @@ func TestNewFileOfEachKind(t *testing.T) {
 			}
 		}
 	}
-	if info, err := os.Stat(filepath.Join(p.dir, "graph/MySQL/scripts/update.sh")); err != nil || info.Mode()&0o100 == 0 {
+	if info, err := os.Stat(filepath.Join(p.dir, "graph/MySQL/scripts/update.sh")); err != nil ||
+		info.Mode()&0o100 == 0 {
 		t.Errorf("the script cannot be executed: %v, %v", info, err)
 	}
 }
@@ -253,7 +254,10 @@ func TestRestoreBesideANewerFile(t *testing.T) {
 // A rename whose old name is used again stays as it is, and does not block earlier steps.
 func TestUndoSkipsARenameWhoseOldNameIsTaken(t *testing.T) {
 	const script = "graph/MySQL/scripts/deploy.sh"
-	for from, to := range map[string]string{"README.md": "NOTES.md", "commands/add-app.commands": "commands/a.commands"} {
+	for from, to := range map[string]string{
+		"README.md":                 "NOTES.md",
+		"commands/add-app.commands": "commands/a.commands",
+	} {
 		p := sitAt(t, twoRuleLamp(t), 80, 24)
 		p.inFiles(script)
 		p.Keys("d", "y")
@@ -282,7 +286,8 @@ func TestRenameIsOnTheDiskBesideUnsavedText(t *testing.T) {
 	p.inFiles("graph/tiers/database.graph")
 	p.Type("rdata.graph\n")
 	follow := strings.NewReplacer("tiers/database.graph;", "tiers/data.graph;").Replace
-	if p.exists(mainGraph) || p.read("graph/site.graph") != follow(saved) || p.text("graph/site.graph") != follow(unsaved) ||
+	if p.exists(mainGraph) || p.read("graph/site.graph") != follow(saved) ||
+		p.text("graph/site.graph") != follow(unsaved) ||
 		!strings.Contains(p.read("descriptor/application.properties"), "= site.graph") {
 		t.Fatalf("the disk is wrong\n%s", p.Screen())
 	}

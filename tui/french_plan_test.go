@@ -86,7 +86,8 @@ func planChanges() []func(*plan.Want, *plan.Have) {
 func planStates() (all [][]manager.Status) {
 	for _, state := range []lifecycle.State{
 		lifecycle.NotDeployed, lifecycle.Deploying, lifecycle.DeployedStopped, lifecycle.Unresolved, lifecycle.Starting,
-		lifecycle.WaitingForAncestor, lifecycle.DeployedStarted, lifecycle.Stopping, lifecycle.Undeploying, lifecycle.Problem,
+		lifecycle.WaitingForAncestor, lifecycle.DeployedStarted,
+		lifecycle.Stopping, lifecycle.Undeploying, lifecycle.Problem,
 	} {
 		machine := lifecycle.DeployedStarted
 		if state == lifecycle.NotDeployed || state == lifecycle.Problem {

@@ -48,7 +48,10 @@ func (p *driver) deed(b byte) {
 // For any sequence of keys, nothing panics, the screen keeps its size, and no text is lost. After undoing all
 // changes, each file is the same as when it was opened.
 func FuzzKeys(f *testing.F) {
-	for _, seed := range []string{"", "\x14\x08\x08", "abc\x12xyz", "\x1c\x05\x40\x41\x42", "\x15\x15\x15wst\x10\x00", "\xa0\xb0\xc0\xd0\xe0\xf0\x90\x91"} {
+	for _, seed := range []string{
+		"", "\x14\x08\x08", "abc\x12xyz", "\x1c\x05\x40\x41\x42",
+		"\x15\x15\x15wst\x10\x00", "\xa0\xb0\xc0\xd0\xe0\xf0\x90\x91",
+	} {
 		f.Add([]byte(seed))
 	}
 	f.Fuzz(func(t *testing.T, deeds []byte) { play(t, deeds[:min(len(deeds), 60)]) })

@@ -17,7 +17,11 @@ func TestHealthInTheTerminal(t *testing.T) {
 		Workspace: sit(t, "hello", 80, 24).ws, Getenv: getenv(), Language: diag.French,
 		Health: func(context.Context) []api.Requirement {
 			return []api.Requirement{
-				{Name: "disk", Problem: i18n.Textf("%d MiB free in %s", 5, "/home"), Fix: "set XDG_STATE_HOME to a writable folder"},
+				{
+					Name:    "disk",
+					Problem: i18n.Textf("%d MiB free in %s", 5, "/home"),
+					Fix:     "set XDG_STATE_HOME to a writable folder",
+				},
 				{Name: "broker", Found: "the built-in broker can listen; it was not tried from a container"},
 			}
 		},

@@ -127,7 +127,9 @@ func (jb *jobs) busy() i18n.Text {
 func (jb *jobs) progress(room int) string {
 	since := jb.cfg.Now().Sub(jb.job.since)
 	doing := jb.job.doing()
-	signs := []string{jb.look.Glyphs().Moving, jb.look.Glyphs().Started, jb.look.Glyphs().Moving, jb.look.Glyphs().NotDeployed}
+	signs := []string{
+		jb.look.Glyphs().Moving, jb.look.Glyphs().Started, jb.look.Glyphs().Moving, jb.look.Glyphs().NotDeployed,
+	}
 	text := signs[int(since/(250*time.Millisecond))%len(signs)] + " " + jb.look.Say(doing)
 	end := ""
 	if since >= 2*time.Second {

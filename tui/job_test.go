@@ -47,7 +47,8 @@ func TestWorkCanBeFollowedAndCancelled(t *testing.T) {
 	}
 	d.m.runs.stop()
 	d.m.Update(<-ended)
-	if d.m.jobs.job != nil || then == nil || !strings.Contains(d.m.message.Text.String(), "making an image: cancelled") {
+	if d.m.jobs.job != nil || then == nil ||
+		!strings.Contains(d.m.message.Text.String(), "making an image: cancelled") {
 		t.Errorf("cancelled: job %v, %v, told %q", d.m.jobs.job, then, d.m.message.Text)
 	}
 }

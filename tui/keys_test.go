@@ -72,13 +72,15 @@ func TestFreshKeys(t *testing.T) {
 	var b strings.Builder
 	b.WriteString("# Keys\n\nGenerated from the live actions by `make generate`: do not edit.\n\n" +
 		"Every action is in the palette too: `^P`, then `>` and a few letters. `roboconf --plain` does it by its name.\n" +
-		"An action with several titles says what it does at the moment. Any of them can have other keys: [settings.md](settings.md) says how.\n")
+		"An action with several titles says what it does at the moment. Any of them can have other keys: " +
+		"[settings.md](settings.md) says how.\n")
 	letters := map[string]string{}
 	for _, l := range leaders {
 		letters[l.id] = "`^K` `" + overlay.KeyName(l.key).String() + "`"
 	}
 	for _, p := range places(t) {
-		fmt.Fprintf(&b, "\n## %s\n\n| Key | After ^K | Does | En français | Name |\n| --- | --- | --- | --- | --- |\n", p.title)
+		fmt.Fprintf(&b, "\n## %s\n\n| Key | After ^K | Does | En français | Name |\n| --- | --- | --- | --- | --- |\n",
+			p.title)
 		for _, a := range p.actions {
 			titles, french := i18n.Strings(p.titles[a.ID]), []string(nil)
 			for _, title := range p.titles[a.ID] {
@@ -88,7 +90,8 @@ func TestFreshKeys(t *testing.T) {
 			if a.Key != "" {
 				key = "`" + overlay.KeyName(a.Key).String() + "`"
 			}
-			fmt.Fprintf(&b, "| %s | %s | %s | %s | `%s` |\n", key, letters[a.ID], strings.Join(titles, " / "), strings.Join(french, " / "), a.ID)
+			fmt.Fprintf(&b, "| %s | %s | %s | %s | `%s` |\n",
+				key, letters[a.ID], strings.Join(titles, " / "), strings.Join(french, " / "), a.ID)
 		}
 	}
 	golden.Equal(t, "../../docs/reference/keys.md", []byte(b.String()))
@@ -101,7 +104,8 @@ func TestActionsSpeakFrenchOnPlainKeys(t *testing.T) {
 		for _, a := range p.actions {
 			for _, title := range p.titles[a.ID] {
 				if !HasFrench(title) {
-					t.Errorf("%s: %s has no French title: write that of %q into present/locale/french", p.title, a.ID, title)
+					t.Errorf("%s: %s has no French title: write that of %q into present/locale/french",
+						p.title, a.ID, title)
 				}
 			}
 			if a.Key != "" && !sent[a.Key] {
@@ -140,7 +144,8 @@ func plainKeys() map[string]bool {
 	}
 	// Insert, Delete, PgUp, PgDown, F5 to F12
 	for _, number := range []int{2, 3, 5, 6, 15, 17, 18, 19, 20, 21, 23, 24} {
-		sequences = append(sequences, fmt.Sprintf("\x1b[%d~", number), fmt.Sprintf("\x1b[%d;2~", number), fmt.Sprintf("\x1b[%d;5~", number))
+		sequences = append(sequences, fmt.Sprintf("\x1b[%d~", number),
+			fmt.Sprintf("\x1b[%d;2~", number), fmt.Sprintf("\x1b[%d;5~", number))
 	}
 	sent := map[string]bool{}
 	for _, s := range sequences {

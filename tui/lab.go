@@ -275,7 +275,8 @@ func (rs *runs) noteScenario(last i18n.Text) {
 		lines = append(lines, step.String())
 	}
 	const command = `printf '%%s\n' %s | roboconf sim --seed %d --scenario - %s`
-	rs.note(i18n.Textf("simulated: %s", last), fmt.Sprintf(command, shellword.Join(lines...), rs.cfg.Seed, shellword.File(rs.ws.Dir())))
+	rs.note(i18n.Textf("simulated: %s", last),
+		fmt.Sprintf(command, shellword.Join(lines...), rs.cfg.Seed, shellword.File(rs.ws.Dir())))
 }
 
 // readLog shows the output of an instance.

@@ -96,7 +96,14 @@ func (p *labour) environment(name string) tui.Lab {
 		}
 		return lab, err
 	}
-	return tui.Lab{Name: name, Title: i18n.Raw(name), Environment: name, File: p.file, DriftEvery: p.driftEvery, Open: open}
+	return tui.Lab{
+		Name:        name,
+		Title:       i18n.Raw(name),
+		Environment: name,
+		File:        p.file,
+		DriftEvery:  p.driftEvery,
+		Open:        open,
+	}
 }
 
 func (p *labour) open(_ context.Context, _ string, progress func(i18n.Text)) (live.Lab, error) {
@@ -253,7 +260,8 @@ func (p *labour) asksWhatIf() {
 	entries := p.entries().Len()
 	p.choose("/back/mysql")
 	p.Keys("ctrl+k", "v", "t")
-	p.See("What if? /back/mysql is stopped", "Now 10 of 10 are started, then 6 of 10", "/app2/tomcat/guestbook", "MySQL disappeared")
+	p.See("What if? /back/mysql is stopped", "Now 10 of 10 are started, then 6 of 10",
+		"/app2/tomcat/guestbook", "MySQL disappeared")
 	p.frame("lab-whatif")
 	p.Keys("n")
 	if p.entries().Len() != entries {
@@ -330,7 +338,8 @@ func (p *labour) takesItDown() {
 func TestLabThatNeedsTrust(t *testing.T) {
 	const question = "It uses this host: see the lines marked !"
 	p := sitInLab(t, 80, 24)
-	p.uses = "! run on this host: " + strings.Repeat("true; ", 20) + "last-word  docker.option.env.X, graph/VM/target.properties"
+	p.uses = "! run on this host: " + strings.Repeat("true; ", 20) +
+		"last-word  docker.option.env.X, graph/VM/target.properties"
 	p.Keys("f5", "l")
 	p.See(question, "last-word", "+ create everything")
 	p.Keys("enter")

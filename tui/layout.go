@@ -88,7 +88,17 @@ func arrange(a arrangement) []slot {
 	case kind == tiny:
 		return nil
 	case kind == narrow:
-		slots = []slot{{name: "all", area: area, panes: []string{"files", "editor", "topology", "instances", "inspector", "problems", "timeline", "rules", "logs", "commands"}, shown: a.focus}}
+		slots = []slot{
+			{
+				name: "all",
+				area: area,
+				panes: []string{
+					"files", "editor", "topology", "instances", "inspector",
+					"problems", "timeline", "rules", "logs", "commands",
+				},
+				shown: a.focus,
+			},
+		}
 		if a.lesson {
 			slots[0].panes = append(slots[0].panes, "exercise")
 		}
@@ -229,7 +239,11 @@ const roomForPlan = 28
 
 func promoteSlots(a arrangement, area cell.Rect) []slot {
 	if area.H < roomForPlan {
-		only := slot{name: "promote", area: area, panes: []string{"promote", "topology", "timeline", "logs", "problems"}}
+		only := slot{
+			name:  "promote",
+			area:  area,
+			panes: []string{"promote", "topology", "timeline", "logs", "problems"},
+		}
 		if !only.has(a.focus) && a.focus != "exercise" {
 			only.panes = append(only.panes, a.focus)
 		}
@@ -237,7 +251,11 @@ func promoteSlots(a arrangement, area cell.Rect) []slot {
 	}
 	top, bottom := split(area, a.bottom("planned", clamp(area.H/4, 4, 14), area))
 	return []slot{
-		{name: "promote", area: top, panes: []string{"promote", "topology", "instances", "files", "editor", "inspector"}},
+		{
+			name:  "promote",
+			area:  top,
+			panes: []string{"promote", "topology", "instances", "files", "editor", "inspector"},
+		},
 		{
 			name: "happened", area: bottom, top: a.bottomEdge("planned"),
 			panes: []string{"timeline", "rules", "logs", "problems", "commands"},

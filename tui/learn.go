@@ -185,7 +185,9 @@ func (ls *lessons) lessonActions() []pane.Action {
 	}
 	return []pane.Action{
 		next,
-		act("exercise.reset", "r", "Begin again", "", func() { ls.enter(at, c.Reset, "this is the beginning; u brings your work back") }),
+		act("exercise.reset", "r", "Begin again", "", func() {
+			ls.enter(at, c.Reset, "this is the beginning; u brings your work back")
+		}),
 		act("exercise.back", "u", "Bring my work back", "", func() {
 			if c.WasReset != nil && !c.WasReset(e) { // its containers stay
 				ls.message = problem(course.ErrNotReset)

@@ -15,7 +15,14 @@ func study(t *testing.T, w, h int, solved map[string]bool) *driver {
 	p := &driver{t: t, dir: desk.Root}
 	p.Driver = drive(t, w, h, tui.Config{
 		Getenv: getenv(), Seed: 1,
-		Course: &tui.Course{Course: course.Own(), Open: desk.Open, Reset: desk.Reset, Back: desk.Back, Solved: solved, Choose: true},
+		Course: &tui.Course{
+			Course: course.Own(),
+			Open:   desk.Open,
+			Reset:  desk.Reset,
+			Back:   desk.Back,
+			Solved: solved,
+			Choose: true,
+		},
 	}, &p.m)
 	return p
 }

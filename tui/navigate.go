@@ -28,7 +28,9 @@ func (m *Model) quit() {
 	}
 	m.do(pane.Choose{Title: "Not everything is saved", Lines: i18n.RawAll(m.unsaved()), Options: []pane.Action{
 		act("quit.stay", "n", "Cancel", "", func() {}),
-		act("quit.save", "s", "Save, then quit", "", func() { m.texts.savedAll(func() { m.runs.confirmLeave(m.sessions.quitNow) }) }),
+		act("quit.save", "s", "Save, then quit", "", func() {
+			m.texts.savedAll(func() { m.runs.confirmLeave(m.sessions.quitNow) })
+		}),
 		act("quit.lose", "d", "Quit without saving", "", func() { m.runs.confirmLeave(m.sessions.quitNow) }),
 	}})
 }

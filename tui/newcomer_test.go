@@ -41,7 +41,8 @@ func (p *driver) writesTheGraph() {
 		"VM {", "installer: target;", "children: Nginx, Worker, Redis, PostgreSQL;", "}", "",
 		// a typing error
 		"Nginx {", "installer: script;", "exports: ip, port = 80;", "imports: Worker.ip, Worker.prot;", "}", "",
-		"Worker {", "installer: script;", "exports: ip, port = 3000;", "imports: Redis.ip, Redis.port, PostgreSQL.ip, PostgreSQL.port;", "}", "",
+		"Worker {", "installer: script;", "exports: ip, port = 3000;",
+		"imports: Redis.ip, Redis.port, PostgreSQL.ip, PostgreSQL.port;", "}", "",
 		"Redis {", "installer: script", "exports: ip, port = 6379;", "}", "", // a missing semicolon
 		"PostgreSQL {", "installer: script;", "exports: ip, port = 5432;", "}",
 	)
@@ -81,7 +82,8 @@ func (p *driver) writesTheInstances() {
 	p.typesLines(
 		"instance of VM {", "name: front;", "instance of Nginx {", "name: nginx;", "}", "}", "",
 		"instance of VM {", "name: work;", "count: 2;", "instance of Worker {", "name: worker;", "}", "}", "",
-		"instance of VM {", "name: back;", "instance of Redis {", "name: redis;", "}", "instance of PostgreSQL {", "name: postgresql;", "}", "}",
+		"instance of VM {", "name: back;", "instance of Redis {", "name: redis;",
+		"}", "instance of PostgreSQL {", "name: postgresql;", "}", "}",
 	)
 	p.curesMistakes()
 }

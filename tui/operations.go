@@ -41,7 +41,8 @@ func (rs *runs) chooseBinding(list []live.External) {
 			add(i18n.Textf("%s from %s", e.Prefix, app), e.Prefix, append(slices.Clone(e.Bound), app))
 		}
 		for i, app := range e.Bound {
-			add(i18n.Textf("No %s from %s any more", e.Prefix, app), e.Prefix, slices.Delete(slices.Clone(e.Bound), i, i+1))
+			add(i18n.Textf("No %s from %s any more", e.Prefix, app),
+				e.Prefix, slices.Delete(slices.Clone(e.Bound), i, i+1))
 		}
 	}
 	switch {

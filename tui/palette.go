@@ -116,9 +116,13 @@ func (m *Model) instanceItems() []overlay.Item {
 	listed := map[string]bool{}
 	add := func(path, component string) {
 		listed[path] = true
-		items = append(items, overlay.Item{Title: i18n.Raw(path), Detail: i18n.Raw(component), Do: func() []pane.Intent {
-			return []pane.Intent{pane.Select{Instance: path}, pane.Focus{Pane: "instances"}}
-		}})
+		items = append(items, overlay.Item{
+			Title:  i18n.Raw(path),
+			Detail: i18n.Raw(component),
+			Do: func() []pane.Intent {
+				return []pane.Intent{pane.Select{Instance: path}, pane.Focus{Pane: "instances"}}
+			},
+		})
 	}
 	for path, in := range model.Walk(m.snap.Result.App.Instances) {
 		add(path, in.Component)

@@ -123,7 +123,8 @@ func (m *Model) connect(cfg Config) {
 		m.workActions, m.apps.addActions, m.apps.initActions,
 		m.language.languageActions, m.screenActions, m.runs.runActions,
 		m.runs.closeActions, m.runs.environmentActions, m.runs.reloadActions, m.runs.rolloutActions, m.runs.timeActions,
-		m.lessons.learnActions, m.lessons.tourActions, m.textActions, m.prefs.editorPreferenceActions, m.personalActions,
+		m.lessons.learnActions, m.lessons.tourActions, m.textActions,
+		m.prefs.editorPreferenceActions, m.personalActions,
 		m.serviceActions, m.lessons.classActions,
 	}
 }

@@ -89,7 +89,8 @@ func (rs *runs) pastTitle(v *live.View) i18n.Text {
 	if n.failed > 0 {
 		counts += fmt.Sprintf(" %s%d", g.Problem, n.failed)
 	}
-	return i18n.Textf(" %s ", i18n.Join("  ", i18n.Textf(moment, pane.Clock(v.Now), pane.Clock(v.Past.Of)), i18n.Raw(counts), key))
+	return i18n.Textf(" %s ",
+		i18n.Join("  ", i18n.Textf(moment, pane.Clock(v.Now), pane.Clock(v.Past.Of)), i18n.Raw(counts), key))
 }
 
 // moment returns the note for panes that show the past: its time.
@@ -204,7 +205,9 @@ func (rs *runs) comparison(a, b *live.View, now bool) (i18n.Text, []overlay.Line
 	if len(differences) == 0 {
 		return title, []overlay.Line{{Text: "Every instance is as it was."}}
 	}
-	lines := []overlay.Line{{Text: i18n.Plural(len(differences), "%d instance differs", "%d instances differ"), Heading: true}, {}}
+	lines := []overlay.Line{
+		{Text: i18n.Plural(len(differences), "%d instance differs", "%d instances differ"), Heading: true}, {},
+	}
 	for _, d := range differences {
 		lines = append(lines, overlay.Line{Key: i18n.Raw(d.Path), Text: rs.difference(d)})
 		for _, p := range d.Heard {

@@ -18,7 +18,8 @@ func TestPastStory(t *testing.T) {
 			p.write(".roboconf/profile", slowDatabase)
 			p.Keys("f5")
 			p.Wait("the guest book waits", func(string) bool {
-				return p.state("/app1/tomcat/guestbook") == lifecycle.Unresolved && p.state("/app1/tomcat") == lifecycle.DeployedStarted
+				return p.state("/app1/tomcat/guestbook") == lifecycle.Unresolved &&
+					p.state("/app1/tomcat") == lifecycle.DeployedStarted
 			})
 			p.WaitRest()
 			p.See("●10/10")
@@ -76,7 +77,8 @@ func (p *driver) changesThePast() {
 	p.Miss("PAST")
 	p.WaitRest()
 	p.See("●9/10")
-	if p.state("/front/haproxy") != lifecycle.DeployedStopped || p.state("/app1/tomcat/guestbook") != lifecycle.DeployedStarted {
+	if p.state("/front/haproxy") != lifecycle.DeployedStopped ||
+		p.state("/app1/tomcat/guestbook") != lifecycle.DeployedStarted {
 		p.t.Errorf("the balancer is %v\n%s", p.state("/front/haproxy"), p.Screen())
 	}
 	p.Keys("ctrl+k", "h", "r")
@@ -96,7 +98,8 @@ func (p *driver) asksWhatIf() {
 	p.See("What if?", "Machine /back is killed", "/back/mysql is stopped")
 	p.frame("whatif-1-" + p.String())
 	p.Keys("k")
-	p.See("What if? Machine /back is killed", "Now 9 of 10 are started, then 5 of 10", "is lost: its machine /back does not answer", "MySQL disappeared")
+	p.See("What if? Machine /back is killed", "Now 9 of 10 are started, then 5 of 10",
+		"is lost: its machine /back does not answer", "MySQL disappeared")
 	p.frame("whatif-2-" + p.String())
 	p.Keys("enter")
 	p.Keys("ctrl+k", "v", "s")

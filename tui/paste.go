@@ -13,7 +13,8 @@ import (
 )
 
 const (
-	// pasteGap is the longest pause between two keys of one paste into a file. It is shorter than the repeat of a held key.
+	// pasteGap is the longest pause between two keys of one paste into a file. It is shorter than the repeat of a held
+	// key.
 	pasteGap = 25 * time.Millisecond
 	// burstGap is the same where letters are commands. It is shorter, because each of them waits for that long.
 	burstGap = 3 * time.Millisecond
@@ -81,7 +82,8 @@ func (d *pasteDetector) key(msg tea.KeyPressMsg, use keyUse) (out []tea.Msg, wai
 	switch {
 	case d.use == commits && len(d.burst) < burstKeys:
 		wait = burstGap
-	case d.use == commits, d.held != nil, use == inserts && d.keys > 1 && idle < pasteGap && (text == "\r" || text == "\n"):
+	case d.use == commits, d.held != nil,
+		use == inserts && d.keys > 1 && idle < pasteGap && (text == "\r" || text == "\n"):
 		wait = pasteGap
 	default:
 		return []tea.Msg{msg}, 0

@@ -62,8 +62,16 @@ func TestPasteWithoutBrackets(t *testing.T) {
 
 func TestEscapeAndTheNextKeyInOneRead(t *testing.T) {
 	for input, want := range map[string]string{
-		"\x1b:": "[esc :]", "\x1bA": "[esc A]", "\x1bO": "[esc O]", "\x1bé": "[esc é]", "\x1b\r": "[esc enter]",
-		"\x1b\x13": "[esc ctrl+s]", "\x1b\x1b": "[esc esc]", "\x1b\x1b[B": "[esc down]", "\x1b[1;3D": "[alt+left]", "j": "[j]",
+		"\x1b:":      "[esc :]",
+		"\x1bA":      "[esc A]",
+		"\x1bO":      "[esc O]",
+		"\x1bé":      "[esc é]",
+		"\x1b\r":     "[esc enter]",
+		"\x1b\x13":   "[esc ctrl+s]",
+		"\x1b\x1b":   "[esc esc]",
+		"\x1b\x1b[B": "[esc down]",
+		"\x1b[1;3D":  "[alt+left]",
+		"j":          "[j]",
 	} {
 		_, event := new(uv.EventDecoder).Decode([]byte(input))
 		if got := fmt.Sprint(splitEscape(tea.KeyPressMsg(event.(uv.KeyPressEvent)))); got != want {

@@ -150,7 +150,8 @@ func TestHowOneDependsOnAnother(t *testing.T) {
 	p.See("How does /app1 depend on ...", "/back/mysql  in 2 steps", "/back  in 3 steps")
 	p.Type("/back")
 	p.Keys("enter")
-	p.See("/app1 depends on /back", "contains /app1/tomcat/guestbook", "imports MySQL from /back/mysql  ● started", "runs on /back")
+	p.See("/app1 depends on /back", "contains /app1/tomcat/guestbook",
+		"imports MySQL from /back/mysql  ● started", "runs on /back")
 	p.frame("picture-way")
 	p.Keys("esc")
 	p.Miss("/app1 depends on /back")

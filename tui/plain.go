@@ -155,7 +155,8 @@ func (p *Plain) opened() {
 		return
 	}
 	p.say("%s is open: %s, %s.", m.ws.Dir(),
-		i18n.Plural(len(m.snap.All), "%d file", "%d files"), i18n.Plural(len(m.snap.Problems), "%d problem", "%d problems"))
+		i18n.Plural(len(m.snap.All), "%d file", "%d files"),
+		i18n.Plural(len(m.snap.Problems), "%d problem", "%d problems"))
 }
 
 // offer lists the samples of the welcome screen.

@@ -70,8 +70,10 @@ func speak(t *testing.T, sample, lang string, lines ...string) (said, dir string
 // faults, edit, save.
 func TestPlainStory(t *testing.T) {
 	said, dir := speak(t, "lamp", "en",
-		"help", "simulate", "status", "why mysql", "break back k", "status", "events heartbeat", "break back h", "status",
-		"open graph/main.graph:9", "line 11 facets: servr;", "problems", "editor.undo", "problems", "line 1 # Mine", "save",
+		"help", "simulate", "status", "why mysql", "break back k",
+		"status", "events heartbeat", "break back h", "status",
+		"open graph/main.graph:9", "line 11 facets: servr;", "problems",
+		"editor.undo", "problems", "line 1 # Mine", "save",
 		"stat", "start nobody", "files", "quit")
 	golden.Equal(t, "plain/lamp.txt", []byte(said))
 	text, err := os.ReadFile(filepath.Join(dir, "graph", "main.graph"))

@@ -31,28 +31,103 @@ type plainWord struct {
 func plainWords() []plainWord {
 	return []plainWord{
 		{word: "help", french: "aide", about: "list these commands", do: func(p *Plain, _ string) { p.help() }},
-		{word: "actions", french: "actions", takes: "[LETTERS]", about: "list everything that can be done, by its name", do: (*Plain).actions},
+		{
+			word:   "actions",
+			french: "actions",
+			takes:  "[LETTERS]",
+			about:  "list everything that can be done, by its name",
+			do:     (*Plain).actions,
+		},
 		{word: "files", french: "fichiers", about: "list the files", do: func(p *Plain, _ string) { p.files() }},
 		{word: "open", french: "ouvrir", takes: "FILE[:LINE]", about: "read a file, from a line on", do: (*Plain).open},
-		{word: "line", french: "ligne", takes: "NUMBER TEXT", about: "give a line of the open file another text", do: (*Plain).line},
+		{
+			word:   "line",
+			french: "ligne",
+			takes:  "NUMBER TEXT",
+			about:  "give a line of the open file another text",
+			do:     (*Plain).line,
+		},
 		{word: "save", french: "enregistrer", about: "save everything", action: "app.save"},
-		{word: "problems", french: "problèmes", about: "read what is wrong in the files", do: func(p *Plain, _ string) { p.pane("problems", "") }},
+		{
+			word:   "problems",
+			french: "problèmes",
+			about:  "read what is wrong in the files",
+			do:     func(p *Plain, _ string) { p.pane("problems", "") },
+		},
 		{word: "run", french: "lancer", about: "run the application, or apply the difference", action: "run.start"},
 		{word: "simulate", french: "simuler", about: "run the application as a simulation", do: (*Plain).simulate},
 		{word: "end", french: "terminer", about: "end the run, or cancel what lasts", action: "run.stop"},
-		{word: "status", french: "état", about: "list the instances with their states", do: func(p *Plain, _ string) { p.status() }},
+		{
+			word:   "status",
+			french: "état",
+			about:  "list the instances with their states",
+			do:     func(p *Plain, _ string) { p.status() },
+		},
 		{word: "about", french: "sur", takes: "PATH", about: "read what is known of an instance", do: (*Plain).about},
-		{word: "why", french: "pourquoi", takes: "PATH", about: "say why an instance is as it is", action: "instances.why"},
+		{
+			word:   "why",
+			french: "pourquoi",
+			takes:  "PATH",
+			about:  "say why an instance is as it is",
+			action: "instances.why",
+		},
 		{word: "start", french: "démarrer", takes: "PATH", about: "start an instance", action: "instances.start"},
 		{word: "stop", french: "arrêter", takes: "PATH", about: "stop an instance", action: "instances.stop"},
-		{word: "restart", french: "redémarrer", takes: "PATH", about: "stop an instance, then start it again", action: "instances.restart"},
-		{word: "deploy", french: "déployer", takes: "PATH", about: "deploy and start everything below", action: "instances.deploy"},
-		{word: "undeploy", french: "retirer", takes: "PATH", about: "undeploy an instance", action: "instances.undeploy"},
-		{word: "break", french: "casser", takes: "PATH [KEY]", about: "break or heal the machine of an instance", action: "instances.break"},
-		{word: "events", french: "événements", takes: "[FILTER]", about: "read what happened in the run", do: func(p *Plain, rest string) { p.pane("timeline", rest) }},
-		{word: "logs", french: "journaux", takes: "[FILTER]", about: "read what recipes and agents printed", do: func(p *Plain, rest string) { p.pane("logs", rest) }},
-		{word: "read", french: "lire", takes: "PANE", about: "read any pane", do: func(p *Plain, rest string) { p.pane(rest, "") }},
-		{word: "exercise", french: "exercice", about: "read the exercise, and what is still to be done", do: func(p *Plain, _ string) { p.pane("exercise", "") }},
+		{
+			word:   "restart",
+			french: "redémarrer",
+			takes:  "PATH",
+			about:  "stop an instance, then start it again",
+			action: "instances.restart",
+		},
+		{
+			word:   "deploy",
+			french: "déployer",
+			takes:  "PATH",
+			about:  "deploy and start everything below",
+			action: "instances.deploy",
+		},
+		{
+			word:   "undeploy",
+			french: "retirer",
+			takes:  "PATH",
+			about:  "undeploy an instance",
+			action: "instances.undeploy",
+		},
+		{
+			word:   "break",
+			french: "casser",
+			takes:  "PATH [KEY]",
+			about:  "break or heal the machine of an instance",
+			action: "instances.break",
+		},
+		{
+			word:   "events",
+			french: "événements",
+			takes:  "[FILTER]",
+			about:  "read what happened in the run",
+			do:     func(p *Plain, rest string) { p.pane("timeline", rest) },
+		},
+		{
+			word:   "logs",
+			french: "journaux",
+			takes:  "[FILTER]",
+			about:  "read what recipes and agents printed",
+			do:     func(p *Plain, rest string) { p.pane("logs", rest) },
+		},
+		{
+			word:   "read",
+			french: "lire",
+			takes:  "PANE",
+			about:  "read any pane",
+			do:     func(p *Plain, rest string) { p.pane(rest, "") },
+		},
+		{
+			word:   "exercise",
+			french: "exercice",
+			about:  "read the exercise, and what is still to be done",
+			do:     func(p *Plain, _ string) { p.pane("exercise", "") },
+		},
 		{word: "quit", french: "quitter", about: "end", action: "app.quit"},
 	}
 }
@@ -129,7 +204,8 @@ func (p *Plain) action(id string) pane.Action {
 // act runs an action, or prints why it is disabled. If an instance follows the name of the action, it is selected
 // first; the remaining text answers the question of the action.
 func (p *Plain) act(a pane.Action, rest string) {
-	if first, more, _ := strings.Cut(rest, " "); first != "" && (strings.HasPrefix(a.ID, "instances.") || a.ID == "run.why") {
+	if first, more, _ := strings.Cut(rest, " "); first != "" &&
+		(strings.HasPrefix(a.ID, "instances.") || a.ID == "run.why") {
 		if !p.selects(first) {
 			return
 		}

@@ -117,7 +117,12 @@ func (rs *runs) review(q consent.Request, p live.Plan, err error) {
 	case err != nil:
 		rs.failed(planning(q), err)
 	case len(p.Steps) > 0:
-		at := consent.Place{Name: rs.option.where(), Kind: rs.kind(), Environment: rs.inEnvironment(), Empty: rs.run.View().Empty()}
+		at := consent.Place{
+			Name:        rs.option.where(),
+			Kind:        rs.kind(),
+			Environment: rs.inEnvironment(),
+			Empty:       rs.run.View().Empty(),
+		}
 		r := consent.NewReview(q, p, at)
 		if a := r.Agreed(); a != nil {
 			rs.accept(a)
@@ -129,7 +134,9 @@ func (rs *runs) review(q consent.Request, p live.Plan, err error) {
 	case q.Back:
 		rs.message = pane.Tell{Text: "the last good version is the one that runs"}
 	case len(q.Saved) > 0:
-		rs.message = pane.Tell{Text: i18n.Textf("saved %s; nothing to apply", i18n.Plural(len(q.Saved), "%d file", "%d files"))}
+		rs.message = pane.Tell{
+			Text: i18n.Textf("saved %s; nothing to apply", i18n.Plural(len(q.Saved), "%d file", "%d files")),
+		}
 	default:
 		rs.planEmpty()
 	}
@@ -210,7 +217,9 @@ func (rs *runs) apply(a *consent.Approval) {
 		rs.showRun()
 		switch {
 		case rs.kind() == live.Simulation: // the simulation executes the steps in virtual time
-			rs.request, rs.message = r, pane.Tell{Text: i18n.Textf("applying %s", i18n.Plural(p.Doable, "%d step", "%d steps"))}
+			rs.request, rs.message = r, pane.Tell{
+				Text: i18n.Textf("applying %s", i18n.Plural(p.Doable, "%d step", "%d steps")),
+			}
 			rs.applied()
 			return
 		case errors.Is(err, live.ErrOtherPlan):
@@ -220,7 +229,8 @@ func (rs *runs) apply(a *consent.Approval) {
 			rs.failed("all of the plan", err)
 			return
 		case p.Release != 0:
-			rs.ran(i18n.Textf("back to release %d", p.Release), "back", "--release", strconv.Itoa(p.Release), rs.deployed())
+			rs.ran(i18n.Textf("back to release %d", p.Release), "back",
+				"--release", strconv.Itoa(p.Release), rs.deployed())
 		case p.Back:
 			rs.ran("asked for the last good version", "back", rs.deployed())
 		default:

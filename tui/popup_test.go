@@ -45,14 +45,34 @@ func TestEnterInTheList(t *testing.T) {
 		do   func(p *driver)
 		want string // text around the cursor
 	}{
-		{"letters, then Enter", func(p *driver) { p.Type(", MySQL.po"); p.Keys("enter") }, "GuestBook.port, MySQL.port;"},
+		{
+			"letters, then Enter",
+			func(p *driver) { p.Type(", MySQL.po"); p.Keys("enter") },
+			"GuestBook.port, MySQL.port;",
+		},
 		{"a sign, then Enter", func(p *driver) { p.Type(", MySQL."); p.Keys("enter") }, "GuestBook.port, MySQL.\n\t;"},
 		{"a sign, then Tab", func(p *driver) { p.Type(", MySQL."); p.Keys("tab") }, "GuestBook.port, MySQL.*;"},
-		{"a sign, moved, then Enter", func(p *driver) { p.Type(", MySQL."); p.Keys("down", "enter") }, "GuestBook.port, MySQL.database;"},
+		{
+			"a sign, moved, then Enter",
+			func(p *driver) { p.Type(", MySQL."); p.Keys("down", "enter") },
+			"GuestBook.port, MySQL.database;",
+		},
 		{"asked for, then Enter", func(p *driver) { p.Type(", "); p.Keys("ctrl+space", "enter") }, "GuestBook.port, "},
-		{"a whole name, then Enter", func(p *driver) { p.Type(", MySQL.port"); p.Keys("enter") }, "GuestBook.port, MySQL.port\n\t;"},
-		{"Esc, then Enter", func(p *driver) { p.Type(", MySQL.po"); p.Keys("esc", "enter") }, "GuestBook.port, MySQL.po\n\t;"},
-		{"Esc goes no layer back", func(p *driver) { p.Keys("f4"); p.Type(", MySQL.po"); p.Keys("esc", "f4") }, "MySQL.po;"},
+		{
+			"a whole name, then Enter",
+			func(p *driver) { p.Type(", MySQL.port"); p.Keys("enter") },
+			"GuestBook.port, MySQL.port\n\t;",
+		},
+		{
+			"Esc, then Enter",
+			func(p *driver) { p.Type(", MySQL.po"); p.Keys("esc", "enter") },
+			"GuestBook.port, MySQL.po\n\t;",
+		},
+		{
+			"Esc goes no layer back",
+			func(p *driver) { p.Keys("f4"); p.Type(", MySQL.po"); p.Keys("esc", "f4") },
+			"MySQL.po;",
+		},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			p := sit(t, "lamp", 120, 40)
@@ -264,7 +284,8 @@ func TestEnterAfterAWholeWord(t *testing.T) {
 	p.Type("script")
 	p.Keys("enter")
 	p.Type("exports: port = 1;")
-	if text := p.text(mainGraph); !strings.Contains(text, "installer: script;\n\texports: port = 1;") && !strings.Contains(text, "installer: script;\n    exports: port = 1;") {
+	if text := p.text(mainGraph); !strings.Contains(text, "installer: script;\n\texports: port = 1;") &&
+		!strings.Contains(text, "installer: script;\n    exports: port = 1;") {
 		t.Errorf("written:\n%s\n%s", text, p.Screen())
 	}
 }

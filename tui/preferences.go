@@ -124,7 +124,13 @@ func (pf *preferences) allKeyed() []settings.Action {
 	var all []settings.Action
 	add := func(place string, typing bool, actions []pane.Action) {
 		for _, a := range actions {
-			all = append(all, settings.Action{ID: a.ID, Key: a.Key, Place: place, Leader: letters[a.ID], Typing: typing})
+			all = append(all, settings.Action{
+				ID:     a.ID,
+				Key:    a.Key,
+				Place:  place,
+				Leader: letters[a.ID],
+				Typing: typing,
+			})
 		}
 	}
 	add("", true, pf.everywhere())
@@ -216,13 +222,20 @@ func (pf *preferences) ownLeaders() []pane.Action {
 func (pf *preferences) showSettings() {
 	var items []overlay.Item
 	for _, p := range pf.problems() {
-		items = append(items, overlay.Item{Title: i18n.FromError(p), Do: func() []pane.Intent { pf.editSettings(); return nil }})
+		items = append(items, overlay.Item{
+			Title: i18n.FromError(p),
+			Do:    func() []pane.Intent { pf.editSettings(); return nil },
+		})
 	}
 	for _, s := range settings.All {
 		now := cmp.Or(pf.cfg.Preferences[s.Name], s.Usual())
-		items = append(items, overlay.Item{Title: i18n.Textf("%s = %s", s.Name, now), Detail: s.Title, Do: func() []pane.Intent {
-			return []pane.Intent{pf.settingChoices(s, now)}
-		}})
+		items = append(items, overlay.Item{
+			Title:  i18n.Textf("%s = %s", s.Name, now),
+			Detail: s.Title,
+			Do: func() []pane.Intent {
+				return []pane.Intent{pf.settingChoices(s, now)}
+			},
+		})
 	}
 	for _, a := range pf.actions {
 		if now := pf.keys.Of(a.ID, a.Key); now != a.Key {
@@ -244,7 +257,8 @@ func (pf *preferences) settingChoices(s settings.Setting, now string) pane.Inten
 			c.At = i
 		}
 		title := i18n.Textf("%s: %s", v.Word, v.Means)
-		c.Options = append(c.Options, act("settings."+v.Word, fmt.Sprint(i+1), title, "", func() { pf.set(s.Name, v.Word) }))
+		c.Options = append(c.Options,
+			act("settings."+v.Word, fmt.Sprint(i+1), title, "", func() { pf.set(s.Name, v.Word) }))
 	}
 	return c
 }

@@ -149,7 +149,8 @@ func TestSessionOfANewerVersion(t *testing.T) {
 	d := h.sit(t, dir, sizes[1])
 	d.See("saved by a newer version")
 	h.m.Abandon()
-	if len(want) != 1 || !maps.Equal(h.desk, want) || !strings.Contains(h.desk[slices.Collect(maps.Keys(want))[0]], `"format":2`) {
+	if len(want) != 1 || !maps.Equal(h.desk, want) ||
+		!strings.Contains(h.desk[slices.Collect(maps.Keys(want))[0]], `"format":2`) {
 		t.Errorf("%v became %v", want, h.desk)
 	}
 }

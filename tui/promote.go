@@ -129,8 +129,11 @@ func (rs *runs) askForReleases(tries int) {
 				return
 			}
 			rs.doAll(rs.panes["promote"].Update(promote.Released(list)))
-			if n := len(list); tries > 1 && n > 0 && list[n-1].Result == api.ReleasePending && !lab.View().Rollout.Open() {
-				rs.later(rs.cfg.After(time.Second, func(time.Time) tea.Msg { return outcome(func() { rs.askForReleases(tries - 1) }) }))
+			if n := len(list); tries > 1 && n > 0 &&
+				list[n-1].Result == api.ReleasePending && !lab.View().Rollout.Open() {
+				rs.later(rs.cfg.After(time.Second, func(time.Time) tea.Msg {
+					return outcome(func() { rs.askForReleases(tries - 1) })
+				}))
 			}
 		})
 	})
@@ -180,7 +183,8 @@ func (rs *runs) lookForDrift() {
 	})
 }
 
-// watchDrift looks again after a pause, for as long as a lab is open. Other lenses do not show changes, so one that is not known yet is told.
+// watchDrift looks again after a pause, for as long as a lab is open. Other lenses do not show changes, so one that is
+// not known yet is told.
 func (rs *runs) watchDrift(lab live.Lab, known []live.Drift) {
 	watched, is := lab.(live.Watched)
 	if !is || rs.option.DriftEvery == 0 {
@@ -197,7 +201,10 @@ func (rs *runs) watchDrift(lab live.Lab, known []live.Drift) {
 				list = known
 			}
 			for _, d := range list {
-				if !slices.ContainsFunc(known, func(k live.Drift) bool { return k.Path == d.Path && k.What == d.What && k.Has == d.Has }) {
+				if !slices.ContainsFunc(known, func(k live.Drift) bool {
+					return k.Path == d.Path &&
+						k.What == d.What && k.Has == d.Has
+				}) {
 					rs.message = pane.Tell{Text: i18n.Textf("others changed the machine %s; ^K 3 shows how", d.Path)}
 				}
 			}
@@ -221,7 +228,11 @@ func (rs *runs) resolveDrift(r promote.Resolve) {
 		rs.message = pane.Tell{Text: cmp.Or(rs.jobs.busy(), pane.NothingRuns)}
 		return
 	}
-	doing := map[string]i18n.Text{live.Repair: "repairing %s", live.Replace: "replacing %s", live.Accept: "accepting the change of %s"}
+	doing := map[string]i18n.Text{
+		live.Repair:  "repairing %s",
+		live.Replace: "replacing %s",
+		live.Accept:  "accepting the change of %s",
+	}
 	what := i18n.Textf(doing[r.Choice], r.Path)
 	deployed := rs.deployed()
 	rs.lab.Confirm(r.Typed)

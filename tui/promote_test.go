@@ -96,7 +96,8 @@ func TestPromoteInFrench(t *testing.T) {
 		Preflight: func(context.Context, string) (live.Preflight, error) { return looks(), nil },
 	}, &m)
 	d.Keys("ctrl+k", "3")
-	d.See("Destinations", "Plan : 5 étapes", "+ créer la machine /front (VM)  nouvelle", "le secret cloud.key n'existe pas")
+	d.See("Destinations", "Plan : 5 étapes",
+		"+ créer la machine /front (VM)  nouvelle", "le secret cloud.key n'existe pas")
 	for _, english := range []string{"wanted", "there", "Enter", "handler"} {
 		d.Miss(english)
 	}
@@ -123,7 +124,12 @@ func TestWrongEnvironmentsInFrench(t *testing.T) {
 		Preflight: func(context.Context, string) (live.Preflight, error) {
 			return live.Preflight{Destinations: []live.Destination{
 				{Lab: "recette", Title: "recette", Off: i18n.FromError(problem), Invalid: problem},
-				{Lab: "new", Needs: []api.Requirement{{Name: "target", Problem: i18n.FromError(lacks), Fix: "check .roboconf/targets"}}},
+				{
+					Lab: "new",
+					Needs: []api.Requirement{
+						{Name: "target", Problem: i18n.FromError(lacks), Fix: "check .roboconf/targets"},
+					},
+				},
 			}}, nil
 		},
 	}, &m)
@@ -139,11 +145,18 @@ func TestDriftInPromote(t *testing.T) {
 	p.opensTheLab()
 	p.lab.Changed = []live.Drift{
 		{Path: "/back", What: "size", Want: "t3.large", Has: "t3.nano", Choices: []string{live.Replace, live.Accept}},
-		{Path: "/front", What: "machine", Want: "running", Has: "stopped", Choices: []string{live.Repair, live.Replace, live.Accept}},
+		{
+			Path:    "/front",
+			What:    "machine",
+			Want:    "running",
+			Has:     "stopped",
+			Choices: []string{live.Repair, live.Replace, live.Accept},
+		},
 	}
 	p.Keys("ctrl+k", "3")
 	p.WaitRest()
-	p.See("Changed by others", "/back: size is t3.nano, not t3.large", "/front: machine is stopped, not running", "Press d")
+	p.See("Changed by others", "/back: size is t3.nano, not t3.large",
+		"/front: machine is stopped, not running", "Press d")
 	p.Keys("d")
 	p.See("Which change?")
 	p.Keys("2")

@@ -45,12 +45,17 @@ func ReadRecord(file string) (Record, error) {
 
 // askWhereToSave asks for the name of a trace file.
 func (rs *runs) askWhereToSave() {
-	rs.do(pane.Ask{Title: "Save the trace of this run", Hint: "the file", Text: "run.jsonl", Then: func(file string) []pane.Intent {
-		if file = strings.TrimSpace(file); file != "" {
-			rs.saveTrace(file, false)
-		}
-		return nil
-	}})
+	rs.do(pane.Ask{
+		Title: "Save the trace of this run",
+		Hint:  "the file",
+		Text:  "run.jsonl",
+		Then: func(file string) []pane.Intent {
+			if file = strings.TrimSpace(file); file != "" {
+				rs.saveTrace(file, false)
+			}
+			return nil
+		},
+	})
 }
 
 // saveTrace writes the trace of the run. It replaces an existing file only if the user agrees.
@@ -72,7 +77,9 @@ func (rs *runs) saveTrace(file string, replace bool) {
 			err = workspace.ReplaceFile(file, b.String())
 		}
 		return outcome(func() {
-			rs.message = pane.Tell{Text: i18n.Textf("saved %s in %s", i18n.Plural(t.Len(), "%d event", "%d events"), file)}
+			rs.message = pane.Tell{
+				Text: i18n.Textf("saved %s in %s", i18n.Plural(t.Len(), "%d event", "%d events"), file),
+			}
 			if err != nil {
 				rs.message = problem(err)
 			}
@@ -90,20 +97,25 @@ func (rs *runs) recordOff() i18n.Text {
 
 // askWhatToOpen asks for a trace file, reads it outside of the loop, and shows it.
 func (rs *runs) askWhatToOpen() {
-	rs.do(pane.Ask{Title: "Open the trace of a run", Hint: "a file of roboconf sim --trace, or one saved here", Text: "run.jsonl", Then: func(file string) []pane.Intent {
-		var r Record
-		rs.jobs.work("reading the trace", func(context.Context, func(i18n.Text)) (err error) {
-			r, err = ReadRecord(strings.TrimSpace(file))
-			return err
-		}, func(err error) {
-			if err != nil {
-				rs.message = problem(err)
-				return
-			}
-			rs.play(r)
-		})
-		return nil
-	}})
+	rs.do(pane.Ask{
+		Title: "Open the trace of a run",
+		Hint:  "a file of roboconf sim --trace, or one saved here",
+		Text:  "run.jsonl",
+		Then: func(file string) []pane.Intent {
+			var r Record
+			rs.jobs.work("reading the trace", func(context.Context, func(i18n.Text)) (err error) {
+				r, err = ReadRecord(strings.TrimSpace(file))
+				return err
+			}, func(err error) {
+				if err != nil {
+					rs.message = problem(err)
+					return
+				}
+				rs.play(r)
+			})
+			return nil
+		},
+	})
 }
 
 // play shows a recorded run at its end. The user can go to each of its entries.

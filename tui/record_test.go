@@ -112,7 +112,13 @@ func TestRecordAtTheBeginning(t *testing.T) {
 		{"/elsewhere", "this application does not have what the trace tells of: /elsewhere"},
 	} {
 		r := tui.Record{Name: "run.jsonl", Trace: &trace.Trace{}}
-		r.Trace.Add(trace.Entry{Kind: trace.State, Path: tt.path, From: "DEPLOYING", To: "DEPLOYED_STARTED", Text: "its agent is connected"})
+		r.Trace.Add(trace.Entry{
+			Kind: trace.State,
+			Path: tt.path,
+			From: "DEPLOYING",
+			To:   "DEPLOYED_STARTED",
+			Text: "its agent is connected",
+		})
 		ws, err := workspace.Open(filepath.Join("..", "samples", "lamp"))
 		if err != nil {
 			t.Fatal(err)

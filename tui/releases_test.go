@@ -23,7 +23,12 @@ func withCanary(p *labour) {
 		b.Done, b.Alter = nil, func(v *live.View) {
 			v.Rollout, v.Gate.Sides = canary, []api.GateSide{
 				{Component: "Web", Instances: 2, Figures: api.Figures{Traffic: &api.Traffic{Requests: 90}}},
-				{Component: "Web", Instances: 1, New: true, Figures: api.Figures{Traffic: &api.Traffic{Requests: 10, Errors: 5}}},
+				{
+					Component: "Web",
+					Instances: 1,
+					New:       true,
+					Figures:   api.Figures{Traffic: &api.Traffic{Requests: 10, Errors: 5}},
+				},
 			}
 		}
 	}
@@ -61,7 +66,9 @@ func TestWorkbenchReturnsToWhatWasOpen(t *testing.T) {
 	rollout := canary
 	deployed := func(p *labour) []tui.Deployment {
 		prod := p.runningIn("prod", canary)
-		prod.Lab.Find = func(context.Context, string) (tui.Deployment, bool) { return tui.Deployment{Rollout: rollout}, true }
+		prod.Lab.Find = func(context.Context, string) (tui.Deployment, bool) {
+			return tui.Deployment{Rollout: rollout}, true
+		}
 		return append(runningLab(nil)(p), prod, p.runningIn("staging", manager.RolloutStatus{}))
 	}
 	p := sitInLabAt(t, before.dir, 120, 24, func(p *labour) { p.session, p.deployed = before.session, deployed })

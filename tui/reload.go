@@ -134,7 +134,8 @@ func (rs *runs) applySaved() {
 	case rs.liveReload() && rs.yields():
 	case rs.liveReload():
 		if rs.reloadDue = max(rs.reloadDue, reloadSaved); rs.reloadWaits() && !rs.message.Problem {
-			rs.reloadNote = i18n.Textf("the reload waits for unsaved text; ^K s saves it: %s", strings.Join(rs.unsaved(), ", "))
+			rs.reloadNote = i18n.Textf("the reload waits for unsaved text; ^K s saves it: %s",
+				strings.Join(rs.unsaved(), ", "))
 			rs.message = pane.Tell{Text: rs.reloadNote}
 		}
 	default:

@@ -37,7 +37,8 @@ func shopWithService(t *testing.T) string {
 		webProgram:                 "import os\n\nport = os.environ['prot']\n",
 	} {
 		file := filepath.Join(dir, name)
-		if err := errors.Join(os.MkdirAll(filepath.Dir(file), 0o777), os.WriteFile(file, []byte(text), 0o666)); err != nil {
+		if err := errors.Join(os.MkdirAll(filepath.Dir(file), 0o777),
+			os.WriteFile(file, []byte(text), 0o666)); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -86,7 +87,11 @@ func TestFromRedToTheCause(t *testing.T) {
 	}
 	opens(webProgram, 3, "enter")
 	opens(webProgram, 3, "w", "enter")
-	p.lab.Log.Add(live.Line{Path: "/vm/web", Source: "run", Text: `  File "/var/lib/x/files/app.py", line 1, in <module>`})
+	p.lab.Log.Add(live.Line{
+		Path:   "/vm/web",
+		Source: "run",
+		Text:   `  File "/var/lib/x/files/app.py", line 1, in <module>`,
+	})
 	p.hear()
 	opens(webProgram, 1, "o", "enter")
 	p.shows(crashed(lifecycle.Cause{Output: "Killed"}))
@@ -170,7 +175,11 @@ func TestSaveReplacesAReload(t *testing.T) {
 func TestCrashLoopIsSteady(t *testing.T) {
 	p := sitWithService(t)
 	failure := &lifecycle.Failure{
-		Operation: lifecycle.Crashed, Message: "exit 1", Tries: 3, Next: tuitest.Begin, Cause: lifecycle.Cause{Output: "oops"},
+		Operation: lifecycle.Crashed,
+		Message:   "exit 1",
+		Tries:     3,
+		Next:      tuitest.Begin,
+		Cause:     lifecycle.Cause{Output: "oops"},
 	}
 	for _, state := range []lifecycle.State{lifecycle.Unresolved, lifecycle.Starting} {
 		p.shows(func(s *manager.Status) { s.State, s.Crashes, s.Failure = state, 3, failure })
@@ -185,7 +194,8 @@ func TestCrashLoopIsSteady(t *testing.T) {
 // The inspector shows a port that the manager drew, also if no instance imports it.
 func TestDrawnPortWithoutImporter(t *testing.T) {
 	p := sitAt(t, shopWithService(t), 160, 40)
-	p.write(mainGraph, strings.Replace(p.read(mainGraph), "extends: Base;", "extends: Base;\nexports: random[port] port;", 1))
+	p.write(mainGraph,
+		strings.Replace(p.read(mainGraph), "extends: Base;", "extends: Base;\nexports: random[port] port;", 1))
 	p.Keys("f5")
 	p.WaitRest()
 	p.choose("/vm/web")
@@ -235,7 +245,13 @@ func TestEnvironmentIsNeverReloaded(t *testing.T) {
 // An open rollout is shown with its reason, and the palette controls it.
 func TestOpenRollout(t *testing.T) {
 	p := sitWithService(t)
-	r := manager.RolloutStatus{ID: 2, State: manager.RolloutRunning, Done: 1, Steps: 4, Reason: "waits for /vm/web"}.Completed()
+	r := manager.RolloutStatus{
+		ID:     2,
+		State:  manager.RolloutRunning,
+		Done:   1,
+		Steps:  4,
+		Reason: "waits for /vm/web",
+	}.Completed()
 	p.lab.Alter = func(v *live.View) { v.Rollout, v.Behind = r, true }
 	p.hear()
 	p.Miss("F5 applies the text")
@@ -282,7 +298,13 @@ func TestRolloutInFrench(t *testing.T) {
 		i18n.Textf("the agent of %s does not answer", "/vm"): "répond",
 	} {
 		p.lab.Alter = func(v *live.View) {
-			v.Rollout = manager.RolloutStatus{ID: 2, State: manager.RolloutPaused, Done: 1, Steps: 4, ReasonText: reason}.Completed()
+			v.Rollout = manager.RolloutStatus{
+				ID:         2,
+				State:      manager.RolloutPaused,
+				Done:       1,
+				Steps:      4,
+				ReasonText: reason,
+			}.Completed()
 		}
 		p.hear()
 		p.See("●2/2  déploiement en pause 1/4", french)

@@ -99,7 +99,8 @@ func (r *request) failure(v *live.View) (tell pane.Tell, found bool) {
 	}
 	for _, s := range v.Statuses {
 		before, known := r.failures[s.Path]
-		about := strings.HasPrefix(s.Path+"/", r.path+"/") // the next try of another instance is no result of the request
+		// the next try of another instance is no result of the request
+		about := strings.HasPrefix(s.Path+"/", r.path+"/")
 		if at, failed := failureOf(s); failed && (!known || about && !at.Equal(before)) {
 			return failureMessage(s), true
 		}

@@ -27,7 +27,11 @@ func TestAcceptedPlanIsNotAppliedYet(t *testing.T) {
 		p.Keys("f5", "l")
 		p.See("requested 1 step; 0 of 10 started")
 		if fails {
-			if err := p.lab.Session.Break(fault.Fail{Path: "/back/mysql", Op: lifecycle.Start, Times: 100}); err != nil {
+			if err := p.lab.Session.Break(fault.Fail{
+				Path:  "/back/mysql",
+				Op:    lifecycle.Start,
+				Times: 100,
+			}); err != nil {
 				t.Fatal(err)
 			}
 			p.Keys("down") // clears the message

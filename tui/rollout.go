@@ -118,7 +118,10 @@ func (m *Model) drawRolloutBar() {
 func (m *Model) drawRolloutKeys(y int) int {
 	t := m.look
 	short := map[string]i18n.Text{
-		"rollout.pause": "pause", "rollout.continue": "continue", "rollout.promote": "next stage", "rollout.abort": "abort",
+		"rollout.pause":    "pause",
+		"rollout.continue": "continue",
+		"rollout.promote":  "next stage",
+		"rollout.abort":    "abort",
 	}
 	keys := slices.DeleteFunc(m.sheet(), func(a pane.Action) bool { return short[a.ID] == "" || a.Off != "" })
 	for i, a := range keys {

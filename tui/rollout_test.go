@@ -141,7 +141,12 @@ func TestUnavailableRolloutKeys(t *testing.T) {
 	p.Keys("ctrl+k", "P")
 	p.See("no rollout is open")
 	p.lab.Alter = func(v *live.View) {
-		v.Rollout = manager.RolloutStatus{ID: 2, State: manager.RolloutRunning, Steps: 4, NoReturn: "/db/schema ran"}.Completed()
+		v.Rollout = manager.RolloutStatus{
+			ID:       2,
+			State:    manager.RolloutRunning,
+			Steps:    4,
+			NoReturn: "/db/schema ran",
+		}.Completed()
 	}
 	p.hear()
 	p.See("no way back  ^K P pause")

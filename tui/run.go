@@ -119,7 +119,8 @@ func Show(ctx context.Context, cfg Config, in io.Reader, out io.Writer) error {
 	var program *tea.Program
 	on := screen.Over(out, os.Environ(), func() { program.Send(repaint{}) })
 	program = tea.NewProgram(&stage{Model: m, on: on, in: in},
-		tea.WithContext(ctx), tea.WithoutSignalHandler(), tea.WithInput(in), tea.WithOutput(on.Output()), tea.WithFPS(looks))
+		tea.WithContext(ctx), tea.WithoutSignalHandler(),
+		tea.WithInput(in), tea.WithOutput(on.Output()), tea.WithFPS(looks))
 	defer m.Abandon()
 	restore := inputRestorer(in)
 	// Send waits while another program has the terminal.

@@ -60,7 +60,10 @@ func staged(b *testing.B, files map[string]string) *stage {
 	if err != nil {
 		b.Fatal(err)
 	}
-	s := &stage{Model: New(Config{Workspace: ws}), on: screen.Over(io.Discard, []string{"TERM=xterm-256color"}, func() {})}
+	s := &stage{
+		Model: New(Config{Workspace: ws}),
+		on:    screen.Over(io.Discard, []string{"TERM=xterm-256color"}, func() {}),
+	}
 	s.Update(tea.ColorProfileMsg{Profile: colorprofile.TrueColor})
 	s.Update(tea.WindowSizeMsg{Width: 120, Height: 40})
 	s.View()

@@ -195,9 +195,13 @@ func (rs *runs) begin() {
 	if rs.cfg.PrepareLab != nil && rs.kind() != live.Deployment {
 		rs.later(func() tea.Msg { rs.cfg.PrepareLab(); return nil })
 	}
-	c := pane.Choose{Title: i18n.Textf("Run %s", rs.snap.Result.App.Descriptor.Name), Again: "f5", Options: []pane.Action{
-		act("run.simulate", "s", "Simulation: virtual time, nothing is made", "", rs.chooseSimulation),
-	}}
+	c := pane.Choose{
+		Title: i18n.Textf("Run %s", rs.snap.Result.App.Descriptor.Name),
+		Again: "f5",
+		Options: []pane.Action{
+			act("run.simulate", "s", "Simulation: virtual time, nothing is made", "", rs.chooseSimulation),
+		},
+	}
 	usual := rs.cfg.Preferences["run"]
 	if at := slices.IndexFunc(rs.deployedIn, func(l Lab) bool { return l.Environment == "" }); at >= 0 {
 		usual = rs.deployedIn[at].Name

@@ -105,7 +105,11 @@ func TestWelcome(t *testing.T) {
 	var m *tui.Model
 	d := drive(t, 80, 24, tui.Config{
 		Version: "v1", Getenv: getenv(), Samples: []tui.Sample{
-			{Name: "lamp", Title: "A guest book in three tiers", Open: func() (string, error) { return "", fmt.Errorf("the disk is full") }},
+			{
+				Name:  "lamp",
+				Title: "A guest book in three tiers",
+				Open:  func() (string, error) { return "", fmt.Errorf("the disk is full") },
+			},
 			{Name: "hello", Title: "The smallest application", Open: func() (string, error) { return dir, nil }},
 		},
 	}, &m)

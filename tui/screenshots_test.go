@@ -37,25 +37,31 @@ var screenshots = []struct {
 		"F5 simulates the whole deployment. MySQL was stopped: the guest books and HAProxy lost what they import, and wait.",
 		withoutDatabase,
 	},
-	{"mistake", "A mistake with its quick fix", "Mistakes are seen while you type; the list says what helps, F7 does it.", func(p *driver) {
-		p.goTo(mainGraph, "imports: GuestBook.ip, GuestBook.port;")
-		p.Keys("end", "left")
-		p.Type("t")
-		p.Keys("ctrl+k", "p")
-	}},
+	{
+		"mistake", "A mistake with its quick fix",
+		"Mistakes are seen while you type; the list says what helps, F7 does it.", func(p *driver) {
+			p.goTo(mainGraph, "imports: GuestBook.ip, GuestBook.port;")
+			p.Keys("end", "left")
+			p.Type("t")
+			p.Keys("ctrl+k", "p")
+		},
+	},
 	{"why", "Why an instance waits", "`w` asks why an instance is as it is, and what to do about it.", func(p *driver) {
 		withoutDatabase(p)
 		p.WaitRest()
 		p.choose("/app1/tomcat/guestbook")
 		p.Keys("w")
 	}},
-	{"past", "A run as it was", "^K h goes back to any moment, with every pane; a change there lets another run begin.", func(p *driver) {
-		withoutDatabase(p)
-		p.WaitRest()
-		p.Keys("ctrl+k", "l", "/")
-		p.Type("/back/mysql state:starting")
-		p.Keys("enter", "home", "enter", "esc")
-	}},
+	{
+		"past", "A run as it was",
+		"^K h goes back to any moment, with every pane; a change there lets another run begin.", func(p *driver) {
+			withoutDatabase(p)
+			p.WaitRest()
+			p.Keys("ctrl+k", "l", "/")
+			p.Type("/back/mysql state:starting")
+			p.Keys("enter", "home", "enter", "esc")
+		},
+	},
 }
 
 // docs/pictures.md shows the current screens. "make screenshots" updates them.
@@ -101,7 +107,8 @@ func compare(t *testing.T, path string, p *driver) {
 	switch had, now := pixels(path), pixels(fresh); {
 	case had != nil && had.Bounds() == now.Bounds() && bytes.Equal(had.Pix, now.Pix):
 	case !golden.Updating():
-		t.Errorf("%s shows another screen; make screenshots paints this one:\n%s", strings.TrimPrefix(path, "../"), p.Screen())
+		t.Errorf("%s shows another screen; make screenshots paints this one:\n%s",
+			strings.TrimPrefix(path, "../"), p.Screen())
 	default:
 		if err := tuitest.PNG(p.Grid(), tuitest.Dark, path); err != nil {
 			t.Fatal(err)

@@ -146,7 +146,13 @@ func (s *search) Actions() []pane.Action {
 		off = "the texts changed meanwhile; look at the new list, then press again"
 	}
 	return []pane.Action{
-		{ID: "search.go", Key: "enter", Title: "Go there", Off: none, Do: func() []pane.Intent { intents, _ := s.goThere(); return intents }},
+		{
+			ID:    "search.go",
+			Key:   "enter",
+			Title: "Go there",
+			Off:   none,
+			Do:    func() []pane.Intent { intents, _ := s.goThere(); return intents },
+		},
 		act("search.replace", "ctrl+r", "Replace all", off, func() { s.replace(change, n) }),
 		act("search.without", "ctrl+x", "Exclude or include this match", none, func() {
 			s.without[s.list.At] = !s.without[s.list.At]

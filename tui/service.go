@@ -54,7 +54,9 @@ func (m *Model) titleAddress() string {
 // drawAddress draws the address in the title, as a link.
 func (m *Model) drawAddress(x int, address string) {
 	to := m.grid.Put(x, 0, address, m.look.On(m.look.Style(theme.Link), theme.Status))
-	m.clickAreas = append(m.clickAreas, clickArea{0, x, to, func() []pane.Intent { return []pane.Intent{pane.Browse{}} }})
+	m.clickAreas = append(m.clickAreas, clickArea{
+		0, x, to, func() []pane.Intent { return []pane.Intent{pane.Browse{}} },
+	})
 }
 
 // browseApplication opens the site that the machine of an instance publishes, else the address of the application. It
@@ -91,7 +93,9 @@ func restartSteps(paths ...string) (steps []scenario.Step) {
 
 func (rs *runs) restartInTurn(r pane.RestartInTurn) {
 	if steps := restartSteps(r.Paths...); rs.changeable(steps...) {
-		rs.confirmSteps(steps, func() { rs.restartNext(&serviceRestart{Turns: restart.Turns{Waiting: r.Paths}, of: r}) })
+		rs.confirmSteps(steps, func() {
+			rs.restartNext(&serviceRestart{Turns: restart.Turns{Waiting: r.Paths}, of: r})
+		})
 	}
 }
 

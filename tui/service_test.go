@@ -57,7 +57,10 @@ func TestCopiesRestartInTurn(t *testing.T) {
 		p.lab.Alter = func(v *live.View) {
 			for k := range v.Statuses {
 				if s := &v.Statuses[k]; fails && s.Path == "/app1/tomcat" {
-					s.State, s.Failure = lifecycle.DeployedStopped, &lifecycle.Failure{Operation: "start", Time: time.Unix(1, 0)}
+					s.State, s.Failure = lifecycle.DeployedStopped, &lifecycle.Failure{
+						Operation: "start",
+						Time:      time.Unix(1, 0),
+					}
 				}
 			}
 		}

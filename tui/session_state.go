@@ -33,7 +33,14 @@ const sessionFormat = 1
 
 // sessionState returns the current state. Simulations end with the terminal, so their view is not stored.
 func (ss *sessions) sessionState() sessionState {
-	d := sessionState{Format: sessionFormat, Lens: ss.layout.lens, Focus: ss.layout.focus, Shown: maps.Clone(ss.layout.shown), Sizes: maps.Clone(ss.layout.sizes), Files: ss.editor.Opened()}
+	d := sessionState{
+		Format: sessionFormat,
+		Lens:   ss.layout.lens,
+		Focus:  ss.layout.focus,
+		Shown:  maps.Clone(ss.layout.shown),
+		Sizes:  maps.Clone(ss.layout.sizes),
+		Files:  ss.editor.Opened(),
+	}
 	if sizeOf(ss.layout.w, ss.layout.h) == wide {
 		d.Explorer = &ss.layout.explorer
 	}
@@ -117,7 +124,10 @@ func (ss *sessions) loadState(ws *workspace.Workspace) {
 // restore opens the files of the session. Files that no longer exist are skipped.
 func (ss *sessions) restore(d sessionState) {
 	if d.isNewer() {
-		ss.message = pane.Tell{Text: "the last session was saved by a newer version of roboconf: it is not restored, and not replaced", Problem: true}
+		ss.message = pane.Tell{
+			Text:    "the last session was saved by a newer version of roboconf: it is not restored, and not replaced",
+			Problem: true,
+		}
 	}
 	if d.Shown == nil {
 		return

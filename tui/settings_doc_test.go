@@ -22,8 +22,10 @@ func TestFreshSettings(t *testing.T) {
 
 Generated from the program by ` + "`make generate`" + `: do not edit.
 
-The workbench reads ` + "`~/.config/roboconf/settings`" + ` (` + "`$XDG_CONFIG_HOME`" + ` replaces ` + "`~/.config`" + `), and reads it again when it changes. A line is
-` + "`name = value`" + `; ` + "`#`" + ` starts a comment. The workbench writes your choices to the same file and keeps the other lines. An invalid line is reported with its number
+The workbench reads ` + "`~/.config/roboconf/settings`" + ` (` + "`$XDG_CONFIG_HOME`" +
+		` replaces ` + "`~/.config`" + `), and reads it again when it changes. A line is
+` + "`name = value`" + `; ` + "`#`" +
+		` starts a comment. The workbench writes your choices to the same file and keeps the other lines. An invalid line is reported with its number
 and ignored. ^P *settings* lists all settings with their values.
 
 `)
@@ -38,13 +40,16 @@ and ignored. ^P *settings* lists all settings with their values.
 	b.WriteString(`
 ## Vim keys
 
-With ` + "`keys = vim`" + `, letters are commands until ` + "`i a I A o O`" + ` start to insert text; Esc ends that. Mouse, completion, ^S, ^F and the other keys do not change. Commands
+With ` + "`keys = vim`" + `, letters are commands until ` + "`i a I A o O`" +
+		` start to insert text; Esc ends that. Mouse, completion, ^S, ^F and the other keys do not change. Commands
 apply to every cursor (^D adds one).
 
 | Purpose | Keys |
 | --- | --- |
-| Move | ` + "`h j k l w b e W B E 0 ^ $ gg G { } %`" + `, ` + "`f F t T`" + ` with a character, ` + "`; ,`" + `, each with a count |
-| Change | ` + "`d c y > <`" + ` with a movement, twice for the line, or with an object: ` + "`iw aw i\" a\" i( a( i{ a{ i[ a[`" + `; ` + "`x X s S D C Y r ~ J p P`" + ` |
+| Move | ` + "`h j k l w b e W B E 0 ^ $ gg G { } %`" +
+		`, ` + "`f F t T`" + ` with a character, ` + "`; ,`" + `, each with a count |
+| Change | ` + "`d c y > <`" + ` with a movement, twice for the line, or with an object: ` +
+		"`iw aw i\" a\" i( a( i{ a{ i[ a[`" + `; ` + "`x X s S D C Y r ~ J p P`" + ` |
 | Select | ` + "`v V`" + `, ` + "`o`" + ` for the other end, then a change; ` + "`u U`" + ` for lower and upper case |
 | Repeat, undo | ` + "`.`" + `, ` + "`u ^R`" + ` |
 | Find, replace | ` + "`/ n N *`" + `; ` + "`:%s/old/new/g`" + `, with plain texts, not patterns |
@@ -52,7 +57,8 @@ apply to every cursor (^D adds one).
 
 ## Keys
 
-` + "`key.ACTION = KEY`" + ` changes the key of an action, ` + "`leader.ACTION = KEY`" + ` its key after ^K. ` + "`none`" + ` removes the key.
+` + "`key.ACTION = KEY`" + ` changes the key of an action, ` +
+		"`leader.ACTION = KEY`" + ` its key after ^K. ` + "`none`" + ` removes the key.
 
 ` + "```" + `
 key.run.start = F3

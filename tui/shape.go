@@ -18,7 +18,9 @@ func (ed *edits) copyInstance(c pane.Copies) {
 // deleteInstance removes an instance from the files and, after confirmation, from the run.
 func (ed *edits) deleteInstance(d pane.Deletes) {
 	edits, err := refactor.Delete(ed.snap.Result, d.Path)
-	ed.reshape(i18n.Textf("removed %s from the text", d.Path), pane.Selected{Instance: model.Parent(d.Path)}, edits, err)
+	ed.reshape(i18n.Textf("removed %s from the text", d.Path), pane.Selected{
+		Instance: model.Parent(d.Path),
+	}, edits, err)
 }
 
 // addInstance adds an instance to the files and to the run.

@@ -165,7 +165,10 @@ func (sh *shared) runEditor(file string, line int, then func()) {
 		return outcome(func() {
 			if then(); err != nil {
 				text := i18n.Textf("edit %s with %s: %v", file, name, err)
-				sh.message = pane.Tell{Text: i18n.Textf("%s; $VISUAL or $EDITOR names your editor", text), Problem: true}
+				sh.message = pane.Tell{
+					Text:    i18n.Textf("%s; $VISUAL or $EDITOR names your editor", text),
+					Problem: true,
+				}
 			}
 		})
 	}))

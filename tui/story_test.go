@@ -82,7 +82,8 @@ func (p *driver) runsIt() {
 	p.Keys("f5")
 	p.See("SIM 0.0s", "deploying")
 	p.Wait("the guest book waits for the database", func(string) bool {
-		return p.state("/app1/tomcat/guestbook") == lifecycle.Unresolved && p.state("/app1/tomcat") == lifecycle.DeployedStarted
+		return p.state("/app1/tomcat/guestbook") == lifecycle.Unresolved &&
+			p.state("/app1/tomcat") == lifecycle.DeployedStarted
 	})
 	p.See("◇ unresolved", "waits for MySQL")
 	p.frame("3-waiting")
@@ -98,11 +99,13 @@ func (p *driver) runsIt() {
 		{"/back/mysql", "/app1/tomcat/guestbook"},
 		{"/back/mysql", "/app2/tomcat/guestbook"},
 	} {
-		if first, then := p.moved(order[0], "DEPLOYED_STARTED"), p.moved(order[1], "STARTING"); first < 0 || then <= first {
+		if first, then := p.moved(order[0], "DEPLOYED_STARTED"), p.moved(order[1], "STARTING"); first < 0 ||
+			then <= first {
 			p.t.Errorf("%s starts before %s is started: entries %d, %d", order[1], order[0], then, first)
 		}
 	}
-	book := min(p.moved("/app1/tomcat/guestbook", "DEPLOYED_STARTED"), p.moved("/app2/tomcat/guestbook", "DEPLOYED_STARTED"))
+	book := min(p.moved("/app1/tomcat/guestbook", "DEPLOYED_STARTED"),
+		p.moved("/app2/tomcat/guestbook", "DEPLOYED_STARTED"))
 	if start := p.moved("/front/haproxy", "STARTING"); start <= book {
 		p.t.Errorf("the balancer starts (%d) before the first guest book is started (%d)", start, book)
 	}
@@ -183,7 +186,8 @@ func (p *driver) typesWhileAnotherEditorWrites() {
 	p.See("# typed here: and on. # The way in.", "port = 9090", "F5 applies the text")
 	p.frame("9-merged")
 	p.Keys("ctrl+s")
-	if got := p.read(mainGraph); !strings.Contains(got, "# typed here: and on. ") || !strings.Contains(got, "port = 9090") {
+	if got := p.read(mainGraph); !strings.Contains(got, "# typed here: and on. ") ||
+		!strings.Contains(got, "port = 9090") {
 		p.t.Errorf("saved:\n%s", got)
 	}
 	p.write(mainGraph, strings.Replace(p.read(mainGraph), "imports: MySQL.ip", "imports: MySQL.up", 1))

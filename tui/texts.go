@@ -131,7 +131,9 @@ func (tx *texts) saveOne(file string, force bool, then func()) tea.Cmd {
 		return outcome(func() {
 			tx.saved(ws, file, written, err, then)
 			if err == nil && tx.ws == ws && now.Encoding != before.Encoding {
-				tx.message = pane.Tell{Text: i18n.Textf("saved %s as %s; it was %s", file, now.Encoding, before.Encoding)}
+				tx.message = pane.Tell{
+					Text: i18n.Textf("saved %s as %s; it was %s", file, now.Encoding, before.Encoding),
+				}
 			}
 		})
 	}
@@ -150,7 +152,8 @@ func (tx *texts) saved(ws *workspace.Workspace, file string, written []pane.Save
 	default:
 		tx.message = pane.Tell{Text: i18n.Textf("saved %s", file)}
 		if n := len(written) - 1; n > 0 {
-			tx.message.Text = i18n.Textf("saved %s, with %s changed together", file, i18n.Plural(n, "%d file", "%d files"))
+			tx.message.Text = i18n.Textf("saved %s, with %s changed together",
+				file, i18n.Plural(n, "%d file", "%d files"))
 		}
 		tx.refresh(tx.ws.Snapshot())
 		for _, s := range written {

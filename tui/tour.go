@@ -36,13 +36,31 @@ type tourStep struct {
 
 // tourSteps are the steps, in order. Each has one task, and its completion is detected.
 var tourSteps = []tourStep{
-	{"Files, text, picture: three panes for one application. F6 goes from one to the next: go to the picture.", func(m *lessons) bool { return m.layout.focus == "topology" }},
-	{"Choose a box with the arrows. Text, tree and picture always show the same.", func(m *lessons) bool { return m.sel.Instance != "" }},
-	{"F5, then s, simulates the whole deployment: nothing is made for it. Wait until all of it is started.", func(m *lessons) bool { return m.notStarted() == 0 }},
-	{"Now the database fails. Press ^K i, select mysql, then press t to stop it.", func(m *lessons) bool { return m.notStarted() > 0 }},
+	{
+		"Files, text, picture: three panes for one application. F6 goes from one to the next: go to the picture.",
+		func(m *lessons) bool { return m.layout.focus == "topology" },
+	},
+	{
+		"Choose a box with the arrows. Text, tree and picture always show the same.",
+		func(m *lessons) bool { return m.sel.Instance != "" },
+	},
+	{
+		"F5, then s, simulates the whole deployment: nothing is made for it. Wait until all of it is started.",
+		func(m *lessons) bool { return m.notStarted() == 0 },
+	},
+	{
+		"Now the database fails. Press ^K i, select mysql, then press t to stop it.",
+		func(m *lessons) bool { return m.notStarted() > 0 },
+	},
 	{"The guest books lost what they need. Select one, then press w to see why.", (*lessons).answering},
-	{"Select mysql, then press s to start it. The rest starts by itself.", func(m *lessons) bool { return m.notStarted() == 0 }},
-	{"That is all. F1 tells what can be done where you are, ^P finds everything by its name, ^K 3 shows where this can go for real.", func(*lessons) bool { return true }},
+	{
+		"Select mysql, then press s to start it. The rest starts by itself.",
+		func(m *lessons) bool { return m.notStarted() == 0 },
+	},
+	{
+		"That is all. F1 tells what can be done where you are, ^P finds everything by its name, ^K 3 shows where this can go for real.",
+		func(*lessons) bool { return true },
+	},
 }
 
 // tourHeight is the number of lines of the tour below the panes: a header and two lines of text.
@@ -154,7 +172,9 @@ func (ls *lessons) drawTour() {
 	}
 	tabs := []widget.Tab{{Title: i18n.Textf("Tour, step %d of %d", ls.tour.at+1, len(tourSteps)), Active: true}}
 	widget.Head(strip, t, tabs, ls.prefs.withUserKeys(note), true)
-	ls.clickAreas = append(ls.clickAreas, clickArea{top, 0, ls.layout.w, func() []pane.Intent { return []pane.Intent{pane.Act{ID: "tour.next"}} }})
+	ls.clickAreas = append(ls.clickAreas, clickArea{
+		top, 0, ls.layout.w, func() []pane.Intent { return []pane.Intent{pane.Act{ID: "tour.next"}} },
+	})
 	for i, line := range cell.Wrap(ls.prefs.withKeyNames(t.Say(tourSteps[ls.tour.at].text)), ls.layout.w-3) {
 		strip.Put(2, i+1, line, t.Style(theme.Text))
 	}

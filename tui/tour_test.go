@@ -13,7 +13,12 @@ import (
 func newcomer(t *testing.T, w, h int, tour *tui.Tour) (*driver, *tui.Model) {
 	p := &driver{t: t}
 	var m *tui.Model
-	p.Driver = drive(t, w, h, tui.Config{Getenv: getenv(), Seed: 1, Tour: tour, Samples: []tui.Sample{{Name: "lamp", Title: "A guest book in three tiers"}}}, &m)
+	p.Driver = drive(t, w, h, tui.Config{
+		Getenv:  getenv(),
+		Seed:    1,
+		Tour:    tour,
+		Samples: []tui.Sample{{Name: "lamp", Title: "A guest book in three tiers"}},
+	}, &m)
 	return p, m
 }
 
@@ -23,7 +28,10 @@ func TestTour(t *testing.T) {
 	for _, size := range append([][2]int{{60, 15}}, sizes...) {
 		t.Run(fmt.Sprintf("%dx%d", size[0], size[1]), func(t *testing.T) {
 			taken := 0
-			tour := &tui.Tour{Open: func() (string, error) { return lamp(t), nil }, Take: func() error { taken++; return nil }}
+			tour := &tui.Tour{
+				Open: func() (string, error) { return lamp(t), nil },
+				Take: func() error { taken++; return nil },
+			}
 			p, _ := newcomer(t, size[0], size[1], tour)
 			p.See("New here?")
 			p.Keys("t")
@@ -68,7 +76,10 @@ func TestTour(t *testing.T) {
 
 // A user can decline the tour. Errors when opening or storing it are shown.
 func TestTourIsLeft(t *testing.T) {
-	tour := &tui.Tour{Open: func() (string, error) { return "", errors.New("begin the tour: the disk is full") }, Take: func() error { return errors.New("write toured: no permission") }}
+	tour := &tui.Tour{
+		Open: func() (string, error) { return "", errors.New("begin the tour: the disk is full") },
+		Take: func() error { return errors.New("write toured: no permission") },
+	}
 	p, _ := newcomer(t, 80, 24, tour)
 	p.Keys("t")
 	p.See("the disk is full")

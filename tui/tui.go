@@ -37,8 +37,8 @@ type Sample struct {
 // Recent is an application that the user has opened or deployed.
 type Recent struct {
 	Dir string
-	// Running are the environments in which a manager runs it, Unknown those in which it is deployed and none answers. ""
-	// is the lab.
+	// Running are the environments in which a manager runs it, Unknown those in which it is deployed and none answers.
+	// "" is the lab.
 	Running, Unknown []string
 }
 
@@ -51,7 +51,8 @@ type Config struct {
 	Samples []Sample
 	// Create creates a new application in a folder that does not exist; nil if that is not possible.
 	Create func(dir string) error
-	// CreateEmpty creates an application without software in a folder that has other files; nil if that is not possible.
+	// CreateEmpty creates an application without software in a folder that has other files; nil if that is not
+	// possible.
 	CreateEmpty func(dir string) error
 	// Projects converts Compose files and Dockerfiles; nil if that is not possible.
 	Projects *Projects
@@ -78,7 +79,8 @@ type Config struct {
 	After func(d time.Duration, make func(time.Time) tea.Msg) tea.Cmd
 	// Labs are the ways to run an application on real machines; without any, only simulations are possible.
 	Labs []Lab
-	// Environment returns the lab in an environment of the application, which Preflight reported; nil if there are none.
+	// Environment returns the lab in an environment of the application, which Preflight reported; nil if there are
+	// none.
 	Environment func(name string) Lab
 	// Preflight reports where the application of a folder can be deployed, which requirements are missing, and the
 	// plan. It changes nothing. Nil disables this.

@@ -222,7 +222,8 @@ func (m *Model) focus(id string) {
 	if m.layout.zoomed && m.layout.focus != id {
 		m.layout.zoomed = false
 	}
-	if m.inExplorer() && id != "files" && id != "instances" && sizeOf(m.layout.w, m.layout.h) == medium && m.layout.lens == Design {
+	if m.inExplorer() && id != "files" && id != "instances" &&
+		sizeOf(m.layout.w, m.layout.h) == medium && m.layout.lens == Design {
 		m.layout.explorer = false
 	}
 	m.layout.focus = id

@@ -85,7 +85,9 @@ func (fs *firstScreen) welcomeActions() []pane.Action {
 		wish("welcome.new", "n", "New application", fs.apps.createOff(), fs.apps.askNew()),
 		act("welcome.init", "i", "Init a project", fs.apps.initOff(), fs.apps.askInit),
 		wish("welcome.folder", "o", "Open a folder", "", pane.Ask{
-			Title: "Open a folder", Hint: "its path", Then: func(dir string) []pane.Intent { fs.apps.openFolder(dir); return nil },
+			Title: "Open a folder",
+			Hint:  "its path",
+			Then:  func(dir string) []pane.Intent { fs.apps.openFolder(dir); return nil },
 		}),
 		act("welcome.learn", "l", "Learn with exercises", fs.lessons.learnOff(), fs.lessons.exercises),
 		act("welcome.tour", "t", "Take the tour", fs.lessons.tourActions()[0].Off, fs.lessons.beginTour),

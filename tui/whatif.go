@@ -68,7 +68,8 @@ func (rs *runs) experiments(path string) []experiment {
 	if at, _ := v.Status(machine); at.State == lifecycle.NotDeployed {
 		unmade = "its machine is not deployed"
 	}
-	stop, again := manager.Op(manager.Request{Path: path, State: lifecycle.DeployedStopped}), manager.Op(manager.Request{Path: path, State: lifecycle.DeployedStarted})
+	stop, again := manager.Op(manager.Request{Path: path, State: lifecycle.DeployedStopped}),
+		manager.Op(manager.Request{Path: path, State: lifecycle.DeployedStarted})
 	if s.Machine {
 		stop, again = manager.StopAll{Path: path}, manager.DeployAndStart{Path: path}
 	}
@@ -78,17 +79,39 @@ func (rs *runs) experiments(path string) []experiment {
 	}
 	remove := []scenario.Step{scenario.Do{Op: manager.Remove{Path: path}}}
 	if s.State != lifecycle.NotDeployed {
-		remove = []scenario.Step{scenario.Do{Op: manager.UndeployAll{Path: path}}, scenario.Do{Op: manager.Remove{Path: path, Deferred: true}}}
+		remove = []scenario.Step{
+			scenario.Do{Op: manager.UndeployAll{Path: path}},
+			scenario.Do{Op: manager.Remove{Path: path, Deferred: true}},
+		}
 	}
 	name, more, alone := rs.another(v, path)
 	crash := []scenario.Step{scenario.Break{Fault: fault.Crash{Machine: machine}}}
 	return []experiment{
 		{"k", i18n.Textf("Machine %s is killed", machine), unmade, crash, nil},
-		{"t", i18n.Textf("%s is stopped", path), pane.First(unmade, stopped), []scenario.Step{scenario.Do{Op: stop}}, nil},
-		{"s", i18n.Textf("%s is ten times slower, and starts again", path), pane.First(unmade, stopped), []scenario.Step{
-			scenario.Break{Fault: fault.Slow{Path: path, Factor: 10}}, scenario.Do{Op: stop}, scenario.Do{Op: again},
-		}, nil},
-		{"r", i18n.Textf("%s is removed", path), "", remove, func() { rs.edits.deleteInstance(pane.Deletes{Path: path}) }},
+		{
+			"t",
+			i18n.Textf("%s is stopped", path),
+			pane.First(unmade, stopped),
+			[]scenario.Step{scenario.Do{Op: stop}},
+			nil,
+		},
+		{
+			"s", i18n.Textf("%s is ten times slower, and starts again", path),
+			pane.First(unmade, stopped),
+			[]scenario.Step{
+				scenario.Break{Fault: fault.Slow{Path: path, Factor: 10}},
+				scenario.Do{Op: stop},
+				scenario.Do{Op: again},
+			},
+			nil,
+		},
+		{
+			"r",
+			i18n.Textf("%s is removed", path),
+			"",
+			remove,
+			func() { rs.edits.deleteInstance(pane.Deletes{Path: path}) },
+		},
 		{"a", i18n.Textf("There is one more: %s", name), alone, more, func() {
 			rs.edits.copyInstance(pane.Copies{Path: path, Name: name})
 		}},
@@ -107,7 +130,8 @@ func (rs *runs) another(v *live.View, path string) (name string, steps []scenari
 	twin.Name = name
 	parent := model.Parent(path)
 	return name, []scenario.Step{
-		scenario.Do{Op: manager.Add{Parent: parent, Instance: &twin}}, scenario.Do{Op: manager.DeployAndStart{Path: parent + "/" + name}},
+		scenario.Do{Op: manager.Add{Parent: parent, Instance: &twin}},
+		scenario.Do{Op: manager.DeployAndStart{Path: parent + "/" + name}},
 	}, ""
 }
 
@@ -129,7 +153,11 @@ func (rs *runs) whatIfOff() i18n.Text {
 
 // whatIf lets the user choose a change to try for the selected instance.
 func (rs *runs) whatIf() {
-	c := pane.Choose{Title: "What if?", Again: "v", Lines: []i18n.Text{"It is tried in a simulation first. Nothing happens to the run."}}
+	c := pane.Choose{
+		Title: "What if?",
+		Again: "v",
+		Lines: []i18n.Text{"It is tried in a simulation first. Nothing happens to the run."},
+	}
 	for _, s := range rs.experiments(rs.sel.Instance) {
 		c.Options = append(c.Options, act("whatif."+s.key, s.key, s.title, s.off, func() { rs.tryExperiment(s) }))
 	}
@@ -203,7 +231,8 @@ func (rs *runs) outcome(v *live.View, o whatif.Outcome) []i18n.Text {
 	}
 	for _, e := range o.Effects {
 		sign := pane.LookOf(rs.look, e.To).Glyph
-		lines = append(lines, i18n.Textf("%s %s%s%s", sign, e.Path, strings.Repeat(" ", longest-cell.Width(e.Path)+2), e.Text(span)))
+		lines = append(lines, i18n.Textf("%s %s%s%s",
+			sign, e.Path, strings.Repeat(" ", longest-cell.Width(e.Path)+2), e.Text(span)))
 	}
 	return append(lines, o.Endings()...)
 }

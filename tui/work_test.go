@@ -195,7 +195,11 @@ func TestBothChangedTheSameLine(t *testing.T) {
 		action string
 		want   []string
 	}{
-		{"keep my version", []string{"# mine"}}, {"use the version on disk", []string{"# theirs"}}, {"merge with conflict markers", []string{"# mine", "# theirs", "<<<<<<<"}},
+		{
+			"keep my version", []string{"# mine"},
+		}, {
+			"use the version on disk", []string{"# theirs"},
+		}, {"merge with conflict markers", []string{"# mine", "# theirs", "<<<<<<<"}},
 	} {
 		p := sit(t, "lamp", 120, 40)
 		p.Type("# mine\n")
@@ -410,7 +414,9 @@ func TestUnreachableIsShown(t *testing.T) {
 	p.choose("/back")
 	p.Keys("!", "k")
 	p.choose("/app1/tomcat/guestbook")
-	p.Wait("its machine is missed", func(screen string) bool { return strings.Contains(screen, "uses an unreachable /back/mysql") })
+	p.Wait("its machine is missed", func(screen string) bool {
+		return strings.Contains(screen, "uses an unreachable /back/mysql")
+	})
 	p.See("◉ guestbook", "tomcat ×2 ◉◉", "◉ started", "●8/10")
 	p.frame("unreachable-used")
 	p.choose("/back/mysql")

@@ -41,7 +41,8 @@ func (d *Draft) Add(ctx context.Context, s Service) error {
 	}
 	example := p.Example()
 	if example.Binding == "" && len(s.For) > 0 {
-		return i18n.Errorf("%s has no bindings, so it cannot be for %s; see: roboconf packages show %[1]s", p.Name, s.For[0])
+		return i18n.Errorf("%s has no bindings, so it cannot be for %s; see: roboconf packages show %[1]s",
+			p.Name, s.For[0])
 	}
 	if example.Machine == "" {
 		if s.On != "" || s.As != "" {
@@ -60,7 +61,8 @@ func (d *Draft) Add(ctx context.Context, s Service) error {
 // resolveFacet returns the package for the name of a facet: one of the application that provides it, else the default.
 // facet is "" if the name is not that of a facet.
 func (d *Draft) resolveFacet(ref catalogue.Ref) (_ catalogue.Ref, facet string) {
-	if ref.Kind != catalogue.FromProgram || catalogue.Find(ref.Location) != nil || d.Model().Package(ref.Location) != nil {
+	if ref.Kind != catalogue.FromProgram || catalogue.Find(ref.Location) != nil ||
+		d.Model().Package(ref.Location) != nil {
 		return ref, ""
 	}
 	facet = ref.Location
@@ -158,13 +160,17 @@ func (d *Draft) addMachine(example catalogue.Example, s Service) (moves, error) 
 	root := example.Instance(example.Machine)
 	name := d.freeName("", cmp.Or(s.As, root.Name))
 	if s.As != "" && (name != s.As || !model.IsID(name)) {
-		return nil, i18n.Errorf("a new machine cannot be named %q: it needs a free name of letters, digits, _ and -", s.As)
+		return nil, i18n.Errorf("a new machine cannot be named %q: it needs a free name of letters, digits, _ and -",
+			s.As)
 	}
 	component, err := d.machineTypeOn(d.plainMachine, componentsOn(root))
 	if err != nil {
 		return nil, err
 	}
-	edits := []source.Edit{{Place: root.Place(root.Origin.Name), With: component}, {Place: root.Place(root.NameSpan), With: name}}
+	edits := []source.Edit{
+		{Place: root.Place(root.Origin.Name), With: component},
+		{Place: root.Place(root.NameSpan), With: name},
+	}
 	for _, key := range slices.Sorted(maps.Keys(root.Data)) {
 		if model.DockerName(key) == model.DockerPorts {
 			more, _ := refactor.SetProperty(example.Result, example.Machine, "data."+key, d.freePorts(root.Data[key]))

@@ -24,8 +24,10 @@ func withShop(t *testing.T, imports string) project {
 
 func TestEachConsumerGetsABindingOnOneServer(t *testing.T) {
 	p := withShop(t, "")
-	p.contains(p.change(p.add(builtin("sql"), "Shop")), "postgresql is the default", "Shop gets sql from /postgresql/server/shop")
-	p.contains(p.change(p.add(builtin("postgres"), "Blog")), "Blog gets postgres from /postgresql/server/blog", "!runs at")
+	p.contains(p.change(p.add(builtin("sql"), "Shop")),
+		"postgresql is the default", "Shop gets sql from /postgresql/server/shop")
+	p.contains(p.change(p.add(builtin("postgres"), "Blog")),
+		"Blog gets postgres from /postgresql/server/blog", "!runs at")
 	p.has(graphFile, "imports: sql.*;", "imports: postgres.*;")
 	p.has(instancesFile, "for: Shop;", "for: Blog;", "!Consumer", "!postgresql2")
 	p.contains(p.change(p.add(builtin("postgresql"), "Shop")), "has the binding /postgresql/server/shop already")
@@ -41,7 +43,8 @@ func TestAnotherProviderTakesTheConsumer(t *testing.T) {
 	p := withShop(t, "")
 	p.change(p.add(builtin("postgresql"), "Shop"))
 	p.change(p.add(builtin("postgres"), "Blog"))
-	p.contains(p.change(p.add(builtin("mariadb"), "Shop")), "Shop leaves /postgresql/server/shop", "from /mariadb/server/shop")
+	p.contains(p.change(p.add(builtin("mariadb"), "Shop")),
+		"Shop leaves /postgresql/server/shop", "from /mariadb/server/shop")
 	p.refuses(p.add(builtin("mariadb"), "Blog"), "Blog imports postgres from /postgresql/server/blog")
 }
 
@@ -78,7 +81,8 @@ func TestRemoveUndoesAdd(t *testing.T) {
 
 func TestEachLineOfAProcfileBecomesAComponent(t *testing.T) {
 	p := newProject(t)
-	p.write("src/Procfile", "\uFEFFweb: gunicorn app:app\r\n# later\r\nsend-mail:node mail.js\r\n", "src/Aptfile", "libpq5 # driver\n")
+	p.write("src/Procfile", "\uFEFFweb: gunicorn app:app\r\n# later\r\nsend-mail:node mail.js\r\n",
+		"src/Aptfile", "libpq5 # driver\n")
 	p.change(p.addApp(App{Count: 2, Needs: []catalogue.Ref{builtin("sql")}}))
 	p.has(graphFile, "ShopWeb {", "ShopSendMail {", "facets: app-worker;", "!ShopRelease")
 	p.has(instancesFile, "count: 2;", "instance of HAProxy")
@@ -97,7 +101,8 @@ func TestTheModelFollowsAChangedProcfile(t *testing.T) {
 	p.change(p.addApp(App{Count: 2, Cron: map[string]string{"clean": "0 6 * * *"}}))
 	p.write("Procfile", "web: x\nreport: x\n")
 	p.contains(p.change(p.addApp(App{Cron: map[string]string{"report": "0 7 * * *"}})),
-		"no line mail any more", "ShopWeb does not import ShopRelease.process", "the worker ShopReport is replaced by a task")
+		"no line mail any more", "ShopWeb does not import ShopRelease.process",
+		"the worker ShopReport is replaced by a task")
 	p.has(graphFile, "facets: app-job;", "!ShopMail", "!ShopRelease", "!ShopClean", "!app-worker")
 	p.has(instancesFile, "count: 2;", "!ShopReport", "!ShopMail")
 	p.has("scheduler/shop-report.properties", "0 7 * * *")

@@ -292,7 +292,8 @@ func (d *Draft) addBalancer(ctx context.Context, name string) error {
 
 // addRepair writes a rule that replaces lost machines, unless a rule repairs already.
 func (d *Draft) addRepair() {
-	if slices.ContainsFunc(d.Model().App.Scripts, func(s model.Script) bool { return strings.Contains(s.Text, "@repair") }) {
+	if slices.ContainsFunc(d.Model().App.Scripts,
+		func(s model.Script) bool { return strings.Contains(s.Text, "@repair") }) {
 		return
 	}
 	if d.AddRepairRule() == nil {

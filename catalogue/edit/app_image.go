@@ -95,10 +95,12 @@ func (p *program) forImage() (*compose.Program, error) {
 	own.Needs = nil
 	for _, n := range p.description.Needs {
 		if n.Schema != "" {
-			p.project.Warn(detect.Place{File: n.Schema}, "nothing creates these tables; load the file into %s once", n.Service)
+			p.project.Warn(detect.Place{File: n.Schema}, "nothing creates these tables; load the file into %s once",
+				n.Service)
 		}
 		if n.Local != nil && n.Local.At.File != "" { // a package has a random password
-			p.project.Warn(n.Local.At, "this looks for %s on localhost, but it runs on a machine of its own; read the address from %s",
+			p.project.Warn(n.Local.At,
+				"this looks for %s on localhost, but it runs on a machine of its own; read the address from %s",
 				n.Service, n.Service.URLVariable())
 		}
 	}

@@ -42,7 +42,8 @@ func (d *Draft) instantiateRelease(p *program) error {
 
 func (d *Draft) releaseMachine(p *program) (string, error) {
 	shared := d.balancerMachine(func(string) bool { return true })
-	if shared == nil || p.Form == ImageForm || p.On != "" || model.Find(d.Model().App.Instances, workMachine(p.Name)) != nil {
+	if shared == nil || p.Form == ImageForm || p.On != "" ||
+		model.Find(d.Model().App.Instances, workMachine(p.Name)) != nil {
 		return d.appMachine(p, release, 1)
 	}
 	return "/" + shared.Name, d.allow(d.graph().Component(shared.Component), []string{p.component(release)})
@@ -76,7 +77,8 @@ func (d *Draft) moveRelease(p *program, from *model.Instance, job string) error 
 		err = d.apply(refactor.Delete(d.Model(), job))
 	}
 	if err == nil {
-		err = d.apply(refactor.RemoveEntries(d.Model(), d.graph().Component(from.Component), "children", []string{p.component(release)}))
+		err = d.apply(refactor.RemoveEntries(d.Model(), d.graph().Component(from.Component),
+			"children", []string{p.component(release)}))
 	}
 	if err != nil {
 		return err

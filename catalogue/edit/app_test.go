@@ -42,14 +42,17 @@ func TestTheSourceFormIsChosenWhereItWorks(t *testing.T) {
 		app   App
 		want  Form
 	}{
-		"dependencies":             {want: ImageForm},
-		"libraries in an Aptfile":  {files: []string{"Aptfile", "python3-flask\n"}, want: SourceForm},
-		"only a tool there":        {files: []string{"Aptfile", "ffmpeg\n"}, want: ImageForm},
-		"packages":                 {app: App{Packages: []string{"python3-flask"}}, want: SourceForm},
-		"a script build":           {files: []string{"build", "#!/bin/sh\npython3 -m venv .venv\n"}, want: SourceForm},
-		"a folder build":           {files: []string{"build/notes.txt", "x"}, want: ImageForm},
-		"a script beside a folder": {files: []string{"build/a", "x", "roboconf-build", "#!/bin/sh\n"}, want: SourceForm},
-		"the user's choice":        {app: App{Form: SourceForm}, want: SourceForm},
+		"dependencies":            {want: ImageForm},
+		"libraries in an Aptfile": {files: []string{"Aptfile", "python3-flask\n"}, want: SourceForm},
+		"only a tool there":       {files: []string{"Aptfile", "ffmpeg\n"}, want: ImageForm},
+		"packages":                {app: App{Packages: []string{"python3-flask"}}, want: SourceForm},
+		"a script build":          {files: []string{"build", "#!/bin/sh\npython3 -m venv .venv\n"}, want: SourceForm},
+		"a folder build":          {files: []string{"build/notes.txt", "x"}, want: ImageForm},
+		"a script beside a folder": {
+			files: []string{"build/a", "x", "roboconf-build", "#!/bin/sh\n"},
+			want:  SourceForm,
+		},
+		"the user's choice": {app: App{Form: SourceForm}, want: SourceForm},
 		"nothing to install": {
 			files: []string{
 				"requirements.txt", "", "app.py", "import http.server\n",

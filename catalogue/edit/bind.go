@@ -26,7 +26,9 @@ type binder struct {
 
 // bindAll adds the bindings of consumers. facet is the one that they import if they have no import yet; "" for the
 // widest.
-func (d *Draft) bindAll(p *catalogue.Package, example catalogue.Example, server string, consumers []string, facet string) error {
+func (d *Draft) bindAll(
+	p *catalogue.Package, example catalogue.Example, server string, consumers []string, facet string,
+) error {
 	g := d.graph()
 	c := g.Component(example.Instance(example.Binding).Component)
 	if c == nil {
@@ -104,7 +106,10 @@ func (b binder) waiting() (names []string) {
 }
 
 func (b binder) importsAny(imports []model.Import) bool {
-	return slices.ContainsFunc(imports, func(i model.Import) bool { return !i.External && slices.Contains(b.prefixes, i.Prefix) })
+	return slices.ContainsFunc(imports, func(i model.Import) bool {
+		return !i.External &&
+			slices.Contains(b.prefixes, i.Prefix)
+	})
 }
 
 // providers returns the paths of the instances that give a component the prefixes that it imports, or would import.
@@ -117,7 +122,8 @@ func (b binder) providers(c *model.Component) (paths []string) {
 	}
 	for path, i := range model.Walk(b.Model().App.Instances) {
 		provider := g.Component(i.Component)
-		if provider == nil || !slices.ContainsFunc(prefixes, func(p string) bool { return bind.Publishes(g, provider, p) }) {
+		if provider == nil ||
+			!slices.ContainsFunc(prefixes, func(p string) bool { return bind.Publishes(g, provider, p) }) {
 			continue
 		}
 		consumers := b.consumersOf(path)
@@ -217,14 +223,17 @@ func (b binder) addImport(name string) error {
 func (b binder) unbind(path string, c *model.Component) error {
 	g, consumers := b.graph(), b.consumersOf(path)
 	provider := g.Component(model.Find(b.Model().App.Instances, path).Component)
-	used := slices.DeleteFunc(bind.Needs(g, c), func(n bind.Need) bool { return !bind.Publishes(g, provider, n.Prefix) })
+	used := slices.DeleteFunc(bind.Needs(g, c), func(n bind.Need) bool {
+		return !bind.Publishes(g, provider, n.Prefix)
+	})
 	at := slices.IndexFunc(used, func(n bind.Need) bool { return !slices.Contains(b.prefixes, n.Prefix) })
 	switch {
 	case at >= 0:
 		return i18n.Errorf("%s imports %s from %s, which %s does not provide; let it import only %s.* first",
 			c.Name, used[at].Prefix, path, b.server, b.prefixes[0])
 	case len(consumers) == 0:
-		return i18n.Errorf("%s would also get %s from %s; name its consumers in the property for there first", c.Name, b.prefixes[0], path)
+		return i18n.Errorf("%s would also get %s from %s; name its consumers in the property for there first",
+			c.Name, b.prefixes[0], path)
 	case !slices.Contains(consumers, c.Name):
 		return i18n.Errorf("%s gets %s from %s, which is for %s; name that type instead",
 			c.Name, b.prefixes[0], path, strings.Join(consumers, ", "))

@@ -24,8 +24,8 @@ type Change struct {
 	Files []File
 	// Notes summarise the change for its user. Cautions say what the user should confirm.
 	Notes, Cautions []i18n.Text
-	// Title says in a few words what an edit of a service has done. Subject is the path of its instance, and Code a file
-	// that was created for the code of the user. Each may be empty.
+	// Title says in a few words what an edit of a service has done. Subject is the path of its instance, and Code a
+	// file that was created for the code of the user. Each may be empty.
 	Title         i18n.Text
 	Subject, Code string
 

@@ -138,7 +138,8 @@ func (d *Draft) apply(edits []source.Edit, err error) error {
 	}
 	name := edits[0].Place.File
 	if p := d.Model().PackageOf(name); p != nil {
-		return i18n.Errorf("that would change %s of the package %s; extend its component, and name that one", name, p.Name)
+		return i18n.Errorf("that would change %s of the package %s; extend its component, and name that one",
+			name, p.Name)
 	}
 	d.setText(name, source.Apply(d.text(name), edits))
 	return nil

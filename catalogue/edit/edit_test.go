@@ -25,7 +25,8 @@ type project struct {
 func newProject(t *testing.T) project {
 	p := project{t, filepath.Join(t.TempDir(), "shop")}
 	p.write(
-		"descriptor/application.properties", "name = shop\nversion = 1.0\ndsl-id = roboconf-1.0\n\ngraph-entry-point = main.graph\n",
+		"descriptor/application.properties",
+		"name = shop\nversion = 1.0\ndsl-id = roboconf-1.0\n\ngraph-entry-point = main.graph\n",
 		"descriptor/application.rollout", rollout.Starter,
 		graphFile, "VM {\n\tinstaller: target;\n}\n",
 		"graph/VM/target.properties", "id = shop-docker\nname = Containers\nhandler = docker\ndocker.debian = 13\n",

@@ -17,7 +17,8 @@ import (
 // files is a folder with changes in memory.
 type files struct {
 	base fs.FS
-	// listed are the files of base that the loader looks at. They are listed once, because a source folder can be large.
+	// listed are the files of base that the loader looks at. They are listed once, because a source folder can be
+	// large.
 	listed  []string
 	written fstest.MapFS
 	deleted map[string]bool
@@ -25,7 +26,8 @@ type files struct {
 
 func newFiles(base fs.FS) *files {
 	f := &files{base: base, written: fstest.MapFS{}, deleted: map[string]bool{}}
-	_ = fs.WalkDir(base, ".", func(name string, d fs.DirEntry, err error) error { // the loader reports what it cannot read
+	// the loader reports what it cannot read
+	_ = fs.WalkDir(base, ".", func(name string, d fs.DirEntry, err error) error {
 		switch {
 		case err != nil || name == ".":
 		case textfile.IsHidden(d.Name()) && d.IsDir():
@@ -40,7 +42,9 @@ func newFiles(base fs.FS) *files {
 
 // List implements load.Lister.
 func (f *files) List(string, string) []string {
-	all := slices.DeleteFunc(slices.Clone(f.listed), func(name string) bool { return f.deleted[name] || f.written[name] != nil })
+	all := slices.DeleteFunc(slices.Clone(f.listed), func(name string) bool {
+		return f.deleted[name] || f.written[name] != nil
+	})
 	for _, name := range slices.Sorted(maps.Keys(f.written)) {
 		if !slices.ContainsFunc(strings.Split(name, "/"), textfile.IsHidden) {
 			all = append(all, name)
@@ -80,7 +84,8 @@ func (f *files) ReadDir(dir string) ([]fs.DirEntry, error) {
 	}
 	for _, e := range old {
 		name := path.Join(dir, e.Name())
-		if !f.deleted[name] && !slices.ContainsFunc(list, func(have fs.DirEntry) bool { return have.Name() == e.Name() }) {
+		if !f.deleted[name] &&
+			!slices.ContainsFunc(list, func(have fs.DirEntry) bool { return have.Name() == e.Name() }) {
 			list = append(list, e)
 		}
 	}

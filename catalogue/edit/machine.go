@@ -49,7 +49,9 @@ const generalComment = "# What the machines of packages have in common."
 // nothing, else the only one. If none fits, it declares one for containers.
 func (d *Draft) generalMachine() (string, error) {
 	g := d.graph()
-	all := slices.DeleteFunc(g.Roots(), func(c *model.Component) bool { return !g.IsMachine(c) || c.Extends.Name != "" })
+	all := slices.DeleteFunc(g.Roots(), func(c *model.Component) bool {
+		return !g.IsMachine(c) || c.Extends.Name != ""
+	})
 	for _, c := range all {
 		if (len(all) == 1 || len(g.Children(c)) == 0) && len(g.Imports(c)) == 0 && !d.special(c) {
 			return c.Name, nil
@@ -174,7 +176,8 @@ func (d *Draft) machineAt(at string) (string, *model.Instance, error) {
 	}
 	i := model.Find(d.Model().App.Instances, at)
 	if i.Count > 1 {
-		return "", nil, i18n.Errorf("%s is one of %d copies, which would all get it; choose another machine", at, i.Count)
+		return "", nil, i18n.Errorf("%s is one of %d copies, which would all get it; choose another machine",
+			at, i.Count)
 	}
 	return at, i, nil
 }

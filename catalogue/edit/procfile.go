@@ -20,7 +20,8 @@ type process struct{ name, command string }
 func parseProcfile(file, text string) (list []process, err error) {
 	for _, e := range packages.ParseProcfile(text) {
 		if camel(e.Name) == "" {
-			return nil, i18n.Errorf("%s:%d is no process; write NAME: COMMAND, such as web: python3 app.py", file, e.Line)
+			return nil, i18n.Errorf("%s:%d is no process; write NAME: COMMAND, such as web: python3 app.py",
+				file, e.Line)
 		}
 		if slices.ContainsFunc(list, func(p process) bool { return strings.EqualFold(camel(p.name), camel(e.Name)) }) {
 			return nil, i18n.Errorf("%s:%d: the process %s is there already", file, e.Line, e.Name)

@@ -135,7 +135,8 @@ func (d *Draft) removeImports(leaving []string) error {
 			for _, name := range d.writtenImages(c.Name) {
 				(&designer{Draft: d}).dropVariables(name, i.Prefix, tag(i.Prefix, "url"))
 			}
-			if err := d.apply(refactor.RemoveEntries(d.Model(), d.graph().Component(c.Name), "imports", []string{i.Full()})); err != nil {
+			if err := d.apply(refactor.RemoveEntries(d.Model(),
+				d.graph().Component(c.Name), "imports", []string{i.Full()})); err != nil {
 				return err
 			}
 		}
@@ -149,7 +150,8 @@ func (d *Draft) removeInstances(own []string) error {
 	for {
 		found := ""
 		for path, i := range model.Walk(d.Model().App.Instances) {
-			alone := len(i.Children) > 0 && !slices.ContainsFunc(i.Children, func(c *model.Instance) bool { return !isOwn(c) })
+			alone := len(i.Children) > 0 &&
+				!slices.ContainsFunc(i.Children, func(c *model.Instance) bool { return !isOwn(c) })
 			goes := isOwn(i) || alone && (madeFor(d.graph().Component(i.Component), own) || d.spare(path, i))
 			if goes && (found == "" || !strings.HasPrefix(path, found+"/")) {
 				found = path // the last one, because only the last of several copies can be deleted
@@ -181,7 +183,8 @@ func (d *Draft) runsTasks(machine string) bool {
 
 // madeFor reports whether a component only adds some of these children to the one that it extends.
 func madeFor(c *model.Component, own []string) bool {
-	return c != nil && c.Extends.Name != "" && len(c.Children) > 0 && len(c.Exports)+len(c.Imports)+len(c.Facets) == 0 &&
+	return c != nil && c.Extends.Name != "" && len(c.Children) > 0 &&
+		len(c.Exports)+len(c.Imports)+len(c.Facets) == 0 &&
 		!slices.ContainsFunc(c.Children, func(r model.Ref) bool { return !slices.Contains(own, r.Name) })
 }
 

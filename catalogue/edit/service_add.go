@@ -244,7 +244,8 @@ func (d *Draft) addServer(ctx context.Context, s Service) (*services.Service, er
 		return nil, err
 	}
 	if c := d.graph().Component(d.instance(at).Component); c == nil || d.packageOf(c.Name) == nil {
-		return nil, i18n.Errorf("the application has a component %s of its own; rename it first", d.instance(at).Component)
+		return nil, i18n.Errorf("the application has a component %s of its own; rename it first",
+			d.instance(at).Component)
 	}
 	return d.Services().At(at), nil
 }

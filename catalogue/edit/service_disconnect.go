@@ -128,7 +128,8 @@ func (x *designer) leaveBinding(at, component string) {
 	}
 	others := slices.DeleteFunc(consumers, func(name string) bool { return name == component })
 	used := slices.ContainsFunc(bind.Links(x.Model().App), func(l bind.Link) bool { return l.To == at })
-	if !used && x.packageOf(x.instance(at).Component) != nil && x.Services().At(at) == x.Services().At(model.Parent(at)) {
+	if !used && x.packageOf(x.instance(at).Component) != nil &&
+		x.Services().At(at) == x.Services().At(model.Parent(at)) {
 		x.caution("the binding %s is removed; only one of that name finds its data again", at)
 		x.edit(refactor.Delete(x.Model(), at))
 	} else if len(others) > 0 {

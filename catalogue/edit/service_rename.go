@@ -22,7 +22,8 @@ var serviceName = regexp.MustCompile(`^[A-Za-z][A-Za-z0-9]*([-_][A-Za-z0-9]+)*$`
 // CheckName returns why a new service cannot have a name.
 func CheckName(app *model.Application, name string) error {
 	if !serviceName.MatchString(name) || len(name) > 40 {
-		return i18n.Errorf("%q cannot be the name of a service: write up to 40 letters, digits and -, such as web", name)
+		return i18n.Errorf("%q cannot be the name of a service: write up to 40 letters, digits and -, such as web",
+			name)
 	}
 	if nameTaken(app.Graph, services.Of(app), name) || app.Graph.Facet(capitalised(name)) != nil {
 		return i18n.Errorf("the name %s is in use; choose another one", name)
@@ -83,7 +84,8 @@ func (d *Draft) Rename(name, to string) error {
 	}
 	all := d.Services().Services
 	if index >= len(all) || !strings.EqualFold(all[index].Name, to) {
-		x.refuse("%s has its name from %s, whose data depend on that path; rename that instance instead", name, first(s))
+		x.refuse("%s has its name from %s, whose data depend on that path; rename that instance instead",
+			name, first(s))
 	} else if d.Entitle(first(&all[index]), "renamed %s to %s", name, to); keepsMachine {
 		d.title = i18n.Textf("%s; the machine stays %s, in case it has data", d.title, s.Copies[0].Machine)
 	}

@@ -301,7 +301,8 @@ func TestEditsOfServicesKeepCRLF(t *testing.T) {
 		p.write(name, strings.ReplaceAll(p.files()[name], "\n", "\r\n"))
 	}
 	for _, do := range []edit{
-		workerCommand, serverFor("redis", "web", "busybox"), counts("web", 2), renames("web", "site"), deletes("worker"),
+		workerCommand, serverFor("redis", "web", "busybox"),
+		counts("web", 2), renames("web", "site"), deletes("worker"),
 	} {
 		p.change(do)
 	}

@@ -183,7 +183,8 @@ func (d *Draft) noteOverridden() {
 		for _, file := range r.Resources[component] {
 			own := r.RecipePath(component, file)
 			for _, folder := range r.Overlays[component].Folders {
-				if theirs := path.Join(folder, file); file != load.RecipeFile && r.PackageOf(own) == nil && d.changed(theirs) {
+				if theirs := path.Join(folder, file); file != load.RecipeFile &&
+					r.PackageOf(own) == nil && d.changed(theirs) {
 					d.note("your %s hides %s, which changes: compare them", own, theirs)
 				}
 			}
@@ -221,7 +222,8 @@ func (d *Draft) outdated(component string) bool {
 			continue
 		}
 		if slices.ContainsFunc(o.Settings, d.changed) || d.changed(o.Installer) ||
-			slices.ContainsFunc(r.Resources[component], func(file string) bool { return d.changed(r.RecipePath(component, file)) }) {
+			slices.ContainsFunc(r.Resources[component],
+				func(file string) bool { return d.changed(r.RecipePath(component, file)) }) {
 			return true
 		}
 	}

@@ -20,7 +20,8 @@ func (d *Draft) setLock(lock packages.Lock) {
 		d.files.remove(attributes)
 		return
 	}
-	d.create(attributes, "# Git must not change line ends here, because packages.lock has checksums.\n* -text\n") // gitattributes(5)
+	// gitattributes(5)
+	d.create(attributes, "# Git must not change line ends here, because packages.lock has checksums.\n* -text\n")
 	d.setText(packages.LockFile, lock.String())
 }
 

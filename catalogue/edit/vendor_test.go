@@ -16,15 +16,18 @@ func TestTheHighestMinimumWins(t *testing.T) {
 	p.publish("lib", "lib", "1.3.0", "")
 	p.change(p.add(p.publish("a", "a", "1.0.0", "lib 1.0, base 1.0")))
 	p.has("packages.lock", "lib 1.1.0 ../lib - sha256:", "base 1.")
-	p.contains(p.change(p.add(p.publish("b", "b", "1.0.0", "lib 1.2"))), "lib goes from 1.1.0 to 1.3.0, because b", "run as root")
+	p.contains(p.change(p.add(p.publish("b", "b", "1.0.0", "lib 1.2"))),
+		"lib goes from 1.1.0 to 1.3.0, because b", "run as root")
 	p.has("packages/lib/package.properties", "1.3.0")
 
 	p.refuses(p.add(p.publish("c", "c", "1.0.0", "lib 1.4")), "c 1.0.0 requires lib 1.4.0: ../lib has lib 1.3.0")
 	p.refuses(p.add(p.publish("c", "c", "1.0.0", "lib 2.0")),
 		"c 1.0.0 (../c) requires lib 2.0.0", "lib 1.3.0 (../lib), which a 1.0.0 (../a) requires")
-	p.refuses(p.add(p.publish("c", "c", "1.0.0", "other 1.0")), "requires other 1.0.0: the program has no package other")
+	p.refuses(p.add(p.publish("c", "c", "1.0.0", "other 1.0")),
+		"requires other 1.0.0: the program has no package other")
 	p.refuses(p.add(p.publish("c", "c", "1.0.0", "other 1.0 ../ops.git")), "a path that leaves the package")
-	p.refuses(p.upgrade(p.publish("lib2", "lib", "2.0.0", "")), "a 1.0.0 (../a) requires lib 1.0.0", "lib 2.0.0 (../lib2)")
+	p.refuses(p.upgrade(p.publish("lib2", "lib", "2.0.0", "")),
+		"a 1.0.0 (../a) requires lib 1.0.0", "lib 2.0.0 (../lib2)")
 	p.refuses(p.add(p.publish("lib2", "lib", "2.0.0", "")), "has lib 1.3.0 from ../lib", "packages upgrade ../lib2")
 	p.refuses(remove("lib"), "needs lib, which a 1.0.0 (../a) requires")
 }
@@ -52,7 +55,8 @@ func searchFiles(exports, page string) []string {
 		graphFile, "Search {\n\tinstaller: script;\n\texports: " + exports + ";\n}\n",
 		"graph/Search/recipe.properties", "run = serve $port\n",
 		"graph/Search/templates/search.conf", page,
-		"example.instances", "instance of Machine {\n\tname: search;\n\n\tinstance of Search {\n\t\tname: server;\n\t}\n}\n",
+		"example.instances",
+		"instance of Machine {\n\tname: search;\n\n\tinstance of Search {\n\t\tname: server;\n\t}\n}\n",
 	}
 }
 
@@ -87,7 +91,8 @@ func TestAnEditWarnsAndBlocksTheUpgrade(t *testing.T) {
 	if _, found := check.Dir(os.DirFS(p.dir), load.Options{}); len(found) != 1 || found[0].Code != diag.XPackageEdited {
 		t.Errorf("the findings are %v", found)
 	}
-	p.refuses(p.upgrade(p.publish("next", "search", "1.1.0", "")), "packages/search was edited", "packages restore search")
+	p.refuses(p.upgrade(p.publish("next", "search", "1.1.0", "")),
+		"packages/search was edited", "packages restore search")
 	p.change(func(d *Draft) error { return d.Restore(t.Context(), "search") })
 
 	if err := os.RemoveAll(filepath.Join(p.dir, "packages")); err != nil {

@@ -18,8 +18,8 @@ import (
 	"github.com/roboconf/workbench/internal/sys/filelock"
 )
 
-// A change first writes its new files and copies of the old ones into the folder staging, then a journal that lists them.
-// Then it renames the new files to their places, and deletes the journal. With a journal, everything is undone.
+// A change first writes its new files and copies of the old ones into the folder staging, then a journal that lists
+// them. Then it renames the new files to their places, and deletes the journal. With a journal, everything is undone.
 const (
 	staging     = ".roboconf-change"
 	journalFile = "journal.json"

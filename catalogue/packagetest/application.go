@@ -153,7 +153,8 @@ func (a *application) addTests() error {
 	if !strings.Contains(descriptor, load.KeyInstanceEntry) {
 		descriptor += load.KeyInstanceEntry + " = " + path.Base(instancesFile) + "\n"
 	}
-	err := errors.Join(a.write(graphFile, graph), a.write(instancesFile, instances), a.write(descriptorFile, descriptor))
+	err := errors.Join(a.write(graphFile, graph),
+		a.write(instancesFile, instances), a.write(descriptorFile, descriptor))
 	for name, f := range a.p.Files { // any order: each has its own name
 		if err == nil && name != testsGraph && strings.HasPrefix(name, path.Dir(testsGraph)+"/") {
 			err = a.writeFile(strings.TrimPrefix(name, "tests/"), f.Data, f.Mode)
@@ -202,7 +203,8 @@ func (a *application) checkWithJobs() (string, error) {
 	}
 	a.withJobs = a.load().App
 	if a.hasTests() && !a.withJobs.Graph.Policy(writer).Job {
-		return "", fmt.Errorf("%s is no job: write job = true in tests/graph/%[1]s/%s", catalogue.ConsumerType, load.RecipeFile)
+		return "", fmt.Errorf("%s is no job: write job = true in tests/graph/%[1]s/%s",
+			catalogue.ConsumerType, load.RecipeFile)
 	}
 	return text, a.write(instancesFile, without)
 }

@@ -57,7 +57,8 @@ func (r *run) reach(ctx context.Context, op manager.Op, done func(manager.Status
 	})
 }
 
-// await calls wait, and ends it at the first failure of software. Further tries would hide a recipe that fails at times.
+// await calls wait, and ends it at the first failure of software. Further tries would hide a recipe that fails at
+// times.
 func (r *run) await(ctx context.Context, wait func(context.Context) error) error {
 	within, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
@@ -108,7 +109,8 @@ func (r *run) newFailure(v api.View) error {
 // lastOutput returns the last lines that the failed recipe has printed.
 func (r *run) lastOutput(ctx context.Context, f *recipeFailure) []string {
 	lines, _ := client.Get(ctx, r.Client, api.GetOutput, api.OutputQuery{Path: f.path, Op: f.Operation}) // a help only
-	if last := f.Cause.Output; last != "" && !slices.ContainsFunc(lines, func(l string) bool { return strings.Contains(l, last) }) {
+	if last := f.Cause.Output; last != "" &&
+		!slices.ContainsFunc(lines, func(l string) bool { return strings.Contains(l, last) }) {
 		lines = append(lines, last)
 	}
 	return lines

@@ -259,7 +259,8 @@ func (r *run) job(ctx context.Context, consumer, step string) error {
 	if err := r.reach(ctx, manager.Request{Path: path, State: lifecycle.NotDeployed}, undeployed(path)); err != nil {
 		return err
 	}
-	if err := r.reach(ctx, manager.Remove{Path: path}, func(st manager.Status) bool { return st.Path != path }); err != nil {
+	if err := r.reach(ctx, manager.Remove{Path: path},
+		func(st manager.Status) bool { return st.Path != path }); err != nil {
 		return err
 	}
 	return result

@@ -20,7 +20,8 @@ import (
 func report(ctx context.Context, p *catalogue.Package, o Options) (string, Summary, error) {
 	var b strings.Builder
 	o.Report = func(r Result) {
-		fmt.Fprintln(&b, strings.TrimSpace(fmt.Sprint(r.Outcome, " ", r.Step, " ", r.Text, " ", strings.Join(r.Lines, " "))))
+		fmt.Fprintln(&b,
+			strings.TrimSpace(fmt.Sprint(r.Outcome, " ", r.Step, " ", r.Text, " ", strings.Join(r.Lines, " "))))
 	}
 	summary, err := Run(ctx, p, o)
 	return b.String(), summary, err
@@ -95,19 +96,39 @@ func TestMistakesFailTheirStep(t *testing.T) {
 	const waits = "Consumer {\n\tinstaller: logger;\n\timports: Other.ip;\n}\nOther {\n\tinstaller: logger;\n\texports: ip;\n}\n"
 	for _, c := range []struct{ name, file, text, step, want string }{
 		{"none", "README.md", "# notes\n", "", "ok check\nok simulate\n"},
-		{"syntax", "graph/main.graph", strings.Replace(notesGraph, "script;", "script", 1), "check", "graph/main.graph:2:"},
+		{
+			"syntax",
+			"graph/main.graph",
+			strings.Replace(notesGraph, "script;", "script", 1),
+			"check",
+			"graph/main.graph:2:",
+		},
 		{"example", "example.instances", strings.Replace(notesExample, "of Notes", "of Nots", 1), "check", "Nots"},
-		{"import", testsGraph, "Consumer {\n\tinstaller: logger;\n\timports: Account.pi;\n}\n", "check", testsGraph + ":1:"},
+		{
+			"import",
+			testsGraph,
+			"Consumer {\n\tinstaller: logger;\n\timports: Account.pi;\n}\n",
+			"check",
+			testsGraph + ":1:",
+		},
 		{"no consumer", testsGraph, "Client {\n\tinstaller: logger;\n}\n", "check", "declares no component Consumer"},
 		{"no job", "tests/graph/Consumer/recipe.properties", "", "check", "Consumer is no job"},
-		{"requirement", "package.properties", "name = notes\nversion = 1.0.0\nrequires = base 9.0\n", "check", "base 9.0"},
+		{
+			"requirement",
+			"package.properties",
+			"name = notes\nversion = 1.0.0\nrequires = base 9.0\n",
+			"check",
+			"base 9.0",
+		},
 		{"waits for ever", testsGraph, waits, "simulate", "/consumers/writer"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
 			var o Options
 			if c.step != "" {
-				o.Connect = func(context.Context, string) (Deployment, error) { return Deployment{}, errors.New("deployed") }
+				o.Connect = func(context.Context, string) (Deployment, error) {
+					return Deployment{}, errors.New("deployed")
+				}
 			}
 			text, summary, err := report(t.Context(), notes(t, map[string]string{c.file: c.text}), o)
 			if err != nil || strings.Join(summary.Failed, " ") != c.step || !strings.Contains(text, c.want) {
@@ -141,7 +162,9 @@ func TestScriptsAreRepeated(t *testing.T) {
 		"mkdir made 2>/dev/null":  "start.sh fails when it runs a second time\n",
 		"echo failed; exit 3":     "failed\n",
 	} {
-		files, count := repeatedScripts(notes(t, map[string]string{"graph/Notes/scripts/start.sh": "#!/bin/sh\n" + script}))
+		files, count := repeatedScripts(notes(t, map[string]string{
+			"graph/Notes/scripts/start.sh": "#!/bin/sh\n" + script,
+		}))
 		dir := t.TempDir()
 		if err := os.CopyFS(dir, files); err != nil || count != 1 {
 			t.Fatal(count, err)

@@ -20,6 +20,13 @@ func run() int {
 	defer stop()
 	again := make(chan os.Signal, 1)
 	signal.Notify(again, syscall.SIGHUP)
-	p := &launch.Program{Args: os.Args[1:], Environ: os.Environ(), Out: os.Stdout, Err: os.Stderr, Version: launch.Version(version), Again: again}
+	p := &launch.Program{
+		Args:    os.Args[1:],
+		Environ: os.Environ(),
+		Out:     os.Stdout,
+		Err:     os.Stderr,
+		Version: launch.Version(version),
+		Again:   again,
+	}
 	return p.Run(ctx)
 }

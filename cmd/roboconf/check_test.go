@@ -40,7 +40,9 @@ func BenchmarkCheckOfPackages(b *testing.B) {
 }
 
 func withAllPackages(t testing.TB) string {
-	dir := clitest.Folder(t, map[string]string{"shop/Procfile": "web: gunicorn app:app\nworker: python3 work.py\n"}) + "/shop"
+	dir := clitest.Folder(t, map[string]string{
+		"shop/Procfile": "web: gunicorn app:app\nworker: python3 work.py\n",
+	}) + "/shop"
 	all := []string{"add", "--site", dir}
 	for _, p := range catalogue.Builtin() {
 		all = append(all, p.Name)

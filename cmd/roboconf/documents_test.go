@@ -68,7 +68,8 @@ func TestCommandsDescribeThemselves(t *testing.T) {
 	}
 }
 
-// The terminal shows a command for what is done in it: those of its tests are commands of this program, with flags that they take.
+// The terminal shows a command for what is done in it: those of its tests are commands of this program, with flags that
+// they take.
 func TestCommandsOfTheTerminal(t *testing.T) {
 	text, err := os.ReadFile("../../tui/testdata/commands.txt")
 	if err != nil {

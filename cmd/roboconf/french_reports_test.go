@@ -18,7 +18,8 @@ func TestReportsOfSimulationsInFrench(t *testing.T) {
 		t.Helper()
 		cmd := exec.CommandContext(t.Context(), "roboconf", strings.Fields(line)...) // TestMain has put it into PATH
 		cmd.Dir = dir
-		cmd.Env = append(os.Environ(), "LANGUAGE=", "LC_ALL=fr_FR.UTF-8", "XDG_STATE_HOME="+dir, "DOCKER_HOST="+noEngine)
+		cmd.Env = append(os.Environ(), "LANGUAGE=", "LC_ALL=fr_FR.UTF-8",
+			"XDG_STATE_HOME="+dir, "DOCKER_HOST="+noEngine)
 		said, err := cmd.CombinedOutput()
 		if !strings.Contains(string(said), want) {
 			t.Errorf("%s: %v, want %q in\n%s", line, err, want, said)

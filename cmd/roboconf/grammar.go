@@ -24,8 +24,14 @@ var helpGroups = []struct{ title, commands string }{
 	{"Write an application:", "init new add packages check fmt explain inspect graph learn class"},
 	{"Simulate it:", "sim test what-if calibrate"},
 	{"Run it on this host:", "up down bind image kit volume"},
-	{"Run it in an environment, on hosts or in a cloud:", "env push plan diff back destroy config secret trust login logout"},
-	{"Look at what runs, here or with --at ENVIRONMENT:", "status open why logs history rules exec forward shell drift"},
+	{
+		"Run it in an environment, on hosts or in a cloud:",
+		"env push plan diff back destroy config secret trust login logout",
+	},
+	{
+		"Look at what runs, here or with --at ENVIRONMENT:",
+		"status open why logs history rules exec forward shell drift",
+	},
 	{"Operate and repair it:", "do run backup fault doctor orphans clean give-up dead-letters manage token"},
 }
 

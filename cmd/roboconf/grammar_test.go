@@ -24,7 +24,8 @@ func allCommands(cmd *cobra.Command) []*cobra.Command {
 
 func TestEveryCommandIsInAGroupOfTheHelp(t *testing.T) {
 	for _, cmd := range rootCommand(cli.Streams{}, newHost(nil)).Commands() {
-		if !cmd.Hidden && cmd.GroupID == "" && !slices.Contains([]string{"lsp", "version", "help", "completion"}, cmd.Name()) {
+		if !cmd.Hidden && cmd.GroupID == "" &&
+			!slices.Contains([]string{"lsp", "version", "help", "completion"}, cmd.Name()) {
 			t.Errorf("%s is in no group", cmd.Name())
 		}
 	}
@@ -75,7 +76,9 @@ func TestSuggestedCommandsExist(t *testing.T) {
 // Mistakes in the arguments are told before anything is looked for.
 func TestWrongArgumentsOfCloudCommands(t *testing.T) {
 	for _, tt := range []struct{ args, want string }{
-		{"orphans --format xml", "unknown format"}, {"drift --format xml", "unknown format"}, {"doctor shop", "roboconf doctor shop --at NAME"},
+		{
+			"orphans --format xml", "unknown format",
+		}, {"drift --format xml", "unknown format"}, {"doctor shop", "roboconf doctor shop --at NAME"},
 	} {
 		var said strings.Builder
 		code := run(strings.Fields(tt.args), cli.Streams{In: strings.NewReader(""), Out: &said, Err: &said})

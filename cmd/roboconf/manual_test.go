@@ -16,7 +16,8 @@ import (
 
 var manualDir = flag.String("manual", "", "keep the manual pages in this directory; make dist does")
 
-// The manual pages are generated from the help of the commands. This is a test so that the generator stays out of the program.
+// The manual pages are generated from the help of the commands. This is a test so that the generator stays out of the
+// program.
 func TestManualPages(t *testing.T) {
 	dir := *manualDir
 	if dir == "" {
@@ -24,7 +25,10 @@ func TestManualPages(t *testing.T) {
 	}
 	root := rootCommand(cli.Streams{}, newHost(nil))
 	root.DisableAutoGenTag = true
-	if err := doc.GenManTree(root, &doc.GenManHeader{Source: "Roboconf Workbench", Manual: "User Commands"}, dir); err != nil {
+	if err := doc.GenManTree(root, &doc.GenManHeader{
+		Source: "Roboconf Workbench",
+		Manual: "User Commands",
+	}, dir); err != nil {
 		t.Fatal(err)
 	}
 	testManualPage(t, dir, root)

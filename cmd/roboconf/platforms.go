@@ -37,7 +37,9 @@ func platforms() platform.Registry {
 		process.Platform(),
 		cloud.Platform(clouds()),
 		cluster.Platform(kubernetes.Name, "a Kubernetes cluster", func() cluster.Engine { return kubernetes.New() }),
-		cluster.Platform(swarm.Name, "a Docker Swarm", func() cluster.Engine { return swarm.New(docker.HostDiscovery()) }),
+		cluster.Platform(swarm.Name, "a Docker Swarm", func() cluster.Engine {
+			return swarm.New(docker.HostDiscovery())
+		}),
 	}
 }
 

@@ -32,7 +32,8 @@ func testReleasedCommands(t *testing.T, released string) {
 	for line := range strings.Lines(string(text)) {
 		words := strings.Fields(line)
 		if words[0] == "roboconf-agent" {
-			if !regexp.MustCompile(`(?m)^  (--)?` + strings.TrimPrefix(words[1], "--") + ` `).MatchString(help.String()) {
+			if !regexp.MustCompile(`(?m)^  (--)?` + strings.TrimPrefix(words[1], "--") + ` `).
+				MatchString(help.String()) {
 				t.Errorf("gone: %s", line)
 			}
 		} else if err := findCommand(root, words[1:]); err != nil {

@@ -40,7 +40,8 @@ func keepsFields(then, now string) error {
 	return nil
 }
 
-// fieldsOf returns the fields of JSON values that follow each other, with their kinds, such as ".instances[].path string".
+// fieldsOf returns the fields of JSON values that follow each other, with their kinds, such as ".instances[].path
+// string".
 func fieldsOf(text string) (map[string]bool, error) {
 	fields := map[string]bool{}
 	for d := json.NewDecoder(strings.NewReader(text)); ; {

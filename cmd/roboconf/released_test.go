@@ -107,7 +107,10 @@ func testReleasedSecret(t *testing.T, released string) {
 		t.Fatal(err)
 	}
 	store, err := secret.Own(func(name string) string {
-		return map[string]string{"XDG_CONFIG_HOME": filepath.Join(home, "config"), "XDG_STATE_HOME": filepath.Join(home, "state")}[name]
+		return map[string]string{
+			"XDG_CONFIG_HOME": filepath.Join(home, "config"),
+			"XDG_STATE_HOME":  filepath.Join(home, "state"),
+		}[name]
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -117,8 +120,8 @@ func testReleasedSecret(t *testing.T, released string) {
 	}
 }
 
-// moveIn copies the folders of the user to another home: files name each other by path there, and some are named after the path of the
-// application. Ports are others, too, so that several tests can run on one host.
+// moveIn copies the folders of the user to another home: files name each other by path there, and some are named after
+// the path of the application. Ports are others, too, so that several tests can run on one host.
 func moveIn(from, home string) error {
 	home, err := filepath.EvalSymlinks(home)
 	if err != nil {
@@ -166,7 +169,8 @@ func pathHash(dir string) string {
 
 var address = regexp.MustCompile(`(127\.0\.0\.1\\?:)(\d+)`)
 
-// moved returns the content of a file in the new home. Only files of text that are read again for their paths and addresses change.
+// moved returns the content of a file in the new home. Only files of text that are read again for their paths and
+// addresses change.
 func moved(name string, data []byte, home string, ports map[string]string) ([]byte, error) {
 	if ext := filepath.Ext(name); ext != ".json" && ext != ".unsaved" && name != "user-data" {
 		return data, nil

@@ -11,7 +11,8 @@ import (
 	"github.com/roboconf/workbench/internal/testing/clitest"
 )
 
-// The workbench opens an application as an earlier version left it: its files, the one in front, the cursor, the settings.
+// The workbench opens an application as an earlier version left it: its files, the one in front, the cursor, the
+// settings.
 func TestReleasedSession(t *testing.T) { eachRelease(t, testReleasedSession) }
 
 func testReleasedSession(t *testing.T, released string) {

@@ -16,7 +16,8 @@ import (
 // opens too. NAME alone is enough where it cannot mean a deployment.
 func acceptSamples(s cli.Streams, root *cobra.Command) {
 	for _, line := range []string{
-		"", "up", "sim", "check", "graph", "inspect", "test", "image build", "image save", "status", "down", "logs", "open",
+		"", "up", "sim", "check", "graph", "inspect", "test",
+		"image build", "image save", "status", "down", "logs", "open",
 	} {
 		cmd, _, _ := root.Find(strings.Fields(line)) // they exist
 		run, at, bare := cmd.RunE, 0, slices.Contains([]string{"up", "image build", "image save"}, line)

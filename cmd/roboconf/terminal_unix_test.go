@@ -48,7 +48,8 @@ func TestTerminalIsGivenBack(t *testing.T) {
 // Another program gets the terminal itself, then the workbench is back.
 func TestTerminalIsLent(t *testing.T) {
 	editor := filepath.Join(t.TempDir(), "editor")
-	if err := os.WriteFile(editor, []byte("#!/bin/sh\ntest -t 0 && test -t 1 && echo this is a terminal\nread answer\n"), 0o700); err != nil {
+	if err := os.WriteFile(editor,
+		[]byte("#!/bin/sh\ntest -t 0 && test -t 1 && echo this is a terminal\nread answer\n"), 0o700); err != nil {
 		t.Fatal(err)
 	}
 	term := sit(t, "hello", 120, 36, "EDITOR="+editor, "VISUAL=")

@@ -30,7 +30,8 @@ func TestTutorialsHaveTheSameSteps(t *testing.T) {
 
 func TestTutorialShowsWhatInitWrites(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "notes")
-	for _, m := range regexp.MustCompile("(?s)`([\\w.]+)`:\n\n```\\w*\n(.*?)```").FindAllStringSubmatch(start.Tutorial, -1) {
+	for _, m := range regexp.MustCompile("(?s)`([\\w.]+)`:\n\n```\\w*\n(.*?)```").FindAllStringSubmatch(start.Tutorial,
+		-1) {
 		clitest.Write(t, filepath.Join(dir, m[1]), m[2])
 	}
 	block := func(head string) string {

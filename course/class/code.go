@@ -115,8 +115,9 @@ func ParseCode(text string) (Code, error) {
 	}
 	n := len(values)
 	if n != shortLength && n != longLength {
-		return Code{}, i18n.Errorf("a code has 12 or 16 letters and digits, not %d; compare it with that of the trainer",
-			n)
+		return Code{},
+			i18n.Errorf("a code has 12 or 16 letters and digits, not %d; compare it with that of the trainer",
+				n)
 	}
 	if !slices.Equal(values[n-2:], checkDigits(values[:n-2])) {
 		return Code{}, errMistyped

@@ -45,7 +45,9 @@ func Solution(e *course.Exercise, lang diag.Language) []Instruction {
 		}
 	}
 	write := func(file string) []Instruction {
-		return []Instruction{{Open, strings.TrimPrefix(file, "roboconf/")}, {Paste, locale.File(lang, e.Solution[file])}}
+		return []Instruction{{
+			Open, strings.TrimPrefix(file, "roboconf/"),
+		}, {Paste, locale.File(lang, e.Solution[file])}}
 	}
 	var all []Instruction
 	if !e.Release && !e.Engine && e.Added == nil {
@@ -54,7 +56,8 @@ func Solution(e *course.Exercise, lang diag.Language) []Instruction {
 		}
 	}
 	for _, word := range words {
-		if at := slices.IndexFunc(e.Changed, func(file string) bool { return "`"+path.Base(file)+"`" == word }); at >= 0 {
+		if at := slices.IndexFunc(e.Changed,
+			func(file string) bool { return "`"+path.Base(file)+"`" == word }); at >= 0 {
 			all = append(all, write(e.Changed[at])...)
 		} else {
 			all = append(all, instructionOf(word)...)

@@ -48,7 +48,8 @@ func (d *dot) nodes(parent string, depth int) {
 			continue
 		}
 		fmt.Fprintf(&d.b, "%ssubgraph %s {\n", indent, quote("cluster "+n.ID))
-		fmt.Fprintf(&d.b, "%s\tlabel=%s; labeljust=l; style=rounded; fontname=\"Helvetica\"; fontsize=11;\n", indent, label)
+		fmt.Fprintf(&d.b, "%s\tlabel=%s; labeljust=l; style=rounded; fontname=\"Helvetica\"; fontsize=11;\n",
+			indent, label)
 		fmt.Fprintf(&d.b, "%s\t%s [shape=point, style=invis, label=\"\"];\n", indent, quote(n.ID))
 		d.nodes(n.ID, depth+1)
 		fmt.Fprintf(&d.b, "%s}\n", indent)

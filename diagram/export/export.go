@@ -30,7 +30,11 @@ func Formats() []string { return []string{"svg", "png", "dot", "mermaid", "text"
 
 // endings maps each format to its file extensions, the usual one first.
 var endings = map[string][]string{
-	"svg": {".svg"}, "png": {".png"}, "dot": {".dot", ".gv"}, "mermaid": {".mmd", ".mermaid"}, "text": {".txt", ".text"},
+	"svg":     {".svg"},
+	"png":     {".png"},
+	"dot":     {".dot", ".gv"},
+	"mermaid": {".mmd", ".mermaid"},
+	"text":    {".txt", ".text"},
 }
 
 // ForFile returns the writer for a file name; the error lists the supported extensions.

@@ -25,7 +25,8 @@ func shop() diagram.Graph {
 	return diagram.Graph{
 		Nodes: []diagram.Node{
 			node("/front", "VM", true), node("/front/lb", "Balancer", false, "needs App: ip"),
-			node("/one", "VM", true), node("/one/app", "App", false, "needs DB: ip, port"), node("/one/app/shop", "Shop", false),
+			node("/one", "VM", true), node("/one/app", "App", false, "needs DB: ip, port"),
+			node("/one/app/shop", "Shop", false),
 			node("/two", "VM", true), node("/two/app", "App", false, "needs DB: ip, port"),
 			node("/back", "VM", true), node("/back/db", "DB", false, "gives ip, port = 3306"),
 			node("/back/cache", "Cache", false),
@@ -72,11 +73,14 @@ func TestDocuments(t *testing.T) {
 		if f == "png" {
 			continue // checked in TestPNG
 		}
-		golden.Equal(t, "shop."+f, []byte(write(t, f, shop(), Options{Title: "Shop <1> & \"more\"", Zoom: diagram.Names})))
+		golden.Equal(t, "shop."+f,
+			[]byte(write(t, f, shop(), Options{Title: "Shop <1> & \"more\"", Zoom: diagram.Names})))
 		golden.Equal(t, "shop-details."+f, []byte(write(t, f, shop(), Options{Title: "Shop", Zoom: diagram.Details})))
-		golden.Equal(t, "shop-machines."+f, []byte(write(t, f, shop(), Options{Title: "Shop", Zoom: diagram.Machines, ASCII: true})))
+		golden.Equal(t, "shop-machines."+f,
+			[]byte(write(t, f, shop(), Options{Title: "Shop", Zoom: diagram.Machines, ASCII: true})))
 		golden.Equal(t, "nothing."+f, []byte(write(t, f, diagram.Graph{}, Options{})))
-		golden.Equal(t, "hostile."+f, []byte(write(t, f, hostile("a\"b'<c>&d\\l]}|#;%%\n--> end `é"), Options{Zoom: diagram.Details})))
+		golden.Equal(t, "hostile."+f,
+			[]byte(write(t, f, hostile("a\"b'<c>&d\\l]}|#;%%\n--> end `é"), Options{Zoom: diagram.Details})))
 	}
 }
 
@@ -125,7 +129,10 @@ func TestSVGIsWellFormedAndTold(t *testing.T) {
 	if err := wellFormed(text); err != nil {
 		t.Fatal(err)
 	}
-	for _, want := range []string{`<title id="title">Shop</title>`, `aria-labelledby="title desc"`, `id="box-.one.app.shop"`, "/one/app/shop needs /back/db."} {
+	for _, want := range []string{
+		`<title id="title">Shop</title>`, `aria-labelledby="title desc"`,
+		`id="box-.one.app.shop"`, "/one/app/shop needs /back/db.",
+	} {
 		if !strings.Contains(text, want) {
 			t.Errorf("%q is missing", want)
 		}
@@ -166,7 +173,10 @@ func dotStrings(text string) (out []string, ok bool) {
 
 // Documents stay well-formed for any name.
 func FuzzNames(f *testing.F) {
-	for _, s := range []string{"plain", `a"b`, `c\`, "<x>&amp;", "]]>", "\x00\x1b[31m", "#35;", "end", "日本", "\u2028\ufffe", "\xff", "--", `"]; x --> y`, "%%"} {
+	for _, s := range []string{
+		"plain", `a"b`, `c\`, "<x>&amp;", "]]>", "\x00\x1b[31m", "#35;",
+		"end", "日本", "\u2028\ufffe", "\xff", "--", `"]; x --> y`, "%%",
+	} {
 		f.Add(s)
 	}
 	f.Fuzz(func(t *testing.T, name string) {

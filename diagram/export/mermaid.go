@@ -56,7 +56,8 @@ func (m *mermaid) nodes(parent string, depth int) {
 func (m *mermaid) edge(e diagram.Edge) {
 	if e.From != e.To && (within(m.g, e.From, e.To) || within(m.g, e.To, e.From)) {
 		// Mermaid rejects diagrams with an edge between a box and its container.
-		fmt.Fprintf(&m.b, "    %%%% %s needs %s, one inside the other: %s\n", m.id[e.From], m.id[e.To], entities(e.Label))
+		fmt.Fprintf(&m.b, "    %%%% %s needs %s, one inside the other: %s\n",
+			m.id[e.From], m.id[e.To], entities(e.Label))
 		return
 	}
 	arrow := "-->"
@@ -76,7 +77,8 @@ func entities(s string) string {
 		switch {
 		case r < ' ' || r == 0x7f || r == 0x2028 || r == 0x2029 || r == 0x85:
 			b.WriteByte(' ')
-		case r >= 0x80, 'a' <= r && r <= 'z', 'A' <= r && r <= 'Z', '0' <= r && r <= '9', strings.ContainsRune(" -_./,:=$+", r):
+		case r >= 0x80, 'a' <= r && r <= 'z', 'A' <= r && r <= 'Z',
+			'0' <= r && r <= '9', strings.ContainsRune(" -_./,:=$+", r):
 			b.WriteRune(r)
 		default:
 			fmt.Fprintf(&b, "#%d;", r)

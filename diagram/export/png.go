@@ -32,7 +32,8 @@ var (
 	kindInk  = image.NewUniform(color.RGBA{0x0b, 0x6e, 0x63, 0xff})
 	wireInk  = image.NewUniform(color.RGBA{0x2b, 0x6c, 0xb0, 0xff})
 	fillings = []*image.Uniform{
-		image.NewUniform(color.RGBA{0xf3, 0xf6, 0xf9, 0xff}), paper, image.NewUniform(color.RGBA{0xf8, 0xfa, 0xfc, 0xff}),
+		image.NewUniform(color.RGBA{0xf3, 0xf6, 0xf9, 0xff}), paper,
+		image.NewUniform(color.RGBA{0xf8, 0xfa, 0xfc, 0xff}),
 	}
 )
 
@@ -91,7 +92,11 @@ func newRaster(w, h int) (*raster, error) {
 	}
 	r := &raster{img: image.NewRGBA(image.Rect(0, 0, w*scale, h*scale))}
 	for i, face := range []*font.Face{&r.plain, &r.bold} {
-		*face, err = opentype.NewFace(letters[i], &opentype.FaceOptions{Size: 13 * scale, DPI: 72, Hinting: font.HintingFull})
+		*face, err = opentype.NewFace(letters[i], &opentype.FaceOptions{
+			Size:    13 * scale,
+			DPI:     72,
+			Hinting: font.HintingFull,
+		})
 		if err != nil {
 			return nil, fmt.Errorf("size the font: %w", err)
 		}

@@ -63,7 +63,15 @@ func TestPNGOfNothingAndOfOddNames(t *testing.T) {
 }
 
 func TestForFile(t *testing.T) {
-	for name, fine := range map[string]bool{"a.svg": true, "b/c.PNG": true, "d.mmd": true, "e.gv": true, "f.txt": true, "g.jpeg": false, "h": false} {
+	for name, fine := range map[string]bool{
+		"a.svg":   true,
+		"b/c.PNG": true,
+		"d.mmd":   true,
+		"e.gv":    true,
+		"f.txt":   true,
+		"g.jpeg":  false,
+		"h":       false,
+	} {
 		if w, err := ForFile(name); (w != nil) != fine || (err == nil) != fine {
 			t.Errorf("%s: %v", name, err)
 		}

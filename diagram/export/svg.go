@@ -116,7 +116,11 @@ func (d *drawing) boxes() {
 				px(b.X), py(b.Y), (b.W-1)*cellW, (b.H-1)*cellH)
 		}
 		for _, t := range b.Texts {
-			class := map[diagram.TextKind]string{diagram.Name: "name", diagram.Kind: "kind", diagram.Detail: "detail"}[t.Kind]
+			class := map[diagram.TextKind]string{
+				diagram.Name:   "name",
+				diagram.Kind:   "kind",
+				diagram.Detail: "detail",
+			}[t.Kind]
 			if t.Y == b.Y && !b.Bare {
 				class += " title" // the title on the border of a container
 			}

@@ -19,7 +19,8 @@ func stairs(d *dag, width int) *diagram.Picture {
 	const textRoom = 24
 	step := 3
 	at, last := steps(d, step)
-	if slices.ContainsFunc(d.order, func(n int) bool { return at[n].X+captionOf(d.nodes[n], textRoom).width() > width }) {
+	if slices.ContainsFunc(d.order,
+		func(n int) bool { return at[n].X+captionOf(d.nodes[n], textRoom).width() > width }) {
 		step = 2
 		at, last = steps(d, step)
 	}

@@ -66,9 +66,16 @@ func typesOf(types *model.Graph, say translator) diagram.Graph {
 		}
 	}
 	for _, c := range types.Components() {
-		n := diagram.Node{ID: c.Name, Parent: parents[c.Name], Name: c.Name, Kind: types.Installer(c), Machine: types.IsMachine(c)}
+		n := diagram.Node{
+			ID:      c.Name,
+			Parent:  parents[c.Name],
+			Name:    c.Name,
+			Kind:    types.Installer(c),
+			Machine: types.IsMachine(c),
+		}
 		n.Summary = say(inside(below[c.Name]))
-		n.Lines = slices.Concat(kinds(types, c, n.Parent, say), needs(types, c, say), gives(c.Name, types.Exports(c), say))
+		n.Lines = slices.Concat(kinds(types, c, n.Parent, say),
+			needs(types, c, say), gives(c.Name, types.Exports(c), say))
 		g.Nodes = append(g.Nodes, n)
 	}
 	for _, d := range bind.Dependencies(types) {
@@ -90,7 +97,9 @@ func homes(types *model.Graph) map[string]string {
 
 // homeOf returns the first possible container that does not extend another possible one.
 func homeOf(types *model.Graph, c *model.Component, home map[string]string) string {
-	possible := slices.DeleteFunc(types.Ancestors(c), func(a *model.Component) bool { return within(home, a.Name, c.Name) })
+	possible := slices.DeleteFunc(types.Ancestors(c), func(a *model.Component) bool {
+		return within(home, a.Name, c.Name)
+	})
 	for _, a := range possible {
 		if !slices.ContainsFunc(possible, func(b *model.Component) bool { return a != b && types.Extends(a, b) }) {
 			return a.Name

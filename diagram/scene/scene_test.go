@@ -68,14 +68,21 @@ func TestTypesWithSeveralHomesAndCircles(t *testing.T) {
 		{Name: "App", Installer: model.Ref{Name: "script"}},
 		{Name: "A", Children: refs("B")},
 		{Name: "B", Children: refs("A")},
-		{Name: "C", Children: refs("C"), Imports: []model.Import{{Prefix: "C", Name: "*", Optional: true}}, Exports: []model.Variable{{Name: "ip"}}},
+		{
+			Name:     "C",
+			Children: refs("C"),
+			Imports:  []model.Import{{Prefix: "C", Name: "*", Optional: true}},
+			Exports:  []model.Variable{{Name: "ip"}},
+		},
 	}, nil)
 	golden.Equal(t, "homes.txt", describe(Types(g)))
 	diagram.Layout(Types(g), diagram.Options{}, nil)
 }
 
 func TestMergeKeepsTheOrderOfTheRun(t *testing.T) {
-	text := []*model.Instance{{Name: "vm", Component: "VM", Children: []*model.Instance{{Name: "new", Component: "App"}}}}
+	text := []*model.Instance{
+		{Name: "vm", Component: "VM", Children: []*model.Instance{{Name: "new", Component: "App"}}},
+	}
 	merged := Merge([]Present{
 		{"/gone", "VM", "", ""}, {"/vm", "VM", "", ""}, {"/vm/old", "App", "", ""}, {"/lost/child", "App", "", ""},
 	}, text)
@@ -93,7 +100,9 @@ func TestBindingsAreDrawnToTheirConsumers(t *testing.T) {
 	needs := []model.Import{{Prefix: "DB", Name: "*"}}
 	app := &model.Application{
 		Graph: model.NewGraph([]*model.Component{
-			{Name: "DB", Exports: []model.Variable{{Name: "ip"}}}, {Name: "Shop", Imports: needs}, {Name: "Blog", Imports: needs},
+			{Name: "DB", Exports: []model.Variable{{Name: "ip"}}},
+			{Name: "Shop", Imports: needs},
+			{Name: "Blog", Imports: needs},
 		}, nil),
 		Instances: []*model.Instance{
 			{Name: "a", Component: "DB", Overrides: []model.Override{{Name: "for", Value: "Shop"}}},

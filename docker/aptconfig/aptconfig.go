@@ -55,7 +55,8 @@ func read(root, dir, settings string, env []string) (*Config, error) {
 	b := bringer{way: w, root: root, dir: dir}
 	w.own = b.settings(settings)
 	for _, pattern := range []string{
-		"sources.list", "sources.list.d/*.list", "sources.list.d/*.sources", "preferences", "preferences.d/*", "auth.conf", "auth.conf.d/*.conf",
+		"sources.list", "sources.list.d/*.list", "sources.list.d/*.sources",
+		"preferences", "preferences.d/*", "auth.conf", "auth.conf.d/*.conf",
 		"trusted.gpg", "trusted.gpg.d/*",
 	} {
 		found, err := filepath.Glob(filepath.Join(root, "etc/apt", pattern))
@@ -108,7 +109,8 @@ var absolute = regexp.MustCompile(`(^|[\s"=,\[])(/[^\s"\],;]+)`)
 func (b bringer) settings(dump string) string {
 	var kept strings.Builder
 	for line := range strings.Lines(dump) {
-		if strings.HasPrefix(line, "Acquire::") && !strings.Contains(line, ` "";`) && !strings.HasPrefix(line, "Acquire::IndexTargets") {
+		if strings.HasPrefix(line, "Acquire::") && !strings.Contains(line, ` "";`) &&
+			!strings.HasPrefix(line, "Acquire::IndexTargets") {
 			kept.WriteString(b.follow(line))
 		}
 	}
@@ -205,7 +207,12 @@ func (w *Config) Archive() ([]byte, error) {
 		if err := folder(path.Dir(name)); err != nil {
 			return nil, err
 		}
-		if err := archive.WriteHeader(&tar.Header{Typeflag: tar.TypeReg, Name: name, Mode: 0o644, Size: int64(len(w.files[name]))}); err != nil {
+		if err := archive.WriteHeader(&tar.Header{
+			Typeflag: tar.TypeReg,
+			Name:     name,
+			Mode:     0o644,
+			Size:     int64(len(w.files[name])),
+		}); err != nil {
 			return nil, err
 		}
 		if _, err := archive.Write([]byte(w.files[name])); err != nil {

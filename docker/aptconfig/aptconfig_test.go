@@ -17,8 +17,9 @@ import (
 func TestTheWayOfAHost(t *testing.T) {
 	root := t.TempDir()
 	for name, text := range map[string]string{
-		"etc/os-release":                      "NAME=\"Debian\"\nID=debian\nVERSION_CODENAME=bookworm\n",
-		"etc/apt/sources.list":                "deb [arch=amd64 signed-by=/usr/share/keyrings/own.gpg] https://mirror.example/debian bookworm main\n",
+		"etc/os-release": "NAME=\"Debian\"\nID=debian\nVERSION_CODENAME=bookworm\n",
+		"etc/apt/sources.list": "" +
+			"deb [arch=amd64 signed-by=/usr/share/keyrings/own.gpg] https://mirror.example/debian bookworm main\n",
 		"etc/apt/sources.list.d/more.sources": "URIs: http://more.example/debian\nSigned-By: /etc/apt/keyrings/more.asc\n",
 		"etc/apt/sources.list.d/old.disabled": "deb http://old.example/ x y\n",
 		"etc/apt/auth.conf.d/own.conf":        "machine mirror.example login ann password secret\n",
@@ -41,11 +42,14 @@ Acquire::CompressionTypes "";
 DPkg::Post-Invoke:: "/usr/bin/etckeeper post-install";
 Dir::Cache "var/cache/apt";
 `
-	w, err := read(root, "/scratch", settings, []string{"HOME=/root", "http_proxy=http://proxy.example:1", "HTTPS_PROXY=http://proxy.example:2"})
+	w, err := read(root, "/scratch", settings, []string{
+		"HOME=/root", "http_proxy=http://proxy.example:1", "HTTPS_PROXY=http://proxy.example:2",
+	})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if w.Release != "debian bookworm" || !slices.Equal(w.Env, []string{"http_proxy=http://proxy.example:1", "HTTPS_PROXY=http://proxy.example:2"}) {
+	if w.Release != "debian bookworm" ||
+		!slices.Equal(w.Env, []string{"http_proxy=http://proxy.example:1", "HTTPS_PROXY=http://proxy.example:2"}) {
 		t.Errorf("%q, %q", w.Release, w.Env)
 	}
 	packed, err := w.Archive()
@@ -54,7 +58,8 @@ Dir::Cache "var/cache/apt";
 	}
 	files := unpack(t, packed)
 	for name, want := range map[string]string{
-		"etc/apt/sources.list":                "deb [arch=amd64 signed-by=/scratch/usr/share/keyrings/own.gpg] https://mirror.example/debian bookworm main\n",
+		"etc/apt/sources.list": "" +
+			"deb [arch=amd64 signed-by=/scratch/usr/share/keyrings/own.gpg] https://mirror.example/debian bookworm main\n",
 		"etc/apt/sources.list.d/more.sources": "URIs: http://more.example/debian\nSigned-By: /scratch/etc/apt/keyrings/more.asc\n",
 		"etc/apt/auth.conf.d/own.conf":        "machine mirror.example login ann password secret\n",
 		"etc/apt/keyrings/more.asc":           "more's key",

@@ -11,8 +11,10 @@ import (
 func TestABuildGetsOnlyTheMirrorsOfTheRelease(t *testing.T) {
 	root := t.TempDir()
 	if err := os.CopyFS(root, fstest.MapFS{
-		"etc/os-release":                    {Data: []byte("ID=debian\nVERSION_CODENAME=bookworm\n")},
-		"etc/apt/sources.list":              {Data: []byte("# deb http://old/ bookworm\ndeb http://mirror/ bookworm-updates main\n")},
+		"etc/os-release": {Data: []byte("ID=debian\nVERSION_CODENAME=bookworm\n")},
+		"etc/apt/sources.list": {
+			Data: []byte("# deb http://old/ bookworm\ndeb http://mirror/ bookworm-updates main\n"),
+		},
 		"etc/apt/sources.list.d/other.list": {Data: []byte("deb http://other/ sdk-bookworm main\n")},
 	}); err != nil {
 		t.Fatal(err)

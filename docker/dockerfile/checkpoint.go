@@ -197,7 +197,8 @@ func mountOptions(flag string) map[string]string {
 // cacheTarget returns the folder of a flag for a cache mount that begins empty; otherwise "".
 func cacheTarget(flag string) string {
 	m := mountOptions(flag)
-	if dir := cmp.Or(m["target"], m["dst"], m["destination"]); m["type"] == "cache" && m["from"] == "" && path.IsAbs(dir) {
+	if dir := cmp.Or(m["target"], m["dst"], m["destination"]); m["type"] == "cache" &&
+		m["from"] == "" && path.IsAbs(dir) {
 		return dir
 	}
 	return ""

@@ -91,7 +91,10 @@ func commandOf(words []string, dir string) (c command) {
 		}
 	case installs.MatchString(line) && !slices.Contains(words, "--no-editable"):
 		// pip copies a folder that it installs, except with -e.
-		c.reach, named = manifests, func(before, word string) bool { return before != "-e" && strings.ContainsAny(word, "./") }
+		c.reach, named = manifests, func(before, word string) bool {
+			return before != "-e" &&
+				strings.ContainsAny(word, "./")
+		}
 	case collects.MatchString(line):
 		return command{reach: assets}
 	case strings.HasPrefix(line+" ", "go build "):

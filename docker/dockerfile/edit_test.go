@@ -49,7 +49,8 @@ func TestBases(t *testing.T) {
 	if got := Bases(text, map[string]string{"X": "2"}); !reflect.DeepEqual(got, want) {
 		t.Errorf("%#v", got)
 	}
-	if got := Parse(WithBases(text, map[int]string{4: "other"}))[2]; !slices.Equal(got.Args, []string{"other", "AS", "Build"}) {
+	if got := Parse(WithBases(text, map[int]string{4: "other"}))[2]; !slices.Equal(got.Args,
+		[]string{"other", "AS", "Build"}) {
 		t.Errorf("%+v", got)
 	}
 }

@@ -51,7 +51,11 @@ var fates = []struct{ text, file, want string }{
 	{all + "RUN cp -r . /srv", "app.py", "build"},
 	{all + "RUN KEY=x python manage.py collectstatic --noinput || true", "app.py", "/app/app.py"},
 	{all + "RUN python manage.py collectstatic", "static/a.css", "build"},
-	{all + `RUN for f in a.db; do at=/app/"$f" && { [ ! -e "$at" ] || mv "$at" /d; } || exit; done`, "app.py", "/app/app.py"},
+	{
+		all + `RUN for f in a.db; do at=/app/"$f" && { [ ! -e "$at" ] || mv "$at" /d; } || exit; done`,
+		"app.py",
+		"/app/app.py",
+	},
 	{"FROM x | RUN --mount=target=/src make", "a.c", "build"},
 	{"FROM x | RUN --mount=type=bind,source=uv.lock,target=uv.lock uv sync", "app.py", ""},
 	{all + "RUN make | FROM y | COPY --from=0 /app/out /srv", "a.c", "build"},

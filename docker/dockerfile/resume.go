@@ -73,7 +73,8 @@ func (s *Steps) Resume(image func(key string) string) (r Resumed) {
 	}
 	r.Text = edit(WithBases(strings.Join(lines, "\n"), bases), "RUN", func(i Instruction, p *parts) {
 		p.flags = cacheFlag.ReplaceAllStringFunc(p.flags, func(flag string) string {
-			if dir := cacheTarget(flag); dir != "" && seeds[i.Line] != "" { // Dockerfile reference, "RUN --mount=type=cache"
+			// Dockerfile reference, "RUN --mount=type=cache"
+			if dir := cacheTarget(flag); dir != "" && seeds[i.Line] != "" {
 				flag += ",from=" + seeds[i.Line] + ",source=" + dir
 			}
 			return flag

@@ -17,7 +17,8 @@ var ErrIncomplete = i18n.Errorf("essential programs are missing")
 
 // Essential lists programs of the essential packages of Debian. Without them, dpkg and the scripts of packages fail.
 var Essential = []string{
-	"bash", "diff", "dpkg", "dpkg-deb", "find", "grep", "gzip", "ldconfig", "rm", "sed", "sh", "start-stop-daemon", "tar",
+	"bash", "diff", "dpkg", "dpkg-deb", "find", "grep", "gzip",
+	"ldconfig", "rm", "sed", "sh", "start-stop-daemon", "tar",
 }
 
 // programFolders are the folders in which packages have their programs.

@@ -18,8 +18,10 @@ var tops = []string{"bin", "sbin", "lib", "lib32", "lib64", "libx32"}
 
 // shared lists files in /etc that programs need and that contain no secrets, on any distribution.
 var shared = []string{
-	"alternatives", "bash.bashrc", "crypto-policies", "ld.so.cache", "ld.so.conf", "ld.so.conf.d", "localtime", "mime.types", "nsswitch.conf", "os-release",
-	"pki/ca-trust/extracted", "pki/tls/certs", "pki/tls/openssl.cnf", "profile", "protocols", "services", "ssl/certs", "ssl/openssl.cnf", "timezone",
+	"alternatives", "bash.bashrc", "crypto-policies", "ld.so.cache", "ld.so.conf",
+	"ld.so.conf.d", "localtime", "mime.types", "nsswitch.conf", "os-release",
+	"pki/ca-trust/extracted", "pki/tls/certs", "pki/tls/openssl.cnf", "profile",
+	"protocols", "services", "ssl/certs", "ssl/openssl.cnf", "timezone",
 }
 
 // Lent returns the folders that must be mounted read-only for an image of WriteFrame: usr, and those that older

@@ -33,9 +33,14 @@ func TestAFrame(t *testing.T) {
 	}
 	names, content := unpack(t, &b)
 	for name, want := range map[string]string{
-		"bin": "-> usr/bin", "lib64": "", "tmp": "", "etc/alternatives/do": "-> /usr/bin/tool", "etc/ssl/certs/one.pem": "a certificate",
-		"etc/os-release": "ID=other\n", "etc/passwd": "root:x:0:0:root:/root:/bin/sh\nnobody:x:65534:65534::/:/bin/false\n",
-		"etc/shadow": "root:*:19000:0:99999:7:::\nnobody:*:19000:0:99999:7:::\n",
+		"bin":                   "-> usr/bin",
+		"lib64":                 "",
+		"tmp":                   "",
+		"etc/alternatives/do":   "-> /usr/bin/tool",
+		"etc/ssl/certs/one.pem": "a certificate",
+		"etc/os-release":        "ID=other\n",
+		"etc/passwd":            "root:x:0:0:root:/root:/bin/sh\nnobody:x:65534:65534::/:/bin/false\n",
+		"etc/shadow":            "root:*:19000:0:99999:7:::\nnobody:*:19000:0:99999:7:::\n",
 	} {
 		if !slices.Contains(names, name) || content[name] != want {
 			t.Errorf("%s holds %q, want %q", name, content[name], want)

@@ -45,7 +45,13 @@ type diversion struct{ to, by string }
 
 // Open reads the installed packages below a root folder; "/" for this host.
 func Open(root string) (*Host, error) {
-	h := &Host{root: root, packages: map[string]*pkg{}, provides: map[string][]string{}, diverted: map[string]diversion{}, mergedUsr: merged(root)}
+	h := &Host{
+		root:      root,
+		packages:  map[string]*pkg{},
+		provides:  map[string][]string{},
+		diverted:  map[string]diversion{},
+		mergedUsr: merged(root),
+	}
 	paragraphs, err := readStatus(root)
 	if err != nil {
 		return nil, err
@@ -149,7 +155,8 @@ func (h *Host) find(names ...string) (found *pkg, ok bool) {
 
 // Minimal lists additional packages for machines: programs that recipes expect on any Debian server.
 var Minimal = []string{
-	"apt", "bash", "bzip2", "ca-certificates", "curl", "iproute2", "iputils-ping", "less", "netbase", "procps", "sudo", "tzdata", "wget", "xz-utils",
+	"apt", "bash", "bzip2", "ca-certificates", "curl", "iproute2", "iputils-ping",
+	"less", "netbase", "procps", "sudo", "tzdata", "wget", "xz-utils",
 }
 
 // Closure returns the essential and the named packages with all dependencies, sorted. missing lists named packages

@@ -46,7 +46,8 @@ Package: doc
 Status: install ok installed
 `)
 	write("var/lib/dpkg/info/base.list", "/.\n/bin\n/bin/sh\n/usr\n/usr/share/doc/base\n/etc/base.conf\n")
-	write("var/lib/dpkg/info/tool:amd64.list", "/.\n/usr/bin/tool\n/usr/lib/tmpfiles.d/tool.conf\n/usr/share/doc/tool\n/bin/sh\n")
+	write("var/lib/dpkg/info/tool:amd64.list",
+		"/.\n/usr/bin/tool\n/usr/lib/tmpfiles.d/tool.conf\n/usr/share/doc/tool\n/bin/sh\n")
 	write("var/lib/dpkg/info/doc.list", "/.\n/usr/share/doc/doc\n")
 	write("var/lib/dpkg/diversions", "/bin/sh\n/bin/sh.tool\nbase\n")
 	write("var/lib/dpkg/alternatives/do", "auto\n/usr/bin/do\ndo.1\n/usr/share/man/do.1\n\n/usr/bin/tool\n10\n\n")
@@ -63,9 +64,14 @@ Status: install ok installed
 	write("etc/base.conf", "a=b")
 	write(publicMirrors, "deb http://everybody.example/debian bookworm main\n")
 	write("etc/apt/sources.list", "deb http://ann:secret@mirror.example/debian bookworm main\n")
-	write("etc/passwd", "root:x:0:0:root:/root:/bin/sh\nann:x:1000:1000:Ann:/home/ann:/bin/sh\nnobody:x:65534:65534::/:/bin/false\n")
+	write("etc/passwd",
+		"root:x:0:0:root:/root:/bin/sh\nann:x:1000:1000:Ann:/home/ann:/bin/sh\nnobody:x:65534:65534::/:/bin/false\n")
 	write("etc/group", "root:x:0:ann\npeople:x:1000:\n")
-	for name, to := range map[string]string{"bin": "usr/bin", "usr/bin/do": "/etc/alternatives/do", "etc/alternatives/do": "/usr/bin/tool"} {
+	for name, to := range map[string]string{
+		"bin":                 "usr/bin",
+		"usr/bin/do":          "/etc/alternatives/do",
+		"etc/alternatives/do": "/usr/bin/tool",
+	} {
 		if err := os.MkdirAll(filepath.Join(root, path.Dir(name)), 0o755); err != nil {
 			t.Fatal(err)
 		}
@@ -121,10 +127,18 @@ func TestAnArchiveHoldsWhatIsNeeded(t *testing.T) {
 	}
 	names, content := unpack(t, bytes.NewReader(b.Bytes()))
 	for name, want := range map[string]string{
-		"bin": "-> usr/bin", "usr/bin/sh": "base's shell", "usr/bin/sh.tool": "tool's shell", "usr/bin/tool": "a tool",
-		"usr/bin/do": "-> /etc/alternatives/do", "etc/alternatives/do": "-> /usr/bin/tool", "etc/base.conf": "a=b",
-		"etc/passwd": "root:x:0:0:root:/root:/bin/sh\nnobody:x:65534:65534::/:/bin/false\n", "etc/group": "root:x:0:\n",
-		"var/lock": "-> /run/lock", "root/.profile": "umask 022\n", "var/lib/apt/lists/everybody.example_debian_dists_bookworm_InRelease": "known",
+		"bin":                 "-> usr/bin",
+		"usr/bin/sh":          "base's shell",
+		"usr/bin/sh.tool":     "tool's shell",
+		"usr/bin/tool":        "a tool",
+		"usr/bin/do":          "-> /etc/alternatives/do",
+		"etc/alternatives/do": "-> /usr/bin/tool",
+		"etc/base.conf":       "a=b",
+		"etc/passwd":          "root:x:0:0:root:/root:/bin/sh\nnobody:x:65534:65534::/:/bin/false\n",
+		"etc/group":           "root:x:0:\n",
+		"var/lock":            "-> /run/lock",
+		"root/.profile":       "umask 022\n",
+		"var/lib/apt/lists/everybody.example_debian_dists_bookworm_InRelease": "known",
 		"etc/pam.d/common-auth": "auth\trequired\tpam_unix.so\n",
 		"etc/shadow":            "root:*:19000:0:99999:7:::\nnobody:*:19000:0:99999:7:::\n",
 	} {
@@ -135,7 +149,8 @@ func TestAnArchiveHoldsWhatIsNeeded(t *testing.T) {
 	if got := content["etc/apt/sources.list"]; got != "deb http://everybody.example/debian bookworm main\n" {
 		t.Errorf("packages would come from %q", got)
 	}
-	if !slices.Contains(names, "run/lock") || !slices.Contains(names, "run/tool") || slices.Contains(names, "run/stranger") {
+	if !slices.Contains(names, "run/lock") || !slices.Contains(names, "run/tool") ||
+		slices.Contains(names, "run/stranger") {
 		t.Errorf("the folders of a system that has booted: %q", names)
 	}
 	if slices.Contains(names, "var/lib/apt/lists/mirror.example_debian_dists_bookworm_InRelease") {
@@ -147,11 +162,13 @@ func TestAnArchiveHoldsWhatIsNeeded(t *testing.T) {
 	if slices.Index(names, "bin") > slices.Index(names, "usr/bin/sh") {
 		t.Error("links of the merged usr come late")
 	}
-	if !strings.Contains(content["var/lib/dpkg/status"], "Package: tool") || strings.Contains(content["var/lib/dpkg/status"], "Package: doc") {
+	if !strings.Contains(content["var/lib/dpkg/status"], "Package: tool") ||
+		strings.Contains(content["var/lib/dpkg/status"], "Package: doc") {
 		t.Errorf("dpkg would believe %q", content["var/lib/dpkg/status"])
 	}
 	var again bytes.Buffer
-	if _, err := h.Write(t.Context(), &again, packages, Options{}); err != nil || !bytes.Equal(b.Bytes(), again.Bytes()) {
+	if _, err := h.Write(t.Context(), &again, packages, Options{}); err != nil ||
+		!bytes.Equal(b.Bytes(), again.Bytes()) {
 		t.Errorf("the second archive differs (%v)", err)
 	}
 }

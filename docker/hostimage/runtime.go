@@ -51,7 +51,8 @@ func RuntimeFolders(text string) []Folder {
 	}
 	flush()
 	return slices.DeleteFunc(list, func(f Folder) bool {
-		plain := filepath.Clean(f.Path) == f.Path && !strings.ContainsAny(f.Path, "%'\\$`") && !strings.ContainsAny(f.User+f.Group, "%'\\$` ")
+		plain := filepath.Clean(f.Path) == f.Path && !strings.ContainsAny(f.Path, "%'\\$`") &&
+			!strings.ContainsAny(f.User+f.Group, "%'\\$` ")
 		return !plain || !strings.HasPrefix(f.Path, "/run/") && !strings.HasPrefix(f.Path, "/var/")
 	})
 }
@@ -66,16 +67,22 @@ func folderOf(path, mode, user, group string) Folder {
 }
 
 // RuntimeFiles are the patterns of the files whose content RuntimeFolders parses.
-var RuntimeFiles = []string{"/usr/lib/tmpfiles.d/*.conf", "/usr/lib/systemd/system/*.service", "/lib/systemd/system/*.service"}
+var RuntimeFiles = []string{
+	"/usr/lib/tmpfiles.d/*.conf",
+	"/usr/lib/systemd/system/*.service",
+	"/lib/systemd/system/*.service",
+}
 
 // runtime writes the folders that the packages in the archive need.
 func (a *archive) runtime() error {
 	var text strings.Builder
 	for _, name := range slices.Sorted(maps.Keys(a.done)) {
-		if !slices.ContainsFunc(RuntimeFiles, func(pattern string) bool { is, _ := path.Match(pattern, "/"+name); return is }) {
+		if !slices.ContainsFunc(RuntimeFiles,
+			func(pattern string) bool { is, _ := path.Match(pattern, "/"+name); return is }) {
 			continue
 		}
-		if part, err := os.ReadFile(filepath.Join(a.host.root, name)); err == nil { // a link to /dev/null disables a file
+		// a link to /dev/null disables a file
+		if part, err := os.ReadFile(filepath.Join(a.host.root, name)); err == nil {
 			text.Write(append(part, '\n'))
 		}
 	}
@@ -87,7 +94,11 @@ func (a *archive) runtime() error {
 		if err := a.parents(name); err != nil {
 			return err
 		}
-		if err := a.owned(tar.Header{Typeflag: tar.TypeDir, Name: name + "/", Mode: f.Mode}, f.User, f.Group); err != nil {
+		if err := a.owned(tar.Header{
+			Typeflag: tar.TypeDir,
+			Name:     name + "/",
+			Mode:     f.Mode,
+		}, f.User, f.Group); err != nil {
 			return err
 		}
 	}
@@ -107,7 +118,9 @@ func (a *archive) installed() error {
 			return err
 		}
 	}
-	for _, f := range [][2]string{{"root/.profile", "dot.profile"}, {"root/.bashrc", "dot.bashrc"}, {"etc/motd", "motd"}} {
+	for _, f := range [][2]string{{
+		"root/.profile", "dot.profile",
+	}, {"root/.bashrc", "dot.bashrc"}, {"etc/motd", "motd"}} {
 		text, err := os.ReadFile(filepath.Join(a.host.root, "usr/share/base-files", f[1]))
 		if err == nil {
 			err = a.text(f[0], string(text), 0o644)

@@ -224,7 +224,10 @@ func (a *archive) records(packages []string) error {
 func (a *archive) infos(p *pkg) []string {
 	const dir = "var/lib/dpkg/info/"
 	var list []string
-	for _, kind := range []string{"list", "md5sums", "conffiles", "preinst", "postinst", "prerm", "postrm", "triggers", "shlibs", "symbols", "config", "templates"} {
+	for _, kind := range []string{
+		"list", "md5sums", "conffiles", "preinst", "postinst", "prerm",
+		"postrm", "triggers", "shlibs", "symbols", "config", "templates",
+	} {
 		for _, name := range []string{p.multi, p.name} {
 			file := dir + name + "." + kind
 			if _, err := os.Lstat(filepath.Join(a.host.root, file)); err == nil && !a.done[file] {

@@ -88,5 +88,6 @@ func (h *Host) Finished(packages []string) error {
 	if list == nil {
 		return nil
 	}
-	return i18n.Errorf("%w: %s; wait until apt has ended, or run dpkg --configure -a", ErrUnfinished, strings.Join(list, ", "))
+	return i18n.Errorf("%w: %s; wait until apt has ended, or run dpkg --configure -a",
+		ErrUnfinished, strings.Join(list, ", "))
 }

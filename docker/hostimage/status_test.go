@@ -18,7 +18,8 @@ func hostWith(t *testing.T, file, name, status string) *Host {
 	dir := filepath.Join(root, "var/lib/dpkg")
 	text, err := os.ReadFile(filepath.Join(dir, "status"))
 	changed := regexp.MustCompile(`(?s)(Package: `+name+`\n.*?Status: )[^\n]*`).ReplaceAll(text, []byte("${1}"+status))
-	err = errors.Join(err, os.Mkdir(filepath.Join(dir, "updates"), 0o755), os.WriteFile(filepath.Join(dir, file), changed, 0o644))
+	err = errors.Join(err, os.Mkdir(filepath.Join(dir, "updates"), 0o755),
+		os.WriteFile(filepath.Join(dir, file), changed, 0o644))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -59,7 +60,8 @@ func TestHalfInstalledPackagesAreRefused(t *testing.T) {
 		h := hostWith(t, c.file, c.name, c.status)
 		packages, _ := h.Closure()
 		_, err := h.Write(t.Context(), io.Discard, packages, Options{})
-		if c.want == "" && err != nil || c.want != "" && (!errors.Is(err, ErrUnfinished) || !strings.Contains(err.Error(), c.want)) {
+		if c.want == "" && err != nil ||
+			c.want != "" && (!errors.Is(err, ErrUnfinished) || !strings.Contains(err.Error(), c.want)) {
 			t.Errorf("%s in %s is %s: %v", c.name, c.file, c.status, err)
 		}
 	}

@@ -107,7 +107,10 @@ func (a *archive) fill(ctx context.Context, packages []string) error {
 
 // skeleton writes the links of a merged usr and the folders that belong to no package.
 func (a *archive) skeleton() error {
-	for _, dir := range []string{"usr", "etc", "var", "var/lib", "var/lib/dpkg", "var/lib/dpkg/info", "run", "dev", "proc", "sys", "root", "home", "opt", "srv", "mnt"} {
+	for _, dir := range []string{
+		"usr", "etc", "var", "var/lib", "var/lib/dpkg", "var/lib/dpkg/info",
+		"run", "dev", "proc", "sys", "root", "home", "opt", "srv", "mnt",
+	} {
 		if err := a.folder(dir, 0o755); err != nil {
 			return err
 		}
@@ -142,7 +145,13 @@ func (a *archive) link(name, to string) error {
 		return nil
 	}
 	a.done[name] = true
-	return a.tar.WriteHeader(&tar.Header{Typeflag: tar.TypeSymlink, Name: name, Linkname: to, Mode: 0o777, ModTime: made})
+	return a.tar.WriteHeader(&tar.Header{
+		Typeflag: tar.TypeSymlink,
+		Name:     name,
+		Linkname: to,
+		Mode:     0o777,
+		ModTime:  made,
+	})
 }
 
 func (a *archive) text(name, text string, mode int64) error {
@@ -150,7 +159,13 @@ func (a *archive) text(name, text string, mode int64) error {
 		return nil
 	}
 	a.done[name] = true
-	if err := a.tar.WriteHeader(&tar.Header{Typeflag: tar.TypeReg, Name: name, Size: int64(len(text)), Mode: mode, ModTime: made}); err != nil {
+	if err := a.tar.WriteHeader(&tar.Header{
+		Typeflag: tar.TypeReg,
+		Name:     name,
+		Size:     int64(len(text)),
+		Mode:     mode,
+		ModTime:  made,
+	}); err != nil {
 		return err
 	}
 	_, err := io.WriteString(a.tar, text)
@@ -158,7 +173,10 @@ func (a *archive) text(name, text string, mode int64) error {
 }
 
 // needless lists folders that recipes do not need.
-var needless = []string{"usr/share/doc/", "usr/share/man/", "usr/share/info/", "usr/share/locale/", "usr/share/lintian/", "usr/share/linda/"}
+var needless = []string{
+	"usr/share/doc/", "usr/share/man/", "usr/share/info/",
+	"usr/share/locale/", "usr/share/lintian/", "usr/share/linda/",
+}
 
 // pack writes the files of one package.
 func (a *archive) pack(name string) error {
@@ -167,7 +185,8 @@ func (a *archive) pack(name string) error {
 		return err
 	}
 	for _, file := range files {
-		spare := !a.options.Documents && slices.ContainsFunc(needless, func(dir string) bool { return strings.HasPrefix(file, dir) })
+		spare := !a.options.Documents &&
+			slices.ContainsFunc(needless, func(dir string) bool { return strings.HasPrefix(file, dir) })
 		if spare || a.done[file] {
 			continue
 		}

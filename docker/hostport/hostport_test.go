@@ -135,7 +135,11 @@ func TestProbe(t *testing.T) {
 }
 
 func TestPinnedPortMovesOnlyOnRequest(t *testing.T) {
-	h := Host{Pinned: true, Kept: kept(usual, 8001), Listens: func(p model.PublishedPort) bool { return p.Host == 8001 }}
+	h := Host{
+		Pinned:  true,
+		Kept:    kept(usual, 8001),
+		Listens: func(p model.PublishedPort) bool { return p.Host == 8001 },
+	}
 	for free, want := range map[bool]uint16{false: 0, true: 8000} {
 		if c := h.Choose([]Request{request(usual)}, func(Holder) bool { return free })[0]; c.Port != want {
 			t.Errorf("with free ports %t, it gets %d", free, c.Port)

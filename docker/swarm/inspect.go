@@ -65,7 +65,10 @@ func (h *Handler) Facts(ctx context.Context, spec target.Spec) (facts cluster.Fa
 		for _, p := range slices.Compact(slices.SortedFunc(
 			slices.Values(task.Status.PortStatus.Ports), swarm.PortConfig.Compare)) { // IPv6 repeats them
 			facts.Endpoints = append(facts.Endpoints, cluster.Endpoint{
-				Host: addressOf(n), Port: int(p.PublishedPort), Machine: int(p.TargetPort), Protocol: string(p.Protocol),
+				Host:     addressOf(n),
+				Port:     int(p.PublishedPort),
+				Machine:  int(p.TargetPort),
+				Protocol: string(p.Protocol),
 			})
 		}
 		return nil
@@ -118,7 +121,8 @@ func (h *Handler) Shell(ctx context.Context, spec target.Spec, t cluster.Termina
 		}
 		c, err := s.engineOf(limited, n)
 		if err == nil {
-			exit, err = c.engine.Shell(ctx, valueOf(task.Status.ContainerStatus).ContainerID, docker.Terminal(t), command)
+			exit, err = c.engine.Shell(ctx,
+				valueOf(task.Status.ContainerStatus).ContainerID, docker.Terminal(t), command)
 		}
 		return err
 	})

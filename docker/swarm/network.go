@@ -79,7 +79,8 @@ func (s session) reviewNetwork(ctx context.Context, inv inventory, machines int,
 		}
 		slices.SortFunc(others.Items, func(a, b network.Summary) int { return strings.Compare(a.Name, b.Name) })
 		for _, n := range others.Items {
-			if slices.ContainsFunc(n.IPAM.Config, func(c network.IPAMConfig) bool { return c.Subnet.Overlaps(s.subnet) }) {
+			if slices.ContainsFunc(n.IPAM.Config,
+				func(c network.IPAMConfig) bool { return c.Subnet.Overlaps(s.subnet) }) {
 				r.Blockers = append(r.Blockers,
 					i18n.Textf("%s overlaps with the network %s; change %s", s.subnet, n.Name, keySubnet))
 			}

@@ -65,16 +65,22 @@ const withVolume = "machine.volumes = data:/data"
 
 func TestMachinesTakeFromTheirNodes(t *testing.T) {
 	for lines, places := range map[string][]string{
-		"engine.memory = 600m": {"placed on a", "placed on b", "424 MiB left for engine.memory = 600 MiB; c is drained"},
-		"engine.cpus = 1":      {"placed on a", "placed on b", "a has none left for engine.cpus = 1"},
-		withVolume:             {"placed on a", "placed on b", "placed on a"},
+		"engine.memory = 600m": {
+			"placed on a", "placed on b", "424 MiB left for engine.memory = 600 MiB; c is drained",
+		},
+		"engine.cpus = 1": {"placed on a", "placed on b", "a has none left for engine.cpus = 1"},
+		withVolume:        {"placed on a", "placed on b", "placed on a"},
 
-		"engine.constraint = node.labels.disk == SSD":                    {"placed on b"},
-		"engine.constraint = node.ip != 10.0.0.0/16":                     {"placed on b"},
-		"engine.constraint = node.role==worker, node.labels.disk != ssd": {"a does not meet node.role==worker; b does not"},
-		"swarm.publish = host;machine.ports = 80:80":                     {"placed on a", "placed on b", "80/tcp to /vm0"},
-		"swarm.publish = host;machine.ports = 0:80":                      {"placed on a", "placed on a"},
-		withVolume + ";swarm.volume.driver = ceph":                       {"a lacks the volume driver ceph"},
+		"engine.constraint = node.labels.disk == SSD": {"placed on b"},
+		"engine.constraint = node.ip != 10.0.0.0/16":  {"placed on b"},
+		"engine.constraint = node.role==worker, node.labels.disk != ssd": {
+			"a does not meet node.role==worker; b does not",
+		},
+		"swarm.publish = host;machine.ports = 80:80": {
+			"placed on a", "placed on b", "80/tcp to /vm0",
+		},
+		"swarm.publish = host;machine.ports = 0:80": {"placed on a", "placed on a"},
+		withVolume + ";swarm.volume.driver = ceph":  {"a lacks the volume driver ceph"},
 	} {
 		inv := newInventory(threeNodes(), nil, nil, nil)
 		for i, want := range places {
@@ -101,7 +107,11 @@ func TestARecordOfFormat1BindsItsMachine(t *testing.T) {
 		"b": "placed on b", "c": "on the node c, which is drained", "d": "on the node d, which has left the swarm",
 	} {
 		var record swarm.Config
-		record.Spec.Labels = map[string]string{"rbc.node": "id-" + node, "rbc.node-name": node, "rbc.volume-format": "1"}
+		record.Spec.Labels = map[string]string{
+			"rbc.node":          "id-" + node,
+			"rbc.node-name":     node,
+			"rbc.volume-format": "1",
+		}
 		inv := newInventory(threeNodes(), nil, nil, map[string]swarm.Config{"shop-db-data-44cbfaf3": record})
 		wantPlace(t, inv, machineWith(t, "/db", withVolume), want)
 		record.Spec.Labels["rbc.volume-format"] = "2"

@@ -25,14 +25,16 @@ func TestServiceOfAnImage(t *testing.T) {
 		"engine.program.label.team = shop", "engine.program.label."+target.LabelScope+" = /other")
 	task := s.serviceSpec("net", "secret", "node").TaskTemplate
 	c := task.ContainerSpec
-	if c.Image != "web:1" || len(c.Command) != 1 || c.Hostname != "web" || c.Labels["team"] != "shop" || !s.owns(task) ||
+	if c.Image != "web:1" || len(c.Command) != 1 || c.Hostname != "web" ||
+		c.Labels["team"] != "shop" || !s.owns(task) ||
 		!slices.Contains(c.Env, "ROBOCONF_INIT_LOCKS="+lockFolder) {
 		t.Errorf("the container is %+v", c)
 	}
 	if got := task.Networks[0].Aliases; !slices.Equal(got, []string{"web", "www"}) {
 		t.Errorf("its names are %q", got)
 	}
-	if i := s.installerSpec(); installerOf(task) != i.Name || installerOf(i.TaskTemplate) != "" || i.Mode.Global == nil {
+	if i := s.installerSpec(); installerOf(task) != i.Name ||
+		installerOf(i.TaskTemplate) != "" || i.Mode.Global == nil {
 		t.Errorf("it mounts %+v, and the installer is %+v", c.Mounts, i)
 	}
 }
@@ -53,7 +55,9 @@ func TestAnotherAgentIsAnotherInstallerButNoDrift(t *testing.T) {
 		t.Errorf("the differences are %v", d)
 	}
 	idle := idleInstallers([]swarm.Service{
-		{Spec: old.installerSpec()}, {Spec: now.installerSpec()}, {Spec: imageMachine(t, "/db").serviceSpec("", "", "")},
+		{Spec: old.installerSpec()},
+		{Spec: now.installerSpec()},
+		{Spec: imageMachine(t, "/db").serviceSpec("", "", "")},
 	})
 	if len(idle) != 1 || idle[0].Spec.Name != now.installerName() {
 		t.Errorf("idle are %v", idle)

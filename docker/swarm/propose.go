@@ -26,7 +26,8 @@ func (h *Handler) Propose(ctx context.Context, answers target.Answers) (p target
 	}
 	spec := target.Spec{Properties: map[string]string{keyEndpoint: endpoint.Value}}
 	if h.Check(spec.Properties) != nil {
-		return p, i18n.Errorf("the address of an engine starts with unix://, tcp:// or ssh://, unlike %q", endpoint.Value)
+		return p, i18n.Errorf("the address of an engine starts with unix://, tcp:// or ssh://, unlike %q",
+			endpoint.Value)
 	}
 	err = h.call(ctx, "read the swarm", spec, func(_ context.Context, s session) error {
 		return proposeManager(&p, endpoint.Value, answers[target.TopicManager], s.node)
@@ -38,7 +39,9 @@ func (h *Handler) Propose(ctx context.Context, answers target.Answers) (p target
 	publish := strings.ToLower(cmp.Or(answers[target.TopicPublish], publishNone))
 	p.Questions = append(p.Questions, target.Question{Topic: target.TopicImage, Value: image, Optional: true},
 		target.Question{
-			Topic: target.TopicPublish, Value: publish, Choices: []target.Choice{{Value: publishNone}, {Value: publishHost}},
+			Topic:   target.TopicPublish,
+			Value:   publish,
+			Choices: []target.Choice{{Value: publishNone}, {Value: publishHost}},
 		})
 	if publish != publishNone && publish != publishHost {
 		return p, i18n.Errorf("write %s or %s, not %q", publishNone, publishHost, publish)

@@ -28,7 +28,8 @@ func (h *Handler) Review(ctx context.Context, specs []target.Spec) (r cluster.Re
 		}
 		if err := h.call(ctx, op, spec, func(_ context.Context, s session) error {
 			if machines = append(machines, s); s.node.Cluster.ID != machines[0].node.Cluster.ID {
-				return refuse(target.Invalid, "it is in another swarm than %s, and would not reach it", specs[0].Key.Scope)
+				return refuse(target.Invalid, "it is in another swarm than %s, and would not reach it",
+					specs[0].Key.Scope)
 			}
 			return nil
 		}); err != nil {
@@ -70,7 +71,8 @@ func reviewMachines(ctx context.Context, inv inventory, machines []session, r *c
 	choices, images := map[target.Key]int{}, map[string]bool{}
 	for _, s := range machines {
 		choices[s.spec.Key] = inv.choices(s.settings)
-		r.Notes = append(r.Notes, i18n.Textf("%s becomes the service %s, with a secret of that name", s.spec.Key.Scope, s.name()))
+		r.Notes = append(r.Notes,
+			i18n.Textf("%s becomes the service %s, with a secret of that name", s.spec.Key.Scope, s.name()))
 		r.Notes = append(r.Notes, s.portNotes()...)
 		if use := s.Image + " " + strings.Join(s.constraints, ","); !images[use] {
 			images[use] = true
@@ -80,7 +82,8 @@ func reviewMachines(ctx context.Context, inv inventory, machines []session, r *c
 			images[s.installerName()] = true
 			installer := s
 			installer.Image, installer.Program = s.Program.Installer.Image, nil
-			r.Notes = append(r.Notes, i18n.Textf("a global service of the image %s brings the agent to the nodes", installer.Image))
+			r.Notes = append(r.Notes,
+				i18n.Textf("a global service of the image %s brings the agent to the nodes", installer.Image))
 			installer.reviewImage(ctx, inv, r)
 		}
 	}
@@ -180,7 +183,8 @@ func (s session) reviewImage(ctx context.Context, inv inventory, r *cluster.Revi
 	}
 	const pull, fix = "the image %s cannot be pulled (%s), and ", "; push it to a registry, or load it there"
 	if certain && lacking != nil {
-		r.Blockers = append(r.Blockers, i18n.Textf(pull+"is missing on %s"+fix, s.Image, cause, strings.Join(lacking, ", ")))
+		r.Blockers = append(r.Blockers,
+			i18n.Textf(pull+"is missing on %s"+fix, s.Image, cause, strings.Join(lacking, ", ")))
 	} else if doubtful := strings.Join(append(lacking, unknown...), ", "); doubtful != "" {
 		r.Notes = append(r.Notes, i18n.Textf("warning: "+pull+"may be missing on %s"+fix, s.Image, cause, doubtful))
 	}

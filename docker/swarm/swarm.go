@@ -120,7 +120,9 @@ type session struct {
 const callTimeout = time.Minute
 
 // call runs an operation, and classifies its error.
-func (h *Handler) call(ctx context.Context, op i18n.Text, s target.Spec, do func(context.Context, session) error) error {
+func (h *Handler) call(
+	ctx context.Context, op i18n.Text, s target.Spec, do func(context.Context, session) error,
+) error {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	with, _ := read(s) // a wrong property must not prevent a removal

@@ -30,9 +30,13 @@ func TestWrongPropertiesAreRefused(t *testing.T) {
 
 func TestOnlyAManagerNodeIsAccepted(t *testing.T) {
 	for want, node := range map[string]swarm.Info{
-		"docker swarm init":    {LocalNodeState: swarm.LocalNodeStateInactive},
-		"docker swarm unlock":  {LocalNodeState: swarm.LocalNodeStateLocked},
-		"not ready: no leader": {LocalNodeState: swarm.LocalNodeStateActive, ControlAvailable: true, Error: "no leader"},
+		"docker swarm init":   {LocalNodeState: swarm.LocalNodeStateInactive},
+		"docker swarm unlock": {LocalNodeState: swarm.LocalNodeStateLocked},
+		"not ready: no leader": {
+			LocalNodeState:   swarm.LocalNodeStateActive,
+			ControlAvailable: true,
+			Error:            "no leader",
+		},
 	} {
 		if err := checkManager("unix:///s", node, ""); err == nil || !strings.Contains(reason(err), want) {
 			t.Errorf("%+v: %v, want %q", node, err, want)
@@ -119,7 +123,8 @@ func TestTheEngineOfAnotherNode(t *testing.T) {
 		t.Errorf("the engine of b is %s", got)
 	}
 	s := session{&connection{}, with, New(docker.HostDiscovery())}
-	if _, err := s.engineOf(t.Context(), nodes[2]); err == nil || !strings.Contains(reason(err), "set swarm.node.c = ") {
+	if _, err := s.engineOf(t.Context(), nodes[2]); err == nil ||
+		!strings.Contains(reason(err), "set swarm.node.c = ") {
 		t.Errorf("the error does not say what to set: %v", err)
 	}
 }

@@ -73,7 +73,8 @@ func validate(m ocispec.Manifest) error {
 func lacking(m ocispec.Manifest, shared int) []ocispec.Descriptor {
 	list := []ocispec.Descriptor{m.Config}
 	for n, d := range m.Layers {
-		if n >= shared && !slices.ContainsFunc(list, func(other ocispec.Descriptor) bool { return other.Digest == d.Digest }) {
+		if n >= shared &&
+			!slices.ContainsFunc(list, func(other ocispec.Descriptor) bool { return other.Digest == d.Digest }) {
 			list = append(list, d)
 		}
 	}

@@ -85,7 +85,8 @@ func TestCutStreamNamesNoImage(t *testing.T) {
 	stream := send(t, 0, "BASE", "CODE")
 	for cut := range len(stream) {
 		archive, err := receive(stream[:cut], 0)
-		if named := strings.Contains(archive, "ours:1"); named != (err == nil) || named && !strings.Contains(archive, "CODE") {
+		if named := strings.Contains(archive, "ours:1"); named != (err == nil) ||
+			named && !strings.Contains(archive, "CODE") {
 			t.Fatalf("cut at %d: named %t, %v", cut, named, err)
 		}
 	}

@@ -63,7 +63,9 @@ func (r received) String() string { return fmt.Sprintf("%s %+v", r.Type, r.Body)
 
 func newBoss(t testing.TB) *fakeManager {
 	t.Helper()
-	server, err := broker.Open(broker.Config{Users: []broker.User{{Name: "u", Password: "p", Configure: ".*", Write: ".*", Read: ".*"}}})
+	server, err := broker.Open(broker.Config{
+		Users: []broker.User{{Name: "u", Password: "p", Configure: ".*", Write: ".*", Read: ".*"}},
+	})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -74,7 +76,9 @@ func newBoss(t testing.TB) *fakeManager {
 	served := make(chan error, 1)
 	go func() { served <- server.Serve(l) }()
 	b := &fakeManager{
-		t: t, settings: bus.Settings{Addresses: []string{l.Addr().String()}, User: "u", Password: "p"}, ids: message.NewIDs(t.Name(), 0),
+		t:        t,
+		settings: bus.Settings{Addresses: []string{l.Addr().String()}, User: "u", Password: "p"},
+		ids:      message.NewIDs(t.Name(), 0),
 	}
 	if b.bus, err = amqp.Opener(amqp.Config{Settings: b.settings})(bus.Identity{}, b); err != nil {
 		t.Fatal(err)
@@ -119,7 +123,9 @@ func (b *fakeManager) send(body message.Body) string {
 }
 
 // wait returns the first message after a revision that a test is looking for, and its revision.
-func (b *fakeManager) wait(what string, from wait.Revision, is func(*message.Envelope) bool) (*message.Envelope, wait.Revision) {
+func (b *fakeManager) wait(
+	what string, from wait.Revision, is func(*message.Envelope) bool,
+) (*message.Envelope, wait.Revision) {
 	b.t.Helper()
 	found, at := b.got.For(b.t, from, what, func(r received) bool { return is(r.Envelope) })
 	return found.Envelope, at
@@ -151,7 +157,13 @@ func world() *message.ModelSet {
 // inline returns a file that travels in its request.
 func inline(name, content string) message.File {
 	sum := sha256.Sum256([]byte(content))
-	return message.File{Name: name, SHA256: hex.EncodeToString(sum[:]), Size: int64(len(content)), Mode: "0755", Data: []byte(content)}
+	return message.File{
+		Name:   name,
+		SHA256: hex.EncodeToString(sum[:]),
+		Size:   int64(len(content)),
+		Mode:   "0755",
+		Data:   []byte(content),
+	}
 }
 
 // agent is a process of the program.
@@ -179,7 +191,11 @@ func (b *fakeManager) folder(extra map[string]string) string {
 func (b *fakeManager) start(dir string, environ ...string) *agent {
 	t := b.t
 	t.Helper()
-	a := &agent{t: t, cmd: exec.CommandContext(t.Context(), e2e.Program(t, "roboconf-agent")), exited: make(chan struct{})}
+	a := &agent{
+		t:      t,
+		cmd:    exec.CommandContext(t.Context(), e2e.Program(t, "roboconf-agent")),
+		exited: make(chan struct{}),
+	}
 	a.cmd.Env = append([]string{
 		"PATH=/usr/bin:/bin", "ROBOCONF_AGENT_PARAMETERS=file://" + filepath.Join(dir, "told"),
 		"ROBOCONF_AGENT_DATA=" + filepath.Join(dir, "data"), "ROBOCONF_AGENT_IP_ADDRESS_OF_THE_AGENT=127.0.0.9",
@@ -282,8 +298,8 @@ func TestHangup(t *testing.T) {
 	}
 }
 
-// LC-104, MS-60, messaging.md 19.4: an agent that is killed at any moment, again and again, handles every request, and runs no recipe
-// of it twice.
+// LC-104, MS-60, messaging.md 19.4: an agent that is killed at any moment, again and again, handles every request, and
+// runs no recipe of it twice.
 func TestKilledAgainAndAgain(t *testing.T) {
 	t.Parallel()
 	chance := seed.Rand(t)
@@ -307,7 +323,8 @@ func TestKilledAgainAndAgain(t *testing.T) {
 				status = lifecycle.NotDeployed
 			}
 			ids = append(ids, b.send(&message.InstanceRequest{Path: path, Status: status, Files: []message.File{
-				inline("scripts/deploy.sh", line), inline("scripts/start.sh", line), inline("scripts/stop.sh", line), inline("scripts/undeploy.sh", line),
+				inline("scripts/deploy.sh", line), inline("scripts/start.sh", line),
+				inline("scripts/stop.sh", line), inline("scripts/undeploy.sh", line),
 			}}))
 		}
 		pause(time.Duration(chance.IntN(120)) * time.Millisecond)
@@ -327,14 +344,16 @@ func TestKilledAgainAndAgain(t *testing.T) {
 		}
 	}
 	t.Logf("%d requests, %d recipes ran, %d requests were interrupted", len(ids), len(ran), interrupted)
-	b.result(b.send(&message.InstanceRequest{Path: "/vm/s0", Status: lifecycle.NotDeployed})) // only the last process can answer: it listens
+	// only the last process can answer: it listens
+	b.result(b.send(&message.InstanceRequest{Path: "/vm/s0", Status: lifecycle.NotDeployed}))
 	if code := a.end(syscall.SIGTERM); code != 0 {
 		t.Errorf("code %d\n%s", code, a.err.String())
 	}
 }
 
-// LC-105: an agent that is told to end while it starts ends cleanly. Before the program itself runs, the signal is what ends the process, as
-// it does any other; then nothing of it may be on disk yet. (systemd.service, SuccessExitStatus, takes both for clean.)
+// LC-105: an agent that is told to end while it starts ends cleanly. Before the program itself runs, the signal is what
+// ends the process, as it does any other; then nothing of it may be on disk yet. (systemd.service, SuccessExitStatus,
+// takes both for clean.)
 func TestEndedWhileItStarts(t *testing.T) {
 	t.Parallel()
 	b := newBoss(t)
@@ -352,7 +371,8 @@ func TestEndedWhileItStarts(t *testing.T) {
 		codes[code]++
 		status := a.cmd.ProcessState.Sys().(syscall.WaitStatus)
 		_, err := os.Stat(filepath.Join(dir, "data"))
-		if early := status.Signaled() && status.Signal() == syscall.SIGTERM && errors.Is(err, fs.ErrNotExist); code != 0 && !early {
+		if early := status.Signaled() && status.Signal() == syscall.SIGTERM &&
+			errors.Is(err, fs.ErrNotExist); code != 0 && !early {
 			t.Errorf("%v, its folder: %v\n%s", a.cmd.ProcessState, err, a.err.String())
 		}
 	}
@@ -379,8 +399,8 @@ func lines(t *testing.T, path string) (list []string) {
 	return list
 }
 
-// The limits of the program: 12 MB on disk, and 12 MiB of memory when idle, with some room here. BenchmarkFirstHeartbeat
-// measures how quick it is.
+// The limits of the program: 12 MB on disk, and 12 MiB of memory when idle, with some room here.
+// BenchmarkFirstHeartbeat measures how quick it is.
 func TestSmallAndQuick(t *testing.T) {
 	t.Parallel()
 	info, err := os.Stat(e2e.Program(t, "roboconf-agent"))
@@ -439,7 +459,8 @@ func TestProbesStaySmall(t *testing.T) {
 	defer page.Close()
 	text := "[EVENT process e every 1s]\nCheck roboconf-agent THAT dead\n"
 	for k := range 2 {
-		text += fmt.Sprintf("[EVENT rest r%d every 1s]\nCheck %s THAT load > 5\n[EVENT prometheus p%[1]d every 1s]\nCheck %[2]s/metrics THAT load > 5\n", k, page.URL)
+		text += fmt.Sprintf("[EVENT rest r%d every 1s]\nCheck %s THAT load > 5\n[EVENT prometheus p%[1]d every 1s]\n"+
+			"Check %[2]s/metrics THAT load > 5\n", k, page.URL)
 	}
 	checks, err := json.Marshal(probe.Parse("VM", text, nil).Checks())
 	if err != nil {
@@ -452,7 +473,10 @@ func TestProbesStaySmall(t *testing.T) {
 	b.send(&message.ProbesSet{Path: "/vm", Files: []message.File{inline("VM"+message.ParsedProbes, string(checks))}})
 	var from wait.Revision
 	for range 40 {
-		_, from = b.wait("an event", from, func(m *message.Envelope) bool { _, ok := m.Body.(*message.ProbeEvent); return ok })
+		_, from = b.wait("an event", from, func(m *message.Envelope) bool {
+			_, ok := m.Body.(*message.ProbeEvent)
+			return ok
+		})
 	}
 	memory := resident(t, a.cmd.Process.Pid)
 	t.Logf("%d KiB of memory", memory)

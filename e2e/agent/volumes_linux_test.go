@@ -48,7 +48,8 @@ func TestVolumes(t *testing.T) {
 		if err := mount(t, device, "/srv/cut"); err != nil {
 			t.Fatal(err)
 		}
-		if got := shell(t, `ls -A /srv/cut; cat /srv/cut/a; grep -c "^$0 " /proc/self/mounts`, device); got != "a\nwhole\n1" {
+		if got := shell(t, `ls -A /srv/cut; cat /srv/cut/a; grep -c "^$0 " /proc/self/mounts`,
+			device); got != "a\nwhole\n1" {
 			t.Errorf("got %q", got)
 		}
 	})

@@ -31,7 +31,10 @@ import (
 func export(n int) *message.ImportAdd {
 	return &message.ImportAdd{
 		App: "app", Prefix: "Db", Path: "/db", Gen: 1, Seq: uint64(n) + 2,
-		Vars: []model.Variable{{Name: "Db.ip", Value: model.Text(fmt.Sprintf("10.0.%d.%d", n/250%250, n%250))}, {Name: "Db.port", Value: model.Text("3306")}},
+		Vars: []model.Variable{
+			{Name: "Db.ip", Value: model.Text(fmt.Sprintf("10.0.%d.%d", n/250%250, n%250))},
+			{Name: "Db.port", Value: model.Text("3306")},
+		},
 	}
 }
 
@@ -102,14 +105,21 @@ func bare(b *testing.B, s bus.Settings, exchange string) {
 	var took []time.Duration
 	for n := 0; b.Loop(); n++ {
 		e := &message.Envelope{
-			ID: ids.Next(), Time: time.Now(), Domain: "default", Body: export(n), From: message.From{Kind: message.FromManager, Epoch: "e", Seq: 1},
+			ID:     ids.Next(),
+			Time:   time.Now(),
+			Domain: "default",
+			Body:   export(n),
+			From:   message.From{Kind: message.FromManager, Epoch: "e", Seq: 1},
 		}
 		body, err := message.Encode(e)
 		if err != nil {
 			b.Fatal(err)
 		}
 		begun := time.Now()
-		confirm, err := send.PublishWithDeferredConfirm(exchange, q.Name, true, false, amqp091.Publishing{DeliveryMode: amqp091.Persistent, Body: body})
+		confirm, err := send.PublishWithDeferredConfirm(exchange, q.Name, true, false, amqp091.Publishing{
+			DeliveryMode: amqp091.Persistent,
+			Body:         body,
+		})
 		if err != nil {
 			b.Fatal(err)
 		}
@@ -140,7 +150,15 @@ func throughAgent(b *testing.B, open bus.Opener) {
 			begins <- time.Now()
 		}
 	}})
-	c := agentd.Config{App: "app", Scope: "/vm", Address: "10.0.0.7", Dir: filepath.Join(b.TempDir(), "agent"), Bus: open, Any: any, Heartbeat: time.Hour}
+	c := agentd.Config{
+		App:       "app",
+		Scope:     "/vm",
+		Address:   "10.0.0.7",
+		Dir:       filepath.Join(b.TempDir(), "agent"),
+		Bus:       open,
+		Any:       any,
+		Heartbeat: time.Hour,
+	}
 	agentdtest.Run(b, c)
 	manager.Beat("/vm")
 	manager.Send("/vm", agentdtest.Model("/vm"))
@@ -155,7 +173,8 @@ func throughAgent(b *testing.B, open bus.Opener) {
 		begun := time.Now()
 		manager.Publish(to, export(n))
 		took = append(took, (<-begins).Sub(begun))
-		manager.State("/vm/page", lifecycle.DeployedStarted) // wait for its status, so that the broker is idle, as for the bare client
+		// wait for its status, so that the broker is idle, as for the bare client
+		manager.State("/vm/page", lifecycle.DeployedStarted)
 	}
 	report(b, took)
 }

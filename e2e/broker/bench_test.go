@@ -161,7 +161,8 @@ func (c contender) client(ctx context.Context, share int, mode uint8, ready func
 	var once sync.Once
 	defer once.Do(ready)
 	conn, err := amqp.DialConfig("amqp://"+c.address+"/", amqp.Config{
-		SASL: []amqp.Authentication{&amqp.PlainAuth{Username: c.user, Password: c.password}}, Dial: amqp.DefaultDial(time.Minute),
+		SASL: []amqp.Authentication{&amqp.PlainAuth{Username: c.user, Password: c.password}},
+		Dial: amqp.DefaultDial(time.Minute),
 	})
 	if err != nil {
 		return err
@@ -197,7 +198,15 @@ func (c contender) client(ctx context.Context, share int, mode uint8, ready func
 }
 
 // pump keeps a window of messages in flight until all of them are confirmed, delivered and acknowledged.
-func pump(ctx context.Context, out *amqp.Channel, queue string, mode uint8, share int, confirms <-chan amqp.Confirmation, deliveries <-chan amqp.Delivery) error {
+func pump(
+	ctx context.Context,
+	out *amqp.Channel,
+	queue string,
+	mode uint8,
+	share int,
+	confirms <-chan amqp.Confirmation,
+	deliveries <-chan amqp.Delivery,
+) error {
 	msg := amqp.Publishing{Body: make([]byte, 1024), DeliveryMode: mode}
 	for sent, confirmed, got := 0, 0, 0; confirmed < share || got < share; {
 		for sent < share && sent-confirmed < window {

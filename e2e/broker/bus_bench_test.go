@@ -91,7 +91,10 @@ func bareCarrier(b *testing.B, s bus.Settings, domain string) carrier {
 	must(in.Qos(32, 0, false))
 	must(out.ExchangeDeclare(domain, "topic", true, false, false, false, nil))
 	_, err = out.QueueDeclare(domain, true, false, false, false, amqp091.Table{
-		"x-queue-type": "classic", "x-single-active-consumer": true, "x-max-length-bytes": int64(64 << 20), "x-overflow": "reject-publish",
+		"x-queue-type":             "classic",
+		"x-single-active-consumer": true,
+		"x-max-length-bytes":       int64(64 << 20),
+		"x-overflow":               "reject-publish",
 	})
 	must(err)
 	must(out.QueueBind(domain, "import.MySQL", domain, false, nil))
@@ -114,8 +117,13 @@ func bareCarrier(b *testing.B, s bus.Settings, domain string) carrier {
 	must(err)
 	c.publish = func() error {
 		return out.Publish(domain, "import.MySQL", false, false, amqp091.Publishing{
-			DeliveryMode: amqp091.Persistent, ContentType: "application/json", MessageId: "0197a1f0-6f3e-7c21-9a57-2f1d0c9be001", Type: "import.add",
-			Timestamp: time.Now(), AppId: "shop:/a", Body: body,
+			DeliveryMode: amqp091.Persistent,
+			ContentType:  "application/json",
+			MessageId:    "0197a1f0-6f3e-7c21-9a57-2f1d0c9be001",
+			Type:         "import.add",
+			Timestamp:    time.Now(),
+			AppId:        "shop:/a",
+			Body:         body,
 		})
 	}
 	return c

@@ -25,13 +25,17 @@ func TestShared(t *testing.T) {
 	own := "rbc\\." + domain + "\\..*"
 	u := rabbittest.User(t, own, own, own)
 	conn, err := amqp.DialConfig("amqp://"+server.Endpoint().Address+"/", amqp.Config{
-		SASL: []amqp.Authentication{&amqp.PlainAuth{Username: u.Name, Password: u.Password}}, Dial: amqp.DefaultDial(20 * time.Second),
+		SASL: []amqp.Authentication{&amqp.PlainAuth{Username: u.Name, Password: u.Password}},
+		Dial: amqp.DefaultDial(20 * time.Second),
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer conn.Close()
-	for queue, want := range map[string]int{"rbc." + domain + ".q.manager": 0, "rbc.other.q.manager": amqp.AccessRefused} {
+	for queue, want := range map[string]int{
+		"rbc." + domain + ".q.manager": 0,
+		"rbc.other.q.manager":          amqp.AccessRefused,
+	} {
 		ch, err := conn.Channel()
 		if err != nil {
 			t.Fatal(err)

@@ -24,7 +24,8 @@ func TestAnAddedImageLosesNoRequest(t *testing.T) {
 			fmt.Sprintf("#!/bin/sh\nprintf 'Content-Type: text/plain\\r\\n\\r\\nServed by /web v%d on 80'\n", n))
 	}
 	writeVersion(1)
-	clitest.Write(t, filepath.Join(dir, "Dockerfile"), "FROM busybox\nWORKDIR /site\nCOPY . .\nRUN chmod +x cgi-bin/*\n")
+	clitest.Write(t, filepath.Join(dir, "Dockerfile"),
+		"FROM busybox\nWORKDIR /site\nCOPY . .\nRUN chmod +x cgi-bin/*\n")
 	clitest.Write(t, filepath.Join(dir, "Procfile"), "web: httpd -f -p 80\nreport: test ! -e graph\n")
 	u.roboconfIn(t, dir, "", "new", "--empty", ".")
 	u.roboconfIn(t, dir, "built as an image", "add", "app", "--cron", "report=0 6 1 1 *")
@@ -40,7 +41,8 @@ func TestAnAddedImageLosesNoRequest(t *testing.T) {
 
 	traffic := startTraffic(t, url)
 	writeVersion(2)
-	replaceIn(t, filepath.Join(dir, "cgi-bin/index.cgi"), `\z`, "\nmkdir -p ../seen; hostname >../seen/$(hostname -i)\n")
+	replaceIn(t, filepath.Join(dir, "cgi-bin/index.cgi"), `\z`,
+		"\nmkdir -p ../seen; hostname >../seen/$(hostname -i)\n")
 	clitest.Write(t, filepath.Join(dir, "cgi-bin/index.cgi.seen"),
 		"#!/bin/sh\nprintf 'Content-Type: text/plain\\r\\n\\r\\n'; ls ../seen | wc -l")
 	u.roboconfIn(t, dir, "", "up", "--until", "started")

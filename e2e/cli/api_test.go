@@ -31,7 +31,8 @@ func TestAPIPage(t *testing.T) {
 		t.Fatal(err)
 	}
 	examples := example.FindAllStringSubmatch(string(page), -1)
-	if len(examples) == 0 || 2*len(examples)+2*strings.Count(string(page), "```json") != strings.Count(string(page), "```") {
+	if len(examples) == 0 ||
+		2*len(examples)+2*strings.Count(string(page), "```json") != strings.Count(string(page), "```") {
 		t.Fatalf("not all blocks of the page are among its %d examples", len(examples))
 	}
 	const separator = "end-of-example"
@@ -41,7 +42,8 @@ func TestAPIPage(t *testing.T) {
 	}
 	u := newUser(t)
 	shell := exec.CommandContext(t.Context(), "sh", "-ec", script.String())
-	shell.Dir, shell.Env = t.TempDir(), append(append(os.Environ(), u.env...), "LC_ALL=C.UTF-8", "PATH="+pathWith(t, "roboconf"))
+	shell.Dir, shell.Env = t.TempDir(),
+		append(append(os.Environ(), u.env...), "LC_ALL=C.UTF-8", "PATH="+pathWith(t, "roboconf"))
 	printed := strings.Split(succeeds(t, separator, shell), separator)
 	for n, e := range examples {
 		for _, want := range shown.FindAllString(e[2], -1) {

@@ -35,7 +35,8 @@ func TestRestoredManagerTakesOver(t *testing.T) {
 	p.underLoad(t, func() {
 		p.roboconf(t, "has the backup", "manage", "backup", first, "--site", on, "--passphrase-file", phrase)
 	})
-	write("instances/model.instances", shopWith(1)+"instance of VM {\nname: late;\ninstance of Web {\nname: site;\n}\n}\n")
+	write("instances/model.instances",
+		shopWith(1)+"instance of VM {\nname: late;\ninstance of Web {\nname: site;\n}\n}\n")
 	p.push(t)
 	before := p.processes(t)
 	p.Restart(t, 3) // nothing starts its manager again
@@ -90,7 +91,8 @@ func (p *staging) underLoad(t *testing.T, do func()) {
 		clients.Go(func() {
 			for !ended.Load() {
 				for _, verb := range []string{"stop", "start"} {
-					if said, err := p.try(t, "do", "--site", p.dir, "--at", "staging", verb, "/db/data"); exitCode(err) > 1 {
+					if said, err := p.try(t, "do", "--site", p.dir, "--at",
+						"staging", verb, "/db/data"); exitCode(err) > 1 {
 						t.Errorf("%s: %v\n%s", verb, err, said)
 					}
 					sent.Add(1)

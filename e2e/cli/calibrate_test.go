@@ -106,7 +106,10 @@ func TestCalibrateWithContainers(t *testing.T) {
 	}
 	simulated := at.simulated(t)
 	got, _ := calibrate.Started(simulated)
-	want, _ := calibrate.Started(calibrate.Simulated(simulator.Run(app, simulator.Options{Profile: measured, Seed: 1}).Trace))
+	want, _ := calibrate.Started(calibrate.Simulated(simulator.Run(app, simulator.Options{
+		Profile: measured,
+		Seed:    1,
+	}).Trace))
 	if (got - want).Abs() > time.Millisecond { // a trace has milliseconds
 		t.Errorf("the simulation takes %s, but %s with the profile", got, want)
 	}
@@ -116,7 +119,8 @@ func TestCalibrateWithContainers(t *testing.T) {
 	}
 }
 
-// The simulation learns from one run how long the next one takes, until everything is started: simulated/real is best at 1.
+// The simulation learns from one run how long the next one takes, until everything is started: simulated/real is best
+// at 1.
 func BenchmarkPrediction(b *testing.B) {
 	for _, name := range []string{"hello", "iot", "lamp"} {
 		b.Run(name, func(b *testing.B) {

@@ -49,7 +49,10 @@ func TestSARIFIsValid(t *testing.T) {
 		t.Fatal("the schema accepts a run without a tool")
 	}
 	dirs := []string{
-		clitest.Folder(t, map[string]string{"graph/main.graph": gen.Mess(7, 300), "instances/model.instances": gen.Mess(8, 300)}),
+		clitest.Folder(t, map[string]string{
+			"graph/main.graph":          gen.Mess(7, 300),
+			"instances/model.instances": gen.Mess(8, 300),
+		}),
 		filepath.Join(t.TempDir(), "é 100%#?&"),
 	}
 	if err := os.Mkdir(dirs[1], 0o755); err != nil {
@@ -116,7 +119,8 @@ func holdRules(t *testing.T, out string) {
 	}
 }
 
-// A patch, given to the program patch, makes of one text the other, whatever differs, with and without line ends at the end.
+// A patch, given to the program patch, makes of one text the other, whatever differs, with and without line ends at the
+// end.
 func TestPatches(t *testing.T) {
 	parallel(t, busy)
 	program := e2e.Patch.Require(t)
@@ -147,7 +151,8 @@ func TestPatches(t *testing.T) {
 		if err != nil {
 			t.Fatalf("seed %d: %v\n%s\n%s", seed, err, said, patch)
 		}
-		if got, err := os.ReadFile(file); err != nil || string(got) != after || strings.Contains(string(said), "offset") {
+		if got, err := os.ReadFile(file); err != nil ||
+			string(got) != after || strings.Contains(string(said), "offset") {
 			t.Fatalf("seed %d: %v, %s\n%s\ngave\n%q\nwant\n%q", seed, err, said, patch, got, after)
 		}
 	}

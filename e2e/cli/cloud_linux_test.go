@@ -28,8 +28,8 @@ import (
 	"github.com/roboconf/workbench/runtime/lifecycle"
 )
 
-// cloudMachine is an instance of the fake: an agent as a process, with the user data in a file, so that it asks no metadata service. The instance is
-// pending until the file boot exists.
+// cloudMachine is an instance of the fake: an agent as a process, with the user data in a file, so that it asks no
+// metadata service. The instance is pending until the file boot exists.
 const cloudMachine = `cd "$MACHINES" && mkdir "$EC2_INSTANCE" && cat >"$EC2_INSTANCE/user-data" || exit 1
 until [ -e boot ]; do sleep 0.1; done
 echo 127.0.0.1
@@ -72,15 +72,18 @@ func newAmazon(t *testing.T) *amazon {
 	a.env = append(a.env, noMetadata, "AWS_EC2_METADATA_SERVICE_ENDPOINT="+a.service)
 	writeShop(t, a.dir)
 	clitest.Write(t, filepath.Join(a.dir, "instances", "model.instances"), shopWith(1))
-	clitest.Write(t, filepath.Join(a.dir, ".roboconf", "environments", "cloud.properties"), fmt.Sprintf("target = amazon\nmanager.address = %s\n", free.Addr()))
+	clitest.Write(t, filepath.Join(a.dir, ".roboconf", "environments", "cloud.properties"),
+		fmt.Sprintf("target = amazon\nmanager.address = %s\n", free.Addr()))
 	a.target(t, "ami-00000000000000001", "t3.small")
 	return a
 }
 
 func (a *amazon) target(t *testing.T, image, size string) {
 	t.Helper()
-	clitest.Write(t, filepath.Join(a.dir, ".roboconf", "targets", "amazon.properties"), "handler = iaas-ec2\nec2.endpoint = "+a.service+"\nec2.region = eu-west-1\n"+
-		"ec2.access.key = AKIASHOP\nec2.secret.key = secret-of-AKIASHOP\nuserdata.format = properties\nec2.ami = "+image+"\nec2.instance.type = "+size+"\n")
+	clitest.Write(t, filepath.Join(a.dir, ".roboconf", "targets", "amazon.properties"),
+		"handler = iaas-ec2\nec2.endpoint = "+a.service+"\nec2.region = eu-west-1\n"+
+			"ec2.access.key = AKIASHOP\nec2.secret.key = secret-of-AKIASHOP\nuserdata.format = properties\nec2.ami = "+
+			image+"\nec2.instance.type = "+size+"\n")
 }
 
 // instances returns the ids of those that are not terminated.
@@ -133,7 +136,8 @@ func TestAPlanAboveTheBudgetIsRefused(t *testing.T) {
 	}
 	clitest.Write(t, file, string(text)+"budget = 10\n")
 	said, err := a.try(t, "plan", "--to", "cloud", a.dir)
-	if exitCode(err) != exitProblems || !strings.Contains(said, "of a budget of 10.00") || strings.Contains(said, "--apply") {
+	if exitCode(err) != exitProblems || !strings.Contains(said, "of a budget of 10.00") ||
+		strings.Contains(said, "--apply") {
 		t.Errorf("plan: %v\n%s", err, said)
 	}
 	said = a.typed(t, a.dir, a.program+" push --to cloud; test $? = 2", "y")
@@ -142,19 +146,22 @@ func TestAPlanAboveTheBudgetIsRefused(t *testing.T) {
 	}
 }
 
-// The commands for an environment work with a cloud. A manager that is killed neither loses a machine nor creates one twice.
+// The commands for an environment work with a cloud. A manager that is killed neither loses a machine nor creates one
+// twice.
 func TestCommandsInACloud(t *testing.T) {
 	parallel(t, busy)
 	a := newAmazon(t)
 	a.target(t, "ami-0000000000000dead", "t3.small")
 	a.finds(t, "ami-0000000000000dead", "doctor", "--at", "cloud", a.dir)
 	a.target(t, "ami-00000000000000001", "t3.small")
-	if said := a.roboconf(t, "everything answers", "doctor", "--at", "cloud", a.dir); !strings.Contains(said, "virtual processors: 0 of ") {
+	if said := a.roboconf(t, "everything answers", "doctor", "--at", "cloud",
+		a.dir); !strings.Contains(said, "virtual processors: 0 of ") {
 		t.Errorf("it does not show the quota:\n%s", said)
 	}
 
 	a.roboconf(t, "create machine /db (VM)  with data  price unknown\n", "plan", "--to", "cloud", a.dir)
-	clitest.Write(t, filepath.Join(a.dir, ".roboconf", "prices", "iaas-ec2.properties"), "date = 2026-12-01\ncurrency = EUR\nmachine.t3.small = 0.02\nvolume = 0\naddress = 0\n")
+	clitest.Write(t, filepath.Join(a.dir, ".roboconf", "prices", "iaas-ec2.properties"),
+		"date = 2026-12-01\ncurrency = EUR\nmachine.t3.small = 0.02\nvolume = 0\naddress = 0\n")
 	a.roboconf(t, "create machine /db (VM)  with data  14.60 EUR a month\n", "plan", "--to", "cloud", a.dir)
 	a.roboconf(t, `"reason":"new: VM","price":{"month":14.6,`, "plan", "--format", "json", "--to", "cloud", a.dir)
 
@@ -168,7 +175,8 @@ func TestCommandsInACloud(t *testing.T) {
 	a.roboconf(t, "no drift", "drift", "--at", "cloud", a.dir)
 	a.roboconf(t, "there are none", "orphans", "--at", "cloud", a.dir)
 
-	clitest.Write(t, filepath.Join(a.dir, "instances", "model.instances"), shopWith(1)+"instance of VM {\n\tname: more;\n}\n")
+	clitest.Write(t, filepath.Join(a.dir, "instances", "model.instances"),
+		shopWith(1)+"instance of VM {\n\tname: more;\n}\n")
 	said := a.roboconf(t, "costs 0.060 EUR an hour, 43.80 a month", "plan", "--to", "cloud", a.dir)
 	if !regexp.MustCompile(`start /more .*  14.60 EUR a month\n`).MatchString(said) {
 		t.Errorf("the step has no price:\n%s", said)
@@ -182,7 +190,8 @@ func TestCommandsInACloud(t *testing.T) {
 	f, st := a.managed(t, deployment.In(a.dir, "cloud"))
 	events := follow(t, f, st.Revision)
 	events.Expect("/")
-	answer, err := http.PostForm(a.service+"/instances/"+ids[1]+"?state=terminated&code=Client.UserInitiatedShutdown", nil)
+	answer, err := http.PostForm(a.service+"/instances/"+ids[1]+"?state=terminated&code=Client.UserInitiatedShutdown",
+		nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -199,7 +208,8 @@ func TestCommandsInACloud(t *testing.T) {
 	a.roboconf(t, "there are none", "orphans", "--at", "cloud", a.dir)
 }
 
-// One application runs on a host, in a container and in a cloud, and its machines get the address of the database. It also runs without the cloud.
+// One application runs on a host, in a container and in a cloud, and its machines get the address of the database. It
+// also runs without the cloud.
 func TestHybrid(t *testing.T) {
 	parallel(t, busy)
 	hosts := newStaging(t, 0)
@@ -222,7 +232,8 @@ func TestHybrid(t *testing.T) {
 
 	for name, inCloud := range map[string]int{"two": 0, "three": 1} {
 		a.roboconf(t, "6 of 6 started", "push", "--yes", "--to", name, a.dir)
-		database := regexp.MustCompile(`/db +VM .* ([0-9.]+)\n`).FindStringSubmatch(a.roboconf(t, "6 of 6 started", "status", "--at", name, a.dir))
+		database := regexp.MustCompile(`/db +VM .* ([0-9.]+)\n`).
+			FindStringSubmatch(a.roboconf(t, "6 of 6 started", "status", "--at", name, a.dir))
 		if database == nil || !slices.Contains(hosts.Addresses, database[1]) || len(a.instances(t)) != inCloud {
 			t.Fatalf("%s: the database runs on %q, the cloud has %q", name, database, a.instances(t))
 		}

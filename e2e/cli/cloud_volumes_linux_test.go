@@ -108,7 +108,8 @@ func TestVolumesOfTheModelInACloud(t *testing.T) {
 	a.roboconf(t, id, "volume", "list", "--site", a.dir, "--at", "cloud")
 	a.roboconf(t, "data of /db: the one of 2", "plan", "--to", "cloud", a.dir)
 	environments := filepath.Join(a.dir, ".roboconf", "environments")
-	clitest.Write(t, filepath.Join(environments, "other.properties"), "target = amazon\nmanager.address = 127.0.0.1:1\n")
+	clitest.Write(t, filepath.Join(environments, "other.properties"),
+		"target = amazon\nmanager.address = 127.0.0.1:1\n")
 	if said, err := a.try(t, "volume", "remove", "--site", a.dir, "--at", "other", id); err == nil {
 		t.Errorf("another environment removes the volume: %s", said)
 	}

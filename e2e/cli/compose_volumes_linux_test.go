@@ -47,7 +47,8 @@ volumes:
 	u.removesAtEnd(t, dir)
 
 	succeeds(t, "", compose("up", "-d"))
-	succeeds(t, "", compose("exec", "-T", "db", "sh", "-c", "echo kept >/rows/a && chown -R 70:71 /rows && chmod 700 /rows"))
+	succeeds(t, "",
+		compose("exec", "-T", "db", "sh", "-c", "echo kept >/rows/a && chown -R 70:71 /rows && chmod 700 /rows"))
 	u.roboconfIn(t, dir, "", "init")
 	clitest.Write(t, filepath.Join(dir, "roboconf/commands/startdb.commands"), "deploy and start all /db\n")
 	clitest.Write(t, filepath.Join(dir, "roboconf/commands/stopdb.commands"), "stop all /db\n")
@@ -69,7 +70,8 @@ volumes:
 	refusedBesideCompose("run", "--site", dir, "--wait=1m", "startdb")
 	refusedBesideCompose("do", "--site", dir, "start", "/db/db")
 
-	mustPrint(t, exec.Command("sh", "-c", "docker kill $(docker ps -qf label="+target.LabelApp+"="+filepath.Base(dir)+")"))
+	mustPrint(t,
+		exec.Command("sh", "-c", "docker kill $(docker ps -qf label="+target.LabelApp+"="+filepath.Base(dir)+")"))
 	wait.True(t, "the refused restart of the container", func() bool {
 		said, _ := u.try(t, "why", "--site", dir, "/db")
 		return strings.Contains(said, "start machine: this project runs under Docker Compose")

@@ -47,7 +47,8 @@ func TestDjango(t *testing.T) {
 		t.Fatal(err)
 	}
 	replaceIn(t, filepath.Join(newer, "package.properties"), `(?m)^version = 1\..*`, "version = 1.999.0")
-	replaceIn(t, filepath.Join(newer, "graph", "PostgreSQL", "scripts", "start.sh"), `\A.*\n`, "${0}echo the newer recipe\n")
+	replaceIn(t, filepath.Join(newer, "graph", "PostgreSQL", "scripts", "start.sh"),
+		`\A.*\n`, "${0}echo the newer recipe\n")
 	do("restarts or reloads /postgresql/server", "packages upgrade --yes ../postgresql")
 	do("", "up --until started")
 	do("the newer recipe", "logs /postgresql/server")
@@ -81,7 +82,9 @@ type adminSite struct {
 
 func newAdminSite(t *testing.T, port int) adminSite {
 	jar, _ := cookiejar.New(nil) // it has no options
-	return adminSite{t, port, &http.Client{Jar: jar, Timeout: wait.Limit / 4, Transport: &http.Transport{DisableKeepAlives: true}}}
+	return adminSite{
+		t, port, &http.Client{Jar: jar, Timeout: wait.Limit / 4, Transport: &http.Transport{DisableKeepAlives: true}},
+	}
 }
 
 func (s adminSite) url(path string) string {
@@ -127,7 +130,11 @@ func (s adminSite) submit(path string, form url.Values, want string) {
 
 func (s adminSite) logIn() {
 	s.t.Helper()
-	s.submit("login/", url.Values{"username": {"admin"}, "password": {"for this test"}, "next": {"/admin/"}}, "Site administration")
+	s.submit("login/", url.Values{
+		"username": {"admin"},
+		"password": {"for this test"},
+		"next":     {"/admin/"},
+	}, "Site administration")
 }
 
 func (s adminSite) addGroup(name string) {

@@ -53,7 +53,8 @@ func mustPrint(t *testing.T, cmd *exec.Cmd, texts ...string) string {
 	t.Helper()
 	said, err := cmd.CombinedOutput()
 	t.Logf("%s\n%s", cmd.Args[len(cmd.Args)-1], said)
-	if err != nil || slices.ContainsFunc(texts, func(text string) bool { return !strings.Contains(string(said), text) }) {
+	if err != nil ||
+		slices.ContainsFunc(texts, func(text string) bool { return !strings.Contains(string(said), text) }) {
 		t.Fatalf("%v; want %q", err, texts)
 	}
 	return strings.TrimSpace(string(said))

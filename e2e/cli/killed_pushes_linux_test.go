@@ -56,7 +56,10 @@ func TestKilledHosts(t *testing.T) {
 	parallel(t, busy)
 	p := newStaging(t, 1)
 	agents, connections := killing{hosts: killAgent}, killing{hosts: killConnections}
-	recipe := killing{hangs: true, hosts: `grep -q '"/db"' .roboconf/lease && while [ -e /tmp/hang ]; do sleep 0.1; done && ` + killAgent}
+	recipe := killing{
+		hangs: true,
+		hosts: `grep -q '"/db"' .roboconf/lease && while [ -e /tmp/hang ]; do sleep 0.1; done && ` + killAgent,
+	}
 	p.survives(t, [][2]killing{
 		{recipe.when(`/db/data .* -> starting`), connections.when(`/web3 not deployed -> deploying`)},
 		{connections.when(`/db deploying -> started`), agents.when(`/web3/site .* -> started`)},
@@ -69,7 +72,9 @@ func TestKilledManagerElsewhere(t *testing.T) {
 	p := newStaging(t, 2)
 	p.manageOn(t, p.Addresses[4])
 	manager := killing{manager: true}
-	p.survives(t, [][2]killing{{manager.when(`/db not deployed -> deploying`), manager.when(`/web3 deploying -> started`)}})
+	p.survives(t, [][2]killing{{
+		manager.when(`/db not deployed -> deploying`), manager.when(`/web3 deploying -> started`),
+	}})
 }
 
 // down removes the application, and what its recipes wrote.
@@ -120,7 +125,8 @@ func (p *staging) onEach(t *testing.T, command string) []string {
 	return said
 }
 
-// record lets each recipe write that it ran to a file of its host. With another file there, the first start of the database hangs.
+// record lets each recipe write that it ran to a file of its host. With another file there, the first start of the
+// database hangs.
 func (p *staging) record(t *testing.T) {
 	t.Helper()
 	for _, component := range []string{"Db", "Web"} {
@@ -129,7 +135,8 @@ func (p *staging) record(t *testing.T) {
 			if component == "Db" && action == "start" {
 				hang = "if rm /tmp/hang 2>/dev/null; then sleep 1h; fi\n"
 			}
-			clitest.Write(t, filepath.Join(p.dir, "graph", component, "scripts", action+".sh"), "#!/bin/sh\n"+hang+"echo "+action+" $ROBOCONF_INSTANCE_PATH >>/tmp/told\n")
+			clitest.Write(t, filepath.Join(p.dir, "graph", component, "scripts", action+".sh"),
+				"#!/bin/sh\n"+hang+"echo "+action+" $ROBOCONF_INSTANCE_PATH >>/tmp/told\n")
 		}
 	}
 }
@@ -137,7 +144,8 @@ func (p *staging) record(t *testing.T) {
 // killed starts a push and kills something of it. A client whose manager was killed starts another one and goes on.
 func (p *staging) killed(t *testing.T, k killing) {
 	t.Helper()
-	if _, came, err := p.pushKilling(t, k); !came || err != nil && !k.client && !k.hangs { // a recipe that was interrupted runs at the next push
+	// a recipe that was interrupted runs at the next push
+	if _, came, err := p.pushKilling(t, k); !came || err != nil && !k.client && !k.hangs {
 		t.Fatalf("push: %v, want that it prints %q", err, k.moment)
 	}
 }
@@ -186,8 +194,8 @@ func (p *staging) killManager(t *testing.T) {
 	p.Run(t, p.manager, "kill -9 "+pid[1])
 }
 
-// namesWhatIsLeft looks at a deployment after a killed push, with a manager but without a second push. A manager does not
-// resume a plan, so work may be left. diff must then name the instances whose recipes have not run, and no others.
+// namesWhatIsLeft looks at a deployment after a killed push, with a manager but without a second push. A manager does
+// not resume a plan, so work may be left. diff must then name the instances whose recipes have not run, and no others.
 func (p *staging) namesWhatIsLeft(t *testing.T, instances ...string) {
 	t.Helper()
 	p.roboconf(t, "", "manage")

@@ -11,7 +11,10 @@ import (
 func TestKilledAtEveryStep(t *testing.T) {
 	t.Parallel()
 	for name, k := range map[string]killing{
-		"client": {client: true}, "manager": {manager: true}, "connections": {hosts: killConnections}, "agents": {hosts: killAgent},
+		"client":      {client: true},
+		"manager":     {manager: true},
+		"connections": {hosts: killConnections},
+		"agents":      {hosts: killAgent},
 	} {
 		t.Run(name, func(t *testing.T) {
 			parallel(t, busy)

@@ -16,14 +16,20 @@ import (
 	"github.com/roboconf/workbench/tui/tuitest"
 )
 
-// pictures is where the pictures of the documents go: go test -tags e2e ./e2e/cli -run ContainersByKeys -args -png ../../docs
+// pictures is where the pictures of the documents go: go test -tags e2e ./e2e/cli -run ContainersByKeys -args -png
+// ../../docs
 var pictures = flag.String("png", "", "a folder for pictures of the lab in containers")
 
 // sitAtContainers sits at a lab whose servers are really installed and started.
 func sitAtContainers(t *testing.T) *driver {
 	t.Helper()
 	agent := e2e.Program(t, "roboconf-agent")
-	return sitOn(t, deployment.Options{Machines: container.Kind, Recipes: deployment.Run, Agent: []string{agent}, Beat: time.Second})
+	return sitOn(t, deployment.Options{
+		Machines: container.Kind,
+		Recipes:  deployment.Run,
+		Agent:    []string{agent},
+		Beat:     time.Second,
+	})
 }
 
 // frame keeps a picture of the screen, when pictures are wanted.

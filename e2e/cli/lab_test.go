@@ -173,7 +173,8 @@ func TestRealLabByKeys(t *testing.T) {
 
 	p.choose("/front/haproxy")
 	p.Keys("x")
-	if len(p.Executed) != 1 || !strings.HasPrefix(p.Executed[0], "roboconf shell --site /") || !strings.HasSuffix(p.Executed[0], "/lamp /front") {
+	if len(p.Executed) != 1 || !strings.HasPrefix(p.Executed[0], "roboconf shell --site /") ||
+		!strings.HasSuffix(p.Executed[0], "/lamp /front") {
 		t.Errorf("the screen was given to %v", p.Executed)
 	}
 	p.Keys("o")

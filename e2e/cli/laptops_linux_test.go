@@ -108,7 +108,8 @@ func TestEngineInAVirtualMachine(t *testing.T) {
 		mustPrint(t, shell("curl -s localhost:8001/old"), "404")
 		mustPrint(t, shell("roboconf down --volumes"))
 	})
-	mustPrint(t, l.shell("root", "/", `! { docker ps -aq; docker volume ls -q; docker images -q roboconf/probe; } | grep .`))
+	mustPrint(t,
+		l.shell("root", "/", `! { docker ps -aq; docker volume ls -q; docker images -q roboconf/probe; } | grep .`))
 }
 
 func TestTutorialBehindAFirewallWithoutRoot(t *testing.T) {

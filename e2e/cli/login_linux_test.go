@@ -12,8 +12,8 @@ import (
 	"github.com/roboconf/workbench/runtime/deployment/deploymenttest"
 )
 
-// servesAColleague holds that a user with a token, and without SSH, pushes to a manager whose targets were rewritten for
-// its host. The script login has the rest.
+// servesAColleague holds that a user with a token, and without SSH, pushes to a manager whose targets were rewritten
+// for its host. The script login has the rest.
 func (p *staging) servesAColleague(t *testing.T) {
 	t.Helper()
 	file := filepath.Join(p.dir, ".roboconf", "environments", "staging.properties")

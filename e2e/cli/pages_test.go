@@ -24,7 +24,8 @@ func savePage(t *testing.T, name, dir string) (blocks []string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, file := range regexp.MustCompile("(?s)\n`([^`\n]+)` ?:\n\n```\\w*\n(.*?)```").FindAllStringSubmatch(string(page), -1) {
+	for _, file := range regexp.MustCompile("(?s)\n`([^`\n]+)` ?:\n\n```\\w*\n(.*?)```").
+		FindAllStringSubmatch(string(page), -1) {
 		clitest.Write(t, filepath.Join(dir, file[1]), file[2])
 	}
 	for _, block := range regexp.MustCompile("(?s)```console\n(.*?)\n```").FindAllStringSubmatch(string(page), -1) {

@@ -57,7 +57,8 @@ func BenchmarkLiveReload(b *testing.B) {
 			clitest.Write(b, filepath.Join(dir, "graph", "Server", "files", "app.py"), pythonServer(word))
 		}))
 		up.Containing(b, from, "2 of 2 started")
-		hand = append(hand, replaced(b, machine.Address+":8001", word, func() { fmt.Fprintf(typed, byHand, pythonServer(word)) }))
+		hand = append(hand,
+			replaced(b, machine.Address+":8001", word, func() { fmt.Fprintf(typed, byHand, pythonServer(word)) }))
 		compose = append(compose, replaced(b, composed, word, func() {
 			clitest.Write(b, filepath.Join(c.dir, "app.py"), pythonServer(word))
 			c.run(b, "restart")
@@ -69,8 +70,8 @@ func BenchmarkLiveReload(b *testing.B) {
 	b.ReportMetric(median(ours)/median(compose), "ours/compose")
 }
 
-// replaced returns the time from a change until another process serves a word. An idle connection tells when the old one
-// has ended, because asking it for pages would take one of two cores.
+// replaced returns the time from a change until another process serves a word. An idle connection tells when the old
+// one has ended, because asking it for pages would take one of two cores.
 func replaced(b *testing.B, address, word string, change func()) time.Duration {
 	old, err := net.Dial("tcp", address) // it fails before the first start
 	return timed(func() {
@@ -98,7 +99,9 @@ func BenchmarkLampUp(b *testing.B) {
 		ours = append(ours, timed(func() {
 			u.roboconf(b, "10 of 10 started", "up", "--until", "started", dir)
 			_, st := u.managed(b, dir)
-			both(st.Instances[slices.IndexFunc(st.Instances, func(i api.Instance) bool { return i.Path == "/front" })].Address)
+			both(st.Instances[slices.IndexFunc(st.Instances, func(i api.Instance) bool {
+				return i.Path == "/front"
+			})].Address)
 		}))
 		u.roboconf(b, "", "down", dir)
 		compose = append(compose, timed(func() {
@@ -124,11 +127,17 @@ func composedLamp(b *testing.B, lamp string) *compose {
 		"{{#GuestBook}}\n\tserver {{cleanPath}} {{ip}}:{{port}} weight {{weight}}{{^weight}}100{{/weight}}\n{{/GuestBook}}",
 		"\tserver app1 app1:8080\n\tserver app2 app2:8080",
 		"{{port}}", "80", "{{database}}", "guestbook", "{{user}}", "guestbook",
-		"{{MySQL.ip}}", "back", "{{MySQL.port}}", "3306", "{{MySQL.database}}", "guestbook", "{{MySQL.user}}", "guestbook",
+		"{{MySQL.ip}}", "back", "{{MySQL.port}}", "3306",
+		"{{MySQL.database}}", "guestbook", "{{MySQL.user}}", "guestbook",
 		"{{ANCESTOR_Tomcat_base}}-{{ROBOCONF_DOMAIN}}", "/tomcat", "{{ROBOCONF_INSTANCE_PATH}}", "/${HOSTNAME}/",
 	)
-	for component, name := range map[string]string{"HAProxy": "haproxy.cfg", "MySQL": "guestbook.sql", "GuestBook": "ROOT.xml"} {
-		clitest.Write(b, filepath.Join(c.dir, name), values.Replace(read(b, lamp, "graph", component, "templates", name)))
+	for component, name := range map[string]string{
+		"HAProxy":   "haproxy.cfg",
+		"MySQL":     "guestbook.sql",
+		"GuestBook": "ROOT.xml",
+	} {
+		clitest.Write(b, filepath.Join(c.dir, name),
+			values.Replace(read(b, lamp, "graph", component, "templates", name)))
 	}
 	return c
 }
@@ -150,11 +159,15 @@ func BenchmarkChangedFile(b *testing.B) {
 	}
 	control := b.TempDir()
 	play := func(tag string) {
-		cmd := exec.CommandContext(b.Context(), ansible, "--inventory", strings.Join(hosts.Addresses, ",")+",", "--tags", tag,
-			"--user", "root", "--private-key", hosts.Key, "--extra-vars", "app="+app, filepath.Join("testdata", "peers", "playbook.yml"))
+		cmd := exec.CommandContext(b.Context(), ansible, "--inventory",
+			strings.Join(hosts.Addresses, ",")+",", "--tags", tag,
+			"--user", "root", "--private-key", hosts.Key, "--extra-vars",
+			"app="+app, filepath.Join("testdata", "peers", "playbook.yml"))
 		// Its fastest settings: connections stay open from one run to the next, and modules are not copied first.
-		cmd.Env = append(os.Environ(), "ANSIBLE_PIPELINING=true", "ANSIBLE_SSH_CONTROL_PATH_DIR="+control, "ANSIBLE_HOME="+control,
-			"ANSIBLE_HOST_KEY_CHECKING=false", "ANSIBLE_SSH_COMMON_ARGS=-o UserKnownHostsFile=/dev/null", "LC_ALL=C.UTF-8")
+		cmd.Env = append(os.Environ(), "ANSIBLE_PIPELINING=true",
+			"ANSIBLE_SSH_CONTROL_PATH_DIR="+control, "ANSIBLE_HOME="+control,
+			"ANSIBLE_HOST_KEY_CHECKING=false",
+			"ANSIBLE_SSH_COMMON_ARGS=-o UserKnownHostsFile=/dev/null", "LC_ALL=C.UTF-8")
 		succeeds(b, "PLAY RECAP", cmd)
 	}
 	p.roboconf(b, "20 of 20 started", "push", "--yes", "--to", "staging", p.dir)
@@ -183,7 +196,8 @@ func pythonApp(b *testing.B, n int) string {
 	clitest.Write(b, filepath.Join(dir, "graph", "Server", "recipe.properties"),
 		"packages = python3\nrun = python3 app.py $port\n")
 	clitest.Write(b, filepath.Join(dir, "graph", "Server", "files", "app.py"), pythonServer("first"))
-	deploymenttest.Edit(b, filepath.Join(dir, "instances", "model.instances"), "name: vm;", fmt.Sprintf("name: vm;\n\tcount: %d;", n))
+	deploymenttest.Edit(b, filepath.Join(dir, "instances", "model.instances"),
+		"name: vm;", fmt.Sprintf("name: vm;\n\tcount: %d;", n))
 	if err := os.Remove(filepath.Join(dir, "descriptor", "application.rollout")); err != nil {
 		b.Fatal(err)
 	}
@@ -246,9 +260,11 @@ func (c *compose) run(b *testing.B, args ...string) {
 func (c *compose) address(b *testing.B, service string) string {
 	b.Helper()
 	id := succeeds(b, "", exec.Command("docker", "ps", "--quiet",
-		"--filter", "label=com.docker.compose.project="+c.name, "--filter", "label=com.docker.compose.service="+service))
+		"--filter", "label=com.docker.compose.project="+c.name,
+		"--filter", "label=com.docker.compose.service="+service))
 	const format = "{{range .NetworkSettings.Networks}}{{.IPAddress}}{{end}}"
-	return strings.TrimSpace(succeeds(b, ".", exec.Command("docker", "inspect", "--format", format, strings.TrimSpace(id))))
+	return strings.TrimSpace(succeeds(b, ".",
+		exec.Command("docker", "inspect", "--format", format, strings.TrimSpace(id))))
 }
 
 // peer returns the path of a program that only benchmarks need.

@@ -82,7 +82,10 @@ func (l *laptop) push(t *testing.T) {
 }
 
 func (l *laptop) page() error {
-	answer, err := (&http.Client{Timeout: 5 * time.Second, Transport: &http.Transport{DisableKeepAlives: true}}).Get(l.url)
+	answer, err := (&http.Client{
+		Timeout:   5 * time.Second,
+		Transport: &http.Transport{DisableKeepAlives: true},
+	}).Get(l.url)
 	if err != nil {
 		return err
 	}

@@ -30,7 +30,8 @@ func (p *staging) servesATeam(t *testing.T) {
 		t.Errorf("open after Ctrl-C: %v\n%s", err, said)
 	}
 
-	file, address := filepath.Join(p.dir, ".roboconf", "environments", "staging.properties"), "https://"+p.manager+":8181"
+	file, address := filepath.Join(p.dir, ".roboconf", "environments", "staging.properties"),
+		"https://"+p.manager+":8181"
 	before, err := os.ReadFile(file)
 	if err != nil {
 		t.Fatal(err)
@@ -38,9 +39,11 @@ func (p *staging) servesATeam(t *testing.T) {
 	clitest.Write(t, file, string(before)+"manager.listen = 0.0.0.0:8181\n")
 	p.roboconfIn(t, p.dir, "listens on "+address, "push", "--yes", "--to", "staging")
 	p.roboconfIn(t, p.dir, address+"/#link=", "open", "--direct", "--print", "--at", "staging")
-	token := regexp.MustCompile(`rbc_\w+`).FindString(p.roboconfIn(t, p.dir, address, "token", "add", "ci", "--at", "staging"))
+	token := regexp.MustCompile(`rbc_\w+`).FindString(p.roboconfIn(t,
+		p.dir, address, "token", "add", "ci", "--at", "staging"))
 	pem := filepath.Join(t.TempDir(), "manager.pem")
-	clitest.Write(t, pem, p.roboconfIn(t, p.dir, "CERTIFICATE", "manage", "listen", "--format", "pem", "--at", "staging"))
+	clitest.Write(t, pem,
+		p.roboconfIn(t, p.dir, "CERTIFICATE", "manage", "listen", "--format", "pem", "--at", "staging"))
 	curlSays(t, `"name":"shop"`, "--cacert", pem, "--oauth2-bearer", token, address+"/v1/status")
 	clitest.Write(t, file, string(before))
 	p.roboconfIn(t, p.dir, "no port any more", "push", "--yes", "--to", "staging")

@@ -33,7 +33,8 @@ func TestDownWithHostsAway(t *testing.T) {
 		t.Fatalf("down with a machine on a host that is away: %v", err)
 	}
 	said = p.roboconf(t, "its machines are removed", "down", on, "--lost", p.Addresses[0])
-	if t.Log(said); !strings.Contains(said, p.Addresses[0]+" is given up") || !strings.Contains(said, p.Addresses[3]+" could not be asked") {
+	if t.Log(said); !strings.Contains(said, p.Addresses[0]+" is given up") ||
+		!strings.Contains(said, p.Addresses[3]+" could not be asked") {
 		t.Error("the hosts are not named")
 	}
 }
@@ -48,7 +49,8 @@ func TestHostRestartsWithoutManager(t *testing.T) {
 	t.Cleanup(func() { p.explain(t) })
 	p.serveOn(t, 2)
 	clitest.Write(t, filepath.Join(p.dir, "instances", "model.instances"), shopWith(1))
-	clitest.Write(t, filepath.Join(p.dir, "graph", "Web", "scripts", "start.sh"), "#!/bin/sh\necho \"$Db_0_ip\" >>/var/starts\n")
+	clitest.Write(t, filepath.Join(p.dir, "graph", "Web", "scripts", "start.sh"),
+		"#!/bin/sh\necho \"$Db_0_ip\" >>/var/starts\n")
 	clitest.Write(t, filepath.Join(p.dir, ".roboconf", "environments", "staging.properties"), "target = three\n")
 	p.roboconf(t, "4 of 4 started", "push", "--yes", "--to", "staging", p.dir)
 	starts := func(host int) string { return p.Run(t, p.Addresses[host], "cat /var/starts 2>/dev/null; true") }

@@ -14,7 +14,8 @@ import (
 	"github.com/roboconf/workbench/runtime/deployment"
 )
 
-// A user pushes to hosts by keys alone, in the smallest usual terminal: pushes, leaves, returns, changes a file, removes everything.
+// A user pushes to hosts by keys alone, in the smallest usual terminal: pushes, leaves, returns, changes a file,
+// removes everything.
 func TestPushByKeys(t *testing.T) {
 	parallel(t, busy)
 	p := newStaging(t, 1)
@@ -97,7 +98,8 @@ func (p *staging) workbench(t *testing.T, dir, want string) (term clitest.Termin
 	return term
 }
 
-// applies applies the text of the editor, after the plan was shown and confirmed: a step on an instance, and one that follows from it.
+// applies applies the text of the editor, after the plan was shown and confirmed: a step on an instance, and one that
+// follows from it.
 func applies(t *testing.T, term clitest.Terminal, step, confirm, then string) {
 	t.Helper()
 	term.Press("\x1b[15~e") // F5, then the plan

@@ -52,7 +52,8 @@ func (p *staging) explain(t *testing.T) {
 		return
 	}
 	for _, address := range p.Addresses { // the context of the test has ended
-		said, _ := exec.Command("ssh", append(p.SSHOptions(), "-o", "ConnectTimeout=5", "root@"+address, "tail -n 3 .roboconf/machine/agent.log")...).CombinedOutput()
+		said, _ := exec.Command("ssh", append(p.SSHOptions(), "-o", "ConnectTimeout=5",
+			"root@"+address, "tail -n 3 .roboconf/machine/agent.log")...).CombinedOutput()
 		t.Logf("the agent on %s:\n%s", address, said)
 	}
 }
@@ -81,13 +82,15 @@ func TestPush(t *testing.T) {
 	parallel(t, busy)
 	p := newStaging(t, 0)
 	on := deployment.In(p.dir, "staging")
-	clitest.Write(t, filepath.Join(p.dir, ".roboconf", "environments", "staging.properties"), "target = three\ntarget./db = data\n")
+	clitest.Write(t, filepath.Join(p.dir, ".roboconf", "environments", "staging.properties"),
+		"target = three\ntarget./db = data\n")
 	last := strings.ReplaceAll(p.targetText(3), strings.Join(p.Addresses[:2], ", ")+", ", "")
 	clitest.Write(t, filepath.Join(p.dir, ".roboconf", "targets", "data.properties"), last)
 	p.addPages(t)
 	p.roboconf(t, "create machine /db", "push", "--plan", "--to", "staging", p.dir)
 	p.push(t)
-	database := regexp.MustCompile(`/db +VM .* ([0-9.]+)\n`).FindStringSubmatch(p.roboconf(t, "6 of 6 started", "status", on))
+	database := regexp.MustCompile(`/db +VM .* ([0-9.]+)\n`).
+		FindStringSubmatch(p.roboconf(t, "6 of 6 started", "status", on))
 	if database == nil || database[1] != p.Addresses[2] {
 		t.Fatalf("the database runs on %q, not on %q", database, p.Addresses[2])
 	}
@@ -111,7 +114,10 @@ func TestPush(t *testing.T) {
 func (p *staging) restarts(t *testing.T, host int) {
 	t.Helper()
 	f, st := p.managed(t, deployment.In(p.dir, "staging"))
-	n := slices.IndexFunc(st.Instances, func(i api.Instance) bool { return i.Machine && i.Address == p.Addresses[host] })
+	n := slices.IndexFunc(st.Instances, func(i api.Instance) bool {
+		return i.Machine &&
+			i.Address == p.Addresses[host]
+	})
 	if n < 0 {
 		t.Fatalf("no machine is on %s", p.Addresses[host])
 	}
@@ -181,7 +187,8 @@ func (p *staging) fails(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	clitest.Write(t, file, strings.Replace(string(good), "name: data;\n\t}", "name: data;\n\t}\n\tinstance of Client {\n\t\tname: client;\n\t}", 1))
+	clitest.Write(t, file, strings.Replace(string(good), "name: data;\n\t}",
+		"name: data;\n\t}\n\tinstance of Client {\n\t\tname: client;\n\t}", 1))
 	p.finds(t, "6 of 7 started", "push", "--yes", "--or-back", "--to", "staging", p.dir)
 	p.roboconf(t, "6 of 6 started", "status", deployment.In(p.dir, "staging"))
 	clitest.Write(t, file, string(good))
@@ -260,7 +267,8 @@ func (p *staging) needsPermission(t *testing.T) {
 	t.Helper()
 	const user = "scp.user = ${exec:touch /var/tmp/ran; echo root}"
 	ran := func() bool { return p.Run(t, p.manager, "rm /var/tmp/ran && echo yes") == "yes\n" }
-	clitest.Write(t, filepath.Join(p.dir, ".roboconf", "targets", "three.properties"), strings.Replace(p.targetText(3), "scp.user = root", user, 1))
+	clitest.Write(t, filepath.Join(p.dir, ".roboconf", "targets", "three.properties"),
+		strings.Replace(p.targetText(3), "scp.user = root", user, 1))
 	refused := func() {
 		t.Helper()
 		said, err := p.try(t, "plan", "--to", "staging", p.dir)
@@ -319,7 +327,8 @@ func (p *staging) refusesAWrongAccount(t *testing.T) {
 	before := p.managerPid(t, "--at", "staging", p.dir)
 	clitest.Write(t, file, regexp.MustCompile(`scp.user = .*`).ReplaceAllString(string(right), "scp.user = rot"))
 	said, err := p.try(t, "push", "--yes", "--to", "staging", p.dir)
-	if now := p.managerPid(t, "--at", "staging", p.dir); err == nil || !strings.Contains(said, "refused: ") || now != before {
+	if now := p.managerPid(t, "--at", "staging", p.dir); err == nil ||
+		!strings.Contains(said, "refused: ") || now != before {
 		t.Errorf("the manager was process %d, and is %d: %v\n%s", before, now, err, said)
 	}
 	clitest.Write(t, file, string(right))
@@ -331,7 +340,8 @@ func (p *staging) upgrades(t *testing.T) {
 	agent := func() string { return p.Run(t, p.Addresses[0], "cat .roboconf/machine/pid") }
 	before := agent()
 	makeNewer(t, p.program)
-	said := p.roboconf(t, "the manager is an older version: starting this one", "push", "--yes", "--to", "staging", p.dir)
+	said := p.roboconf(t, "the manager is an older version: starting this one",
+		"push", "--yes", "--to", "staging", p.dir)
 	if !strings.Contains(said, "copying roboconf") || !strings.Contains(said, "6 of 6 started") || agent() != before {
 		t.Errorf("the agent was process %s, and is %s\n%s", before, agent(), said)
 	}
@@ -346,7 +356,8 @@ func (p *staging) manageOn(t *testing.T, address string) {
 	}
 	// The home folder of the account decides what ssh uses, so its configuration comes from a program of that name.
 	tools := t.TempDir()
-	clitest.Write(t, filepath.Join(tools, "ssh"), fmt.Sprintf("#!/bin/sh\nexec %s %s \"$@\"\n", ssh, strings.Join(p.SSHOptions(), " ")))
+	clitest.Write(t, filepath.Join(tools, "ssh"),
+		fmt.Sprintf("#!/bin/sh\nexec %s %s \"$@\"\n", ssh, strings.Join(p.SSHOptions(), " ")))
 	if err := os.Chmod(filepath.Join(tools, "ssh"), 0o700); err != nil {
 		t.Fatal(err)
 	}
@@ -385,9 +396,12 @@ func writeShop(t *testing.T, dir string) {
 	t.Helper()
 	recipe := func(text string) string { return "#!/bin/sh\n" + text + "\n" }
 	for name, text := range map[string]string{
-		"descriptor/application.properties": "name = shop\nversion = 1.0\ndsl-id = roboconf-1.0\ngraph-entry-point = main.graph\ninstance-entry-point = model.instances\n",
-		"graph/main.graph": "VM {\n\tinstaller: target;\n\tchildren: Db, Web, Client, Lock;\n}\n\nDb {\n\tinstaller: script;\n\texports: ip;\n}\n\n" +
-			"Web {\n\tinstaller: script;\n\timports: Db.ip;\n}\n\nClient {\n\tinstaller: script;\n\timports: Lock.ip;\n}\n\nLock {\n\tinstaller: script;\n\texports: ip;\n}\n",
+		"descriptor/application.properties": "" +
+			"name = shop\nversion = 1.0\ndsl-id = roboconf-1.0\ngraph-entry-point = main.graph\ninstance-entry-point = model.instances\n",
+		"graph/main.graph": "VM {\n\tinstaller: target;\n\tchildren: Db, Web, Client, Lock;\n}\n\nDb {\n" +
+			"\tinstaller: script;\n\texports: ip;\n}\n\n" +
+			"Web {\n\tinstaller: script;\n\timports: Db.ip;\n}\n\nClient {\n\tinstaller: script;\n" +
+			"\timports: Lock.ip;\n}\n\nLock {\n\tinstaller: script;\n\texports: ip;\n}\n",
 		"graph/Db/scripts/start.sh":  recipe("true"),
 		"graph/Web/scripts/start.sh": recipe(`echo "the database is $Db_0_ip"`),
 		"instances/model.instances":  shopWith(2),
@@ -399,7 +413,8 @@ func writeShop(t *testing.T, dir string) {
 // shopWith returns the instances of the shop, with a number of web servers.
 func shopWith(webs int) string {
 	return "instance of VM {\n\tname: db;\n\tinstance of Db {\n\t\tname: data;\n\t}\n}\n\n" +
-		fmt.Sprintf("instance of VM {\n\tname: web;\n\tcount: %d;\n\tinstance of Web {\n\t\tname: site;\n\t}\n}\n", webs)
+		fmt.Sprintf("instance of VM {\n\tname: web;\n\tcount: %d;\n\tinstance of Web {\n\t\tname: site;\n\t}\n}\n",
+			webs)
 }
 
 // makeNewer replaces a program with one from a commit of the next year, see server.Committed.

@@ -44,7 +44,8 @@ func TestCommandsOfThePushManual(t *testing.T) {
 		t.Fatalf("the first push ends with:\n%s", said)
 	}
 
-	clitest.Write(t, instances, strings.Replace(shopWith(1), "name: data;", "name: data;\n\t}\n\tinstance of Lock {\n\t\tname: lock;", 1))
+	clitest.Write(t, instances,
+		strings.Replace(shopWith(1), "name: data;", "name: data;\n\t}\n\tinstance of Lock {\n\t\tname: lock;", 1))
 	digest, last, n := "", "", 0
 	for _, span := range regexp.MustCompile("`(roboconf [^`]* [^`]*)`").FindAllStringSubmatch(pages, -1) {
 		line := strings.ReplaceAll(span[1], "DIGEST", digest)

@@ -30,7 +30,8 @@ func TestPushInstallsThePackagesOfAMachine(t *testing.T) {
 	p.user = newUser(t) // after the hosts, because its cleanup needs them
 	onHost := func(script string) {
 		t.Helper()
-		ssh := exec.CommandContext(t.Context(), "ssh", append(p.SSHOptions(), "root@"+p.Addresses[0], "set -e;"+script)...)
+		ssh := exec.CommandContext(t.Context(), "ssh",
+			append(p.SSHOptions(), "root@"+p.Addresses[0], "set -e;"+script)...)
 		if said, err := ssh.CombinedOutput(); err != nil {
 			t.Fatalf("%v: %s", err, said)
 		}

@@ -109,7 +109,8 @@ func (p tinyHost) agentPid(t *testing.T) string { return p.run(t, "cat .roboconf
 // connect opens a connection to the server. ask returns its answer to a line.
 func (p tinyHost) connect(t *testing.T) (ask func(line string) string, hangUp func() error) {
 	t.Helper()
-	c, err := (&net.Dialer{Timeout: wait.Limit}).DialContext(t.Context(), "tcp", net.JoinHostPort(p.Addresses[0], "7000"))
+	c, err := (&net.Dialer{Timeout: wait.Limit}).DialContext(t.Context(),
+		"tcp", net.JoinHostPort(p.Addresses[0], "7000"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -296,7 +297,8 @@ func TestReleasedAgentOnAHost(t *testing.T) {
 	if plan := p.push(t, "3 of 3 started"); !strings.Contains(plan, "upgrade the agent of /vm first") {
 		t.Errorf("the plan does not name the agent:\n%s", plan)
 	}
-	if now := p.agentPid(t); now == agent || ask("its pid") != server || p.run(t, "pgrep -cfx 'sleep infinity'") != "1" {
+	if now := p.agentPid(t); now == agent || ask("its pid") != server ||
+		p.run(t, "pgrep -cfx 'sleep infinity'") != "1" {
 		t.Fatalf("the agent %s is now %s, and these processes run:\n%s", agent, now, p.run(t, "ps -ef"))
 	}
 	_ = hangUp()

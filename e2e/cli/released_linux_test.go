@@ -78,7 +78,8 @@ func (u *user) upShop(t *testing.T) string {
 	dir := filepath.Join(t.TempDir(), "shop")
 	writeShop(t, dir)
 	clitest.Write(t, filepath.Join(dir, "commands", "grow.commands"), "replicate /web1 as spare\n")
-	clitest.Write(t, filepath.Join(dir, "rules.autonomic", "grow.drl"), "rule \"grow\"\nwhen\n\tbusy\nthen\n\tgrow\nend\n")
+	clitest.Write(t, filepath.Join(dir, "rules.autonomic", "grow.drl"),
+		"rule \"grow\"\nwhen\n\tbusy\nthen\n\tgrow\nend\n")
 	u.roboconf(t, "6 of 6 started", "up", "--machines", "processes", "--recipes", "run", "--until", "started", dir)
 	return dir
 }
@@ -199,7 +200,8 @@ func TestReleasedManagerOnAHost(t *testing.T) {
 	p.roboconf(t, "start site", "logs", "--at", "staging", "--site", p.dir, "/web1")
 	p.roboconf(t, "/db/lock", "plan", "--to", "staging", p.dir)
 	p.roboconf(t, "there are none", "orphans", "--at", "staging", p.dir)
-	if said, err := p.try(t, "back", "--yes", "--at", "staging", p.dir); !strings.Contains(said, "there are no other files") {
+	if said, err := p.try(t, "back", "--yes", "--at", "staging",
+		p.dir); !strings.Contains(said, "there are no other files") {
 		t.Errorf("back without a version: %v\n%s", err, said)
 	}
 	if now := p.managerPid(t, at...); now != manager {

@@ -22,7 +22,8 @@ func TestReleasedExitCodeOfAFailedStop(t *testing.T) {
 		u.roboconf(t, "6 of 6 started", "up", "--machines", "processes", "--recipes", "run", "--until", "started", dir)
 		clitest.Write(t, filepath.Join(scripts, "start.sh"), "#!/bin/sh\n")
 		said, err := u.try(t, "up", "--restart", "--until", "started", dir)
-		if exitCode(err) != 2 || !strings.Contains(said, ": stop: exit code 3") || strings.Contains(said, "/web2/site started -> ") {
+		if exitCode(err) != 2 || !strings.Contains(said, ": stop: exit code 3") ||
+			strings.Contains(said, "/web2/site started -> ") {
 			t.Errorf("%s: %v\n%s", u.program, err, said)
 		}
 		u.roboconf(t, "are removed", "down", dir)

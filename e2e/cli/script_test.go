@@ -20,7 +20,10 @@ import (
 func TestScripts(t *testing.T) {
 	t.Parallel()
 	program := "roboconf"
-	if build, _ := debug.ReadBuildInfo(); slices.Contains(build.Settings, debug.BuildSetting{Key: "-race", Value: "true"}) {
+	if build, _ := debug.ReadBuildInfo(); slices.Contains(build.Settings, debug.BuildSetting{
+		Key:   "-race",
+		Value: "true",
+	}) {
 		program = "race/roboconf"
 	}
 	path := pathWith(t, program)

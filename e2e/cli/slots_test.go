@@ -101,7 +101,9 @@ func TestSlots(t *testing.T) {
 		first()
 		second()
 		time.Sleep(time.Second)
-		for minute, want := range [][3]int{{busy: 1, heavy: 1, waiting: 2}, {busy: 1, heavy: 1, waiting: 1}, {busy: 1}} {
+		for minute, want := range [][3]int{
+			{busy: 1, heavy: 1, waiting: 2}, {busy: 1, heavy: 1, waiting: 1}, {busy: 1},
+		} {
 			s.changed.L.Lock()
 			if s.running != want {
 				t.Errorf("in minute %d run %v, want %v", minute, s.running, want)

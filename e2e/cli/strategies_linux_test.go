@@ -76,7 +76,9 @@ func (b *balanced) survivesSurge(t *testing.T) {
 	b.strategy(t, "at least 2 GuestBook", "surge GuestBook by 1")
 	from := b.Revision()
 	b.survives(t, "surge", func() { finish(t, b.begin()) }, b.writeRecipe(t), "/app1", "/app2")
-	b.For(t, from, "a page of the third one", func(r response) bool { return r.worker == worker{"/app1-surge", b.files} })
+	b.For(t, from, "a page of the third one", func(r response) bool {
+		return r.worker == worker{"/app1-surge", b.files}
+	})
 	b.atRest(t)
 }
 

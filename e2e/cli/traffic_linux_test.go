@@ -22,7 +22,8 @@ import (
 // holdFile makes a recipe wait for as long as it exists on its machine.
 const holdFile = "/tmp/hold"
 
-// balanced is a running application with workers on /app1 and /app2, behind a balancer on /front that repeats no request.
+// balanced is a running application with workers on /app1 and /app2, behind a balancer on /front that repeats no
+// request.
 type balanced struct {
 	*user
 	*traffic
@@ -94,7 +95,8 @@ func (b *balanced) beginHeld(t *testing.T) *process {
 	b.onFront("touch " + holdFile)
 	apply := b.begin()
 	apply.Until(t, 0, "a draining worker or a failed request", func() error {
-		if said, _ := b.status(t); !strings.Contains(said, " draining ") && b.failures() == nil { // a rollout makes it exit with 1
+		// a rollout makes it exit with 1
+		if said, _ := b.status(t); !strings.Contains(said, " draining ") && b.failures() == nil {
 			return errors.New(said)
 		}
 		return nil
@@ -160,8 +162,8 @@ type shop struct {
 	hosts *staging
 }
 
-// The shop on hosts loses no request while it is changed, and while push, the manager and the agents are killed. Without
-// draining it does.
+// The shop on hosts loses no request while it is changed, and while push, the manager and the agents are killed.
+// Without draining it does.
 func TestShopLosesNoRequest(t *testing.T) {
 	parallel(t, heavy)
 	s := newShop(t)
@@ -200,10 +202,12 @@ func newShop(t *testing.T) shop {
 	}
 	b.onFront = func(command string) { p.Run(t, front[1], command) }
 	b.begin = func() *process {
-		return p.start(t, "push", "--apply", digestIn(t, p.roboconf(t, "", "plan", "--to", "staging", p.dir)), "--to", "staging", p.dir)
+		return p.start(t, "push", "--apply",
+			digestIn(t, p.roboconf(t, "", "plan", "--to", "staging", p.dir)), "--to", "staging", p.dir)
 	}
 	b.back = func() {
-		if said, err := p.try(t, "back", "--yes", "--at", "staging", p.dir); err != nil { // a plan that stops something needs its digest
+		// a plan that stops something needs its digest
+		if said, err := p.try(t, "back", "--yes", "--at", "staging", p.dir); err != nil {
 			p.roboconf(t, " started", "back", "--apply", digestIn(t, said), "--at", "staging", p.dir)
 		}
 	}
@@ -263,7 +267,9 @@ func (s shop) killPush(t *testing.T, _ version) {
 	t.Helper()
 	s.killPushAtStart(t)
 	s.hosts.everywhere(t, "rm -f "+holdFile)
-	s.For(t, s.Revision(), "the new page of /app2", func(r response) bool { return r.worker == worker{"/app2", s.files} })
+	s.For(t, s.Revision(), "the new page of /app2", func(r response) bool {
+		return r.worker == worker{"/app2", s.files}
+	})
 	s.awaitRest(t)
 }
 
@@ -300,7 +306,9 @@ func (s shop) killAgents(t *testing.T) {
 	services, before := s.services(t), s.hosts.onEach(t, connections)
 	s.hosts.everywhere(t, killAgent)
 	for n, address := range s.hosts.Addresses[:4] {
-		wait.True(t, "a new agent on "+address, func() bool { return s.hosts.Run(t, address, connections) != before[n] })
+		wait.True(t, "a new agent on "+address, func() bool {
+			return s.hosts.Run(t, address, connections) != before[n]
+		})
 	}
 	s.awaitRest(t)
 	if now := s.services(t); !slices.Equal(now, services) {

@@ -110,8 +110,8 @@ func (tr *traffic) noneFailed(t *testing.T, when string) {
 	}
 }
 
-// serves waits for more responses. Each of the machines must serve a version, nothing else may be served, and no request
-// may have failed.
+// serves waits for more responses. Each of the machines must serve a version, nothing else may be served, and no
+// request may have failed.
 func (tr *traffic) serves(t *testing.T, when string, v version, machines ...string) {
 	t.Helper()
 	from, now := tr.Revision(), time.Now()
@@ -179,5 +179,6 @@ func (tr *traffic) loses(t *testing.T, what string, change func()) {
 	if failed == nil {
 		t.Fatalf("%s: no request failed, so this test does not show that draining is needed", what)
 	}
-	t.Logf("0 of %d requests failed; %s: %d of %d, first %s", before, what, len(failed), len(tr.Since(before)), failed[0])
+	t.Logf("0 of %d requests failed; %s: %d of %d, first %s",
+		before, what, len(failed), len(tr.Since(before)), failed[0])
 }

@@ -216,8 +216,8 @@ func (u *user) nothingLeft(t testing.TB, domain string) {
 	}
 }
 
-// copyPrograms copies programs of the build to a folder. Another process writes them, because a file cannot be run while
-// a child that some other test has just forked has it open for writing.
+// copyPrograms copies programs of the build to a folder. Another process writes them, because a file cannot be run
+// while a child that some other test has just forked has it open for writing.
 func copyPrograms(t testing.TB, dir string, names ...string) {
 	t.Helper()
 	for _, name := range names {
@@ -227,8 +227,8 @@ func copyPrograms(t testing.TB, dir string, names ...string) {
 	}
 }
 
-// lampOnAnyPort returns a copy of the sample lamp whose port on this host the engine chooses, because another program may
-// have that of the sample.
+// lampOnAnyPort returns a copy of the sample lamp whose port on this host the engine chooses, because another program
+// may have that of the sample.
 func lampOnAnyPort(t testing.TB) string {
 	t.Helper()
 	dir := deploymenttest.Sample(t, "lamp")

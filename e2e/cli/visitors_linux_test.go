@@ -91,7 +91,8 @@ func newTiers(t *testing.T, u *user) *tiers {
 func (s *tiers) write(t *testing.T) {
 	var instances strings.Builder
 	for _, name := range tierNames {
-		clitest.Write(t, filepath.Join(s.dir, "graph", name, "files", "serve.py"), fmt.Sprintf(tierServer, name, s.files[name].version))
+		clitest.Write(t, filepath.Join(s.dir, "graph", name, "files", "serve.py"),
+			fmt.Sprintf(tierServer, name, s.files[name].version))
 		for n := range s.files[name].count {
 			fmt.Fprintf(&instances, "instance of VM { name: %s%d; instance of %[1]s { name: it; } }\n", name, n+1)
 		}
@@ -109,7 +110,8 @@ func (s *tiers) findFront(t *testing.T, reference string) {
 func (s *tiers) servesAtOnce(t *testing.T, said string) {
 	t.Helper()
 	r := request(t.Context(), s.url)
-	want := fmt.Sprintf("Served by /Api v%d on 0 (Served by /Backend v%d on 0)", s.files["Api"].version, s.files["Backend"].version)
+	want := fmt.Sprintf("Served by /Api v%d on 0 (Served by /Backend v%d on 0)",
+		s.files["Api"].version, s.files["Backend"].version)
 	if r.err != nil || r.calls != want || r.worker.version.recipe != s.files["Front"].version {
 		t.Fatalf("the first request got %+v, want %v, after\n%s", r, s.files, said)
 	}
@@ -167,7 +169,8 @@ func changeInLab(t *testing.T, changes int) {
 	s.files["Backend"] = tier{2, 2} // R30
 	for n := range changes {
 		s.write(t)
-		if said = s.apply(t, "up", "--until", "started", s.dir); n == 0 && !strings.Contains(said, "/Api1/it restarts with") {
+		if said = s.apply(t, "up", "--until", "started", s.dir); n == 0 &&
+			!strings.Contains(said, "/Api1/it restarts with") {
 			t.Errorf("the restarts are not shown:\n%s", said)
 		}
 		s.change(chance, true)

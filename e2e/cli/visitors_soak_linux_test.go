@@ -29,14 +29,16 @@ func TestPausedRolloutOfTheLastRelease(t *testing.T) {
 	old := *today
 	old.program = e2e.Program(t, filepath.Join(e2e.LastReleased, "roboconf"))
 	s, allowed := newTiers(t, &old), filepath.Join(t.TempDir(), "allowed")
-	clitest.Write(t, filepath.Join(s.dir, "graph", "Api", "recipe.properties"), "run = python3 -S serve.py\nreload = HUP\n")
+	clitest.Write(t, filepath.Join(s.dir, "graph", "Api", "recipe.properties"),
+		"run = python3 -S serve.py\nreload = HUP\n")
 	s.roboconf(t, "started", "up", "--machines", "processes", "--recipes", "run", "--until", "started", s.dir)
 	s.findFront(t, s.dir)
 	agents := today.agentPids(t)
 
 	s.files["Backend"] = tier{2, 2}
 	s.write(t)
-	clitest.Write(t, filepath.Join(s.dir, "graph", "Backend", "scripts", "deploy.sh"), "#!/bin/sh\ntest -e "+allowed+"\n")
+	clitest.Write(t, filepath.Join(s.dir, "graph", "Backend", "scripts", "deploy.sh"),
+		"#!/bin/sh\ntest -e "+allowed+"\n")
 	if said, err := s.try(t, "up", "--until", "started", s.dir); err == nil || !strings.Contains(said, "is paused") {
 		t.Fatalf("%v\n%s", err, said)
 	}

@@ -27,7 +27,8 @@ func UseSwarm(t *testing.T, use func(*Swarm)) {
 	t.Run("each node has SSH and its own engine", func(t *testing.T) {
 		for _, n := range s.Nodes {
 			if got := output(t, s.Command(t.Context(), "ssh", "-F", "none", "-i", s.Key(), "-o", "BatchMode=yes",
-				"-o", "UserKnownHostsFile="+s.KnownHosts(), "root@"+n.Address, "docker info -f {{.Name}}")); got != n.Name {
+				"-o", "UserKnownHostsFile="+s.KnownHosts(), "root@"+n.Address,
+				"docker info -f {{.Name}}")); got != n.Name {
 				t.Errorf("%s has the engine of %s", n.Name, got)
 			}
 		}

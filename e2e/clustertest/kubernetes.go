@@ -177,7 +177,8 @@ func (k *Kubernetes) AccountToken(t testing.TB, namespace, account string, lifet
 	const leeway = time.Minute // the server's allowance for clocks that differ
 	claims := fmt.Appendf(nil, `{"iss": %[1]q, "aud": [%[1]q], "exp": %d, "sub": "system:serviceaccount:%s:%s",
 		"kubernetes.io": {"namespace": %[3]q, "serviceaccount": {"name": %q, "uid": %q}}}`,
-		"https://kubernetes.default.svc", time.Now().Add(lifetime-leeway).Unix(), namespace, account, found.Metadata.UID)
+		"https://kubernetes.default.svc", time.Now().Add(lifetime-leeway).Unix(),
+		namespace, account, found.Metadata.UID)
 	encode := base64.RawURLEncoding.EncodeToString
 	token := encode([]byte(`{"alg":"RS256"}`)) + "." + encode(claims)
 	sum := sha256.Sum256([]byte(token))
@@ -262,10 +263,13 @@ func (k *Kubernetes) replaceTaint(t testing.TB, n Node, with ...map[string]strin
 		if err != nil {
 			return err
 		}
-		kept := slices.DeleteFunc(node.Spec.Taints, func(taint map[string]string) bool { return taint["key"] == outOfService })
+		kept := slices.DeleteFunc(node.Spec.Taints, func(taint map[string]string) bool {
+			return taint["key"] == outOfService
+		})
 		taints, _ := json.Marshal(append(kept, with...)) // they are strings
 		_, err = k.Request(lasting(t), "PATCH", path,
-			fmt.Sprintf(`{"metadata": {"resourceVersion": %q}, "spec": {"taints": %s}}`, node.Metadata.ResourceVersion, taints))
+			fmt.Sprintf(`{"metadata": {"resourceVersion": %q}, "spec": {"taints": %s}}`,
+				node.Metadata.ResourceVersion, taints))
 		return err
 	})
 }

@@ -52,7 +52,8 @@ func refusals(t *testing.T, k *Kubernetes) {
 			t.Errorf("got %s, want %s", got, want)
 		}
 	}
-	create := call(t, k, "POST", path+"/pods?dryRun=All", "{metadata: {name: a}, spec: {containers: [{name: a, image: a}]}}")
+	create := call(t, k, "POST", path+"/pods?dryRun=All",
+		"{metadata: {name: a}, spec: {containers: [{name: a, image: a}]}}")
 	k.Do(t, "POST", path+"/resourcequotas", "{metadata: {name: none}, spec: {hard: {pods: 0}}}")
 	awaitText(t, "exceeded quota", create)
 	k.Do(t, "PATCH", path, `{"metadata": {"labels": {"pod-security.kubernetes.io/enforce": "restricted"}}}`)
@@ -97,7 +98,9 @@ func podMoves(t *testing.T, k *Kubernetes) {
 	must(t, json.Unmarshal(k.Do(t, "POST", "/api"+path+"/services",
 		"{metadata: {name: a}, spec: {type: NodePort, selector: {app: a}, ports: [{port: 80}]}}"), &service))
 	for _, n := range k.Nodes {
-		awaitText(t, "node2,", func() string { return page(k.Bed, fmt.Sprint(n.Address, ":", service.Spec.Ports[0].NodePort)) })
+		awaitText(t, "node2,", func() string {
+			return page(k.Bed, fmt.Sprint(n.Address, ":", service.Spec.Ports[0].NodePort))
+		})
 	}
 	visited := func() string { return page(k.Bed, service.Spec.ClusterIP) }
 

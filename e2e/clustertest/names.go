@@ -12,7 +12,8 @@ import (
 	"golang.org/x/net/dns/dnsmessage"
 )
 
-// serveNames stands in for the DNS of a cluster. dnsmasq passes it the questions for SERVICE.NAMESPACE.svc.cluster.local.
+// serveNames stands in for the DNS of a cluster. dnsmasq passes it the questions for
+// SERVICE.NAMESPACE.svc.cluster.local.
 func (k *Kubernetes) serveNames(ctx context.Context) error {
 	socket, err := inside(k.network, func() (net.PacketConn, error) { return net.ListenPacket("udp", Gateway+":5300") })
 	if err != nil {
@@ -27,8 +28,9 @@ func (k *Kubernetes) serveNames(ctx context.Context) error {
 			}
 			var m dnsmessage.Message
 			if m.Unpack(packet[:n]) == nil && len(m.Questions) == 1 {
-				answer, _ := k.resolve(context.WithoutCancel(ctx), m.ID, m.Questions[0]).Pack() // its names were unpacked
-				_, _ = socket.WriteTo(answer, from)                                             // the client asks again
+				// its names were unpacked
+				answer, _ := k.resolve(context.WithoutCancel(ctx), m.ID, m.Questions[0]).Pack()
+				_, _ = socket.WriteTo(answer, from) // the client asks again
 			}
 		}
 	}()
@@ -41,7 +43,8 @@ func (k *Kubernetes) resolve(ctx context.Context, id uint16, q dnsmessage.Questi
 	m := &dnsmessage.Message{Questions: []dnsmessage.Question{q}, Header: dnsmessage.Header{
 		ID: id, Response: true, Authoritative: true, RecursionAvailable: true, RCode: dnsmessage.RCodeNameError,
 	}}
-	service, namespace, _ := strings.Cut(strings.TrimSuffix(strings.ToLower(q.Name.String()), ".svc.cluster.local."), ".")
+	service, namespace, _ := strings.Cut(strings.TrimSuffix(strings.ToLower(q.Name.String()), ".svc.cluster.local."),
+		".")
 	text, err := k.Request(ctx, "GET", "/apis/discovery.k8s.io/v1/namespaces/"+namespace+
 		"/endpointslices?labelSelector=service.kubernetes.io/headless,kubernetes.io/service-name="+service, "")
 	var found struct {

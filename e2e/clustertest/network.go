@@ -76,11 +76,12 @@ func (b *Bed) Reconnect(t testing.TB, n Node) {
 	output(t, b.Command(lasting(t), "ip", "link", "set", n.Name, "up"))
 }
 
-// relayPackages serves the apt sources of this host at Gateway, to which the bed resolves the names of Debian's mirrors.
-// A source is found by the last element of its path, such as debian-security. Nothing else leaves the bed.
+// relayPackages serves the apt sources of this host at Gateway, to which the bed resolves the names of Debian's
+// mirrors. A source is found by the last element of its path, such as debian-security. Nothing else leaves the bed.
 func (b *Bed) relayPackages(ctx context.Context) error {
 	// Without apt, the relay has no source.
-	list, _ := exec.CommandContext(ctx, "apt-get", "indextargets", "--no-release-info", "--format", "$(REPO_URI)").Output()
+	list, _ := exec.CommandContext(ctx, "apt-get", "indextargets",
+		"--no-release-info", "--format", "$(REPO_URI)").Output()
 	routes, seen := http.NewServeMux(), map[string]bool{"": true}
 	for address := range strings.FieldsSeq(string(list)) {
 		source, err := url.Parse(strings.TrimSuffix(address, "/"))

@@ -180,7 +180,12 @@ func (u upload) blob(ctx context.Context, content io.Reader) (descriptor, error)
 func (u upload) manifest(ctx context.Context, config descriptor, layers []descriptor) error {
 	const mediaType = "application/vnd.oci.image.manifest.v1+json"
 	config.MediaType = "application/vnd.oci.image.config.v1+json"
-	text, err := json.Marshal(map[string]any{"schemaVersion": 2, "mediaType": mediaType, "config": config, "layers": layers})
+	text, err := json.Marshal(map[string]any{
+		"schemaVersion": 2,
+		"mediaType":     mediaType,
+		"config":        config,
+		"layers":        layers,
+	})
 	if err == nil {
 		_, err = u.send(ctx, "PUT", u.repository+"/manifests/"+u.tag, mediaType, bytes.NewReader(text))
 	}

@@ -59,8 +59,8 @@ const stopAndWait = `import('./api.js').then(async ({request}) => {
 	return await shown - began;
 })`
 
-// BenchmarkWidePicture measures the first paint of 2,000 instances on 1,000 machines that all use one database. Only two
-// machines are deployed, because the page does not depend on that.
+// BenchmarkWidePicture measures the first paint of 2,000 instances on 1,000 machines that all use one database. Only
+// two machines are deployed, because the page does not depend on that.
 func BenchmarkWidePicture(b *testing.B) {
 	a := newApplication(b, fixture.App(b, "wide", fixture.Files{
 		fixture.Graph: "VM { installer: target; children: Db, Web; }\nWeb { installer: script; imports: Db.ip; }\n" +

@@ -46,7 +46,8 @@ type browser struct {
 func newBrowser(t testing.TB, origin string) *browser {
 	options := append(chromedp.DefaultExecAllocatorOptions[:], chromedp.ExecPath(e2e.Chromium.Require(t)),
 		chromedp.Flag("disable-background-networking", true), chromedp.Flag("disable-component-update", true),
-		chromedp.Flag("no-proxy-server", true), chromedp.Flag("host-resolver-rules", "MAP * ~NOTFOUND, EXCLUDE 127.0.0.1"),
+		chromedp.Flag("no-proxy-server", true), chromedp.Flag("host-resolver-rules",
+			"MAP * ~NOTFOUND, EXCLUDE 127.0.0.1"),
 		chromedp.Flag("accept-lang", "en"), chromedp.DisableGPU, chromedp.WindowSize(1280, 860),
 		chromedp.StartTimeout(2*time.Minute))
 	ctx, stop := chromedp.NewExecAllocator(context.Background(), options...)
@@ -128,7 +129,8 @@ func (b *browser) until(format string, args ...any) {
 		if eval[bool](b, "!!(%s)", expression) {
 			return nil
 		}
-		return fmt.Errorf("the page shows:\n%s\n%q", eval[string](b, "document.body.innerText"), b.problems.Since(b.checked))
+		return fmt.Errorf("the page shows:\n%s\n%q",
+			eval[string](b, "document.body.innerText"), b.problems.Since(b.checked))
 	})
 }
 
@@ -218,7 +220,8 @@ func (b *browser) checkNames(view string) {
 		}
 		return strings.Trim(string(v.Value), `" `)
 	}
-	roles, count := strings.Fields("button link textbox searchbox checkbox combobox listbox option dialog table image"), 0
+	roles, count := strings.Fields("button link textbox searchbox checkbox combobox listbox option dialog table image"),
+		0
 	for _, n := range tree.Nodes {
 		if slices.Contains(roles, text(n.Role)) {
 			if count++; text(n.Name) == "" {

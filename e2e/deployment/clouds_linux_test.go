@@ -59,16 +59,23 @@ func TestOpenStackOfLamp(t *testing.T) {
 	service.Hypervisor = containers
 	service.Permit("default", openstacktest.Rule{Protocol: "tcp", Prefix: here + "/32"})
 	lampIn(t, here, map[string]string{
-		"handler": openstack.Name, "openstack.keystone-url": service.URL, "openstack.tenant-name": openstacktest.Project,
-		"openstack.user": openstacktest.User, "openstack.password": openstacktest.Password, "openstack.image-name": openstacktest.Image,
-		"openstack.flavor-name": openstacktest.Flavor, "openstack.security-group": "default", "openstack.key-pair": openstacktest.KeyPair,
+		"handler":                  openstack.Name,
+		"openstack.keystone-url":   service.URL,
+		"openstack.tenant-name":    openstacktest.Project,
+		"openstack.user":           openstacktest.User,
+		"openstack.password":       openstacktest.Password,
+		"openstack.image-name":     openstacktest.Image,
+		"openstack.flavor-name":    openstacktest.Flavor,
+		"openstack.security-group": "default",
+		"openstack.key-pair":       openstacktest.KeyPair,
 	})
 	if left := service.Left(); len(left) > 0 {
 		t.Errorf("left in the cloud: %q", left)
 	}
 }
 
-// lampIn runs the lamp in a cloud until its page is served, then removes it. here is the address by which machines reach this host.
+// lampIn runs the lamp in a cloud until its page is served, then removes it. here is the address by which machines
+// reach this host.
 func lampIn(t *testing.T, here string, properties map[string]string) {
 	properties[target.ManagerAddress] = managerAddress(t, here)
 	s := startLab(t, "lamp", func(o *deployment.Options) {

@@ -18,8 +18,8 @@ import (
 	"github.com/roboconf/workbench/runtime/platform/ssh"
 )
 
-// Two of three boards lose their network for a while. The rest goes on, and so do their devices. When they are back, nobody has to do anything,
-// and no recipe runs again.
+// Two of three boards lose their network for a while. The rest goes on, and so do their devices. When they are back,
+// nobody has to do anything, and no recipe runs again.
 func TestDevicesAreAway(t *testing.T) {
 	t.Parallel()
 	e2e.Docker.Require(t)
@@ -49,7 +49,10 @@ func TestDevicesAreAway(t *testing.T) {
 	s.check(t, page)
 
 	for machine, instances := range map[string][]string{
-		"/hub": {"broker", "collector"}, "/board1": {"load", "memory"}, "/board2": {"load", "memory"}, "/board3": {"load", "memory"},
+		"/hub":    {"broker", "collector"},
+		"/board1": {"load", "memory"},
+		"/board2": {"load", "memory"},
+		"/board3": {"load", "memory"},
 	} {
 		var want []string
 		for _, name := range instances {

@@ -104,7 +104,8 @@ func (s *story) replaced(t *testing.T, machine string) {
 		t.Fatal(err)
 	}
 	defer engine.Close()
-	if _, err := engine.ContainerRemove(testCtx(t), was.MachineID, client.ContainerRemoveOptions{Force: true}); err != nil {
+	if _, err := engine.ContainerRemove(testCtx(t), was.MachineID,
+		client.ContainerRemoveOptions{Force: true}); err != nil {
 		t.Fatalf("remove the container of %s: %v", machine, err)
 	}
 	began := time.Now()

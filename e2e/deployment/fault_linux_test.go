@@ -32,7 +32,10 @@ func TestFaultsOfWhatRuns(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	for _, line := range []string{"partition /vm", "drop /vm 100%", "limit /vm 1B/s", "delay /vm 1h", "pause /vm", "kill /vm", "halt /vm", "crash /vm", "slow /vm x1000"} {
+	for _, line := range []string{
+		"partition /vm", "drop /vm 100%",
+		"limit /vm 1B/s", "delay /vm 1h", "pause /vm", "kill /vm", "halt /vm", "crash /vm", "slow /vm x1000",
+	} {
 		began := time.Now()
 		ask(line)
 		held := s.Faults()
@@ -55,7 +58,8 @@ func TestFaultsOfWhatRuns(t *testing.T) {
 	ask("heal")
 	s.do(t, manager.Request{Path: "/vm/server", State: lifecycle.DeployedStopped})
 	s.reach(t, lifecycle.DeployedStopped, "/vm/server") // its agent hears again
-	s.reach(t, lifecycle.DeployedStarted, "/vm")        // of a machine that is a problem already, nobody asks its target again
+	// of a machine that is a problem already, nobody asks its target again
+	s.reach(t, lifecycle.DeployedStarted, "/vm")
 	ask("destroy /vm")
 	s.reach(t, lifecycle.NotDeployed, "/vm")
 	s.do(t, manager.DeployAndStart{})

@@ -28,7 +28,8 @@ import (
 // fixed is a port of this host that a sample publishes.
 var fixed = regexp.MustCompile(`(machine\.ports: )[\d-]+:`)
 
-// startLab starts a sample in containers, in which its recipes really run. What it publishes is published on free ports.
+// startLab starts a sample in containers, in which its recipes really run. What it publishes is published on free
+// ports.
 func startLab(t *testing.T, name string, more ...func(*deployment.Options)) *story {
 	t.Helper()
 	s := newStory(t, deploymenttest.Sample(t, name))
@@ -157,10 +158,12 @@ func (s *story) asForetold(t *testing.T, sample string) {
 
 // slowPages makes the guest book wait, so that visitors always have requests open without using up the processors.
 func slowPages(t *testing.T, o *deployment.Options) {
-	edit(t, filepath.Join(o.Source, "graph/GuestBook/files/guestbook/index.jsp"), "\tClass.forName", "\tThread.sleep(50);\n\tClass.forName")
+	edit(t, filepath.Join(o.Source, "graph/GuestBook/files/guestbook/index.jsp"),
+		"\tClass.forName", "\tThread.sleep(50);\n\tClass.forName")
 }
 
-// The lamp serves while a Tomcat more comes, while another one dies and comes back, while a third one cannot be reached.
+// The lamp serves while a Tomcat more comes, while another one dies and comes back, while a third one cannot be
+// reached.
 func TestLabOfLamp(t *testing.T) {
 	t.Parallel()
 	e2e.Docker.Require(t)
@@ -188,7 +191,8 @@ func TestLabOfLamp(t *testing.T) {
 	s.started(t)
 	v.meets(t, "/app1")
 
-	// Cut off from the broker, its Tomcat still answers the balancer: only the withdrawal of its exports takes it out (LC-95, on-lost).
+	// Cut off from the broker, its Tomcat still answers the balancer: only the withdrawal of its exports takes it out
+	// (LC-95, on-lost).
 	s.expect("/app2")
 	s.broken(t, "partition /app2")
 	s.reach(t, lifecycle.Problem, "/app2")

@@ -25,8 +25,9 @@ import (
 	"github.com/roboconf/workbench/server"
 )
 
-// BenchmarkMachines makes machines that are containers, until the manager hears each agent, against the same containers from the bare engine:
-// created, started, nothing else. It also tells the memory of a machine, how long the end of all takes.
+// BenchmarkMachines makes machines that are containers, until the manager hears each agent, against the same containers
+// from the bare engine: created, started, nothing else. It also tells the memory of a machine, how long the end of all
+// takes.
 func BenchmarkMachines(b *testing.B) {
 	e2e.Docker.Require(b)
 	agent := e2e.Program(b, "roboconf-agent")
@@ -52,9 +53,11 @@ func ourMachines(b *testing.B, agent string, n int) (up time.Duration, mib int, 
 	b.Helper()
 	dir := filepath.Join(b.TempDir(), "many")
 	for name, text := range map[string]string{
-		"graph/main.graph":                  "VM {\n\tinstaller: target;\n}\n",
-		"instances/main.instances":          fmt.Sprintf("instance of VM {\n\tname: vm;\n\tcount: %d;\n}\n", n),
-		"descriptor/application.properties": "application-name = Many\napplication-version = 1.0\napplication-dsl-id = roboconf-1.0\ngraph-entry-point = main.graph\ninstance-entry-point = main.instances\n",
+		"graph/main.graph":         "VM {\n\tinstaller: target;\n}\n",
+		"instances/main.instances": fmt.Sprintf("instance of VM {\n\tname: vm;\n\tcount: %d;\n}\n", n),
+		"descriptor/application.properties": "" +
+			"application-name = Many\napplication-version = 1.0\napplication-dsl-id = roboconf-1.0\n" +
+			"graph-entry-point = main.graph\ninstance-entry-point = main.instances\n",
 	} {
 		if err := os.MkdirAll(filepath.Dir(filepath.Join(dir, name)), 0o755); err != nil {
 			b.Fatal(err)
@@ -153,7 +156,9 @@ func bareMachines(b *testing.B, agent string, n int) time.Duration {
 			made, err := api.ContainerCreate(ctx, client.ContainerCreateOptions{
 				Config: &container.Config{Image: tag, Entrypoint: []string{"sleep", "1000"}},
 				HostConfig: &container.HostConfig{
-					NetworkMode: container.NetworkMode(shared.Name), Init: new(true), Binds: []string{agent + ":/usr/local/bin/roboconf-agent:ro"},
+					NetworkMode: container.NetworkMode(shared.Name),
+					Init:        new(true),
+					Binds:       []string{agent + ":/usr/local/bin/roboconf-agent:ro"},
 				},
 			})
 			if err == nil {

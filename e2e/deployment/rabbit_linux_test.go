@@ -16,7 +16,8 @@ import (
 	"github.com/roboconf/workbench/runtime/manager"
 )
 
-// The broker may be a RabbitMQ in a container: machines find it at the same address after a restart, nothing of it is left at the end.
+// The broker may be a RabbitMQ in a container: machines find it at the same address after a restart, nothing of it is
+// left at the end.
 func TestWithRabbitMQInAContainer(t *testing.T) {
 	t.Parallel()
 	e2e.Docker.Require(t)

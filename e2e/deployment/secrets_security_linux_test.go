@@ -23,8 +23,8 @@ import (
 	"github.com/roboconf/workbench/runtime/target/userdata"
 )
 
-// MS-43, PL-35, PL-72: with real agents, real recipes: no password of the broker is in what people read, in a log, in what
-// recipes inherit or print, in the list of processes; files that hold one are their owner's alone.
+// MS-43, PL-35, PL-72: with real agents, real recipes: no password of the broker is in what people read, in a log, in
+// what recipes inherit or print, in the list of processes; files that hold one are their owner's alone.
 func TestSecretsStaySecret(t *testing.T) {
 	t.Parallel()
 	eachBroker(t, secretsOn)
@@ -39,7 +39,8 @@ func secretsOn(t *testing.T, broker brokers.Choice) {
 	told := filepath.Join(t.TempDir(), "told")
 	for name, text := range map[string]string{
 		"deploy.sh": "", "stop.sh": "", "undeploy.sh": "",
-		// What a curious recipe finds: its environment, that of its parent, the words that both were started with, and the user data.
+		// What a curious recipe finds: its environment, that of its parent, the words that both were started with, and
+		// the user data.
 		"start.sh": "env >" + told + "\ncat /proc/$$/cmdline /proc/$PPID/cmdline /proc/$PPID/environ >>" + told +
 			"\ncat \"${PWD%/instances/*}\"/user-data \"${PWD%/instances/*}\"/../user-data || true\n",
 	} {
@@ -161,7 +162,8 @@ func isDescendant(pid int) bool {
 // keepers are the files that hold passwords because somebody needs them there.
 var keepers = []string{"user-data", "secrets.json"}
 
-// private holds that files with a password are known to have one, and belong to their owner alone. It counts the others that speak of it.
+// private holds that files with a password are known to have one, and belong to their owner alone. It counts the others
+// that speak of it.
 func private(t *testing.T, root string, passwords []string) (masked int) {
 	t.Helper()
 	err := filepath.WalkDir(root, func(path string, e fs.DirEntry, err error) error {

@@ -29,7 +29,8 @@ import (
 	"github.com/roboconf/workbench/runtime/platform"
 )
 
-// elsewhere returns the address of an engine that is reached over a network: it sees no file of this host, its containers no program of it.
+// elsewhere returns the address of an engine that is reached over a network: it sees no file of this host, its
+// containers no program of it.
 func elsewhere(t *testing.T) string {
 	address := e2e.Docker.Require(t)
 	socket, local := strings.CutPrefix(address, "unix://")
@@ -40,18 +41,22 @@ func elsewhere(t *testing.T) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	way := proxy.New(l, func(ctx context.Context) (net.Conn, error) { return (&net.Dialer{}).DialContext(ctx, "unix", socket) })
+	way := proxy.New(l, func(ctx context.Context) (net.Conn, error) {
+		return (&net.Dialer{}).DialContext(ctx, "unix", socket)
+	})
 	t.Cleanup(func() { _ = way.Close() })
 	return "tcp://" + way.Addr()
 }
 
-// podman starts Podman and returns its address: the bridge of its networks comes with their first container, and is never there for those without privilege.
+// podman starts Podman and returns its address: the bridge of its networks comes with their first container, and is
+// never there for those without privilege.
 func podman(t *testing.T) string {
 	path := e2e.Podman.Require(t)
 	dir := t.TempDir()
 	socket, settings := filepath.Join(dir, "podman.sock"), filepath.Join(dir, "containers.conf")
 	// Its own limits are more than a machine without every privilege may set.
-	if err := os.WriteFile(settings, []byte("[containers]\ndefault_ulimits = [\"nofile=1024:1024\", \"nproc=1024:1024\"]\n"), 0o600); err != nil {
+	if err := os.WriteFile(settings,
+		[]byte("[containers]\ndefault_ulimits = [\"nofile=1024:1024\", \"nproc=1024:1024\"]\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	ctx, end := context.WithCancel(context.WithoutCancel(t.Context()))
@@ -99,7 +104,8 @@ func prepareHello(t *testing.T, endpoint string) {
 	}
 }
 
-// Where machines do not reach this host, the broker stands beside them: it works, goes on when an up leaves, is found by the next one, leaves nothing.
+// Where machines do not reach this host, the broker stands beside them: it works, goes on when an up leaves, is found
+// by the next one, leaves nothing.
 func TestLabWhoseMachinesDoNotReachThisHost(t *testing.T) {
 	t.Parallel()
 	for name, engine := range map[string]func(*testing.T) string{"an engine elsewhere": elsewhere, "podman": podman} {
@@ -126,7 +132,8 @@ func TestLabWhoseMachinesDoNotReachThisHost(t *testing.T) {
 				return s.Manager().Bus().State().Status == bus.Ready
 			})
 			if s.Address != at || s.Engine != endpoint {
-				t.Errorf("after another up, the broker is at %s of %s, not at %s of %s", s.Address, s.Engine, at, endpoint)
+				t.Errorf("after another up, the broker is at %s of %s, not at %s of %s",
+					s.Address, s.Engine, at, endpoint)
 			}
 			s.gone(t)
 		})

@@ -19,8 +19,8 @@ import (
 	"github.com/roboconf/workbench/runtime/managerd"
 )
 
-// messaging.md 19.4: an agent is killed when it has taken a request from the broker, and has done nothing of it yet. The next process does it, once.
-// The recipe that ran is told as interrupted, and runs again when somebody asks.
+// messaging.md 19.4: an agent is killed when it has taken a request from the broker, and has done nothing of it yet.
+// The next process does it, once. The recipe that ran is told as interrupted, and runs again when somebody asks.
 func TestStoryOfAKilledAgent(t *testing.T) {
 	t.Parallel()
 	eachBroker(t, killedAgent)
@@ -28,12 +28,14 @@ func TestStoryOfAKilledAgent(t *testing.T) {
 
 func killedAgent(t *testing.T, broker brokers.Choice) {
 	s := recounted(t, "hello", broker)
-	edit(t, filepath.Join(s.options.Source, "instances", "model.instances"), "\tinstance of Server", "\tinstance of Server {\n\t\tname: other;\n\t}\n\n\tinstance of Server")
+	edit(t, filepath.Join(s.options.Source, "instances", "model.instances"), "\tinstance of Server",
+		"\tinstance of Server {\n\t\tname: other;\n\t}\n\n\tinstance of Server")
 	dir := t.TempDir()
 	slow := filepath.Join(s.options.Source, "graph", "Server", "scripts", "deploy.sh")
 	text, err := os.ReadFile(slow)
 	if err == nil {
-		text = append(text, "[ $ROBOCONF_INSTANCE_PATH = /vm/other ] || until [ -e '"+dir+"/go' ]; do sleep 0.05; done\n"...)
+		text = append(text,
+			"[ $ROBOCONF_INSTANCE_PATH = /vm/other ] || until [ -e '"+dir+"/go' ]; do sleep 0.05; done\n"...)
 		err = os.WriteFile(slow, text, 0o755)
 	}
 	if err != nil {
@@ -41,8 +43,11 @@ func killedAgent(t *testing.T, broker brokers.Choice) {
 	}
 	s.open(t)
 	s.reach(t, lifecycle.DeployedStarted, "/vm", "/vm/other")
-	s.awaitRuns(t, "the recipe that hangs", func(list []fixture.Recipe) bool { return len(find(list, "deploy", "/vm/server")) > 0 })
-	s.do(t, manager.Request{Path: "/vm/other", State: lifecycle.DeployedStopped}) // it waits behind the recipe that hangs
+	s.awaitRuns(t, "the recipe that hangs", func(list []fixture.Recipe) bool {
+		return len(find(list, "deploy", "/vm/server")) > 0
+	})
+	// it waits behind the recipe that hangs
+	s.do(t, manager.Request{Path: "/vm/other", State: lifecycle.DeployedStopped})
 	s.journalled(t, regexp.MustCompile(`instance\.request.{0,300}/vm/other.{0,100}DEPLOYED_STOPPED`))
 	s.expect("/vm")
 	kill(t, s.Record)
@@ -75,7 +80,10 @@ func (s *story) journalled(t *testing.T, what *regexp.Regexp) {
 	t.Helper()
 	s.events.Await(t, "a journal with "+what.String(), func(managerd.App) bool {
 		files, _ := filepath.Glob(filepath.Join(s.MachinesDir(), "*", "data", "journal", "*"))
-		return slices.ContainsFunc(files, func(file string) bool { text, _ := os.ReadFile(file); return what.Match(text) })
+		return slices.ContainsFunc(files, func(file string) bool {
+			text, _ := os.ReadFile(file)
+			return what.Match(text)
+		})
 	})
 }
 

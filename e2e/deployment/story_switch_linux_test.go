@@ -66,7 +66,8 @@ func pidOf(t *testing.T, f deployment.Record, name string) int {
 	return run.Pid
 }
 
-// same holds that a switch of brokers changed nothing but the broker: no agent started again, no recipe ran, no instance moved.
+// same holds that a switch of brokers changed nothing but the broker: no agent started again, no recipe ran, no
+// instance moved.
 func (s *story) same(t *testing.T, agents map[string]string, ran int) {
 	t.Helper()
 	for path, now := range agentsOf(t, s.Record) {
@@ -77,7 +78,8 @@ func (s *story) same(t *testing.T, agents map[string]string, ran int) {
 	if list := s.recipes.Runs(); len(list) != ran {
 		t.Errorf("recipes ran: %v", list[ran:])
 	}
-	if st := s.Status(); slices.ContainsFunc(st.Instances, func(i api.Instance) bool { return i.State != lifecycle.DeployedStarted }) {
+	if st := s.Status(); slices.ContainsFunc(st.Instances,
+		func(i api.Instance) bool { return i.State != lifecycle.DeployedStarted }) {
 		t.Errorf("not everything is started; %s", deploymenttest.States(s.Statuses()))
 	}
 }
@@ -141,7 +143,8 @@ func killed(t *testing.T, o deployment.Options, when string) {
 	lines.For(t, 0, strconv.Quote(when), func(line string) bool { return strings.Contains(line, when) })
 }
 
-// MS-90: an up that is killed while it goes to another broker. Before an agent knows of it, nothing has happened; after that the next up ends it.
+// MS-90: an up that is killed while it goes to another broker. Before an agent knows of it, nothing has happened; after
+// that the next up ends it.
 func TestStoryOfASwitchThatIsKilled(t *testing.T) {
 	t.Parallel()
 	e2e.RabbitMQ.Require(t)

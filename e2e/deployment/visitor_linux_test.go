@@ -68,7 +68,8 @@ type outage struct {
 // repeat such a request: it answers 502 to a part of a header, and closes the connection after a part of a page.
 func (o outage) explains(f failure) bool {
 	open := f.began.Before(o.to) && f.ended.After(o.from)
-	cut := errors.Is(f.err, io.ErrUnexpectedEOF) || errors.Is(f.err, syscall.ECONNRESET) || errors.Is(f.err, errBadGateway)
+	cut := errors.Is(f.err, io.ErrUnexpectedEOF) ||
+		errors.Is(f.err, syscall.ECONNRESET) || errors.Is(f.err, errBadGateway)
 	by := servedBy.FindStringSubmatch(f.page)
 	return open && cut && (by == nil || by[1] == o.machine)
 }

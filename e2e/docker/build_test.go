@@ -47,13 +47,17 @@ func (p dockerfileProject) build(instructions string, tags ...string) (string, e
 	}
 	p.write("Dockerfile", "FROM "+base+"\n"+instructions)
 	q := docker.Build{
-		Context: p.dir, Dockerfile: filepath.Join(p.dir, "Dockerfile"), Hidden: []string{filepath.Join(p.dir, "roboconf")},
+		Context:    p.dir,
+		Dockerfile: filepath.Join(p.dir, "Dockerfile"),
+		Hidden:     []string{filepath.Join(p.dir, "roboconf")},
 	}
 	return p.builder.Build(p.t.Context(), q, func(id string) []string {
 		tags = append(tags, p.tag(id))
 		p.t.Cleanup(func() {
 			for _, tag := range tags { // a test may have removed it
-				_, _ = p.builder.Client().ImageRemove(context.Background(), tag, client.ImageRemoveOptions{PruneChildren: true})
+				_, _ = p.builder.Client().ImageRemove(context.Background(), tag, client.ImageRemoveOptions{
+					PruneChildren: true,
+				})
 			}
 		})
 		return tags

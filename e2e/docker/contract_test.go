@@ -73,7 +73,10 @@ func TestContract(t *testing.T) {
 			Properties: properties, Sources: testenv.Path(t, "docker"),
 			UserData: func(t *testing.T, m target.Machine) string { return userData(t, fresh(t), m) },
 			Left: func(t *testing.T) []string {
-				found, err := api.ContainerList(t.Context(), client.ContainerListOptions{All: true, Filters: client.Filters{}.Add("network", made.Name)})
+				found, err := api.ContainerList(t.Context(), client.ContainerListOptions{
+					All:     true,
+					Filters: client.Filters{}.Add("network", made.Name),
+				})
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -95,7 +98,8 @@ func TestContract(t *testing.T) {
 				return p, see
 			},
 			Failures: map[target.Class]func(*testing.T) (map[string]string, func()){
-				target.NotFound: changed("docker.agent", "/nobody/agent"), target.Invalid: changed("docker.ports", "eighty"),
+				target.NotFound: changed("docker.agent", "/nobody/agent"),
+				target.Invalid:  changed("docker.ports", "eighty"),
 				target.Conflict: taken(t, changed),
 			},
 			Dying: func(t *testing.T, n int, op targettest.Op, s target.Spec) (cut bool) {
@@ -128,7 +132,9 @@ func TestContract(t *testing.T) {
 }
 
 // taken returns the properties of a machine that asks for a port that this test has in use.
-func taken(t *testing.T, changed func(key, value string) func(*testing.T) (map[string]string, func())) func(*testing.T) (map[string]string, func()) {
+func taken(
+	t *testing.T, changed func(key, value string) func(*testing.T) (map[string]string, func()),
+) func(*testing.T) (map[string]string, func()) {
 	return func(*testing.T) (map[string]string, func()) {
 		l, err := listen(t)
 		if err != nil {

@@ -104,7 +104,8 @@ func create(t *testing.T, api *client.Client, name, image string, command ...str
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
-		_, err := api.ContainerRemove(context.WithoutCancel(t.Context()), made.ID, client.ContainerRemoveOptions{Force: true})
+		_, err := api.ContainerRemove(context.WithoutCancel(t.Context()),
+			made.ID, client.ContainerRemoveOptions{Force: true})
 		if err != nil && !errdefs.IsNotFound(err) {
 			t.Error(err)
 		}

@@ -62,7 +62,8 @@ func TestHarm(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		if m, err := h.Observe(t.Context(), s); err != nil || m.Phase != c.phase || m.Reason != c.reason || m.Address != c.address {
+		if m, err := h.Observe(t.Context(), s); err != nil ||
+			m.Phase != c.phase || m.Reason != c.reason || m.Address != c.address {
 			t.Errorf("%s: it is %+v, %v", c.harm, m, err)
 		}
 		for range 2 {

@@ -43,7 +43,8 @@ func TestABaseImageOfThisHost(t *testing.T) {
 	if again, err := e.Prepare(t.Context(), docker.Image{Tag: tag}, nil); err != nil || again != tag {
 		t.Errorf("the second time: %q, %v", again, err)
 	}
-	got := run(t, e, tag, "bash", "-c", `echo "a b" | awk '{print $2}'; dpkg --get-selections | grep -c '^bash'; id -un`)
+	got := run(t, e, tag, "bash", "-c",
+		`echo "a b" | awk '{print $2}'; dpkg --get-selections | grep -c '^bash'; id -un`)
 	if got != "b\n1\nroot\n" {
 		t.Errorf("it prints %q", got)
 	}
@@ -62,7 +63,11 @@ func TestAnImageThatCannotBeHad(t *testing.T) {
 func TestPackagesAreInstalledOnce(t *testing.T) {
 	t.Parallel()
 	one, other := connect(t), connect(t)
-	i := docker.Image{Tag: fmt.Sprintf("roboconf/test-machine:%d", os.Getpid()), Packages: []string{"jq"}, On: hostImage(t, one)}
+	i := docker.Image{
+		Tag:      fmt.Sprintf("roboconf/test-machine:%d", os.Getpid()),
+		Packages: []string{"jq"},
+		On:       hostImage(t, one),
+	}
 	forget(t, one, i.Tag)
 	var made atomic.Int32
 	progress := func(text i18n.Text) {
@@ -85,10 +90,13 @@ func TestPackagesAreInstalledOnce(t *testing.T) {
 	if made.Load() != 1 {
 		t.Errorf("it was made %d times", made.Load())
 	}
-	got := run(t, one, i.Tag, "bash", "-c", `echo '{"a": 1}' | jq .a; dpkg --audit; ls /mnt /usr/sbin/policy-rc.d 2>/dev/null; `+
-		`find /etc/apt/auth.conf.d /etc/apt/apt.conf -type f 2>/dev/null; adduser --system --gecos someone someone >/dev/null && echo an account; `+
-		`mktemp -d -p /var/lock >/dev/null && echo a lock; cat /etc/apt/sources.list`)
-	public, err := os.ReadFile("/usr/share/doc/apt/examples/sources.list") // the public mirrors: those of this host are private
+	got := run(t, one, i.Tag, "bash", "-c",
+		`echo '{"a": 1}' | jq .a; dpkg --audit; ls /mnt /usr/sbin/policy-rc.d 2>/dev/null; `+
+			`find /etc/apt/auth.conf.d /etc/apt/apt.conf -type f 2>/dev/null; adduser --system --gecos someone someone `+
+			`>/dev/null && echo an account; `+
+			`mktemp -d -p /var/lock >/dev/null && echo a lock; cat /etc/apt/sources.list`)
+	// the public mirrors: those of this host are private
+	public, err := os.ReadFile("/usr/share/doc/apt/examples/sources.list")
 	if err != nil {
 		testenv.Missing(t, e2e.Debian.Name, fmt.Errorf("the list of public mirrors: %w", err))
 	}
@@ -115,7 +123,11 @@ func TestAPackageThatNobodyHas(t *testing.T) {
 func TestACancelledInstallationLeavesNothing(t *testing.T) {
 	t.Parallel()
 	e := connect(t)
-	i := docker.Image{Tag: fmt.Sprintf("roboconf/test-cancelled:%d", os.Getpid()), Packages: []string{"jq"}, On: hostImage(t, e)}
+	i := docker.Image{
+		Tag:      fmt.Sprintf("roboconf/test-cancelled:%d", os.Getpid()),
+		Packages: []string{"jq"},
+		On:       hostImage(t, e),
+	}
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	if _, err := e.Prepare(ctx, i, func(i18n.Text) { cancel() }); !errors.Is(err, context.Canceled) {
@@ -130,7 +142,11 @@ func TestAWorkshopThatNobodyStartsIsTakenAway(t *testing.T) {
 	t.Parallel()
 	e := connect(t)
 	e.StartLimit = 100 * time.Millisecond
-	i := docker.Image{Tag: fmt.Sprintf("roboconf/test-unborn:%d", os.Getpid()), Packages: []string{"bash"}, On: hostImage(t, e)}
+	i := docker.Image{
+		Tag:      fmt.Sprintf("roboconf/test-unborn:%d", os.Getpid()),
+		Packages: []string{"bash"},
+		On:       hostImage(t, e),
+	}
 	api := apiOf(t, e)
 	create(t, api, containerOf(i.Tag), i.On.Tag)
 	ctx, cancel := context.WithCancel(t.Context())
@@ -187,7 +203,8 @@ func TestAnIncompleteImageIsReplaced(t *testing.T) {
 func TestAnIncompleteImageIsNotKept(t *testing.T) {
 	t.Parallel()
 	e := connect(t)
-	on := docker.Image{Tag: fmt.Sprintf("test-incomplete:%d", os.Getpid())} // it is not repaired: it belongs to the user
+	// it is not repaired: it belongs to the user
+	on := docker.Image{Tag: fmt.Sprintf("test-incomplete:%d", os.Getpid())}
 	without(t, e, on.Tag, "ldconfig")
 	on.On = docker.Base().On
 	i := docker.Image{Tag: fmt.Sprintf("roboconf/test-refused:%d", os.Getpid()), Packages: []string{"sed"}, On: &on}

@@ -35,8 +35,12 @@ func TestLookAndListen(t *testing.T) {
 	}
 	h := docker.NewHandler(docker.HostDiscovery(), nil)
 	s := target.Spec{
-		Key:        target.Key{Domain: domain, App: "look", Scope: "/vm", Gen: 1},
-		Properties: map[string]string{"docker.agent": agent, "docker.network": made.Name, "docker.ports": "127.0.0.1:0:80"},
+		Key: target.Key{Domain: domain, App: "look", Scope: "/vm", Gen: 1},
+		Properties: map[string]string{
+			"docker.agent":   agent,
+			"docker.network": made.Name,
+			"docker.ports":   "127.0.0.1:0:80",
+		},
 	}
 	t.Cleanup(func() {
 		ctx := context.WithoutCancel(t.Context())
@@ -63,7 +67,8 @@ func TestLookAndListen(t *testing.T) {
 		return all
 	}
 	both := heard(time.Time{}, 2)
-	if len(both) != 2 || both[0].Text+" "+both[1].Text != "first second" && both[0].Text+" "+both[1].Text != "second first" {
+	if len(both) != 2 ||
+		both[0].Text+" "+both[1].Text != "first second" && both[0].Text+" "+both[1].Text != "second first" {
 		t.Fatalf("heard %v", both)
 	}
 	if again := heard(both[0].Time, 1); len(again) != 1 || again[0] != both[1] {

@@ -35,7 +35,8 @@ func (p dockerfileProject) generated(instructions string, env ...string) (id str
 			"build.mirrors = true\nbuild.network = host\ncommand = true\n",
 		"graph/main.graph":         "vm {\n installer: target;\n children: web;\n}\nweb {\n installer: script;\n}\n",
 		"instances/main.instances": "instance of vm {\n name: vm;\n instance of web {\n name: it;\n }\n}\n",
-		"descriptor/application.properties": "name = " + filepath.Base(p.name) + "\nversion = 1.0\ndsl-id = roboconf-1.0\n" +
+		"descriptor/application.properties": "name = " + filepath.Base(p.name) +
+			"\nversion = 1.0\ndsl-id = roboconf-1.0\n" +
 			"graph-entry-point = main.graph\ninstance-entry-point = main.instances\n",
 	} {
 		p.write("roboconf/"+name, text)
@@ -52,7 +53,9 @@ func (p dockerfileProject) generated(instructions string, env ...string) (id str
 	lock, err := build.Run(p.t.Context(), p.builder, q)
 	made := lock.Components["web"].Properties
 	p.t.Cleanup(func() { // a failed build has no image
-		_, _ = p.builder.Client().ImageRemove(context.Background(), made[model.DockerImage], client.ImageRemoveOptions{PruneChildren: true})
+		_, _ = p.builder.Client().ImageRemove(context.Background(), made[model.DockerImage], client.ImageRemoveOptions{
+			PruneChildren: true,
+		})
 	})
 	return made[model.DockerImageID], i18n.RawAll(lock.Notes), err
 }
@@ -106,7 +109,8 @@ func TestMirrorsApplyAndStayInNoImage(t *testing.T) {
 	}
 	_, _, err = p.generated(steps+"RUN cat $NETRC; false\n", append(env, "PIP_INDEX_URL="+mirror.URL)...)
 	const failure = "roboconf/Dockerfile:5: build web: the step "
-	if err == nil || !strings.HasPrefix(err.Error(), failure) || !strings.Contains(err.Error(), "RUN cat $NETRC; false") ||
+	if err == nil || !strings.HasPrefix(err.Error(), failure) ||
+		!strings.Contains(err.Error(), "RUN cat $NETRC; false") ||
 		!strings.Contains(err.Error(), "password ***") {
 		t.Errorf("a failing step: %v", err)
 	}

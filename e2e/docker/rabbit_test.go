@@ -40,13 +40,22 @@ func TestRabbitMQInAContainer(t *testing.T) {
 	own := docker.LabelDeployment + "=" + o.Deployment
 	first := containers(t, e, "label", own)
 	same, err := e.RunRabbit(t.Context(), o)
-	if err != nil || len(first) != 1 || !slices.Equal(containers(t, e, "label", own), first) || same.Address != r.Address {
+	if err != nil || len(first) != 1 ||
+		!slices.Equal(containers(t, e, "label", own), first) || same.Address != r.Address {
 		t.Errorf("a second start gives another container: %v", err)
 	}
 	if err := r.Restart(t.Context()); err != nil {
 		t.Error(err)
 	}
-	other := bus.Account{Name: "agent", Password: "one", Configure: "rbc[.]x", Write: "rbc[.].*", Read: "rbc[.]x", Topic: "rbc.x", Keys: "import[.].*"}
+	other := bus.Account{
+		Name:      "agent",
+		Password:  "one",
+		Configure: "rbc[.]x",
+		Write:     "rbc[.].*",
+		Read:      "rbc[.]x",
+		Topic:     "rbc.x",
+		Keys:      "import[.].*",
+	}
 	for range 2 { // the second call finds the account
 		if err := r.Ensure(t.Context(), other); err != nil {
 			t.Fatal(err)

@@ -22,7 +22,11 @@ func TestFailures(t *testing.T) {
 	}{
 		{set{"Expired": true}, target.Credentials, "Request has expired. (RequestExpired); log in again"},
 		{set{"Secret": "another"}, target.Credentials, "check ec2.access.key and ec2.secret.key"},
-		{set{"Denied": []string{"RunInstances"}}, target.Credentials, "not authorized to perform this operation. (UnauthorizedOperation); the account needs more rights"},
+		{
+			set{"Denied": []string{"RunInstances"}},
+			target.Credentials,
+			"not authorized to perform this operation. (UnauthorizedOperation); the account needs more rights",
+		},
 		{set{"VCPUs": 1}, target.Quota, "your current vCPU limit of 1"},
 		{set{"Throttled": 1}, target.Throttled, "Request limit exceeded"},
 	} {
@@ -48,7 +52,15 @@ func TestHalfOfTheQuota(t *testing.T) {
 	wants(t, errs[2], target.Quota, "ask Amazon for a higher quota")
 	wants(t, errs[3], target.Quota, "limit of 4")
 	up(t, spec("/vm1", a.properties())) // both are visible then
-	want := []target.Usage{{Account: "arn:aws:servicequotas:eu-west-1:000000000001:ec2/L-1216C47A", Name: "virtual processors", Limit: 4, Used: 4, Each: 2}}
+	want := []target.Usage{
+		{
+			Account: "arn:aws:servicequotas:eu-west-1:000000000001:ec2/L-1216C47A",
+			Name:    "virtual processors",
+			Limit:   4,
+			Used:    4,
+			Each:    2,
+		},
+	}
 	if got, err := h.Usages(t.Context(), a.properties()); err != nil || !slices.Equal(got, want) {
 		t.Errorf("%+v, %v; want %+v", got, err, want)
 	}
@@ -64,7 +76,8 @@ func TestThrottled(t *testing.T) {
 			told++
 		}
 	}
-	if _, err := target.Converge(t.Context(), newHandler(t), spec("/vm", a.properties()), target.Up, o); err != nil || told != 4 {
+	if _, err := target.Converge(t.Context(), newHandler(t), spec("/vm", a.properties()), target.Up, o); err != nil ||
+		told != 4 {
 		t.Errorf("told %d times, %v", told, err)
 	}
 }

@@ -83,7 +83,8 @@ func contract(t *testing.T, connect string) {
 				target.Quota:       during(set{"VCPUs": 1}, set{"VCPUs": 32}),
 				target.Throttled:   during(set{"Throttled": 1}, set{"Throttled": 0}),
 				target.Unavailable: during(set{"Cut": true}, set{"Cut": false}),
-				target.NotFound:    changed("ec2.ami", "ami-00000000000000009"), target.Invalid: changed("ec2.instance.type", "huge"),
+				target.NotFound:    changed("ec2.ami", "ami-00000000000000009"),
+				target.Invalid:     changed("ec2.instance.type", "huge"),
 			},
 			Dying: func(t *testing.T, n int, op targettest.Op, s target.Spec) bool {
 				ctx, h, died := mortal(t, n)
@@ -135,12 +136,13 @@ type roundTripper func(*http.Request) (*http.Response, error)
 
 func (f roundTripper) RoundTrip(r *http.Request) (*http.Response, error) { return f(r) }
 
-// TG-120: whenever the manager dies while it creates a machine with a volume and an address, another one finishes it, and
-// nothing is made twice.
+// TG-120: whenever the manager dies while it creates a machine with a volume and an address, another one finishes it,
+// and nothing is made twice.
 func TestCutAnywhere(t *testing.T) {
 	t.Parallel()
 	a := newAccount(t, nil)
-	properties := a.with("ec2.use-block-storage", "data", "ec2.ebs-delete-on-termination.data", "true", "ec2.elastic.ip", "198.51.100.1")
+	properties := a.with("ec2.use-block-storage", "data",
+		"ec2.ebs-delete-on-termination.data", "true", "ec2.elastic.ip", "198.51.100.1")
 	for n, died := 0, true; died; n++ {
 		s := spec("/vm", properties)
 		s.Key.Gen = n

@@ -106,11 +106,21 @@ func newHandler(t *testing.T) *ec2.Handler {
 // options wait as long as the fake needs.
 func options() target.Options {
 	return target.Options{Limits: target.Limits{
-		Creating: time.Minute, Stopped: time.Minute, Deleting: time.Minute, Missing: 2 * time.Second, Unknown: 2 * time.Second,
-		Finish: time.Minute, First: 5 * time.Millisecond, Longest: 20 * time.Millisecond,
+		Creating: time.Minute,
+		Stopped:  time.Minute,
+		Deleting: time.Minute,
+		Missing:  2 * time.Second,
+		Unknown:  2 * time.Second,
+		Finish:   time.Minute,
+		First:    5 * time.Millisecond,
+		Longest:  20 * time.Millisecond,
 	}}
 }
 
 func spec(scope string, properties map[string]string) target.Spec {
-	return target.Spec{Key: target.Key{Domain: "d", App: "shop", Scope: scope, Gen: 1}, Properties: properties, UserData: "application.name = shop\n"}
+	return target.Spec{
+		Key:        target.Key{Domain: "d", App: "shop", Scope: scope, Gen: 1},
+		Properties: properties,
+		UserData:   "application.name = shop\n",
+	}
 }

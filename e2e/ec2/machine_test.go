@@ -77,7 +77,8 @@ func TestKeptVolume(t *testing.T) {
 	second.Key.Gen = 2
 	up(t, second)
 	v := a.View(t)
-	if v.Instances[0].Placement.AvailabilityZone != "eu-west-1b" || v.Volumes[0].State != "in-use" || len(v.Volumes) != 2 {
+	if v.Instances[0].Placement.AvailabilityZone != "eu-west-1b" ||
+		v.Volumes[0].State != "in-use" || len(v.Volumes) != 2 {
 		t.Errorf("the next machine: %+v", v)
 	}
 	elsewhere := spec("/db", kept)
@@ -120,7 +121,8 @@ func TestVolumeSources(t *testing.T) {
 	if parts, err := newHandler(t).ReadParts(t.Context(), s.Properties); err != nil || parts[2].GB != 10 {
 		t.Errorf("it is priced as %+v, %v", parts, err)
 	}
-	_, err := newHandler(t).Create(t.Context(), spec("/third", a.with("ec2.use-block-storage", "data", "ec2.ebs-snapshot-id.data", "vol-9")))
+	_, err := newHandler(t).Create(t.Context(),
+		spec("/third", a.with("ec2.use-block-storage", "data", "ec2.ebs-snapshot-id.data", "vol-9")))
 	wants(t, err, target.NotFound, "there is no volume vol-9")
 }
 
@@ -128,7 +130,8 @@ func TestVolumeSources(t *testing.T) {
 func TestElasticAddress(t *testing.T) {
 	t.Parallel()
 	a := newAccount(t, nil)
-	one, two := spec("/one", a.with("ec2.elastic.ip", "198.51.100.2")), spec("/two", a.with("ec2.elastic.ip", "198.51.100.2"))
+	one, two := spec("/one", a.with("ec2.elastic.ip", "198.51.100.2")),
+		spec("/two", a.with("ec2.elastic.ip", "198.51.100.2"))
 	if m := up(t, one); m.Address != "198.51.100.2" {
 		t.Errorf("the address is %s", m.Address)
 	}
@@ -147,17 +150,20 @@ func TestNetwork(t *testing.T) {
 	t.Parallel()
 	a := newAccount(t, nil)
 	up(t, spec("/a", a.with("ec2.security.group", "web")))
-	s := spec("/b", a.with("ec2.security.group", "web", "ec2.subnet", "subnet-b", "ec2.instance.profile", "machines", "ec2.launch.template", "small:2"))
+	s := spec("/b", a.with("ec2.security.group", "web", "ec2.subnet", "subnet-b",
+		"ec2.instance.profile", "machines", "ec2.launch.template", "small:2"))
 	up(t, s)
 	if i := a.View(t).Instances[1]; i.Placement.AvailabilityZone != "eu-west-1b" {
 		t.Errorf("it is in %+v", i)
 	}
-	_, err := newHandler(t).Create(t.Context(), spec("/c", a.with("ec2.security.group", "none", "ec2.subnet", "subnet-b")))
+	_, err := newHandler(t).Create(t.Context(),
+		spec("/c", a.with("ec2.security.group", "none", "ec2.subnet", "subnet-b")))
 	wants(t, err, target.NotFound, "there is no security group none")
 
 	s.Properties["ec2.instance.type"], s.Properties["ec2.security.group"] = "t3.large", "default"
 	differences, err := newHandler(t).Compare(t.Context(), s)
-	if err != nil || len(differences) != 2 || differences[0] != (target.Difference{What: "size", Want: "t3.large", Has: "t3.small"}) {
+	if err != nil || len(differences) != 2 ||
+		differences[0] != (target.Difference{What: "size", Want: "t3.large", Has: "t3.small"}) {
 		t.Errorf("TG-150: %+v, %v", differences, err)
 	}
 }

@@ -135,7 +135,8 @@ func TestRightsOfJoiningMachines(t *testing.T) {
 	live(t, a, a.with("ec2.subnet", "subnet-public", "address", "private", "ec2.security.group", "default",
 		"ec2.use-block-storage", "data", "ec2.ebs-snapshot-id.data", "snap-1"))
 	r, err := newHandler(t).Review(t.Context(), spec("/vm", a.properties()))
-	if err != nil || r.Refusals != nil || len(r.Cautions) != 1 || !strings.Contains(r.Cautions[0].String(), "are unknown") {
+	if err != nil || r.Refusals != nil || len(r.Cautions) != 1 ||
+		!strings.Contains(r.Cautions[0].String(), "are unknown") {
 		t.Errorf("%+v, %v", r, err)
 	}
 	wants(t, newHandler(t).Probe(t.Context(), a.with("connect", "ssh")), target.Credentials, "needs more rights")

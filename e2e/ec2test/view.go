@@ -93,7 +93,8 @@ func (v View) Devices() map[string]string {
 	for _, d := range v.Volumes {
 		for _, i := range v.Instances {
 			if at := d.Attachments; len(at) > 0 && at[0].InstanceID == i.InstanceID && at[0].Device != "/dev/xvda" {
-				devices["/dev/disk/by-id/nvme-Amazon_Elastic_Block_Store_"+strings.Replace(d.VolumeID, "-", "", 1)] = i.PublicIPAddress
+				devices["/dev/disk/by-id/nvme-Amazon_Elastic_Block_Store_"+
+					strings.Replace(d.VolumeID, "-", "", 1)] = i.PublicIPAddress
 			}
 		}
 	}

@@ -15,7 +15,8 @@ import (
 	"github.com/roboconf/workbench/runtime/target/ssh"
 )
 
-// Recipes run programs as other accounts, such as databases. These can read the files of recipes and write temporary ones.
+// Recipes run programs as other accounts, such as databases. These can read the files of recipes and write temporary
+// ones.
 func TestOtherAccountsOfAHost(t *testing.T) {
 	t.Parallel()
 	agent := filepath.Join(t.TempDir(), "agent")

@@ -31,11 +31,17 @@ func BenchmarkHosts(b *testing.B) {
 			properties, key := joined(b, agent, farms...), farms[0].path("client_key")
 			var ours, bare time.Duration
 			for b.Loop() {
-				bare += eachHost(b, n, func(i int) error { return farms[i/most].bare(b.Context(), i%most+1, key, agent) })
+				bare += eachHost(b, n, func(i int) error {
+					return farms[i/most].bare(b.Context(), i%most+1, key, agent)
+				})
 				h := ssh.New()
 				specs := make([]target.Spec, n)
 				ours += eachHost(b, n, func(i int) error {
-					specs[i] = target.Spec{Key: target.Key{Domain: "bench", App: "many", Scope: fmt.Sprintf("/vm%d", i), Gen: 1}, Properties: properties, UserData: "x"}
+					specs[i] = target.Spec{
+						Key:        target.Key{Domain: "bench", App: "many", Scope: fmt.Sprintf("/vm%d", i), Gen: 1},
+						Properties: properties,
+						UserData:   "x",
+					}
 					m, err := target.Converge(b.Context(), h, specs[i], target.Up, target.Options{})
 					specs[i].ID = m.ID
 					return err
@@ -85,12 +91,15 @@ func eachHost(b *testing.B, n int, do func(i int) error) time.Duration {
 
 func (f *farm) bare(ctx context.Context, n int, key, agent string) error {
 	address := fmt.Sprintf("root@127.0.1.%d", n)
-	options := []string{"-i", key, "-o", "StrictHostKeyChecking=no", "-o", "UserKnownHostsFile=/dev/null", "-o", "LogLevel=ERROR"}
+	options := []string{
+		"-i", key, "-o", "StrictHostKeyChecking=no", "-o", "UserKnownHostsFile=/dev/null", "-o", "LogLevel=ERROR",
+	}
 	copied := append(append([]string{"-P", f.port}, options...), agent, address+":"+f.home(n)+"/agent")
 	if said, err := exec.CommandContext(ctx, "scp", copied...).CombinedOutput(); err != nil {
 		return fmt.Errorf("scp: %w: %s", err, said)
 	}
-	started := append(append([]string{"-p", f.port}, options...), address, "setsid ~/agent >/dev/null 2>&1 </dev/null &")
+	started := append(append([]string{"-p", f.port}, options...),
+		address, "setsid ~/agent >/dev/null 2>&1 </dev/null &")
 	if said, err := exec.CommandContext(ctx, "ssh", started...).CombinedOutput(); err != nil {
 		return fmt.Errorf("ssh: %w: %s", err, said)
 	}

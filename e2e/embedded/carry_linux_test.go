@@ -18,8 +18,8 @@ import (
 	"github.com/roboconf/workbench/runtime/target/targettest"
 )
 
-// When the network was cut, the server of a host keeps the old connection, with the port of the broker. The new one gets it.
-// It does not run in parallel, because there is one such port.
+// When the network was cut, the server of a host keeps the old connection, with the port of the broker. The new one
+// gets it. It does not run in parallel, because there is one such port.
 func TestTheNewestConnectionCarries(t *testing.T) {
 	f := newFarm(t, 1)
 	spec := target.Spec{Key: keyOf(t, "/vm"), Properties: f.properties(targettest.AgentScript(t)), UserData: "x"}
@@ -77,7 +77,8 @@ func TestStartUpFilesThatPrint(t *testing.T) {
 	for _, goal := range []target.Goal{target.Up, target.Gone} {
 		h := ssh.New()
 		defer h.Close()
-		if m, err := target.Converge(t.Context(), h, spec, goal, target.Options{}); err != nil || goal == target.Up && m.Address != "127.0.1.1" {
+		if m, err := target.Converge(t.Context(), h, spec, goal, target.Options{}); err != nil ||
+			goal == target.Up && m.Address != "127.0.1.1" {
 			t.Errorf("the machine is %+v, %v", m, err)
 		}
 	}

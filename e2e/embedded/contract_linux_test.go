@@ -27,7 +27,8 @@ import (
 	"github.com/roboconf/workbench/runtime/target/targettest"
 )
 
-// hosts is how many hosts the tests have at most. All are loopback addresses of one SSH server; each has its own home folder.
+// hosts is how many hosts the tests have at most. All are loopback addresses of one SSH server; each has its own home
+// folder.
 const hosts = 6
 
 // keyOf returns the key of a machine that no other test has. The end of a machine kills the processes with its key, and
@@ -68,7 +69,9 @@ func newFarm(t testing.TB, hosts int, settings ...string) *farm {
 	}
 	_, f.port, _ = net.SplitHostPort(l.Addr().String())
 	_ = l.Close()
-	config := fmt.Sprintf("Port %s\nHostKey %s\nAuthorizedKeysFile %s\nPidFile none\nStrictModes no\nUsePAM no\nMaxStartups 100\nMaxSessions 10\nSubsystem sftp internal-sftp\n", f.port, f.path("host_key"), f.path("authorized"))
+	config := fmt.Sprintf("Port %s\nHostKey %s\nAuthorizedKeysFile %s\nPidFile none\nStrictModes no\nUsePAM no\n"+
+		"MaxStartups 100\nMaxSessions 10\nSubsystem sftp internal-sftp\n",
+		f.port, f.path("host_key"), f.path("authorized"))
 	config = strings.ReplaceAll(strings.Join(settings, "\n"), "DIR", f.dir) + "\n" + config // the first value counts
 	for n := 1; n <= hosts; n++ {
 		config += fmt.Sprintf("ListenAddress 127.0.1.%d\n", n)
@@ -124,8 +127,10 @@ func (f *farm) intercept(t *testing.T, command, script string) {
 *) exec sh -c "$SSH_ORIGINAL_COMMAND" ;;
 esac`, command, script)
 	key, err := os.ReadFile(f.path("authorized"))
-	forced := fmt.Appendf(nil, `command="sh %s" %s`, f.path("intercept"), key[max(0, bytes.Index(key, []byte("ssh-ed25519 "))):])
-	err = errors.Join(err, os.WriteFile(f.path("intercept"), []byte(text), 0o600), os.WriteFile(f.path("authorized"), forced, 0o600))
+	forced := fmt.Appendf(nil, `command="sh %s" %s`,
+		f.path("intercept"), key[max(0, bytes.Index(key, []byte("ssh-ed25519 "))):])
+	err = errors.Join(err, os.WriteFile(f.path("intercept"), []byte(text), 0o600),
+		os.WriteFile(f.path("authorized"), forced, 0o600))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -137,7 +142,11 @@ func (f *farm) properties(agent string) map[string]string {
 		pool = append(pool, fmt.Sprintf("127.0.1.%d:%s", n, f.port))
 	}
 	p := map[string]string{
-		"embedded.ip": strings.Join(pool, ", "), "embedded.agent": agent, "scp.user": "root", "scp.keyfile": f.path("client_key"), "embedded.grace": "2",
+		"embedded.ip":    strings.Join(pool, ", "),
+		"embedded.agent": agent,
+		"scp.user":       "root",
+		"scp.keyfile":    f.path("client_key"),
+		"embedded.grace": "2",
 	}
 	for n := 1; n <= f.size; n++ {
 		p[fmt.Sprintf("hostkey.127.0.1.%d", n)] = f.fingerprint
@@ -163,7 +172,8 @@ func TestContract(t *testing.T) {
 		}
 		first := sshtarget.New()
 		t.Cleanup(first.Close)
-		open := func(*testing.T) *sshtarget.Handler { return first.WithStep(func(string) {}) } // connections are no state, but cost time
+		// connections are no state, but cost time
+		open := func(*testing.T) *sshtarget.Handler { return first.WithStep(func(string) {}) }
 		changed := func(key, value string) func(*testing.T) (map[string]string, func()) {
 			return func(*testing.T) (map[string]string, func()) {
 				p := f.properties(agent)
@@ -175,12 +185,21 @@ func TestContract(t *testing.T) {
 			New: func(t *testing.T) target.Handler { return open(t) }, Properties: f.properties(agent),
 			Sources: testenv.Path(t, "runtime", "target", "ssh"),
 			Options: target.Options{Limits: target.Limits{
-				Creating: time.Minute, Stopped: time.Minute, Deleting: time.Minute, Missing: time.Second, Unknown: 2 * time.Second, Finish: time.Minute,
-				First: 5 * time.Millisecond, Longest: 100 * time.Millisecond,
+				Creating: time.Minute,
+				Stopped:  time.Minute,
+				Deleting: time.Minute,
+				Missing:  time.Second,
+				Unknown:  2 * time.Second,
+				Finish:   time.Minute,
+				First:    5 * time.Millisecond,
+				Longest:  100 * time.Millisecond,
 			}},
 			UserData: func(t *testing.T, m target.Machine) string {
 				seen := filepath.Join(f.homeOf(m), "machine", "data", "seen")
-				wait.True(t, "the moment when the agent reads its user data", func() bool { _, err := os.Stat(seen); return err == nil })
+				wait.True(t, "the moment when the agent reads its user data", func() bool {
+					_, err := os.Stat(seen)
+					return err == nil
+				})
 				text, err := os.ReadFile(seen)
 				if err != nil {
 					t.Fatal(err)
@@ -204,10 +223,14 @@ func TestContract(t *testing.T) {
 				return nil, func() { f.start(t, program) }
 			},
 			Failures: map[target.Class]func(*testing.T) (map[string]string, func()){
-				target.Credentials: changed("hostkey.127.0.1.1", "SHA256:"+strings.Repeat("a", 43)), target.Invalid: changed("embedded.ip", "a b"),
-				target.Quota: changed("embedded.labels", "gpu"), target.Unavailable: changed("embedded.ip", "127.0.1.1:9"),
+				target.Credentials: changed("hostkey.127.0.1.1", "SHA256:"+strings.Repeat("a", 43)),
+				target.Invalid:     changed("embedded.ip", "a b"),
+				target.Quota:       changed("embedded.labels", "gpu"),
+				target.Unavailable: changed("embedded.ip", "127.0.1.1:9"),
 			},
-			Dying: func(t *testing.T, n int, op targettest.Op, s target.Spec) bool { return dies(t, open(t), n, op, s) },
+			Dying: func(t *testing.T, n int, op targettest.Op, s target.Spec) bool {
+				return dies(t, open(t), n, op, s)
+			},
 			Stop: func(t *testing.T, s target.Spec) {
 				pid, err := os.ReadFile(filepath.Join(f.homeOf(target.Machine{ID: s.ID}), "machine", "pid"))
 				if s.ID == "" { // of a cut
@@ -219,7 +242,8 @@ func TestContract(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				if text, err := exec.Command("kill", "-9", strings.TrimSpace(string(pid))).CombinedOutput(); err != nil {
+				if text, err := exec.Command("kill", "-9", strings.TrimSpace(string(pid))).
+					CombinedOutput(); err != nil {
 					t.Fatal(err, string(text))
 				}
 				wait.True(t, "the moment when the agent ends", func() bool {
@@ -255,13 +279,18 @@ func TestAHostThatLeftThePool(t *testing.T) {
 	}
 }
 
-// A manager that dies while it sends user data leaves no lease. Otherwise the next one would start an agent with half of its settings.
+// A manager that dies while it sends user data leaves no lease. Otherwise the next one would start an agent with half
+// of its settings.
 func TestUserDataThatAreCutShort(t *testing.T) {
 	t.Parallel()
 	f := newFarm(t, 1)
 	h := sshtarget.New()
 	defer h.Close()
-	spec := target.Spec{Key: keyOf(t, "/vm"), Properties: f.properties(targettest.AgentScript(t)), UserData: "a = 1\nb = 2\n"}
+	spec := target.Spec{
+		Key:        keyOf(t, "/vm"),
+		Properties: f.properties(targettest.AgentScript(t)),
+		UserData:   "a = 1\nb = 2\n",
+	}
 	for _, part := range []string{"", "a = 1\n"} {
 		f.intercept(t, "take", fmt.Sprintf(`head -c %d | sh -c "$SSH_ORIGINAL_COMMAND"`, len(part)))
 		_, err := h.Create(t.Context(), spec)

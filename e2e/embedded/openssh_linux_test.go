@@ -298,7 +298,8 @@ func TestOneSessionThroughSSH(t *testing.T) {
 // The check names what would keep an agent away, with both clients.
 func TestUnfitHosts(t *testing.T) {
 	f := newFarm(t, 2, "AllowTcpForwarding no")
-	f.user(t, "Host web again\nHostName 127.0.1.1\nPort PORT\nUser root\n"+ownKey+"StrictHostKeyChecking accept-new", "")
+	f.user(t, "Host web again\nHostName 127.0.1.1\nPort PORT\nUser root\n"+ownKey+"StrictHostKeyChecking accept-new",
+		"")
 	h := ssh.New()
 	defer h.Close()
 	for _, tt := range []struct {

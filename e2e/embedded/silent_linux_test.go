@@ -59,7 +59,8 @@ func TestSilentHost(t *testing.T) {
 	}
 
 	first.start(t, program)
-	if err := first.server.Process.Signal(syscall.SIGSTOP); err != nil { // connections are accepted, but nothing answers
+	// connections are accepted, but nothing answers
+	if err := first.server.Process.Signal(syscall.SIGSTOP); err != nil {
 		t.Fatal(err)
 	}
 	const dialTimeout = 10 * time.Second // a handler that waits for the host takes at least that long

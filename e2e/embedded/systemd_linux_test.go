@@ -14,13 +14,14 @@ import (
 	"github.com/roboconf/workbench/runtime/target/targettest"
 )
 
-// With systemd, an agent that ended and one whose host restarted are started again without a manager. What recipes started
-// goes on when the agent ends.
+// With systemd, an agent that ended and one whose host restarted are started again without a manager. What recipes
+// started goes on when the agent ends.
 func TestAgentIsAService(t *testing.T) {
 	t.Parallel()
 	hosts := hosttest.Start(t, 1, "systemd", "sudo")
 	run := func(command string) string { return strings.TrimSpace(hosts.Run(t, hosts.Addresses[0], command)) }
-	run("useradd -m admin && cp -r .ssh /home/admin && chown -R admin /home/admin/.ssh && echo 'admin ALL=(ALL) NOPASSWD: ALL' >/etc/sudoers.d/admin")
+	run("useradd -m admin && cp -r .ssh /home/admin && chown -R admin /home/admin/.ssh && echo 'admin ALL=(ALL) " +
+		"NOPASSWD: ALL' >/etc/sudoers.d/admin")
 	properties := hosts.Target(1)
 	properties["scp.user"] = "admin"
 	properties["embedded.agent"] = targettest.AgentScript(t)
@@ -59,7 +60,8 @@ func TestAgentIsAService(t *testing.T) {
 	wait.True(t, "the moment when an agent runs after the restart of its host", runs)
 
 	run("systemctl disable --now roboconf-agent") // as if a command had ended before its last step
-	if _, err := target.Converge(t.Context(), h, spec, target.Up, target.Options{}); err != nil || run("systemctl is-enabled roboconf-agent") != "enabled" {
+	if _, err := target.Converge(t.Context(), h, spec, target.Up, target.Options{}); err != nil ||
+		run("systemctl is-enabled roboconf-agent") != "enabled" {
 		t.Errorf("the agent is not enabled again: %v", err)
 	}
 	run("systemctl disable --now roboconf-agent; rm /etc/systemd/system/roboconf-agent.service")
@@ -67,7 +69,8 @@ func TestAgentIsAService(t *testing.T) {
 		t.Error(err)
 	}
 	hosts.Clean(t)
-	if left := run("ls -R /etc/systemd/system | grep roboconf; systemctl list-units --all --no-legend 'roboconf*'; ps -e -o args | grep '[s]leep'"); left != "" {
+	if left := run("ls -R /etc/systemd/system | grep roboconf; systemctl list-units --all --no-legend 'roboconf*'; " +
+		"ps -e -o args | grep '[s]leep'"); left != "" {
 		t.Errorf("left:\n%s", left)
 	}
 }

@@ -47,7 +47,12 @@ func TestFirewallOfAGuest(t *testing.T) {
 		port uint16
 		open bool
 	}{{c.Laptop(), 80, false}, {c.Laptop().Next(), 22, false}, {c.Laptop(), 22, true}} {
-		rule := cloudtest.Rule{From: netip.PrefixFrom(step.from, 32), Protocol: "tcp", First: step.port, Last: step.port}
+		rule := cloudtest.Rule{
+			From:     netip.PrefixFrom(step.from, 32),
+			Protocol: "tcp",
+			First:    step.port,
+			Last:     step.port,
+		}
 		if err := g.Admit([]cloudtest.Rule{rule}); err != nil {
 			t.Fatal(err)
 		}

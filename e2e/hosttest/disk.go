@@ -28,7 +28,8 @@ func NewDisk(t testing.TB) Disk {
 		t.Fatalf("create a loop device: %v: %s", err, said)
 	}
 	device := strings.TrimSpace(string(said))
-	t.Cleanup(func() { _ = exec.Command("losetup", "--detach", device).Run() }) // one that is in use goes with its last user
+	// one that is in use goes with its last user
+	t.Cleanup(func() { _ = exec.Command("losetup", "--detach", device).Run() })
 	return Disk(device)
 }
 
@@ -46,7 +47,8 @@ func (c Cloud) Attach(d Disk, address, name string) error {
 			}
 			node := fmt.Sprintf("/proc/%d/root%s", seen.Container.State.Pid, name)
 			const script = `mkdir -p "$2" && cp -a --no-clobber "$0" "$1"`
-			if said, err := exec.Command("sh", "-c", script, string(d), node, path.Dir(node)).CombinedOutput(); err != nil {
+			if said, err := exec.Command("sh", "-c", script, string(d),
+				node, path.Dir(node)).CombinedOutput(); err != nil {
 				return fmt.Errorf("create %s: %w: %s", name, err, said)
 			}
 			return nil

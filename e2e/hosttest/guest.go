@@ -100,13 +100,16 @@ func (c Cloud) Boot(userData []byte) (cloudtest.Guest, error) {
 func (g *guest) start(ctx context.Context, api *client.Client, move bool) error {
 	if move {
 		if g.public.IsValid() {
-			if _, err := api.NetworkDisconnect(ctx, g.cloud.Public, client.NetworkDisconnectOptions{Container: g.id}); err != nil {
+			if _, err := api.NetworkDisconnect(ctx, g.cloud.Public, client.NetworkDisconnectOptions{
+				Container: g.id,
+			}); err != nil {
 				return err
 			}
 		}
 		g.public = g.cloud.public(laptop + 1 + byte(publicAddresses.Add(1)%(movedLaptop-laptop-1)))
 		_, err := api.NetworkConnect(ctx, g.cloud.Public, client.NetworkConnectOptions{
-			Container: g.id, EndpointConfig: &network.EndpointSettings{IPAMConfig: &network.EndpointIPAMConfig{IPv4Address: g.public}},
+			Container:      g.id,
+			EndpointConfig: &network.EndpointSettings{IPAMConfig: &network.EndpointIPAMConfig{IPv4Address: g.public}},
 		})
 		if err != nil {
 			return err
@@ -264,7 +267,11 @@ func seedOf(userData []byte, id string) (io.Reader, error) {
 	var files bytes.Buffer
 	w := tar.NewWriter(&files)
 	for name, text := range map[string][]byte{"user-data": userData, "meta-data": []byte("instance-id: " + id + "\n")} {
-		if err := w.WriteHeader(&tar.Header{Name: "var/lib/cloud/seed/nocloud/" + name, Mode: 0o600, Size: int64(len(text))}); err != nil {
+		if err := w.WriteHeader(&tar.Header{
+			Name: "var/lib/cloud/seed/nocloud/" + name,
+			Mode: 0o600,
+			Size: int64(len(text)),
+		}); err != nil {
 			return nil, err
 		}
 		if _, err := w.Write(text); err != nil {

@@ -112,7 +112,10 @@ func (h *Hosts) add(t testing.TB, image, public, cgroups string, adjust func(cli
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
-		_, _ = h.api.ContainerRemove(context.WithoutCancel(t.Context()), made.ID, client.ContainerRemoveOptions{Force: true, RemoveVolumes: true})
+		_, _ = h.api.ContainerRemove(context.WithoutCancel(t.Context()), made.ID, client.ContainerRemoveOptions{
+			Force:         true,
+			RemoveVolumes: true,
+		})
 	})
 	if _, err := h.api.ContainerStart(t.Context(), made.ID, client.ContainerStartOptions{}); err != nil {
 		t.Fatal(err)
@@ -184,7 +187,9 @@ func (h *Hosts) Target(n int) map[string]string {
 
 // SSHOptions are the arguments of ssh for a connection to a host.
 func (h *Hosts) SSHOptions() []string {
-	return []string{"-i", h.Key, "-o", "StrictHostKeyChecking=no", "-o", "UserKnownHostsFile=/dev/null", "-o", "LogLevel=ERROR"}
+	return []string{
+		"-i", h.Key, "-o", "StrictHostKeyChecking=no", "-o", "UserKnownHostsFile=/dev/null", "-o", "LogLevel=ERROR",
+	}
 }
 
 // Run runs a command on a host and returns what it prints. The command may fail.
@@ -249,7 +254,9 @@ func (h *Hosts) Restart(t testing.TB, n int) {
 // Unplug disconnects a host from its network.
 func (h *Hosts) Unplug(t testing.TB, address string) {
 	t.Helper()
-	if _, err := h.api.NetworkDisconnect(t.Context(), h.network, client.NetworkDisconnectOptions{Container: h.id(address)}); err != nil {
+	if _, err := h.api.NetworkDisconnect(t.Context(), h.network, client.NetworkDisconnectOptions{
+		Container: h.id(address),
+	}); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -258,7 +265,10 @@ func (h *Hosts) Unplug(t testing.TB, address string) {
 func (h *Hosts) Plug(t testing.TB, address string) {
 	t.Helper()
 	end := &network.EndpointSettings{IPAMConfig: &network.EndpointIPAMConfig{IPv4Address: netip.MustParseAddr(address)}}
-	if _, err := h.api.NetworkConnect(t.Context(), h.network, client.NetworkConnectOptions{Container: h.id(address), EndpointConfig: end}); err != nil {
+	if _, err := h.api.NetworkConnect(t.Context(), h.network, client.NetworkConnectOptions{
+		Container:      h.id(address),
+		EndpointConfig: end,
+	}); err != nil {
 		t.Fatal(err)
 	}
 }

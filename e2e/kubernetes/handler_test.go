@@ -28,7 +28,8 @@ type handlerBed struct{ *clustertest.Kubernetes }
 
 // Compact does what the API server does every five minutes. etcd refuses it if that has happened.
 func (b handlerBed) Compact(t testing.TB) {
-	answer, err := b.HTTPClient().Post("http://127.0.0.1:2379/v3/kv/compaction", "", strings.NewReader(`{"revision": 2}`))
+	answer, err := b.HTTPClient().Post("http://127.0.0.1:2379/v3/kv/compaction",
+		"", strings.NewReader(`{"revision": 2}`))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -80,7 +81,11 @@ func handlerStreams(t *testing.T, bed handlerBed) {
 		resized <- struct{}{}
 		_, _ = io.Copy(io.Discard, screen)
 	}()
-	terminal := cluster.Terminal{Out: out, Resized: resized, Size: func() (int, int) { return 80 + int(wider.Load()), 24 }}
+	terminal := cluster.Terminal{
+		Out:     out,
+		Resized: resized,
+		Size:    func() (int, int) { return 80 + int(wider.Load()), 24 },
+	}
 	const sizes = `for w in 80 100; do until [ "$(stty size)" = "24 $w" ]; do sleep 0.1; done; echo $w; done; exit 3`
 	if exit, err = h.Shell(ctx, m, terminal, []string{"sh", "-c", sizes}); exit != 3 || err != nil {
 		t.Errorf("the terminal ends with %d, %v", exit, err)

@@ -63,7 +63,8 @@ func (s site) inManager(t testing.TB, script string) string {
 	defer c.Close()
 	var out strings.Builder
 	pod := s.list(t, "/pods?labelSelector=rbc.role=manager")[0].Name
-	exit, err := c.Exec(t.Context(), pod, "manager", []string{"sh", "-ec", script}, cluster.Terminal{Out: &out, Err: &out})
+	exit, err := c.Exec(t.Context(), pod, "manager",
+		[]string{"sh", "-ec", script}, cluster.Terminal{Out: &out, Err: &out})
 	if exit != 0 || err != nil {
 		t.Fatalf("%s: exit %d, %v: %s", script, exit, err, &out)
 	}

@@ -112,7 +112,9 @@ func (s site) startBare(t *testing.B, count int) (remove func()) {
 			containers: [{name: bare, image: %q, command: [sleep, infinity]}]}}}}`, n, clustertest.LampImage))
 	}
 	await := func(want int, filter string) {
-		wait.True(t, fmt.Sprint(want, " pods"), func() bool { return len(s.list(t, "/pods?labelSelector=bare"+filter)) == want })
+		wait.True(t, fmt.Sprint(want, " pods"), func() bool {
+			return len(s.list(t, "/pods?labelSelector=bare"+filter)) == want
+		})
 	}
 	await(count, "&fieldSelector=status.phase=Running")
 	return func() {

@@ -69,7 +69,12 @@ func newUser(t *testing.T) *user {
 	u.cloud, _ = hosttest.NewCloud(t, packages...)
 	u.cloud.Mounts = true
 	u.Server = oneserver.Server{
-		Dir: t.TempDir(), App: "shop", Environment: "staging", Keys: t.TempDir(), Run: u.run, OwnKeys: sshtarget.OwnKeys,
+		Dir:         t.TempDir(),
+		App:         "shop",
+		Environment: "staging",
+		Keys:        t.TempDir(),
+		Run:         u.run,
+		OwnKeys:     sshtarget.OwnKeys,
 	}
 	must(t, os.Mkdir(filepath.Join(home, ".ssh"), 0o700))
 	hosttest.WriteKey(t, filepath.Join(home, ".ssh", "id_ed25519"))

@@ -61,8 +61,10 @@ func TestRealServicesOverSSH(t *testing.T) {
 // spec returns a machine of the target with more keys, each followed by its value.
 func (p emptyProject) spec(scope string, more ...string) target.Spec {
 	s := target.Spec{
-		Key: target.Key{Domain: "laptop", App: "lamp", Scope: scope, Gen: 1}, Origin: target.Origin{Environment: "staging"},
-		Properties: maps.Clone(p.target), UserData: "#!/bin/sh\n",
+		Key:        target.Key{Domain: "laptop", App: "lamp", Scope: scope, Gen: 1},
+		Origin:     target.Origin{Environment: "staging"},
+		Properties: maps.Clone(p.target),
+		UserData:   "#!/bin/sh\n",
 	}
 	for pair := range slices.Chunk(more, 2) {
 		s.Properties[pair[0]] = pair[1]
@@ -94,7 +96,8 @@ func (p emptyProject) plans(t *testing.T) {
 	typed := p.spec("/vm", "openstack.use-block-storage", "data", "openstack.volume-type.data", "gold")
 	wantText(t, h.Probe(ctx, typed.Properties), "no volume type gold")
 	wantText(t, fmt.Sprint(h.Usages(ctx, p.target)), "floating addresses 50 0 1}] <nil>")
-	wantText(t, fmt.Sprint(h.Review(ctx, p.spec("/vm"))), "a router to public security groups] true true [] [] [] [] []} <nil>")
+	wantText(t, fmt.Sprint(h.Review(ctx, p.spec("/vm"))),
+		"a router to public security groups] true true [] [] [] [] []} <nil>")
 
 	review, err := h.Review(ctx, p.spec("/vm", "openstack.security-group", "default"))
 	if err != nil || len(review.Cautions) > 0 {
@@ -133,7 +136,8 @@ func (p emptyProject) deploys(t *testing.T) {
 	wantText(t, fmt.Sprint(h.Review(ctx, given)), "{[security groups] true true [] [] [] [] []} <nil>")
 	wantText(t, fmt.Sprint(h.ReadParts(ctx, given.Properties)), "{address")
 
-	web.Properties["allow"], web.Properties["machine.ports"], web.Properties["address"] = "0.0.0.0/0", "443:443", "public"
+	web.Properties["allow"], web.Properties["machine.ports"], web.Properties["address"] = "0.0.0.0/0",
+		"443:443", "public"
 	for range 2 {
 		if err := h.Relabel(ctx, web); err != nil {
 			t.Error(err)

@@ -32,9 +32,19 @@ import (
 func TestRealServices(t *testing.T) {
 	keystone := keystoneOf(t)
 	fixed := map[string]string{
-		"openstack.keystone-url": keystone, "openstack.tenant-name": "demo", "openstack.user": "demo", "openstack.password": openstacktest.Password,
-		"openstack.image-name": openstacktest.Image, "openstack.flavor-name": "small", "openstack.security-group": "default", "openstack.key-pair": "my-key", "openstack.server-group": "together",
-		"openstack.floating-ip-pool": "public", "openstack.floating-ip-allocate": "true", "openstack.use-block-storage": "data", "openstack.delete-volume-on-termination.data": "true",
+		"openstack.keystone-url":                      keystone,
+		"openstack.tenant-name":                       "demo",
+		"openstack.user":                              "demo",
+		"openstack.password":                          openstacktest.Password,
+		"openstack.image-name":                        openstacktest.Image,
+		"openstack.flavor-name":                       "small",
+		"openstack.security-group":                    "default",
+		"openstack.key-pair":                          "my-key",
+		"openstack.server-group":                      "together",
+		"openstack.floating-ip-pool":                  "public",
+		"openstack.floating-ip-allocate":              "true",
+		"openstack.use-block-storage":                 "data",
+		"openstack.delete-volume-on-termination.data": "true",
 	}
 	changed := func(key, value string) func(t *testing.T) (map[string]string, func()) {
 		return func(*testing.T) (map[string]string, func()) {
@@ -62,8 +72,10 @@ func TestRealServices(t *testing.T) {
 			Left:  func(t *testing.T) []string { return leftIn(t, projectOf(t, "demo", "demo")) },
 			Blind: changed("openstack.keystone-url", "http://127.0.0.1:9/v3"),
 			Failures: map[target.Class]func(t *testing.T) (map[string]string, func()){
-				target.Credentials: changed("openstack.password", "wrong"), target.NotFound: changed("openstack.image-name", "windows"), target.Invalid: changed("openstack.key-pair", "other"),
-				target.Quota: changed("openstack.flavor-name", "huge"),
+				target.Credentials: changed("openstack.password", "wrong"),
+				target.NotFound:    changed("openstack.image-name", "windows"),
+				target.Invalid:     changed("openstack.key-pair", "other"),
+				target.Quota:       changed("openstack.flavor-name", "huge"),
 			},
 			Dying: func(t *testing.T, n int, op targettest.Op, s target.Spec) bool {
 				h := newHandler(t)

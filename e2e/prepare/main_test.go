@@ -20,7 +20,8 @@ func TestRequiredNeeds(t *testing.T) {
 	for _, required := range []string{"", "curl, corpus,mirror"} {
 		var out strings.Builder
 		missing, err := checkNeeds(&out, needs, required)
-		if err != nil || !slices.Equal(missing, []string{"patch"}) || !strings.Contains(out.String(), "patch are skipped") {
+		if err != nil || !slices.Equal(missing, []string{"patch"}) ||
+			!strings.Contains(out.String(), "patch are skipped") {
 			t.Errorf("%q: missing %q, %v, printed %q", required, missing, err, out.String())
 		}
 	}

@@ -18,7 +18,15 @@ var testedPackages = []string{"base", "postgresql", "app", "haproxy", "rabbitmq"
 
 // addedImages are the Debian packages of the other machines in TestDjango.
 var addedImages = [][]string{
-	{"gunicorn", "python3", "python3-dj-database-url", "python3-django", "python3-django-redis", "python3-mysqldb", "python3-psycopg2"},
+	{
+		"gunicorn",
+		"python3",
+		"python3-dj-database-url",
+		"python3-django",
+		"python3-django-redis",
+		"python3-mysqldb",
+		"python3-psycopg2",
+	},
 	{ // the balancer, with the release job
 		"gunicorn", "haproxy", "python3", "python3-dj-database-url", "python3-django", "python3-django-redis",
 		"python3-mysqldb", "python3-psycopg2",

@@ -124,8 +124,11 @@ func (b *bed) pushAndLoseTheClient() {
 	_ = push.Wait() // it was killed
 
 	// The failure takes half a minute to show, and the rollback follows.
-	wait.True(b.t, "the removal of the copy", func() bool { return !strings.Contains(b.on(b.server, "docker ps"), "surge") })
-	b.expect(b.run("roboconf", "status", prod, "--wait=2m"), `rolled back from release \d+`, "does not answer GET /|without an answer")
+	wait.True(b.t, "the removal of the copy", func() bool {
+		return !strings.Contains(b.on(b.server, "docker ps"), "surge")
+	})
+	b.expect(b.run("roboconf", "status", prod, "--wait=2m"),
+		`rolled back from release \d+`, "does not answer GET /|without an answer")
 }
 
 // traffic is the load of several visitors. It remembers what the application has acknowledged.

@@ -127,7 +127,8 @@ func TestDatabaseIsReplacedAndRenamed(t *testing.T) {
 	p.up()
 
 	p.write("compose.yaml", strings.Replace(ledger, "one", "two", 1))
-	if out, code := p.try("roboconf", "up", "--until", "started"); code != 1 || !strings.HasSuffix(out, "roboconf init\n") {
+	if out, code := p.try("roboconf", "up", "--until", "started"); code != 1 ||
+		!strings.HasSuffix(out, "roboconf init\n") {
 		t.Errorf("before init, up exits with %d:\n%s", code, out)
 	}
 	p.run("roboconf", "init")
@@ -139,7 +140,8 @@ func TestDatabaseIsReplacedAndRenamed(t *testing.T) {
 	p.expect(p.up(), "1  remove /db: ", "4 of 4 started")
 	p.expect(p.get("/log"), "^start\nstart\nstart$")
 
-	moved := strings.NewReplacer("db", "database", "[data:", "[other:", "  data:", "  other:", "until wget", "exit 1; until wget")
+	moved := strings.NewReplacer("db", "database", "[data:", "[other:",
+		"  data:", "  other:", "until wget", "exit 1; until wget")
 	p.write("compose.yaml", moved.Replace(ledger))
 	p.run("roboconf", "init")
 	if out, code := p.try("roboconf", "up", "--until", "started"); code != 1 {

@@ -107,7 +107,8 @@ require("http").createServer((_, response) => response.end(page)).listen(process
 	p.expect(p.get("/"), `\|hunter2-next$`)
 
 	image := strings.TrimSpace(p.run("docker", "inspect", "--format={{.Image}}", p.container("web")))
-	said += p.run("docker", "inspect", image) + p.run("roboconf", "logs") + p.run("roboconf", "status", "--format", "json") +
+	said += p.run("docker", "inspect", image) + p.run("roboconf", "logs") +
+		p.run("roboconf", "status", "--format", "json") +
 		p.run("docker", "run", "--rm", "--network=none", "--entrypoint=grep", image, "-r", ".", "/app")
 	if p.expect(said, `\|\*{8}\|\*{8}`); strings.Contains(said, "hunter2") {
 		t.Errorf("a secret is in:\n%s", said)

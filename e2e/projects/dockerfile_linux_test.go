@@ -41,7 +41,8 @@ func TestGoOnScratch(t *testing.T) {
 	p := upScratch(t)
 	p.expect(p.get("/"), "^one"+started+" start$")
 	wait.Until(t, "both lines are in the log", func() error {
-		if log := p.run("roboconf", "logs"); !strings.Contains(log, "first line") || !strings.Contains(log, "second line") {
+		if log := p.run("roboconf", "logs"); !strings.Contains(log, "first line") ||
+			!strings.Contains(log, "second line") {
 			return fmt.Errorf("it has\n%s", log)
 		}
 		return nil
@@ -53,7 +54,10 @@ func TestGoOnScratch(t *testing.T) {
 		t.Errorf("the agent and process 1 take %d KiB", kib)
 	}
 	p.must(syscall.Kill(own[1], syscall.SIGKILL))
-	wait.True(t, "another agent runs", func() bool { now := p.agentProcesses(id); return len(now) == 2 && now[1] != own[1] })
+	wait.True(t, "another agent runs", func() bool {
+		now := p.agentProcesses(id)
+		return len(now) == 2 && now[1] != own[1]
+	})
 	p.write("roboconf/graph/main.graph", p.read("roboconf/graph/main.graph")+"# a comment\n")
 	p.expect(p.up(), "up to date")
 	refusal, _ := p.try("roboconf", "exec", "web")

@@ -80,7 +80,8 @@ func BenchmarkGenerated(b *testing.B) {
 				ours.run("roboconf", "down", "--volumes")
 				seconds[1] += c.coldStart(peer, func() {
 					peer.run("docker", "build", "--tag", tag, ".")
-					peer.run("docker", "run", "--detach", "--name", tag, "--publish", fmt.Sprintf("127.0.0.1:%d:8000", peer.port), tag)
+					peer.run("docker", "run", "--detach", "--name", tag, "--publish",
+						fmt.Sprintf("127.0.0.1:%d:8000", peer.port), tag)
 				})
 				megabytes[1] = peer.imageMegabytes(tag)
 				peer.run("docker", "rm", "--force", tag)
@@ -121,7 +122,8 @@ func (c compared) coldStart(p *project, start func()) float64 {
 // imageMegabytes returns the size of the image of a container.
 func (p *project) imageMegabytes(container string) float64 {
 	image := strings.TrimSpace(p.run("docker", "container", "inspect", "--format={{.Image}}", container))
-	size, err := strconv.ParseFloat(strings.TrimSpace(p.run("docker", "image", "inspect", "--format={{.Size}}", image)), 64)
+	size, err := strconv.ParseFloat(strings.TrimSpace(p.run("docker", "image", "inspect", "--format={{.Size}}", image)),
+		64)
 	p.must(err)
 	return size / 1e6
 }

@@ -67,7 +67,8 @@ func (p *project) checkEdits(code, manifest string, pages [2]string, offline ...
 	p.expect(p.get("/"), pages[0])
 	image := strings.TrimSpace(p.run("docker", "inspect", "--format={{.Image}}", p.container("web")))
 	p.expect(p.run("docker", "run", "--rm", "--network=none", "--entrypoint=sh", image, "-c",
-		"cat packages/x; test -e .env.local || test -e .git || echo , and nothing else"), "^committed, and nothing else\n$")
+		"cat packages/x; test -e .env.local || test -e .git || echo , and nothing else"),
+		"^committed, and nothing else\n$")
 
 	p.environ = append(p.environ, offline...)
 	p.replace(code, `"one"`, `"two"`)
@@ -79,7 +80,8 @@ func (p *project) checkEdits(code, manifest string, pages [2]string, offline ...
 	p.expect(p.get("/"), pages[1])
 
 	original := p.read(manifest)
-	defer p.write(manifest, original)    // otherwise a later build would put the changed one into the cache of the engine
+	// otherwise a later build would put the changed one into the cache of the engine
+	defer p.write(manifest, original)
 	p.write(manifest, original+"\n\n\n") // this shows that the installer is offline
 	out, _ := p.try("roboconf", "up", "--until", "started")
 	p.expect(out, generatedDockerfile+`:\d+: build Web`)
@@ -183,7 +185,8 @@ redis.once("data", () => http.createServer((_, response) => response.end(page)).
 	p.expect(p.get("/"), " 4 xxxxx$")
 }
 
-// Two processes have each written their own copy of three files, which then move to one volume. The user saves a fourth.
+// Two processes have each written their own copy of three files, which then move to one volume. The user saves a
+// fourth.
 func TestKeptFilesOfTwoProcesses(t *testing.T) {
 	t.Parallel()
 	p := newSource(t, "kept", map[string]string{
@@ -202,7 +205,8 @@ func TestKeptFilesOfTwoProcesses(t *testing.T) {
 	p.write("d.txt", "saved\n")
 	p.run("roboconf", "init", "--keep", "a.txt", "--keep", "b.txt", "--keep", "c.txt")
 	p.up()
-	p.expect(in("web", "cat a.txt $(readlink a.txt).*.old b.txt $(readlink b.txt).*.old c.txt"), "^new\nold\nnew\nold\nrows\n$")
+	p.expect(in("web", "cat a.txt $(readlink a.txt).*.old b.txt $(readlink b.txt).*.old c.txt"),
+		"^new\nold\nnew\nold\nrows\n$")
 	p.expect(in("web", "cat d.txt d.txt.*.old"), "^saved\nwritten\n$")
 }
 

@@ -52,7 +52,8 @@ func (p *project) shell() *manualtest.Shell {
 		Answers: map[string]string{"the value": "sesame", "the URL of the webhook": chat.URL},
 	}
 	shell.After = func(command, output string) {
-		if found := printedAddress.FindStringSubmatch(output); found != nil && strings.HasPrefix(command, "roboconf up") {
+		if found := printedAddress.FindStringSubmatch(output); found != nil &&
+			strings.HasPrefix(command, "roboconf up") {
 			shell.Actual["localhost:8000"] = "localhost:" + found[1]
 			shell.Actual["port 80: http://127.0.0.1:8000"] = "port 80: " + found[0]
 		}

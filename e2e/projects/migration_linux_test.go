@@ -68,7 +68,8 @@ func TestSiteOutlastsItsMigrations(t *testing.T) {
 	p.expect(p.get("/"), "^good m2 milk$")
 
 	p.writeMigration("m3", "m2", "ALTER TABLE missing ADD price int")
-	out, code := p.try("roboconf", "push", "--upgrade", "--or-back=false", staging) // the failed release must meet a reboot
+	// the failed release must meet a reboot
+	out, code := p.try("roboconf", "push", "--upgrade", "--or-back=false", staging)
 	if code == 0 {
 		t.Fatalf("the migration has not failed:\n%s", out)
 	}

@@ -55,7 +55,8 @@ func newEmptyProject(t testing.TB, name string) *project {
 	dir := filepath.Join(top, name+strings.TrimPrefix(filepath.Base(top), "project"))
 	p := &project{t: t, dir: dir, port: listener.Addr().(*net.TCPAddr).Port}
 	p.must(listener.Close())
-	p.environ = append(os.Environ(), "XDG_STATE_HOME="+filepath.Join(top, "state"), "XDG_CONFIG_HOME="+filepath.Join(top, "config"),
+	p.environ = append(os.Environ(), "XDG_STATE_HOME="+filepath.Join(top, "state"),
+		"XDG_CONFIG_HOME="+filepath.Join(top, "config"),
 		"XDG_DATA_HOME="+filepath.Join(top, "data"), "LC_ALL=C", "COMPOSE_BAKE=false")
 	p.must(os.Mkdir(p.dir, 0o755))
 	t.Cleanup(func() {

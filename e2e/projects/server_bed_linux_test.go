@@ -110,7 +110,8 @@ func (b *bed) on(host, script string) string {
 // point makes a name lead to an address, as some hosts see it.
 func (b *bed) point(name, address string, hosts ...string) {
 	for _, host := range hosts {
-		b.on(host, fmt.Sprintf(`rest=$(grep -v %s /etc/hosts); printf '%%s\n' "$rest" '%s %[1]s' >/etc/hosts`, name, address))
+		b.on(host, fmt.Sprintf(`rest=$(grep -v %s /etc/hosts); printf '%%s\n' "$rest" '%s %[1]s' >/etc/hosts`,
+			name, address))
 	}
 }
 
@@ -118,7 +119,8 @@ func (b *bed) point(name, address string, hosts ...string) {
 func (b *bed) addProd(p *project, domain string, flags ...string) {
 	b.point(domain, b.server, b.server, b.other)
 	p.run("roboconf", append([]string{
-		"env", "add", "prod", "--yes", "--on=ssh", "--hosts=" + hosttest.ServerAccount + "@" + b.server, "--domain=" + domain,
+		"env", "add", "prod", "--yes", "--on=ssh",
+		"--hosts=" + hosttest.ServerAccount + "@" + b.server, "--domain=" + domain,
 	}, flags...)...)
 	b.useAuthority(p)
 }
@@ -130,7 +132,8 @@ func (b *bed) useAuthority(p *project) {
 // useClone continues in a clone of the project, with an empty home folder.
 func (b *bed) useClone() {
 	b.run("git", "add", ".")
-	b.run("git", "-c", "user.name=Ann", "-c", "user.email=ann@example.com", "commit", "-q", "--no-gpg-sign", "-m", "next")
+	b.run("git", "-c", "user.name=Ann", "-c", "user.email=ann@example.com",
+		"commit", "-q", "--no-gpg-sign", "-m", "next")
 	clone := newEmptyProject(b.t, "clone")
 	clone.run("git", "clone", "--quiet", b.dir, ".")
 	b.equip(clone)

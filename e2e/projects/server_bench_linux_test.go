@@ -54,7 +54,8 @@ docker -H ssh://$1 compose -f $2 up -d`, image, "admin@"+b.server, b.tool("compo
 	b.must(err)
 	for m.Loop() {
 		for _, rate := range []string{"10gbit", "100mbit"} {
-			b.run("tc", "qdisc", "replace", "dev", link.Name, "root", "tbf", "rate", rate, "burst", "1m", "latency", "50ms")
+			b.run("tc", "qdisc", "replace", "dev", link.Name, "root",
+				"tbf", "rate", rate, "burst", "1m", "latency", "50ms")
 			ours := b.measure(b.visitor, "https://notes.test/", func() { b.push() })
 			theirs := b.measure(&http.Client{Transport: new(http.Transport)}, "http://"+b.server+":9000/", peer)
 			m.Logf("%s: push %+v, peer %+v", rate, ours, theirs)

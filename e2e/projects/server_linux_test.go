@@ -162,7 +162,9 @@ func (b *bed) loseServer(key string) {
 
 func (b *bed) lossOfTheServer() {
 	rows := b.curl("notes.test")
-	snapshots := func() string { return b.hosts.Run(b.t, b.other, "ls /home/admin/backups/*/prod/snapshots 2>/dev/null") }
+	snapshots := func() string {
+		return b.hosts.Run(b.t, b.other, "ls /home/admin/backups/*/prod/snapshots 2>/dev/null")
+	}
 	before := snapshots()
 	b.push()
 	key := backupKey.FindString(b.run("roboconf", "backup", "key", prod))

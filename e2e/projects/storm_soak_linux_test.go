@@ -129,7 +129,8 @@ func wordsByMachine(page string) map[string]int {
 }
 
 func showsCounting(page string, machines []string) bool {
-	return strings.Contains(page, stormCounting) && slices.Equal(slices.Sorted(maps.Keys(wordsByMachine(page))), machines)
+	return strings.Contains(page, stormCounting) &&
+		slices.Equal(slices.Sorted(maps.Keys(wordsByMachine(page))), machines)
 }
 
 // countsOn requires that exactly these machines count now, then sees the count of each one grow.

@@ -64,7 +64,8 @@ func (tr trial) confirm(l weak.Loss, paths ...string) {
 	switch {
 	case l.Noticed() && !l.Lasting:
 		seen = tr.briefOutage(crash)
-		confirmed = !seen.Lasting && (seen.Failed > 0 || seen.Slowest > 250*time.Millisecond) // the pause before a restart
+		// the pause before a restart
+		confirmed = !seen.Lasting && (seen.Failed > 0 || seen.Slowest > 250*time.Millisecond)
 	case l.Lasting:
 		crash()
 		seen = poll.During(tr.t.Context(), tr.window, 0, tr.servesSoon)

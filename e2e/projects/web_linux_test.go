@@ -56,7 +56,11 @@ func TestUpSaysWhatProgramsDo(t *testing.T) {
 			line: `echo "KeyError: 'SECRET_KEY'"; echo bye; exit 3`, keys: "restart = no",
 			want: `ended with KeyError: 'SECRET_KEY' \(exit 3\); set SECRET_KEY with roboconf config set --component Broken`,
 		},
-		"worker": {line: "sleep 600", keys: "timeout.start = 2s", want: "it runs, but listens on no port; .*remove web"},
+		"worker": {
+			line: "sleep 600",
+			keys: "timeout.start = 2s",
+			want: "it runs, but listens on no port; .*remove web",
+		},
 		"errors": {
 			line: fmt.Sprintf(page, "500 No", "", "echo ValueError: no >&2"),
 			want: "answers GET / with 500, after ValueError: no; .*web = 8000/PATH",
@@ -78,7 +82,8 @@ func TestUpSaysWhatProgramsDo(t *testing.T) {
 			"image = busybox\nweb = 8000\ncommand = "+command+"\n"+c.keys+"\n")
 	}
 	out, code := p.try("roboconf", "up", "--until", "started")
-	if p.expect(out, "5 of 10 started", "\n/script/script is stopped", "\n/errors/errors is starting: .*\n$"); code != 1 {
+	if p.expect(out, "5 of 10 started", "\n/script/script is stopped",
+		"\n/errors/errors is starting: .*\n$"); code != 1 {
 		t.Errorf("up exits with %d", code)
 	}
 	status, _ := p.try("roboconf", "status")

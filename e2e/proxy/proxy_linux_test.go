@@ -91,7 +91,8 @@ func (b bed) own(issuer, name string) ingress.Settings {
 func (b bed) authority(name string, httpPort, tlsPort int) ingress.Settings {
 	own, address := b.own("ca", "ca.test"), b.freeAddress()
 	b.must(os.WriteFile(own.Key+".json", fmt.Appendf(nil, `{"pebble": {"listenAddress": %q, "httpPort": %d,
-		"tlsPort": %d, "certificate": %q, "privateKey": %q}}`, address, httpPort, tlsPort, own.Certificate, own.Key), 0o600))
+		"tlsPort": %d, "certificate": %q, "privateKey": %q}}`,
+		address, httpPort, tlsPort, own.Certificate, own.Key), 0o600))
 	b.start(address, "pebble", "-config", own.Key+".json", "-dnsserver", b.dns)
 	return ingress.Settings{Names: []string{name}, Directory: "https://" + address + "/dir", Roots: own.Certificate}
 }

@@ -144,7 +144,13 @@ func Domain(t testing.TB) string {
 func User(t testing.TB, configure, write, read string) rabbit.Account {
 	t.Helper()
 	accounts := Shared(t).Accounts()
-	u := rabbit.Account{Name: "user-" + Domain(t), Password: rand.Text(), Configure: configure, Write: write, Read: read}
+	u := rabbit.Account{
+		Name:      "user-" + Domain(t),
+		Password:  rand.Text(),
+		Configure: configure,
+		Write:     write,
+		Read:      read,
+	}
 	ctx, cancel := context.WithTimeout(context.Background(), 20*time.Second)
 	defer cancel()
 	if err := accounts.Ensure(ctx, u); err != nil {

@@ -101,7 +101,9 @@ func (c program) measure(b *testing.B, p project, afterSave func()) (median floa
 		from, began := load.pages.Revision(), time.Now()
 		p.write(c.file, strings.Replace(source, "VERSION", version, 1))
 		afterSave()
-		load.pages.For(b, from, "the new page", func(page string) bool { return strings.HasPrefix(page, "200 "+version) })
+		load.pages.For(b, from, "the new page", func(page string) bool {
+			return strings.HasPrefix(page, "200 "+version)
+		})
 		return time.Since(began).Seconds() * 1000
 	}
 	save()
@@ -167,8 +169,8 @@ func (c program) composeWatch(p project) func() {
 	return func() {}
 }
 
-// Without init, Node.js would ignore SIGTERM as process 1, and each restart would take 10 s. With the user of the image,
-// a sync fails on older engines: "getent unable to find entry".
+// Without init, Node.js would ignore SIGTERM as process 1, and each restart would take 10 s. With the user of the
+// image, a sync fails on older engines: "getent unable to find entry".
 const (
 	webService = `volumes: {cache: {}}
 services:

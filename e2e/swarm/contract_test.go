@@ -60,7 +60,9 @@ func (b bed) front(t *testing.T, serve func(w http.ResponseWriter, r *http.Reque
 	must(t, err)
 	l, err := net.Listen("unix", filepath.Join(dir, "s"))
 	must(t, err)
-	server := &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { serve(w, r, engine) })}
+	server := &http.Server{
+		Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { serve(w, r, engine) }),
+	}
 	go func() { _ = server.Serve(l) }()
 	t.Cleanup(func() { must(t, errors.Join(server.Close(), os.RemoveAll(dir))) })
 	return "unix://" + l.Addr().String()
@@ -122,7 +124,9 @@ func (b bed) contract(t *testing.T) {
 func (b bed) dying(t *testing.T, n int, op targettest.Op, s target.Spec) bool {
 	var changes atomic.Int64
 	died := func() bool { return changes.Load() > int64(n) }
-	s.Properties = b.properties("swarm.endpoint", b.front(t, func(w http.ResponseWriter, r *http.Request, e http.Handler) {
+	s.Properties = b.properties("swarm.endpoint", b.front(t, func(
+		w http.ResponseWriter, r *http.Request, e http.Handler,
+	) {
 		if r.Method == http.MethodPost || r.Method == http.MethodDelete {
 			changes.Add(1)
 		}

@@ -116,7 +116,8 @@ func converge(t *testing.T, s target.Spec, goal target.Goal) {
 func blocked(t *testing.T, s target.Spec, want string) {
 	t.Helper()
 	r, err := newHandler(t).Review(t.Context(), []target.Spec{s})
-	if got := strings.Join(i18n.Strings(r.Blockers), "\n"); err != nil || !strings.Contains(got, want) || want == "" && got != "" {
+	if got := strings.Join(i18n.Strings(r.Blockers), "\n"); err != nil ||
+		!strings.Contains(got, want) || want == "" && got != "" {
 		t.Fatalf("the review is %+v, %v; want the blocker %q", r, err, want)
 	}
 }

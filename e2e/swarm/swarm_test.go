@@ -73,7 +73,9 @@ func (b bed) overSSH(t testing.TB) []string {
 		must(t, err)
 		b.Run(t, b.manager, fmt.Sprintf("umask 077; printf %%s '%s' >/root/%s", text, file))
 	}
-	return []string{"HOME=" + dir, "PATH=" + dir + ":" + os.Getenv("PATH"), "DOCKER_HOST=ssh://root@" + b.manager.Address}
+	return []string{
+		"HOME=" + dir, "PATH=" + dir + ":" + os.Getenv("PATH"), "DOCKER_HOST=ssh://root@" + b.manager.Address,
+	}
 }
 
 func (b bed) cluster(t testing.TB) story.Cluster {
@@ -93,7 +95,10 @@ func (b bed) cluster(t testing.TB) story.Cluster {
 
 func (b bed) images(t *testing.T) {
 	c := story.Cluster{
-		Bed: b.Bed, Flags: []string{"--on", "swarm", "--publish", "host"}, Target: "engine.constraint = " + onManager, Left: b.left,
+		Bed:    b.Bed,
+		Flags:  []string{"--on", "swarm", "--publish", "host"},
+		Target: "engine.constraint = " + onManager,
+		Left:   b.left,
 	}
 	story.Images(t, c, story.ImageFacts{Port: "8091", Hostname: "store", Workloads: func() string {
 		front := b.Docker(t, b.manager, "service", "ls", "--quiet", "--filter=name=images-front")
@@ -182,7 +187,9 @@ func (b bed) startBare(t *testing.B, count int) (remove func()) {
 	}
 	running := func(want int) {
 		wait.True(t, fmt.Sprint(want, " running tasks"), func() bool {
-			found, err := b.api.TaskList(t.Context(), client.TaskListOptions{Filters: client.Filters{}.Add("label", "bare")})
+			found, err := b.api.TaskList(t.Context(), client.TaskListOptions{
+				Filters: client.Filters{}.Add("label", "bare"),
+			})
 			isIdle := func(task swarm.Task) bool { return task.Status.State != swarm.TaskStateRunning }
 			return err == nil && len(slices.DeleteFunc(found.Items, isIdle)) == want
 		})

@@ -57,7 +57,8 @@ func TestHost(t *testing.T) {
 		t.Fatalf("the key is %q, %v", key, err)
 	}
 
-	if err := os.Mkdir(filepath.Join(home, ".local", "share", "roboconf", "exercises"), 0o700); err != nil { // of the user
+	// of the user
+	if err := os.Mkdir(filepath.Join(home, ".local", "share", "roboconf", "exercises"), 0o700); err != nil {
 		t.Fatal(err)
 	}
 	dir := t.TempDir()
@@ -88,7 +89,8 @@ func TestHost(t *testing.T) {
 	}
 	go func() { _, _ = io.WriteString(conn, "ping") }()
 	said, _ := io.ReadAll(conn)
-	if err := ended(); string(said) != "program-2\nstatus|it's $HOME||ping" || err == nil || err.Error() != "complaint" {
+	if err := ended(); string(said) != "program-2\nstatus|it's $HOME||ping" ||
+		err == nil || err.Error() != "complaint" {
 		t.Errorf("%v: %s", err, said)
 	}
 
@@ -113,7 +115,8 @@ func TestHost(t *testing.T) {
 			t.Error(err)
 		}
 	}
-	if left, err := os.ReadDir(filepath.Join(home, ".local", "share", "roboconf")); err != nil || len(left) != 1 || left[0].Name() != "exercises" {
+	if left, err := os.ReadDir(filepath.Join(home, ".local", "share", "roboconf")); err != nil ||
+		len(left) != 1 || left[0].Name() != "exercises" {
 		t.Errorf("left are %v, %v", left, err)
 	}
 }
@@ -156,7 +159,9 @@ func TestArchiveThatIsCutShort(t *testing.T) {
 	c, _ := hostHere(t, "head -c 512 | ") // the header of the first file
 	dir := t.TempDir()
 	write(t, filepath.Join(dir, "roboconf"), "")
-	if err := c.Install(t.Context(), "program-1", map[string]string{"roboconf": filepath.Join(dir, "roboconf")}); err == nil {
+	if err := c.Install(t.Context(), "program-1", map[string]string{
+		"roboconf": filepath.Join(dir, "roboconf"),
+	}); err == nil {
 		t.Error("install takes half of an archive")
 	}
 	st, err := c.Inspect(t.Context(), "staging/shop")

@@ -123,14 +123,16 @@ func shown(g langquery.Snapshot, spots []assist.Spot) (list []string) {
 			continue
 		}
 		text, _ := g.Text(s.File)
-		list = append(list, strings.TrimSpace(fmt.Sprintf("%s:%d %s", s.File, strings.Count(text[:s.Span.Start], "\n")+1, s.Span.Of(text))))
+		list = append(list, strings.TrimSpace(fmt.Sprintf("%s:%d %s",
+			s.File, strings.Count(text[:s.Span.Start], "\n")+1, s.Span.Of(text))))
 	}
 	return list
 }
 
 func TestDefinition(t *testing.T) {
 	g := application(shop)
-	bank := application("-- descriptor/application.properties --\nname = Bank\ngraph-entry-point = m.graph\nexports-prefix = Bank\nexports = V.a as account\n-- graph/m.graph --\nV {\n\tinstaller: target;\n\texports: a = 1;\n}\n")
+	bank := application("-- descriptor/application.properties --\nname = Bank\ngraph-entry-point = m.graph\n" +
+		"exports-prefix = Bank\nexports = V.a as account\n-- graph/m.graph --\nV {\n\tinstaller: target;\n\texports: a = 1;\n}\n")
 	g.Beside = []langquery.Neighbour{{Dir: "/bank", Result: bank.Result}}
 	for _, c := range []struct {
 		where string
@@ -196,7 +198,8 @@ func TestHighlights(t *testing.T) {
 		got = append(got, fmt.Sprint(u.Role == names.Declaration, " ", shown(g, []assist.Spot{{Place: u.Place}})[0]))
 	}
 	want := []string{
-		"false graph/main.graph:7 server", "true graph/main.graph:9 server", "false graph/main.graph:14 server", "false graph/main.graph:24 server",
+		"false graph/main.graph:7 server", "true graph/main.graph:9 server",
+		"false graph/main.graph:14 server", "false graph/main.graph:24 server",
 		"false graph/main.graph:26 server",
 	}
 	if diff := cmp.Diff(want, got); diff != "" {
@@ -211,13 +214,30 @@ func TestSelections(t *testing.T) {
 		want  []string // each part, shortened to its ends
 	}{
 		{"graph/main.graph: Bi¦g.port, s", []string{
-			"Big", "Big.port", "Tomcat.port, Big.port, server.* (optional), Big.ip", "imports: Tomcat.port, Big.port, server.* (optional), Big.ip;",
-			"\timports: Tomcat.port, Big.port, server.* (optional), Big.ip;", "\tinstaller: script…Big.ip;", "Apache {…}", "import back…\n",
+			"Big", "Big.port", "Tomcat.port, Big.port, server.* (optional), Big.ip",
+			"imports: Tomcat.port, Big.port, server.* (optional), Big.ip;",
+			"\timports: Tomcat.port, Big.port, server.* (optional), Big.ip;",
+			"\tinstaller: script…Big.ip;", "Apache {…}", "import back…\n",
 		}},
-		{"graph/back.graph: 3¦3, 06", []string{"33", `port = "33, 06"`, `exports: port = "33, 06";`, "\texports: port = \"33, 06\";", "\tinstaller: script…06\";", "MySQL {…}", "MySQL {…\n"}},
+		{
+			"graph/back.graph: 3¦3, 06",
+			[]string{
+				"33", `port = "33, 06"`, `exports: port = "33, 06";`, "\texports: port = \"33, 06\";",
+				"\tinstaller: script…06\";", "MySQL {…}", "MySQL {…\n",
+			},
+		},
 		{"graph/main.graph: \nV¦M {", []string{"VM", "VM {", "VM {…}", "# The mach…}", "import back…\n"}},
-		{"instances/main.instances: name: b¦ig", []string{"big", "name: big;", "\t\tname: big;", "\t\tname: big;…port: 1;", "instance of Big…}", "\tname: vm;…}", "instance of VM…}", "instance of VM…\n"}},
-		{"rules.autonomic/busy.drl: too-b¦usy", []string{"too-busy", "when too-busy", "rule \"busy\"…end", "rule \"busy\"…\n"}},
+		{
+			"instances/main.instances: name: b¦ig",
+			[]string{
+				"big", "name: big;", "\t\tname: big;", "\t\tname: big;…port: 1;",
+				"instance of Big…}", "\tname: vm;…}", "instance of VM…}", "instance of VM…\n",
+			},
+		},
+		{
+			"rules.autonomic/busy.drl: too-b¦usy",
+			[]string{"too-busy", "when too-busy", "rule \"busy\"…end", "rule \"busy\"…\n"},
+		},
 	} {
 		file, at := place(t, g, c.where)
 		text, _ := g.Text(file)
@@ -231,7 +251,8 @@ func TestSelections(t *testing.T) {
 				continue
 			}
 			start, end, _ := strings.Cut(c.want[i], "…")
-			if got := p.Of(text); !strings.HasPrefix(got, start) || !strings.HasSuffix(got, end) || end == "" && got != start {
+			if got := p.Of(text); !strings.HasPrefix(got, start) ||
+				!strings.HasSuffix(got, end) || end == "" && got != start {
 				t.Errorf("%s: %d is %q, want %q", c.where, i, got, c.want[i])
 			}
 		}
@@ -309,7 +330,8 @@ func TestHierarchyOfImports(t *testing.T) {
 		{"server", []string{"Apache server.*"}, nil},
 		{"MySQL", []string{"Apache server.*", "Tomcat MySQL.port"}, nil},
 		{"Apache", []string{"Apache server.*"}, []string{
-			"Apache server.*", "Big Tomcat.port Big.port server.* Big.ip", "MySQL server.*", "Tomcat Tomcat.port server.*", "server server.*",
+			"Apache server.*", "Big Tomcat.port Big.port server.* Big.ip",
+			"MySQL server.*", "Tomcat Tomcat.port server.*", "server server.*",
 		}},
 		{"nobody", nil, nil},
 	} {
@@ -335,7 +357,8 @@ func TestHierarchyOfImports(t *testing.T) {
 		}
 		n := list[0]
 		text, _ := g.Text(n.Header.File)
-		if whole := n.Whole.Span.Of(text); n.Header.Span.Of(text) != n.Name || !strings.HasSuffix(whole, "}") || !strings.Contains(whole, n.Name+" {") {
+		if whole := n.Whole.Span.Of(text); n.Header.Span.Of(text) != n.Name ||
+			!strings.HasSuffix(whole, "}") || !strings.Contains(whole, n.Name+" {") {
 			t.Errorf("%s: stands at %q in %q", where, n.Header.Span.Of(text), whole)
 		}
 	}
@@ -370,17 +393,35 @@ func TestHierarchyIsSymmetrical(t *testing.T) {
 // Each file of an application has a language.
 func TestOf(t *testing.T) {
 	for file, want := range map[string]langquery.Language{
-		"graph/main.graph": graph.Language{}, "graph/a/b.GRAPH": graph.Language{}, "instances/x.instances": graph.Language{},
-		"src/main/model/graph/main.graph": graph.Language{}, "commands/a/b.commands": automation.Commands{},
-		"rules.autonomic/r.drl": automation.Rules{}, "probes/A.measures": automation.Probes{},
-		"descriptor/application.properties": settings.Descriptor{}, "src/main/model/descriptor/application.properties": settings.Descriptor{},
-		"probes/A.measures.properties": settings.Parameters{}, "graph/VM/target.properties": settings.Target{}, "graph/VM/deep/x.properties": nil,
-		"graph/Web/instructions.properties": settings.Instructions{}, "graph/Tomcat/modules.properties": nil, ".roboconf/check": settings.Check{},
-		"scheduler/night.properties": settings.Job{}, "scheduler/a/b.properties": settings.Job{}, "scheduler/night.txt": nil,
-		".roboconf/preferences.properties": settings.Preferences{},
-		"graph/A/scripts/start.sh":         recipe.Script{}, "graph/A/scripts/start": recipe.Script{}, "graph/A/roboconf-templates/start.template": recipe.Script{},
-		"graph/A/roboconf_a/manifests/init.pp": recipe.Script{}, "graph/A/files/list": nil, "README.md": nil, "graph/A/files/logo.png": nil,
-		"scripts/start.sh": nil, "x.properties": nil, "": nil,
+		"graph/main.graph":                                 graph.Language{},
+		"graph/a/b.GRAPH":                                  graph.Language{},
+		"instances/x.instances":                            graph.Language{},
+		"src/main/model/graph/main.graph":                  graph.Language{},
+		"commands/a/b.commands":                            automation.Commands{},
+		"rules.autonomic/r.drl":                            automation.Rules{},
+		"probes/A.measures":                                automation.Probes{},
+		"descriptor/application.properties":                settings.Descriptor{},
+		"src/main/model/descriptor/application.properties": settings.Descriptor{},
+		"probes/A.measures.properties":                     settings.Parameters{},
+		"graph/VM/target.properties":                       settings.Target{},
+		"graph/VM/deep/x.properties":                       nil,
+		"graph/Web/instructions.properties":                settings.Instructions{},
+		"graph/Tomcat/modules.properties":                  nil,
+		".roboconf/check":                                  settings.Check{},
+		"scheduler/night.properties":                       settings.Job{},
+		"scheduler/a/b.properties":                         settings.Job{},
+		"scheduler/night.txt":                              nil,
+		".roboconf/preferences.properties":                 settings.Preferences{},
+		"graph/A/scripts/start.sh":                         recipe.Script{},
+		"graph/A/scripts/start":                            recipe.Script{},
+		"graph/A/roboconf-templates/start.template":        recipe.Script{},
+		"graph/A/roboconf_a/manifests/init.pp":             recipe.Script{},
+		"graph/A/files/list":                               nil,
+		"README.md":                                        nil,
+		"graph/A/files/logo.png":                           nil,
+		"scripts/start.sh":                                 nil,
+		"x.properties":                                     nil,
+		"":                                                 nil,
 	} {
 		if got := assist.Of(file); got != want {
 			t.Errorf("%s: %T, want %T", file, got, want)

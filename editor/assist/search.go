@@ -104,8 +104,17 @@ func (x *index) variables(owner string, o model.Origin, list []model.Variable) {
 
 // kinds are the icons of names.
 var kinds = map[names.Kind]langquery.Kind{
-	names.Component: langquery.KindComponent, names.Facet: langquery.KindFacet, names.Variable: langquery.KindVariable, names.Instance: langquery.KindInstance,
-	names.Command: langquery.KindCommand, names.Rule: langquery.KindRule, names.Event: langquery.KindEvent, names.Target: langquery.KindTarget,
-	names.Script: langquery.KindVariable, names.Alias: langquery.KindVariable, names.File: langquery.KindFile, names.Prefix: langquery.KindApplication,
-	names.Quantity: langquery.KindVariable,
+	names.Component: langquery.KindComponent,
+	names.Facet:     langquery.KindFacet,
+	names.Variable:  langquery.KindVariable,
+	names.Instance:  langquery.KindInstance,
+	names.Command:   langquery.KindCommand,
+	names.Rule:      langquery.KindRule,
+	names.Event:     langquery.KindEvent,
+	names.Target:    langquery.KindTarget,
+	names.Script:    langquery.KindVariable,
+	names.Alias:     langquery.KindVariable,
+	names.File:      langquery.KindFile,
+	names.Prefix:    langquery.KindApplication,
+	names.Quantity:  langquery.KindVariable,
 }

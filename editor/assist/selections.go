@@ -109,7 +109,8 @@ func (s *selector) block(base int, n syntax.Node) {
 	s.add(above)
 	if open, shut := n.Bracket().Shift(base), n.Close().Shift(base); open.Len() > 0 && shut.Start > open.End {
 		inside := (source.Span{Start: open.End, End: shut.Start}).Trim(s.text)
-		inside.Start = max(lineStart(s.text, inside.Start), open.End) // whole lines, so that the first one is a part of it
+		// whole lines, so that the first one is a part of it
+		inside.Start = max(lineStart(s.text, inside.Start), open.End)
 		s.add(inside)
 	}
 	s.nodes(base, n.Children())

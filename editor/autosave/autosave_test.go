@@ -31,7 +31,12 @@ func TestBack(t *testing.T) {
 	} {
 		ws := application(t)
 		ws.Edit("main.graph", c.now)
-		d := Draft{Texts: []workspace.Unsaved{{File: "main.graph", Text: c.lost, Base: c.base, Had: true}, {File: "new", Text: "fresh\n"}}}
+		d := Draft{
+			Texts: []workspace.Unsaved{
+				{File: "main.graph", Text: c.lost, Base: c.base, Had: true},
+				{File: "new", Text: "fresh\n"},
+			},
+		}
 		change, texts, conflicts := d.Back(ws)
 		got := map[string]string{}
 		for name, text := range texts {
@@ -43,7 +48,8 @@ func TestBack(t *testing.T) {
 			}
 			got[name] = source.Apply(text, edits)
 		}
-		if want := (map[string]string{"main.graph": c.want, "new": "fresh\n"}); !reflect.DeepEqual(got, want) || conflicts != c.conflicts {
+		if want := (map[string]string{"main.graph": c.want, "new": "fresh\n"}); !reflect.DeepEqual(got, want) ||
+			conflicts != c.conflicts {
 			t.Errorf("%q over %q: %q with %d conflicts", c.lost, c.now, got, conflicts)
 		}
 	}
@@ -115,7 +121,8 @@ func TestLostAndFound(t *testing.T) {
 	ws.Revert("new.instances")
 	for range 2 { // searching does not delete drafts
 		found := lost(t, second, ws)
-		if len(found) != 1 || !found[0].When.Equal(noon) || found[0].Dir != ws.Dir() || !reflect.DeepEqual(found[0].Texts, want) {
+		if len(found) != 1 || !found[0].When.Equal(noon) ||
+			found[0].Dir != ws.Dir() || !reflect.DeepEqual(found[0].Texts, want) {
 			t.Fatalf("found %+v, want %+v", found, want)
 		}
 	}
@@ -190,14 +197,19 @@ func TestDamagedDraft(t *testing.T) {
 }
 
 func TestNewerDraft(t *testing.T) {
-	if _, err := decode(family + "2\nwhatever comes then"); err == nil || !strings.Contains(err.Error(), "its format is 2") {
+	if _, err := decode(family + "2\nwhatever comes then"); err == nil ||
+		!strings.Contains(err.Error(), "its format is 2") {
 		t.Errorf("told %v", err)
 	}
 }
 
 // FuzzDecode proves that any text is either an error, or a draft that stays the same when it is encoded and decoded.
 func FuzzDecode(f *testing.F) {
-	f.Add(encode(Draft{When: noon, Dir: "/a", Texts: []workspace.Unsaved{{File: "a", Text: "x\n", Base: "y", Had: true}, {File: "b"}}}))
+	f.Add(encode(Draft{
+		When:  noon,
+		Dir:   "/a",
+		Texts: []workspace.Unsaved{{File: "a", Text: "x\n", Base: "y", Had: true}, {File: "b"}},
+	}))
 	f.Add(sign + `{"texts":[{"text":9223372036854775807,"base":1}]}` + "\nab")
 	f.Add("")
 	f.Fuzz(func(t *testing.T, s string) {

@@ -44,7 +44,13 @@ type measure struct {
 func encode(d Draft) string {
 	h := head{When: d.When, Dir: d.Dir}
 	for _, t := range d.Texts {
-		h.Texts = append(h.Texts, measure{File: t.File, Text: len(t.Text), Base: len(t.Base), Had: t.Had, Program: t.Program})
+		h.Texts = append(h.Texts, measure{
+			File:    t.File,
+			Text:    len(t.Text),
+			Base:    len(t.Base),
+			Had:     t.Had,
+			Program: t.Program,
+		})
 	}
 	for _, m := range d.Moves {
 		h.Moves = append(h.Moves, move(m))
@@ -65,7 +71,8 @@ var errDamaged = i18n.Errorf("it is not a recovery copy, or it is damaged; copy 
 
 func decode(s string) (Draft, error) {
 	if rest, ours := strings.CutPrefix(s, family); ours {
-		if number, _, _ := strings.Cut(rest, "\n"); number != version && strings.Trim(number, "0123456789") == "" && number != "" {
+		if number, _, _ := strings.Cut(rest, "\n"); number != version &&
+			strings.Trim(number, "0123456789") == "" && number != "" {
 			return Draft{}, i18n.Errorf("its format is %s, this version reads %s: use a newer roboconf, or copy "+
 				"the text by hand", number, version)
 		}

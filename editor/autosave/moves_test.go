@@ -23,7 +23,8 @@ func TestMovesAreLostAndFound(t *testing.T) {
 		t.Fatal(err)
 	}
 	change := source.Change{
-		Edits: []source.Edit{{Place: source.Place{File: "VM/start.sh"}, With: "b\n"}}, Moves: []source.Move{{From: "VM", To: "Host"}},
+		Edits: []source.Edit{{Place: source.Place{File: "VM/start.sh"}, With: "b\n"}},
+		Moves: []source.Move{{From: "VM", To: "Host"}},
 		Files: []source.File{{Name: "new.sh", Text: "exit\n", Executable: true}},
 	}
 	if _, err := ws.Apply(change); err != nil {

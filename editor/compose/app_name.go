@@ -17,7 +17,8 @@ func folderProject(dir string) string {
 }
 
 // applicationName returns the name of a new application for a project in a folder. Compose drops the letters outside
-// of ASCII from the name of a folder. A hash replaces them, because projects with one name share their data on a server.
+// of ASCII from the name of a folder. A hash replaces them, because projects with one name share their data on a
+// server.
 func applicationName(project, dir string) string {
 	folder := filepath.Base(dir)
 	lostLetters := strings.ContainsFunc(folder, func(r rune) bool { return r > unicode.MaxASCII })

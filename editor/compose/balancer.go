@@ -88,5 +88,6 @@ func (c *conversion) balancerOf(web *service) (graph, instances string) {
 	}
 	machine, component := model.FreeName("BalancerMachine", isTaken), balancerComponents[c.app.Balancer]
 	return fmt.Sprintf(machineText, machine, machineComponent, component),
-		fmt.Sprintf(balancerInstance, machine, model.FreeName("balancer", isTaken), web.Ports[0].Published, component, c.app.Balancer)
+		fmt.Sprintf(balancerInstance, machine, model.FreeName("balancer", isTaken),
+			web.Ports[0].Published, component, c.app.Balancer)
 }

@@ -66,18 +66,25 @@ func (c *conversion) shareSecrets() {
 	}
 }
 
-// servers has the images that provide a service (their pages on Docker Hub): the scheme of their URL, their port, and for
-// each part of that URL the variables of the image, then its default.
+// servers has the images that provide a service (their pages on Docker Hub): the scheme of their URL, their port, and
+// for each part of that URL the variables of the image, then its default.
 var servers = map[detect.Service]struct{ scheme, port, user, password, database string }{
-	detect.PostgreSQL: {"postgresql", "5432", "POSTGRES_USER postgres", "POSTGRES_PASSWORD ", "POSTGRES_DB POSTGRES_USER postgres"},
+	detect.PostgreSQL: {
+		"postgresql", "5432", "POSTGRES_USER postgres", "POSTGRES_PASSWORD ", "POSTGRES_DB POSTGRES_USER postgres",
+	},
 	detect.MariaDB: {
 		"mysql", "3306", "MARIADB_USER MYSQL_USER root",
-		"MARIADB_PASSWORD MYSQL_PASSWORD MARIADB_ROOT_PASSWORD MYSQL_ROOT_PASSWORD ", "MARIADB_DATABASE MYSQL_DATABASE mysql",
+		"MARIADB_PASSWORD MYSQL_PASSWORD MARIADB_ROOT_PASSWORD MYSQL_ROOT_PASSWORD ",
+		"MARIADB_DATABASE MYSQL_DATABASE mysql",
 	},
-	detect.MongoDB:   {"mongodb", "27017", "MONGO_INITDB_ROOT_USERNAME ", "MONGO_INITDB_ROOT_PASSWORD ", "MONGO_INITDB_DATABASE app"},
+	detect.MongoDB: {
+		"mongodb", "27017", "MONGO_INITDB_ROOT_USERNAME ", "MONGO_INITDB_ROOT_PASSWORD ", "MONGO_INITDB_DATABASE app",
+	},
 	detect.Redis:     {"redis", "6379", "", "", "0"},
 	detect.Memcached: {"memcached", "11211", "", "", ""},
-	detect.RabbitMQ:  {"amqp", "5672", "RABBITMQ_DEFAULT_USER guest", "RABBITMQ_DEFAULT_PASS guest", "RABBITMQ_DEFAULT_VHOST %2F"},
+	detect.RabbitMQ: {
+		"amqp", "5672", "RABBITMQ_DEFAULT_USER guest", "RABBITMQ_DEFAULT_PASS guest", "RABBITMQ_DEFAULT_VHOST %2F",
+	},
 }
 
 // serviceOf returns what a service of the Compose file provides; "" if it is no known server.
@@ -94,8 +101,11 @@ func (c *conversion) serviceOf(s types.ServiceConfig) detect.Service {
 func (c *conversion) addMissingProgram() error {
 	hasServer := false
 	for _, s := range c.project.Services { // any order: the result is the same
-		mountsCode := slices.ContainsFunc(s.Volumes, func(v types.ServiceVolumeConfig) bool { return v.Type == types.VolumeTypeBind })
-		if s.Build != nil || mountsCode && c.serviceOf(s) == "" || c.serviceOf(s) == "" && !isCompanion(c.resolve(s.Image)) {
+		mountsCode := slices.ContainsFunc(s.Volumes, func(v types.ServiceVolumeConfig) bool {
+			return v.Type == types.VolumeTypeBind
+		})
+		if s.Build != nil || mountsCode && c.serviceOf(s) == "" ||
+			c.serviceOf(s) == "" && !isCompanion(c.resolve(s.Image)) {
 			return nil
 		}
 		hasServer = hasServer || c.serviceOf(s) != ""

@@ -100,7 +100,8 @@ func (c *conversion) dockerfileOf(s *service) (d *dockerfile, file string) {
 			file = filepath.Join(dir, file)
 		}
 		// The client of Docker tries this name too (docker/cli, cli/command/image/build/context.go).
-		if lower := filepath.Join(dir, "dockerfile"); file == filepath.Join(dir, "Dockerfile") && !isFile(file) && isFile(lower) {
+		if lower := filepath.Join(dir, "dockerfile"); file == filepath.Join(dir, "Dockerfile") &&
+			!isFile(file) && isFile(lower) {
 			file = lower
 		}
 		var err error

@@ -47,8 +47,9 @@ type Source struct {
 	DotenvEverywhere bool
 	// RedisDumpsOnly gives a Redis that is added no append-only file.
 	RedisDumpsOnly bool
-	// Describe returns the project's own program, with the given Dockerfile; "" to generate one. It is called without Files,
-	// for a Dockerfile, and for Compose files that only have servers. If it is nil, these are converted as they are.
+	// Describe returns the project's own program, with the given Dockerfile; "" to generate one. It is called without
+	// Files, for a Dockerfile, and for Compose files that only have servers. If it is nil, these are converted as they
+	// are.
 	Describe func(dockerfile string) (*Program, error)
 	// Shared asks for ProgramComponent also if the program has no service.
 	Shared bool

@@ -66,7 +66,9 @@ func TestNamesAreFitAndDifferent(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, name := range []string{"\nWebApp {", "\nWebApp2 {", "\nS2ndTry {", "\nWebAppMachine {", "\nWebApp2Machine {"} {
+	for _, name := range []string{
+		"\nWebApp {", "\nWebApp2 {", "\nS2ndTry {", "\nWebAppMachine {", "\nWebApp2Machine {",
+	} {
 		if !strings.Contains(app.text("graph/main.graph"), name) {
 			t.Errorf("no %q in\n%s", name, app.text("graph/main.graph"))
 		}
@@ -117,7 +119,8 @@ func TestWhatCannotBeReadIsSaid(t *testing.T) {
 			t.Errorf("%s: %v", name, app.Files)
 		}
 	}
-	if _, err := ReadFrom(t.Context(), Source{Files: []string{"testdata/none.yaml"}}, ""); err == nil || !strings.Contains(err.Error(), "read testdata/none.yaml") {
+	if _, err := ReadFrom(t.Context(), Source{Files: []string{"testdata/none.yaml"}}, ""); err == nil ||
+		!strings.Contains(err.Error(), "read testdata/none.yaml") {
 		t.Errorf("a file that is not there: %v", err)
 	}
 	if _, err := ReadFrom(t.Context(), Source{Files: []string{"testdata"}}, ""); err == nil {

@@ -53,7 +53,10 @@ func TestEveryKeyOfAServiceIsTold(t *testing.T) {
 		other := types.ServiceConfig{Name: "other"}
 		other.Image = "x"
 		r := &reader{dir: "/project", source: Source{Root: "/project"}, lines: &lines{}, missing: map[string]bool{}}
-		return newConversion(r, &types.Project{Name: "demo", Services: types.Services{"one": s, "other": other}}, "").run()
+		return newConversion(r, &types.Project{
+			Name:     "demo",
+			Services: types.Services{"one": s, "other": other},
+		}, "").run()
 	}
 	plain := types.ServiceConfig{Name: "one"}
 	plain.Image = "x"
@@ -134,7 +137,8 @@ func TestFreshTable(t *testing.T) {
 	for _, key := range sortedKeys(ofService) {
 		row(key, ofService[key])
 	}
-	const path, begin, end = "../../docs/reference/compose-keys.md", "<!-- generated: make generate -->\n", "<!-- end -->\n"
+	const path, begin, end = "../../docs/reference/compose-keys.md",
+		"<!-- generated: make generate -->\n", "<!-- end -->\n"
 	data, err := os.ReadFile(path)
 	if err != nil {
 		t.Fatal(err)

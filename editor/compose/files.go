@@ -124,7 +124,8 @@ func (c *conversion) noteFiles() {
 		}
 	}
 	if whole := c.lines.find("", "-"); len(unread) > 0 && c.source.Files[0] != "-" {
-		c.noteAt(whole, "", Changed, "", "not read: %s; to choose the files, name each of them as with docker compose -f",
+		c.noteAt(whole, "", Changed, "",
+			"not read: %s; to choose the files, name each of them as with docker compose -f",
 			strings.Join(unread, ", "))
 	}
 	c.noteOtherDotenv()

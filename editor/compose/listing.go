@@ -20,7 +20,8 @@ const (
 
 // Listing has the Compose files that the variable COMPOSE_FILE selects. They replace those with the usual names.
 type Listing struct {
-	// Files are merged in order. They are relative to the project and have slashes. Nil means that the variable is unset.
+	// Files are merged in order. They are relative to the project and have slashes. Nil means that the variable is
+	// unset.
 	Files []string
 	// FromShell reports whether the variable is that of the shell, and not that of .env.
 	FromShell bool

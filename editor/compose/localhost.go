@@ -10,8 +10,8 @@ import (
 	"github.com/roboconf/workbench/editor/detect"
 )
 
-// addServer adds the image of a server with the account that the program expects, and returns its name. Only the machines
-// of the application reach it. The variables and folders are those of the images' pages on Docker Hub.
+// addServer adds the image of a server with the account that the program expects, and returns its name. Only the
+// machines of the application reach it. The variables and folders are those of the images' pages on Docker Hub.
 func (c *conversion) addServer(provided detect.Service, l detect.Local) string {
 	name := string(provided)
 	if provided.Facet() != "" { // the application may have its package too
@@ -65,7 +65,8 @@ func (c *conversion) addServer(provided detect.Service, l detect.Local) string {
 	return s.Name
 }
 
-// avoidServerPorts gives the program another port than those at which it looks for its servers, unless the user chose it.
+// avoidServerPorts gives the program another port than those at which it looks for its servers, unless the user chose
+// it.
 func (c *conversion) avoidServerPorts() {
 	p := c.program
 	var taken []int
@@ -95,7 +96,9 @@ func (c *conversion) relayServer(b *Binding) {
 		}
 	}
 	address := fmt.Sprint("localhost:", port)
-	if port != int(p.Port) && !slices.ContainsFunc(c.app.Bindings, func(o Binding) bool { return slices.Contains(o.Addresses, address) }) {
-		b.Addresses, p.localhost = []string{address}, append(p.localhost, fmt.Sprintf("%d:%s:%d", port, b.Server, inner))
+	if port != int(p.Port) &&
+		!slices.ContainsFunc(c.app.Bindings, func(o Binding) bool { return slices.Contains(o.Addresses, address) }) {
+		b.Addresses, p.localhost = []string{address},
+			append(p.localhost, fmt.Sprintf("%d:%s:%d", port, b.Server, inner))
 	}
 }

@@ -65,7 +65,8 @@ func (c *conversion) volumeDefinition(entry string) image.VolumeDefinition {
 	}
 
 	// A plan finds the volumes of Compose by the name of the application or its folder.
-	isFound := c.project.Name == loader.NormalizeProjectName(c.app.Name) || c.project.Name == folderProject(c.source.Root)
+	isFound := c.project.Name == loader.NormalizeProjectName(c.app.Name) ||
+		c.project.Name == folderProject(c.source.Root)
 	switch {
 	case d.Name != "":
 		c.note("", Changed, key, "the lab uses the volume %s with your consent, and never removes it; "+

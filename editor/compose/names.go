@@ -34,7 +34,10 @@ func componentName(service string) string {
 
 // nameServices sets unique names for the component, the machine and the instance of each service.
 func (c *conversion) nameServices() {
-	taken := map[string]bool{strings.ToLower(machineComponent): true, strings.ToLower(ProgramComponent): c.program != nil}
+	taken := map[string]bool{
+		strings.ToLower(machineComponent): true,
+		strings.ToLower(ProgramComponent): c.program != nil,
+	}
 	unique := func(name string) string {
 		free := model.FreeName(name, func(name string) bool { return taken[strings.ToLower(name)] })
 		taken[strings.ToLower(free)] = true

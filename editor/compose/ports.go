@@ -29,8 +29,10 @@ func (c *conversion) withPort(s types.ServiceConfig, d *dockerfile, process inst
 		d.env["PORT"].line == 0 && portVariable.MatchString(d.entrypoint.text+d.command.text)
 	if len(ports) == 0 {
 		ports = []string{strconv.Itoa(defaultPort)}
-		c.noteAt(Position{c.program.dockerfile, d.line}, "", Changed, "", "no EXPOSE names a port, so the program gets "+
-			"PORT=%d, which is published; if it listens on another one, run roboconf init --port NUMBER", defaultPort)
+		c.noteAt(Position{c.program.dockerfile, d.line}, "", Changed,
+			"", "no EXPOSE names a port, so the program gets "+
+				"PORT=%d, which is published; if it listens on another one, run roboconf init --port NUMBER",
+			defaultPort)
 	}
 	if tell {
 		s.Environment["PORT"] = new(strconv.Itoa(portNumber(ports[0])))

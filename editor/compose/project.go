@@ -186,7 +186,8 @@ func (c *conversion) readProcesses() (list []process, err error) {
 	switch {
 	case p.Start != "" && p.Worker:
 		put(process{name: "worker"})
-	case p.Start != "" || !slices.ContainsFunc(list, func(have process) bool { return have.name != detect.ReleaseProcess }):
+	case p.Start != "" ||
+		!slices.ContainsFunc(list, func(have process) bool { return have.name != detect.ReleaseProcess }):
 		put(process{name: detect.WebProcess})
 	}
 	return list, nil
@@ -219,11 +220,17 @@ func (c *conversion) addProcesses(like types.ServiceConfig, d *dockerfile, list 
 			p.commands[s.Name] = cmp.Or(next.command, server, p.Start)
 		}
 		if release != "" {
-			s.DependsOn[release] = types.ServiceDependency{Condition: types.ServiceConditionCompletedSuccessfully, Required: true}
+			s.DependsOn[release] = types.ServiceDependency{
+				Condition: types.ServiceConditionCompletedSuccessfully,
+				Required:  true,
+			}
 		}
 		switch {
 		case next.loads != "":
-			s.Build = &types.BuildConfig{Context: c.dir, Dockerfile: literal(relative(c.dir, filepath.Join(c.source.Model, schemaFile)))}
+			s.Build = &types.BuildConfig{
+				Context:    c.dir,
+				Dockerfile: literal(relative(c.dir, filepath.Join(c.source.Model, schemaFile))),
+			}
 			s.Environment, s.EnvFiles, s.Volumes = next.variables, nil, nil
 			s.Restart, release, p.commands[s.Name] = "", s.Name, ""
 			p.loaded = map[string]string{s.Name: next.loads}

@@ -40,7 +40,8 @@ func TestThePortOfADockerfile(t *testing.T) {
 			t.Fatal(err)
 		}
 		wantKeys(t, app, "Web", want)
-		if guessed := strings.Contains(want, "PORT = 8080"); guessed != strings.Contains(report(app), "Dockerfile:1: : no EXPOSE") {
+		if guessed := strings.Contains(want,
+			"PORT = 8080"); guessed != strings.Contains(report(app), "Dockerfile:1: : no EXPOSE") {
 			t.Errorf("%q: only a guess is a finding: %s", text, report(app))
 		}
 	}
@@ -66,7 +67,8 @@ func TestAProcfileNamesTheProcesses(t *testing.T) {
 	wantKeys(t, app, "Worker", "command = work hard\nbuild = .\nports\nstart-after\nrestart = always")
 	wantKeys(t, app, "Release", "job = true")
 	if strings.Count(app.text("graph/main.graph"), "imports: Release.ip;") != 3 ||
-		strings.Contains(app.text("instances/main.instances"), "console") || !strings.Contains(report(app), "Procfile:5") {
+		strings.Contains(app.text("instances/main.instances"), "console") ||
+		!strings.Contains(report(app), "Procfile:5") {
 		t.Errorf("%v\n%s", app.Files, report(app))
 	}
 }
@@ -75,7 +77,9 @@ func TestWhatIsNoDockerfile(t *testing.T) {
 	files := map[string]string{"Dockerfile": "# FROM x\n", "bad.Dockerfile": "# escape=!\nFROM x\n", "compose.yaml": ""}
 	for want, names := range map[string][]string{
 		"invalid escape token": {"bad.Dockerfile"},
-		"it has no line FROM":  {"Dockerfile"}, "name it alone": {"compose.yaml", "Dockerfile"}, "no such file": {"Dockerfile.dev"},
+		"it has no line FROM":  {"Dockerfile"},
+		"name it alone":        {"compose.yaml", "Dockerfile"},
+		"no such file":         {"Dockerfile.dev"},
 	} {
 		if _, err := project(t, files, Source{Files: names}); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v: got %v, want %s", names, err, want)
@@ -96,7 +100,8 @@ func FuzzDockerfile(f *testing.F) {
 
 // Every Dockerfile with a Procfile is refused, or becomes an application without severe findings.
 func FuzzProcfile(f *testing.F) {
-	f.Add("FROM x\nEXPOSE 80 53/udp\nENTRYPOINT [\"a\"]", "web: a -p $PORT\r\nrelease: 'b'\n# c\n1-a: [\"d\"]\nconsole: e\n?")
+	f.Add("FROM x\nEXPOSE 80 53/udp\nENTRYPOINT [\"a\"]",
+		"web: a -p $PORT\r\nrelease: 'b'\n# c\n1-a: [\"d\"]\nconsole: e\n?")
 	f.Fuzz(func(t *testing.T, dockerfile, procfile string) {
 		app, err := project(t, map[string]string{"Dockerfile": dockerfile, "Procfile": procfile}, Source{})
 		if err != nil {

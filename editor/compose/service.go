@@ -56,7 +56,10 @@ func (c *conversion) convert(s *service) {
 
 // composeKeys are the keys of a service for those of a recipe that have another name, by their first part.
 var composeKeys = map[string]string{
-	image.KeyWorkdir: "working_dir", image.KeyHealth: "healthcheck", image.KeyStopSignal: "stop_signal", image.KeyAliases: "networks",
+	image.KeyWorkdir:    "working_dir",
+	image.KeyHealth:     "healthcheck",
+	image.KeyStopSignal: "stop_signal",
+	image.KeyAliases:    "networks",
 }
 
 // refuseInvalid refuses the values that no recipe may have, because check could name no line of the project for them.
@@ -149,7 +152,8 @@ func (c *conversion) convertEnvironment(s *service) {
 		} else if onDisk != "" && !isFile(onDisk) {
 			c.note(s.Name, ToDo, "env_file", "%s is missing; %s", c.lines.shown(onDisk), c.copyAdvice(onDisk))
 		}
-		if filepath.Base(onDisk) == ".env" && !c.source.DotenvEverywhere && (c.program == nil || !c.program.KeepsDotenv) {
+		if filepath.Base(onDisk) == ".env" && !c.source.DotenvEverywhere &&
+			(c.program == nil || !c.program.KeepsDotenv) {
 			name = image.Lab + name
 		}
 		files = append(files, name)
@@ -242,7 +246,8 @@ func (c *conversion) convertHealth(s *service) {
 		s.set(image.KeyHealth, line)
 	}
 	if h.StartInterval != nil && h.StartPeriod == nil {
-		c.refuse(s, "healthcheck.start_interval", "healthcheck.start_interval requires healthcheck.start_period to be set")
+		c.refuse(s, "healthcheck.start_interval",
+			"healthcheck.start_interval requires healthcheck.start_period to be set")
 	}
 	s.set(image.KeyHealthInterval, duration(h.Interval))
 	s.set(image.KeyHealthTimeout, duration(h.Timeout))

@@ -173,14 +173,17 @@ services:
 	if err != nil {
 		t.Fatal(err)
 	}
-	wantKeys(t, app, "Web", "start-after = Mail, Queue\nbuild.context.assets = component:Assets\nbuild.after = Assets, Base")
+	wantKeys(t, app, "Web",
+		"start-after = Mail, Queue\nbuild.context.assets = component:Assets\nbuild.after = Assets, Base")
 	wantKeys(t, app, "Migrate", "job = true\nimage = assets\nbuild.after")
 	wantKeys(t, app, "Base", "image = shop-base")
 	wantKeys(t, app, "Queue", "aliases = mq, queue")
-	if graph := app.text("graph/main.graph"); !strings.Contains(graph, "imports: Db.ip, Mail.ip (optional), Migrate.ip, Queue.ip;") {
+	if graph := app.text("graph/main.graph"); !strings.Contains(graph,
+		"imports: Db.ip, Mail.ip (optional), Migrate.ip, Queue.ip;") {
 		t.Errorf("a name is no dependency:\n%s", graph)
 	}
-	if instances := app.text("instances/main.instances"); strings.Contains(instances, "mail") || !strings.Contains(instances, "debug") {
+	if instances := app.text("instances/main.instances"); strings.Contains(instances, "mail") ||
+		!strings.Contains(instances, "debug") {
 		t.Errorf("only the profile of .env is on:\n%s", instances)
 	}
 }
@@ -209,7 +212,10 @@ func TestSeveralFiles(t *testing.T) {
 		!strings.Contains(report(app), "not read: compose.prod.yaml;") {
 		t.Errorf("%v\n%s", app.Sources, report(app))
 	}
-	if app, err = project(t, files, Source{Files: []string{"compose.yaml", "compose.prod.yaml"}, Root: "model"}); err != nil {
+	if app, err = project(t, files, Source{
+		Files: []string{"compose.yaml", "compose.prod.yaml"},
+		Root:  "model",
+	}); err != nil {
 		t.Fatal(err)
 	}
 	wantKeys(t, app, "Web", "ports = 90:80\nvolumes = ../base:/app\nenv.A = 3")
@@ -229,7 +235,10 @@ func TestTheVariablesOfAnInclude(t *testing.T) {
 }
 
 func TestFindingsAreAtTheirLines(t *testing.T) {
-	app, err := project(t, map[string]string{".env.prod.example": "", "Dockerfile": "FROM x\nENTRYPOINT [\"/init\"]\n", "compose.yaml": `
+	app, err := project(t, map[string]string{
+		".env.prod.example": "",
+		"Dockerfile":        "FROM x\nENTRYPOINT [\"/init\"]\n",
+		"compose.yaml": `
 x-common: &common
   cap_drop: [ALL]
 services:
@@ -252,7 +261,8 @@ networks: {back: {internal: true}}
 volumes:
   data: {external: true}
 secrets: {key: {external: true}}
-`}, Source{})
+`,
+	}, Source{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -277,7 +287,10 @@ secrets: {key: {external: true}}
 }
 
 func TestADockerfileInLowerCaseIsFound(t *testing.T) {
-	app, err := project(t, map[string]string{"dockerfile": "FROM x\n", "compose.yaml": "services: {web: {build: .}}\n"}, Source{})
+	app, err := project(t, map[string]string{
+		"dockerfile":   "FROM x\n",
+		"compose.yaml": "services: {web: {build: .}}\n",
+	}, Source{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -322,7 +335,8 @@ func TestAProviderIsLeftOut(t *testing.T) {
 }
 
 func TestWhatChangesNothingIsNoFinding(t *testing.T) {
-	app, err := read(t, `services: {web: {image: x, restart: "no", healthcheck: {disable: true}, volumes: [], init: true,
+	app, err := read(t,
+		`services: {web: {image: x, restart: "no", healthcheck: {disable: true}, volumes: [], init: true,
   deploy: {mode: replicated, endpoint_mode: vip}, network_mode: bridge, x-own: 1}}`)
 	if err != nil || report(app) != "" {
 		t.Error(err, app)
@@ -330,7 +344,8 @@ func TestWhatChangesNothingIsNoFinding(t *testing.T) {
 }
 
 func TestADependencyWithoutAnInstance(t *testing.T) {
-	app, err := read(t, "services: {db: {image: x, scale: 0}, mq: {image: x, profiles: [a]}, web: {image: x, depends_on: [db, mq]}}")
+	app, err := read(t,
+		"services: {db: {image: x, scale: 0}, mq: {image: x, profiles: [a]}, web: {image: x, depends_on: [db, mq]}}")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -37,8 +37,13 @@ func TestFilesAsTheyAreSaved(t *testing.T) {
 		for file := range clean {
 			t.Run(name+" "+file, func(t *testing.T) {
 				if file == "sub/compose.yaml" && name == "Windows-1252" {
-					_, err := ReadFrom(t.Context(), Source{Files: []string{filepath.Join(write(t, clean, map[string][]byte{file: save(clean[file])}), "compose.yaml")}}, "")
-					if err == nil || !strings.Contains(err.Error(), filepath.FromSlash(file)+" is not saved as UTF-8; save it so") {
+					_, err := ReadFrom(t.Context(), Source{
+						Files: []string{
+							filepath.Join(write(t, clean, map[string][]byte{file: save(clean[file])}), "compose.yaml"),
+						},
+					}, "")
+					if err == nil ||
+						!strings.Contains(err.Error(), filepath.FromSlash(file)+" is not saved as UTF-8; save it so") {
 						t.Errorf("got %v", err)
 					}
 					return
@@ -52,7 +57,8 @@ func TestFilesAsTheyAreSaved(t *testing.T) {
 	for _, file := range []string{"compose.yaml", ".env", "sub/compose.yaml"} {
 		dir := write(t, clean, map[string][]byte{file: []byte(clean[file] + "# \xCF\xF0\xE8\xE2\xE5\xF2\n")})
 		_, err := ReadFrom(t.Context(), Source{Files: []string{filepath.Join(dir, "compose.yaml")}}, "")
-		if err == nil || !strings.Contains(err.Error(), filepath.FromSlash(file)) || !strings.Contains(err.Error(), "UTF-8") {
+		if err == nil || !strings.Contains(err.Error(), filepath.FromSlash(file)) ||
+			!strings.Contains(err.Error(), "UTF-8") {
 			t.Errorf("%s in an unknown encoding: %v", file, err)
 		}
 	}
@@ -68,7 +74,8 @@ func TestWhatNestsTooDeepIsRefused(t *testing.T) {
 		bomb += fmt.Sprintf("x-%d: &a%d [%s]\n", i, i+1, strings.Repeat(fmt.Sprintf("*a%d, ", i), 9))
 	}
 	for text, want := range map[string]string{
-		"services: {web: {image: '" + nested(50_000, "${A:-", "x", "}") + "'}}":  "defaults in defaults, 50000 deep, and at most 50 are read",
+		"services: {web: {image: '" + nested(50_000, "${A:-", "x", "}") +
+			"'}}": "defaults in defaults, 50000 deep, and at most 50 are read",
 		"services: {web: {image: x, x-y: " + nested(50_000, "[", "", "]") + "}}": "exceeded max depth of 10000",
 		bomb + "services: {web: {image: x}}\n":                                   "excessive aliasing",
 		"x-a: &a {b: *a}\nservices: {web: {image: x}}\n":                         "cycle",
@@ -110,7 +117,9 @@ func write(t *testing.T, texts map[string]string, changed map[string][]byte) (di
 
 func convert(t *testing.T, texts map[string]string, changed map[string][]byte) map[string]string {
 	t.Helper()
-	app, err := ReadFrom(t.Context(), Source{Files: []string{filepath.Join(write(t, texts, changed), "compose.yaml")}}, "")
+	app, err := ReadFrom(t.Context(), Source{
+		Files: []string{filepath.Join(write(t, texts, changed), "compose.yaml")},
+	}, "")
 	if err != nil {
 		t.Fatal(err)
 	}

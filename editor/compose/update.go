@@ -80,7 +80,8 @@ func (s *service) rolloutLines() string {
 		wait = max(wait, time.Duration(update.Delay))
 	}
 	if wait >= time.Second {
-		lines += fmt.Sprintf("watch %s for %s\n", s.component, rollout.Duration(min(wait, model.MaxDuration).Round(time.Second)))
+		lines += fmt.Sprintf("watch %s for %s\n",
+			s.component, rollout.Duration(min(wait, model.MaxDuration).Round(time.Second)))
 	}
 
 	return lines

@@ -14,7 +14,8 @@ import (
 // Names and values reach the recipe as they are, and check has no doubt about them.
 func TestTextStaysText(t *testing.T) {
 	for _, text := range []string{
-		"it's", `"a b"`, "a\nimage", "a\r\nb\n", " a ", " ", "\ta\t", `a\`, `a\ `, `a\n`, `\u0041`, "#a", "!a", "a: b, c;", "a // b",
+		"it's", `"a b"`, "a\nimage", "a\r\nb\n", " a ", " ", "\ta\t",
+		`a\`, `a\ `, `a\n`, `\u0041`, "#a", "!a", "a: b, c;", "a // b",
 		"$$a `b` $$(c)", "a\x1b[31m\a\fb", "é 👩\u200d💻", "“a”\u00a0–", "a\u2028b\u0085c", `["a"]`,
 	} {
 		name := "N" + strings.NewReplacer("$", "", "\u2028", "", "\u0085", "").Replace(text) + "N"
@@ -27,7 +28,12 @@ services:
 		}
 		values := specOf(app, "Web").Values
 		for key, want := range map[string]string{
-			"image": "x", "env.A": text, "env." + name: "v", "label.a": text, "build.arg.A": text, "file./c": "text:" + text,
+			"image":       "x",
+			"env.A":       text,
+			"env." + name: "v",
+			"label.a":     text,
+			"build.arg.A": text,
+			"file./c":     "text:" + text,
 		} {
 			if values[key] != want {
 				t.Errorf("%q is %q, want %q", key, values[key], want)
@@ -51,13 +57,20 @@ func specOf(app *Application, component string) *image.Spec {
 func TestUnsetVariablesAreNamed(t *testing.T) {
 	for converted, list := range map[bool][]string{
 		true: {
-			`volumes: ["${V}/web:/a"]`, `volumes: ["$V:/a:ro"]`, `volumes: ["${V:?set it}/web:/a"]`, `volumes: ["./${V}:/a"]`,
-			`volumes: ["data:${V}"]`, `volumes: ["data${V}:/a"]`, `volumes: ["${V}"]`, `volumes: [{type: bind, source: $V, target: /a}]`,
-			`environment: ["${V}=1"]`, `env_file: $V/a.env`, `working_dir: $V`, `container_name: $V-web`, `hostname: $V`, `dns: $V`,
-			`extra_hosts: ["a:$V"]`, `tmpfs: $V/tmp`, `devices: ["$V:/dev/x"]`, `expose: [$V]`, `restart: $V`, `stop_signal: $V`,
-			`profiles: [$V]`, `networks: {default: {aliases: [$V]}}`, `ports: ["$V:80"]`, `ports: ["80:$V"]`, `image: "$V/web:$V"`,
+			`volumes: ["${V}/web:/a"]`, `volumes: ["$V:/a:ro"]`,
+			`volumes: ["${V:?set it}/web:/a"]`, `volumes: ["./${V}:/a"]`,
+			`volumes: ["data:${V}"]`, `volumes: ["data${V}:/a"]`,
+			`volumes: ["${V}"]`, `volumes: [{type: bind, source: $V, target: /a}]`,
+			`environment: ["${V}=1"]`, `env_file: $V/a.env`, `working_dir: $V`,
+			`container_name: $V-web`, `hostname: $V`, `dns: $V`,
+			`extra_hosts: ["a:$V"]`, `tmpfs: $V/tmp`, `devices: ["$V:/dev/x"]`,
+			`expose: [$V]`, `restart: $V`, `stop_signal: $V`,
+			`profiles: [$V]`, `networks: {default: {aliases: [$V]}}`,
+			`ports: ["$V:80"]`, `ports: ["80:$V"]`, `image: "$V/web:$V"`,
 		},
-		false: {`networks: [$V]`, `depends_on: [$V]`, `mem_limit: $V`, `volumes: [{type: volume, source: $V, target: /a}]`},
+		false: {
+			`networks: [$V]`, `depends_on: [$V]`, `mem_limit: $V`, `volumes: [{type: volume, source: $V, target: /a}]`,
+		},
 	} {
 		for _, keys := range list {
 			app, err := read(t, "services: {web: {build: ., "+keys+"}}\nvolumes: {data: {}}")
@@ -76,11 +89,14 @@ func TestUnsetVariablesAreNamed(t *testing.T) {
 func TestValuesOfDotenvStayOutOfTheModel(t *testing.T) {
 	for copied, list := range map[bool][]string{
 		false: {
-			`environment: [S, "URL=db://a:${S}@db"]`, `env_file: .env`, `command: a $S`, `entrypoint: [a, $S]`, `user: $S`,
+			`environment: [S, "URL=db://a:${S}@db"]`, `env_file: .env`,
+			`command: a $S`, `entrypoint: [a, $S]`, `user: $S`,
 			`healthcheck: {test: a $S}`, `healthcheck: {test: [CMD, $S]}`, `labels: [a=$S]`, `annotations: {a: $S}`,
 			`build: {context: "https://a:$S@example.org/a.git", args: [S, A=$S]}`, `logging: {options: {token: $S}}`,
 		},
-		true: {`environment: [$PAIR]`, `labels: [$PAIR]`, `extra_hosts: ["a:$S"]`, `build: {dockerfile_inline: FROM $S}`},
+		true: {
+			`environment: [$PAIR]`, `labels: [$PAIR]`, `extra_hosts: ["a:$S"]`, `build: {dockerfile_inline: FROM $S}`,
+		},
 	} {
 		for _, keys := range list {
 			app, err := project(t, map[string]string{
@@ -90,7 +106,8 @@ func TestValuesOfDotenvStayOutOfTheModel(t *testing.T) {
 				t.Fatal(err)
 			}
 			all := fmt.Sprint(app)
-			if copied != strings.Contains(all, "hunter2") || copied != strings.Contains(report(app), resolvedNow.String()) ||
+			if copied != strings.Contains(all, "hunter2") ||
+				copied != strings.Contains(report(app), resolvedNow.String()) ||
 				strings.Contains(all, `\=hunter2`) {
 				t.Errorf("%s: %s", keys, all)
 			}
@@ -99,7 +116,10 @@ func TestValuesOfDotenvStayOutOfTheModel(t *testing.T) {
 }
 
 func TestAFolderNamedDotenvIsSkipped(t *testing.T) {
-	if _, err := project(t, map[string]string{"compose.yaml": "services: {web: {image: x}}", ".env/bin/python": ""}, Source{}); err != nil {
+	if _, err := project(t, map[string]string{
+		"compose.yaml":    "services: {web: {image: x}}",
+		".env/bin/python": "",
+	}, Source{}); err != nil {
 		t.Error(err)
 	}
 }

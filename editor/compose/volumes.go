@@ -57,7 +57,8 @@ func (c *conversion) convertVolume(s *service, v types.ServiceVolumeConfig) {
 	case v.Type == types.VolumeTypeBind:
 		c.mount(s, at, v.Source, rest)
 	case v.Type != types.VolumeTypeVolume:
-		c.noteAt(at, s.Name, Left, "volumes", "%s is left out: a machine mounts nothing of the type %s", v.Target, v.Type)
+		c.noteAt(at, s.Name, Left, "volumes", "%s is left out: a machine mounts nothing of the type %s",
+			v.Target, v.Type)
 	case v.Source == "":
 		c.addVolume(s, at, splitOutside(rest)[0])
 	default:
@@ -127,7 +128,8 @@ func (c *conversion) convertFiles(s *service) {
 		if from := c.content(s, "configs", use.Source, config); config.File == "" {
 			s.setFile("/", types.FileReferenceConfig(use), from)
 		} else {
-			c.mount(s, c.lines.find(s.Name, "configs"), config.File, path.Join("/", cmp.Or(use.Target, use.Source))+":ro")
+			c.mount(s, c.lines.find(s.Name, "configs"), config.File,
+				path.Join("/", cmp.Or(use.Target, use.Source))+":ro")
 		}
 	}
 }

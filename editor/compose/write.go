@@ -34,9 +34,11 @@ func (c *conversion) file(name, text string) {
 // write generates the files of the application.
 func (c *conversion) write() {
 	graph := "# What all machines have in common.\n" + machineComponent + " {\n\tinstaller: target;\n}\n"
-	instances, shared := "", c.program != nil && (c.program.isGenerated() || len(c.program.facets) > 0 || c.source.Shared)
+	instances, shared := "", c.program != nil &&
+		(c.program.isGenerated() || len(c.program.facets) > 0 || c.source.Shared)
 	if shared {
-		graph += "\n# What the processes of the program have in common.\n" + ProgramComponent + " {\n\tinstaller: script;\n"
+		graph += "\n# What the processes of the program have in common.\n" +
+			ProgramComponent + " {\n\tinstaller: script;\n"
 		if facets := c.program.facets; len(facets) > 0 {
 			graph += "\timports: " + strings.Join(facets, ".*, ") + ".*;\n"
 		}

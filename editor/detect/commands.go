@@ -76,7 +76,8 @@ func (d *Description) NeedOneDatabase(n Need, embedded bool) {
 func (p *Project) noteAlternatives(d *Description) {
 	for _, n := range d.alternatives {
 		if p.Needs == nil && !slices.ContainsFunc(d.Needs, func(have Need) bool { return have.Service == n.Service }) {
-			p.Note(n.At, "%s is taken for an alternative to another database; to use it: roboconf init --needs %s", n.Driver,
+			p.Note(n.At, "%s is taken for an alternative to another database; to use it: roboconf init --needs %s",
+				n.Driver,
 				n.Service)
 		}
 	}

@@ -8,7 +8,8 @@ import (
 	"strings"
 )
 
-// DataDir is the folder of an image that has the files among the Data of its description. All processes share it as a volume.
+// DataDir is the folder of an image that has the files among the Data of its description. All processes share it as a
+// volume.
 const DataDir = "/home/" + AppUser + "/data"
 
 // databaseFile matches the name of such a file in quotes, in a URL, or as the value of a setting.
@@ -66,7 +67,8 @@ func (p *Project) findData(d *Description) {
 		if name = path.Clean(name); !filepath.IsLocal(name) || name == "." {
 			p.Fail(Place{File: "--keep " + name}, "name a file or a folder inside the project")
 		} else if p.hasCode(name) {
-			p.Fail(Place{File: "--keep " + name}, "a volume would hide the changes of its source files; name the files with data")
+			p.Fail(Place{File: "--keep " + name},
+				"a volume would hide the changes of its source files; name the files with data")
 		} else if p.HasDir(name) || !p.Has(name) && path.Ext(name) == "" {
 			name += "/"
 		}
@@ -102,7 +104,8 @@ func (p *Project) codeHas(word string) bool {
 	})
 }
 
-// hasCode reports whether a folder with that path, or with that end, has source files. A volume would hide their changes.
+// hasCode reports whether a folder with that path, or with that end, has source files. A volume would hide their
+// changes.
 func (p *Project) hasCode(dir string) bool {
 	dir = "/" + strings.TrimLeft(dir, "./") + "/"
 	return slices.ContainsFunc(p.Files, func(name string) bool {
@@ -133,7 +136,8 @@ func joined(quoted string) string {
 	return path.Clean(strings.Trim(notPath.ReplaceAllString(quoted, "/"), `"'`))
 }
 
-// writtenFile returns the first file of JSON or CSV that a source file writes, by its name or by a constant; "" for none.
+// writtenFile returns the first file of JSON or CSV that a source file writes, by its name or by a constant; "" for
+// none.
 func (p *Project) writtenFile(source string) (Place, string) {
 	text := p.Code(source)
 	if tooling.MatchString(source) || !slices.ContainsFunc([]string{".json", ".csv", ".pkl", ".pickle"},
@@ -165,7 +169,8 @@ func (d *Description) splitData() (files, folders []string) {
 	return files, folders
 }
 
-// keepData returns the steps that create the folders of Data for their user, and replace each file by a link into DataDir.
+// keepData returns the steps that create the folders of Data for their user, and replace each file by a link into
+// DataDir.
 func (d *Description) keepData() Step {
 	files, folders := d.splitData()
 	var lines, links []string
@@ -182,8 +187,10 @@ func (d *Description) keepData() Step {
 	}
 	if len(files) > 0 {
 		lines = append(lines,
-			Line("for f in"+strings.Repeat(" %s", len(files)), files...)+Line(`; do at=%s/"$f" to=%s/"$f"`, AppDir, DataDir),
-			`mkdir -p "${at%/*}" "${to%/*}"`, `{ [ ! -e "$at" ] || mv "$at" "$to"; }`, `ln -s "$to" "$at" || exit; done`)
+			Line("for f in"+strings.Repeat(" %s", len(files)), files...)+
+				Line(`; do at=%s/"$f" to=%s/"$f"`, AppDir, DataDir),
+			`mkdir -p "${at%/*}" "${to%/*}"`,
+			`{ [ ! -e "$at" ] || mv "$at" "$to"; }`, `ln -s "$to" "$at" || exit; done`)
 	}
 	return If(len(lines) > 0, Comment("Data stays in volumes."), Run(lines...),
 		If(links != nil, instruction("USER root"), Run(links...), instruction("USER %s", AppUser)))

@@ -1,7 +1,7 @@
 // Package detect describes the image of a project that has no Dockerfile.
 //
-// A Language reads the files of a Project and returns a Description. It reads no clock, network or variable, so the same
-// files give the same Dockerfile. Each language is a package below this one; package all lists them.
+// A Language reads the files of a Project and returns a Description. It reads no clock, network or variable, so the
+// same files give the same Dockerfile. Each language is a package below this one; package all lists them.
 package detect
 
 import (
@@ -20,7 +20,8 @@ import (
 type Language struct {
 	// Name is its name in messages.
 	Name string
-	// Manifests are patterns of the files at the root that mark such a project. The first one that matches is named to users.
+	// Manifests are patterns of the files at the root that mark such a project. The first one that matches is named to
+	// users.
 	Manifests []string
 	// Programs are those of a Procfile line that belong to the language. They decide between several manifests.
 	Programs []string
@@ -50,7 +51,8 @@ type Description struct {
 	Port uint16
 	// Host is the name under which it answers, if it refuses 127.0.0.1.
 	Host string
-	// Release is a line that runs to its end before the program starts, such as a migration. That of a Procfile replaces it.
+	// Release is a line that runs to its end before the program starts, such as a migration. That of a Procfile
+	// replaces it.
 	Release string
 	// Setup is a command that creates the tables, and may delete their rows. It only runs for a new database of SQLite.
 	Setup string
@@ -196,13 +198,16 @@ func (p *Project) choose(languages []Language) (Language, error) {
 	case p.Manifest != "" && !p.Has(p.Manifest):
 		return Language{}, i18n.Errorf("%s does not exist, or git ignores it", p.Manifest)
 	case p.Manifest != "" && p.Manifest != procfile:
-		return Language{}, i18n.Errorf("%s is no Compose file, Dockerfile, Procfile or manifest of a known language", p.Manifest)
+		return Language{}, i18n.Errorf("%s is no Compose file, Dockerfile, Procfile or manifest of a known language",
+			p.Manifest)
 	case len(found) == 0:
 		return Language{}, ErrNoProgram
 	}
 	words := strings.Fields(cmp.Or(p.Start, p.Processes[WebProcess], p.Text(procfile)))
 	at := max(0, slices.IndexFunc(found, func(m match) bool {
-		return slices.ContainsFunc(words, func(word string) bool { return slices.Contains(m.Programs, path.Base(word)) })
+		return slices.ContainsFunc(words, func(word string) bool {
+			return slices.Contains(m.Programs, path.Base(word))
+		})
 	}))
 	p.Manifest = found[at].manifest
 	for _, other := range found {

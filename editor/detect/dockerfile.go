@@ -53,8 +53,8 @@ func If(condition bool, steps ...Step) Step {
 	return Steps(steps...)
 }
 
-// Line returns a line of a shell. Each %s of the format takes one word, which is quoted. The format must have no text of
-// the project.
+// Line returns a line of a shell. Each %s of the format takes one word, which is quoted. The format must have no text
+// of the project.
 func Line(format string, words ...string) string {
 	var line strings.Builder
 	for _, word := range words {
@@ -101,13 +101,15 @@ func WriteFile(name string, lines ...string) Step {
 // Apt installs Debian packages, as root.
 func Apt(names ...string) Step {
 	names = slices.Compact(slices.Sorted(slices.Values(names)))
-	return If(len(names) > 0, Run("apt-get update", "apt-get install -y --no-install-recommends "+shellword.Join(names...),
-		"rm -rf /var/lib/apt/lists/*"))
+	return If(len(names) > 0,
+		Run("apt-get update", "apt-get install -y --no-install-recommends "+shellword.Join(names...),
+			"rm -rf /var/lib/apt/lists/*"))
 }
 
 // AsAppUser creates AppUser, who owns a home and AppDir. The steps after it run there, as that user.
 func AsAppUser() Step {
-	return Steps(Run(Line("useradd --create-home %s", AppUser), Line("install -d -o %s -g %s %s", AppUser, AppUser, AppDir)),
+	return Steps(Run(Line("useradd --create-home %s", AppUser),
+		Line("install -d -o %s -g %s %s", AppUser, AppUser, AppDir)),
 		instruction("WORKDIR %s", AppDir), instruction("USER %s", AppUser))
 }
 
@@ -193,7 +195,8 @@ var inQuotes = regexp.MustCompile(`\\.|'[^']*'|"(?:[^"\\]|\\.)*"`)
 // Command returns the words that run a line. A single command replaces its shell, so that it gets the signal to stop.
 func Command(line string) []string {
 	words := strings.Fields(line)
-	if !slices.ContainsFunc(words, func(word string) bool { return shellword.Join(word) != word }) && !compound.MatchString(line) {
+	if !slices.ContainsFunc(words, func(word string) bool { return shellword.Join(word) != word }) &&
+		!compound.MatchString(line) {
 		return words
 	}
 	if !compound.MatchString(inQuotes.ReplaceAllString(line, "''")) {

@@ -37,7 +37,8 @@ var (
 	localSetting = regexp.MustCompile(`(?i)(user(?:name)?|pass(?:w(?:or)?d)?|database|db_?(?:name)?|(?-i:NAME|\bName)|port)` +
 		`(?:["']?\]?\s*(?:=>|:=|[:=])\s*(?:"([^"\n]*)"|'([^'\n]*)'|(\d+))|=([\w.-]+)(?:[ "']|$))`)
 	// localRedis matches a client of Redis with the default address.
-	localRedis = regexp.MustCompile(`(?:redis\.createClient|Redis|[rR]edisStore)\(\s*(?:\)|(?:host\s*=\s*)?["']` + loopback + `)|` +
+	localRedis = regexp.MustCompile(`(?:redis\.createClient|Redis|[rR]edisStore)\(\s*(?:\)|(?:host\s*=\s*)?["']` +
+		loopback + `)|` +
 		loopback + `:6379`)
 	// hasDefault matches a line in which that address only stands in for a variable.
 	hasDefault = regexp.MustCompile(`(?i)(env\w*|config\w*|get\w*|fetch)\W+\w+\W*,|` +
@@ -78,7 +79,11 @@ func (p *Project) findLocal(s Service) *Local {
 	for _, m := range slices.Concat(p.searchFixed(localURL), p.searchFixed(localDSN)) {
 		if named, _ := ServiceNamed(cmp.Or(m.Groups[1], "mysql")); named == s {
 			all = append(all, Local{
-				Port: portOf(m.Groups[4]), User: urlPart(m.Groups[2]), Password: urlPart(m.Groups[3]), Database: m.Groups[5], At: m.At,
+				Port:     portOf(m.Groups[4]),
+				User:     urlPart(m.Groups[2]),
+				Password: urlPart(m.Groups[3]),
+				Database: m.Groups[5],
+				At:       m.At,
 			})
 		}
 	}

@@ -15,19 +15,47 @@ func TestServersOnLocalhost(t *testing.T) {
 		want    *Local
 	}{
 		{MongoDB, `mongoose.connect('mongodb://localhost/blog')`, local(0, "", "", "blog")},
-		{PostgreSQL, `URI = "postgresql+psycopg2://ann:a%40b@127.0.0.1:5433/shop?x=1"`, local(5433, "ann", "a@b", "shop")},
+		{
+			PostgreSQL,
+			`URI = "postgresql+psycopg2://ann:a%40b@127.0.0.1:5433/shop?x=1"`,
+			local(5433, "ann", "a@b", "shop"),
+		},
 		{PostgreSQL, `sql.Open("postgres://"+user+":"+password+"@localhost:"+port+"/postgres")`, local(0, "", "", "")},
-		{PostgreSQL, `connect("host=localhost port=5432 user=ann dbname=shop sslmode=disable")`, local(5432, "ann", "", "shop")},
-		{PostgreSQL, "{\n'NAME': 'shop',\n'USER': 'ann',\n'HOST': 'localhost',\n'PORT': '5432'}", local(5432, "ann", "", "shop")},
+		{
+			PostgreSQL,
+			`connect("host=localhost port=5432 user=ann dbname=shop sslmode=disable")`,
+			local(5432, "ann", "", "shop"),
+		},
+		{
+			PostgreSQL,
+			"{\n'NAME': 'shop',\n'USER': 'ann',\n'HOST': 'localhost',\n'PORT': '5432'}",
+			local(5432, "ann", "", "shop"),
+		},
 		{MariaDB, `sql.Open("mysql", "root:top@tcp(localhost:3306)/shop")`, local(3306, "root", "top", "shop")},
-		{MariaDB, "port = 3000\npool({host: 'localhost',\nuser: 'root',\npassword: '',\ndatabase: 'shop'})", local(0, "root", "", "shop")},
+		{
+			MariaDB,
+			"port = 3000\npool({host: 'localhost',\nuser: 'root',\npassword: '',\ndatabase: 'shop'})",
+			local(0, "root", "", "shop"),
+		},
 		{MariaDB, "app.config['MYSQL_HOST'] = 'localhost'\napp.config['MYSQL_DB'] = 'shop'", local(0, "", "", "shop")},
 		{MariaDB, `connect(host="localhost", user=name, password=secret, database="shop")`, local(0, "", "", "shop")},
 		{MariaDB, `gorm.Open("mysql", "ann:a@b@/shop?parseTime=True")`, local(0, "ann", "a@b", "shop")},
-		{PostgreSQL, `app.config["SQLALCHEMY_DATABASE_URI"] = "postgresql://ann@localhost/shop"`, local(0, "ann", "", "shop")},
+		{
+			PostgreSQL,
+			`app.config["SQLALCHEMY_DATABASE_URI"] = "postgresql://ann@localhost/shop"`,
+			local(0, "ann", "", "shop"),
+		},
 		{MariaDB, "Host: \"localhost\",\nUsername: \"ann\",\nName: \"shop\",", local(0, "ann", "", "shop")},
-		{MariaDB, "user: 'ann',\npassword: null,\nhost: 'localhost'\n},\ntest: {\npassword: 'other'", local(0, "ann", "", "")},
-		{PostgreSQL, "test: 'postgres://localhost/shop_test'\ndevelopment: 'postgres://localhost/shop'", local(0, "", "", "shop")},
+		{
+			MariaDB,
+			"user: 'ann',\npassword: null,\nhost: 'localhost'\n},\ntest: {\npassword: 'other'",
+			local(0, "ann", "", ""),
+		},
+		{
+			PostgreSQL,
+			"test: 'postgres://localhost/shop_test'\ndevelopment: 'postgres://localhost/shop'",
+			local(0, "", "", "shop"),
+		},
 		{Redis, `new RedisStore()`, local(0, "", "", "")},
 		{Redis, `r = redis.Redis()`, local(0, "", "", "")},
 

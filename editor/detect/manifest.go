@@ -77,7 +77,8 @@ func (p *Project) WarnUnlessUTF8(name, tool string) {
 }
 
 // Declared returns the version of a runtime that the project declares outside of its manifest; "" for none. It is the
-// first word of the first of the files, such as .nvmrc, or else the entry of one of the tools in the file of asdf or mise.
+// first word of the first of the files, such as .nvmrc, or else the entry of one of the tools in the file of asdf or
+// mise.
 func (p *Project) Declared(files []string, tools ...string) (string, Place) {
 	for _, name := range append(slices.Clone(files), ".tool-versions") {
 		for n, line := range strings.Split(p.Text(name), "\n") {

@@ -16,7 +16,10 @@ func (p *Project) capitals() map[string]bool {
 		p.words = map[string]bool{}
 		for _, file := range p.codeFiles() {
 			text, _ := p.read(file) // the build may not need it
-			for word := range strings.FieldsFuncSeq(text, func(r rune) bool { return r != '_' && !unicode.IsUpper(r) }) {
+			for word := range strings.FieldsFuncSeq(text, func(r rune) bool {
+				return r != '_' &&
+					!unicode.IsUpper(r)
+			}) {
 				p.words[word] = true
 			}
 		}
@@ -47,15 +50,16 @@ var reading = regexp.MustCompile(`(?i)((\(|env(iron)?\[)\s*["']|env\.|\$\{)$`)
 // reads reports whether the code reads a variable from its environment in one of the usual ways.
 func (p *Project) reads(name string) bool {
 	const longest = 40 // of a match of reading
-	return slices.Contains(p.settings, name) || p.mentions(name) && slices.ContainsFunc(p.codeFiles(), func(file string) bool {
-		text, _ := p.read(file) // the build may not need it
-		parts := strings.Split(text, name)
-		for n, after := range parts[1:] {
-			whole := after == "" || !word.MatchString(after[:1])
-			if whole && reading.MatchString(parts[n][max(0, len(parts[n])-longest):]) {
-				return true
+	return slices.Contains(p.settings, name) ||
+		p.mentions(name) && slices.ContainsFunc(p.codeFiles(), func(file string) bool {
+			text, _ := p.read(file) // the build may not need it
+			parts := strings.Split(text, name)
+			for n, after := range parts[1:] {
+				whole := after == "" || !word.MatchString(after[:1])
+				if whole && reading.MatchString(parts[n][max(0, len(parts[n])-longest):]) {
+					return true
+				}
 			}
-		}
-		return false
-	})
+			return false
+		})
 }

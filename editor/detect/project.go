@@ -190,7 +190,8 @@ var (
 // suffixes, or in all of them. Files nearer to the root come first.
 func (p *Project) Search(pattern *regexp.Regexp, suffixes ...string) (matches []Match) {
 	for _, name := range p.codeFiles() {
-		if len(suffixes) > 0 && !slices.ContainsFunc(suffixes, func(s string) bool { return strings.HasSuffix(name, s) }) {
+		if len(suffixes) > 0 &&
+			!slices.ContainsFunc(suffixes, func(s string) bool { return strings.HasSuffix(name, s) }) {
 			continue
 		}
 		text, _ := p.read(name) // the build may not need it

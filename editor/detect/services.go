@@ -41,21 +41,35 @@ const sqlURLs = "DATABASE_URL DATABASE_URI DB_URL DB_URI SQLALCHEMY_DATABASE_URI
 
 // kinds are in the order in which their variables are set, so a later one wins.
 var kinds = []kind{
-	{MariaDB, "mysql", "mysql jawsdb cleardb", sqlURLs + "MYSQL_URL JAWSDB_URL CLEARDB_DATABASE_URL", "DB_ DB DATABASE_ SQL_ MYSQL_ MYSQL"},
+	{
+		MariaDB,
+		"mysql",
+		"mysql jawsdb cleardb",
+		sqlURLs + "MYSQL_URL JAWSDB_URL CLEARDB_DATABASE_URL",
+		"DB_ DB DATABASE_ SQL_ MYSQL_ MYSQL",
+	},
 	{
 		PostgreSQL, "postgres", "postgres sql postgis pgvector", sqlURLs + "POSTGRES_URL POSTGRES_URI PG_URL",
 		"DB_ DB DATABASE_ SQL_ POSTGRES_ POSTGRESQL_ PG_ PG",
 	},
 	{
-		MongoDB, "", "mongo mongolab", "MONGODB_URI MONGO_URI MONGODB_URL MONGO_URL MONGOLAB_URI MONGODBURL MONGOURL MONGOURI",
+		MongoDB, "", "mongo mongolab",
+		"MONGODB_URI MONGO_URI MONGODB_URL MONGO_URL MONGOLAB_URI MONGODBURL MONGOURL MONGOURI",
 		"MONGO_ MONGODB_",
 	},
 	{Memcached, "memcached", "", "CACHE_URL MEMCACHED_URL", "MEMCACHED_"},
 	{
 		Redis, "redis", "cache valkey rediscloud",
-		"REDIS_URL REDIS_URI REDISCLOUD_URL CACHE_URL CELERY_BROKER_URL CELERY_RESULT_BACKEND BROKER_URL", "REDIS_ REDIS",
+		"REDIS_URL REDIS_URI REDISCLOUD_URL CACHE_URL CELERY_BROKER_URL CELERY_RESULT_BACKEND BROKER_URL",
+		"REDIS_ REDIS",
 	},
-	{RabbitMQ, "amqp", "amqp cloudamqp", "AMQP_URL RABBITMQ_URL CLOUDAMQP_URL CELERY_BROKER_URL BROKER_URL", "RABBITMQ_ AMQP_"},
+	{
+		RabbitMQ,
+		"amqp",
+		"amqp cloudamqp",
+		"AMQP_URL RABBITMQ_URL CLOUDAMQP_URL CELERY_BROKER_URL BROKER_URL",
+		"RABBITMQ_ AMQP_",
+	},
 	{Mosquitto, "mqtt", "mqtt", "MQTT_URL", "MQTT_"},
 	{OpenLDAP, "ldap", "ldap", "LDAP_URL", "LDAP_"},
 }
@@ -134,7 +148,8 @@ func (p *Project) settleNeeds(d *Description) {
 		}
 	} else if at := slices.IndexFunc(d.Needs, func(n Need) bool { return n.Service == MariaDB }); at >= 0 &&
 		slices.ContainsFunc(d.Needs, func(n Need) bool { return n.Service == PostgreSQL }) {
-		p.Note(d.Needs[at].At, "%s gets no server, because there is PostgreSQL; to choose: roboconf init --needs mariadb",
+		p.Note(d.Needs[at].At,
+			"%s gets no server, because there is PostgreSQL; to choose: roboconf init --needs mariadb",
 			d.Needs[at].Driver)
 		d.Needs = slices.Delete(d.Needs, at, at+1)
 	}

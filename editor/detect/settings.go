@@ -24,7 +24,8 @@ func (d *Description) setEnv(name, value string) {
 
 // secretNames are the variables whose value only has to be secret, because a program signs its sessions with it.
 var secretNames = []string{
-	"SECRET_KEY", "DJANGO_SECRET_KEY", "FLASK_SECRET_KEY", "JWT_SECRET", "JWT_SECRET_KEY", "SESSION_SECRET", "COOKIE_SECRET",
+	"SECRET_KEY", "DJANGO_SECRET_KEY", "FLASK_SECRET_KEY", "JWT_SECRET",
+	"JWT_SECRET_KEY", "SESSION_SECRET", "COOKIE_SECRET",
 	"AUTH_SECRET", "NEXTAUTH_SECRET", "JWT_ACCESS_SECRET", "JWT_REFRESH_SECRET", "REFRESH_TOKEN_SECRET",
 }
 
@@ -51,14 +52,16 @@ func (p *Project) provideDotenv(d *Description) {
 	}
 	commands := strings.Join(p.Commands(), "\n") + d.Start + p.Code("package.json")
 	p.findPublicVariables(d)
-	if d.KeepsDotenv || !loadsDotenv.MatchString(commands) && !slices.ContainsFunc(p.codeFiles(), func(name string) bool {
-		text := p.Code(name)
-		return (strings.Contains(text, ".env") || strings.Contains(text, "otenv")) && loadsDotenv.MatchString(text)
-	}) {
+	if d.KeepsDotenv ||
+		!loadsDotenv.MatchString(commands) && !slices.ContainsFunc(p.codeFiles(), func(name string) bool {
+			text := p.Code(name)
+			return (strings.Contains(text, ".env") || strings.Contains(text, "otenv")) && loadsDotenv.MatchString(text)
+		}) {
 		return
 	}
 	last := &d.Stages[len(d.Stages)-1]
-	last.Steps = append(last.Steps, Comment("The program demands this file. It gets its variables when it starts."), Run("touch .env"))
+	last.Steps = append(last.Steps,
+		Comment("The program demands this file. It gets its variables when it starts."), Run("touch .env"))
 }
 
 var assignment = regexp.MustCompile(`(?m)^\s*(export\s+)?\w+\s*=`)
@@ -125,7 +128,8 @@ func (p *Project) readAppJSON(d *Description) {
 		}
 	}
 	if len(missing) > 0 {
-		p.Warn(p.Find(appJSON, `"`+missing[0]+`"`), "the program needs %s; set that in .env", strings.Join(missing, ", "))
+		p.Warn(p.Find(appJSON, `"`+missing[0]+`"`), "the program needs %s; set that in .env",
+			strings.Join(missing, ", "))
 	}
 }
 
@@ -139,7 +143,8 @@ func (p *Project) readAptfile(d *Description) {
 		if debianName.MatchString(e.Name) {
 			names = append(names, e.Name)
 		} else {
-			p.Warn(Place{packages.Aptfile, e.Line}, "%s is no Debian package, and is left out; install it in the Dockerfile", e.Name)
+			p.Warn(Place{packages.Aptfile, e.Line},
+				"%s is no Debian package, and is left out; install it in the Dockerfile", e.Name)
 		}
 	}
 	for n, s := range d.Stages {

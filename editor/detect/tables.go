@@ -70,7 +70,8 @@ var (
 // findSchema returns the one SQL file that users would load by hand; "" for none.
 func (p *Project) findSchema(s Service) string {
 	files := slices.DeleteFunc(p.Glob("*.sql", "*/*.sql", "*/*/*.sql"), func(name string) bool {
-		return notSchema.MatchString(name) || !createTable.MatchString(p.Code(name)) || foreignSyntax[s].MatchString(p.Code(name))
+		return notSchema.MatchString(name) || !createTable.MatchString(p.Code(name)) ||
+			foreignSyntax[s].MatchString(p.Code(name))
 	})
 	readme := p.First("README.md", "Readme.md", "readme.md", "README.rst", "README.txt", "README")
 	byHand := createTable.FindString(p.Code(readme))
@@ -78,12 +79,14 @@ func (p *Project) findSchema(s Service) string {
 	if len(files) == 0 && byHand == "" || len(p.Search(makesTables, code...)) > 0 {
 		return ""
 	} else if len(files) == 0 {
-		p.Warn(p.Find(readme, byHand), "nothing creates these tables; save the statements as schema.sql, and run roboconf init again")
+		p.Warn(p.Find(readme, byHand),
+			"nothing creates these tables; save the statements as schema.sql, and run roboconf init again")
 		return ""
 	}
 	at := slices.IndexFunc(files, func(name string) bool { return path.Base(name) == "schema.sql" })
 	if at < 0 && len(files) > 1 {
-		p.Note(Place{File: files[0]}, "no tables are created, because %s has some too; name the right file schema.sql", files[1])
+		p.Note(Place{File: files[0]}, "no tables are created, because %s has some too; name the right file schema.sql",
+			files[1])
 		return ""
 	}
 	return files[max(at, 0)]
@@ -93,7 +96,11 @@ func (p *Project) findSchema(s Service) string {
 func (s Service) SchemaVariables() map[string]string {
 	if s == PostgreSQL {
 		return map[string]string{
-			"PGHOST": "{host}", "PGPORT": "{port}", "PGUSER": "{user}", "PGPASSWORD": "{password}", "PGDATABASE": "{database}",
+			"PGHOST":     "{host}",
+			"PGPORT":     "{port}",
+			"PGUSER":     "{user}",
+			"PGPASSWORD": "{password}",
+			"PGDATABASE": "{database}",
 		}
 	}
 	return map[string]string{
@@ -121,8 +128,9 @@ var sqlClients = map[Service]sqlClient{
 		tables: "SELECT count(*) FROM pg_stat_user_tables", edits: `/^.c(onnect)? |^SET transaction_timeout/d`,
 	},
 	MariaDB: {
-		debian: "mariadb-client-core", command: `mariadb -N --default-character-set=utf8mb4 -u "$MYSQL_USER" "$MYSQL_DATABASE"`,
-		tables: "SELECT count(*)" + ownTables,
+		debian:  "mariadb-client-core",
+		command: `mariadb -N --default-character-set=utf8mb4 -u "$MYSQL_USER" "$MYSQL_DATABASE"`,
+		tables:  "SELECT count(*)" + ownTables,
 		edits: `s/utf8mb4_0900_ai_ci/utf8mb4_unicode_ci/g; s/^(create|drop) schema/\1 database/I; ` +
 			`s/((table|exists|into|references) +)\x60[^\x60]+\x60\./\1/I`,
 		undo: `echo "SELECT table_type, table_name` + ownTables + `" | sql | ` +

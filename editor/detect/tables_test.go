@@ -31,7 +31,11 @@ func TestSetupOnlyRunsForSQLite(t *testing.T) {
 		hasDriver bool
 		want      string
 	}{
-		{Description{Data: []string{"a.db", "instance/"}}, false, "grep -rq '^SQLite format' /home/app/data /app/instance || setup"},
+		{
+			Description{Data: []string{"a.db", "instance/"}},
+			false,
+			"grep -rq '^SQLite format' /home/app/data /app/instance || setup",
+		},
 		{Description{Data: []string{"a.db"}}, true, ""},
 		{Description{Data: []string{"a.db"}, Needs: []Need{{Service: MongoDB}}}, false, ""},
 		{Description{Data: []string{"a.json"}}, false, ""},

@@ -19,8 +19,8 @@ var (
 	mongoURL = regexp.MustCompile(`^(MONGO|ATLAS)\w*(UR[IL]|STRING|CONNECT(ION)?)$`)
 )
 
-// urlVariables returns the variables that may have the URL of a service, the usual one first. Unusual ones only count if
-// the code has no other, because they may be for a second server.
+// urlVariables returns the variables that may have the URL of a service, the usual one first. Unusual ones only count
+// if the code has no other, because they may be for a second server.
 func (d *Description) urlVariables(p *Project, s Service) []string {
 	names := strings.Fields(kinds[s.index()].urls)
 	if s == MongoDB {
@@ -43,7 +43,8 @@ func (d *Description) urlVariables(p *Project, s Service) []string {
 			unusual = append(unusual, strings.Fields(sqlURLs)...)
 		}
 	}
-	return append(names, slices.DeleteFunc(unusual, func(name string) bool { return isForTests(name) || !p.mentions(name) })...)
+	return append(names,
+		slices.DeleteFunc(unusual, func(name string) bool { return isForTests(name) || !p.mentions(name) })...)
 }
 
 func isForTests(variable string) bool { return strings.Contains(variable, "TEST") }
@@ -67,9 +68,19 @@ func (p *Project) prefixes(s Service) []string {
 
 // suffixes end the variables for the parts of a URL.
 var suffixes = map[string]string{
-	"HOST": "{host}", "HOSTNAME": "{host}", "SERVER": "{host}", "PORT": "{port}", "USER": "{user}", "USERNAME": "{user}",
-	"PASSWORD": "{password}", "PASS": "{password}", "PWD": "{password}", "PASSWD": "{password}",
-	"DATABASE": "{database}", "NAME": "{database}", "DB": "{database}",
+	"HOST":     "{host}",
+	"HOSTNAME": "{host}",
+	"SERVER":   "{host}",
+	"PORT":     "{port}",
+	"USER":     "{user}",
+	"USERNAME": "{user}",
+	"PASSWORD": "{password}",
+	"PASS":     "{password}",
+	"PWD":      "{password}",
+	"PASSWD":   "{password}",
+	"DATABASE": "{database}",
+	"NAME":     "{database}",
+	"DB":       "{database}",
 }
 
 // Bindings returns the variables that give a service to the program: the usual URL, those of its framework, and the
@@ -91,7 +102,8 @@ func (d *Description) Bindings(p *Project, s Service) map[string]string {
 	for _, prefix := range p.prefixes(s) {
 		for suffix, part := range suffixes { // any order: each has its own name
 			name := prefix + suffix
-			byDriver := implicit && slices.Contains([]string{"PGHOST", "PGPORT", "PGUSER", "PGPASSWORD", "PGDATABASE"}, name)
+			byDriver := implicit &&
+				slices.Contains([]string{"PGHOST", "PGPORT", "PGUSER", "PGPASSWORD", "PGDATABASE"}, name)
 			if byDriver || p.mentions(name) && (part != "{database}" || s.IsSQL()) {
 				variables[name] = part
 			}
@@ -109,7 +121,8 @@ func Fill(text string, value func(part string) string) string {
 	return placeholder.ReplaceAllStringFunc(text, func(match string) string { return value(strings.Trim(match, "{}")) })
 }
 
-// Imported returns the value of a binding for a recipe, with the variables that it imports from the package of the service.
+// Imported returns the value of a binding for a recipe, with the variables that it imports from the package of the
+// service.
 func (s Service) Imported(text string) string {
 	return Fill(text, func(part string) string {
 		return "{{" + s.Facet() + "_0_" + strings.Replace(part, "host", "ip", 1) + "}}"

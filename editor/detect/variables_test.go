@@ -23,10 +23,20 @@ func TestVariablesOfAService(t *testing.T) {
 		file, code, want string
 	}{
 		{MariaDB, "a.py", `environ["DBHOST"], environ["DBPASS"]`, "DATABASE_URL DBHOST DBPASS"},
-		{MariaDB, "a.go", `Getenv("SHOP_DB_USER") Getenv("SHOP_DB_NAME") Getenv("TEST_DB_USER")`, "DATABASE_URL SHOP_DB_NAME SHOP_DB_USER"},
+		{
+			MariaDB,
+			"a.go",
+			`Getenv("SHOP_DB_USER") Getenv("SHOP_DB_NAME") Getenv("TEST_DB_USER")`,
+			"DATABASE_URL SHOP_DB_NAME SHOP_DB_USER",
+		},
 		{MariaDB, "a.js", `env.DB_USER, env.BILLING_DB_USER`, "DATABASE_URL DB_USER"},
 		{MariaDB, "a.js", `env.DATABASE_URL, env.BILLING_DB_USER, env.OLD || "mysql://old"`, "DATABASE_URL"},
-		{PostgreSQL, "a.py", `getenv("DSN", "postgres://localhost/a"), getenv("QUEUE", "redis://localhost")`, "DATABASE_URL DSN"},
+		{
+			PostgreSQL,
+			"a.py",
+			`getenv("DSN", "postgres://localhost/a"), getenv("QUEUE", "redis://localhost")`,
+			"DATABASE_URL DSN",
+		},
 		{MongoDB, ".env.example", "STORE=mongodb+srv://a\nTEST_STORE=mongodb://b", "MONGODB_URI STORE"},
 		{MongoDB, "a.js", `const url = process.env.ATLAS_URI ?? process.env.DB_URL`, "ATLAS_URI DB_URL MONGODB_URI"},
 	} {

@@ -13,8 +13,8 @@ import (
 // Volume is a named volume of all processes.
 type Volume struct{ Name, Dir string }
 
-// Volumes returns the volumes for Data: one for all files, and one for each folder. A new volume is filled from the image,
-// so what is committed is its first content.
+// Volumes returns the volumes for Data: one for all files, and one for each folder. A new volume is filled from the
+// image, so what is committed is its first content.
 func (d *Description) Volumes() (list []Volume) {
 	files, folders := d.splitData()
 	if len(files) > 0 {
@@ -35,7 +35,10 @@ func (d *Description) volumeName(dir string, folders []string) string {
 	}
 
 	name := plainVolumeName(dir)
-	isTaken := slices.ContainsFunc(folders, func(other string) bool { return other != dir && plainVolumeName(other) == name })
+	isTaken := slices.ContainsFunc(folders, func(other string) bool {
+		return other != dir &&
+			plainVolumeName(other) == name
+	})
 	for _, earlier := range d.earlierVolumes {
 		isTaken = isTaken || earlier == name
 	}

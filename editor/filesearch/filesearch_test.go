@@ -85,10 +85,12 @@ func TestReplaced(t *testing.T) {
 	for _, e := range c.Edits {
 		byFile[e.Place.File] = append(byFile[e.Place.File], e)
 	}
-	if got := source.Apply(files["graph/main.graph"], byFile["graph/main.graph"]); n != 3 || got != "Jetty {\r\n\timports: tomcat.ip, Jetty.port;\r\n}\r\n" || len(byFile) != 2 {
+	if got := source.Apply(files["graph/main.graph"], byFile["graph/main.graph"]); n != 3 ||
+		got != "Jetty {\r\n\timports: tomcat.ip, Jetty.port;\r\n}\r\n" || len(byFile) != 2 {
 		t.Errorf("%d: %q, %v", n, got, byFile)
 	}
-	if h := f.Hits[2].Replaced("Jetty"); h.Text != "\timports: tomcat.ip, Jetty.port;" || h.Text[h.Start:h.End()] != "Jetty" {
+	if h := f.Hits[2].Replaced("Jetty"); h.Text != "\timports: tomcat.ip, Jetty.port;" ||
+		h.Text[h.Start:h.End()] != "Jetty" {
 		t.Errorf("the line becomes %+v", h)
 	}
 }

@@ -34,7 +34,9 @@ func Subject(snap *workspace.Snapshot, o weak.Options) (*weak.Subject, error) {
 
 // Fixes returns the fixes that help against the weak points of a report in a simulation, those for data first.
 func (a Application) Fixes(ctx context.Context, r *weak.Report) (list []weak.Fix) {
-	for _, remedy := range []weak.Remedy{weak.AddVolume, weak.AddBackup, weak.AddRestart, weak.AddCopy, weak.AddRepair} {
+	for _, remedy := range []weak.Remedy{
+		weak.AddVolume, weak.AddBackup, weak.AddRestart, weak.AddCopy, weak.AddRepair,
+	} {
 		names := []string{""}
 		if remedy != weak.AddRepair && remedy != weak.AddBackup {
 			names = nil
@@ -62,7 +64,9 @@ func (a Application) suits(r *weak.Report, f weak.Fix, l weak.Loss) bool {
 	}
 	switch f.Remedy {
 	case weak.AddVolume:
-		return slices.ContainsFunc(l.Data, func(d weak.Data) bool { return d.Service == f.Service && d.Fate == weak.Lost })
+		return slices.ContainsFunc(l.Data, func(d weak.Data) bool {
+			return d.Service == f.Service && d.Fate == weak.Lost
+		})
 	case weak.AddBackup:
 		return l.Kind == weak.Server && l.Loses(weak.Lost) && a.Subject.OneServer && r.Backup == nil
 	case weak.AddRestart:
@@ -72,7 +76,8 @@ func (a Application) suits(r *weak.Report, f weak.Fix, l weak.Loss) bool {
 	}
 	// A repair gives up the disk of any machine that is only silent, and its rule is for all environments.
 	losesData := func(l weak.Loss) bool { return l.Kind == weak.Machine && l.Loses(weak.Lost) }
-	return l.Kind == weak.Machine && l.NeedsHelp() && l.OnceAccepted == nil && !slices.ContainsFunc(r.Losses, losesData) &&
+	return l.Kind == weak.Machine && l.NeedsHelp() &&
+		l.OnceAccepted == nil && !slices.ContainsFunc(r.Losses, losesData) &&
 		!slices.ContainsFunc(a.Subject.Services.Services, a.Subject.HasBareData)
 }
 

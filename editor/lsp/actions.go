@@ -51,10 +51,14 @@ func (q *query) offered(in source.Span, only []string) []offered {
 		if int(a.Kind) < len(actionKinds) {
 			kind = actionKinds[a.Kind]
 		}
-		list = append(list, offered{a.ID, q.say(a.Title), kind, a.Code, a.Preferred, func() source.Change { return a.Change }})
+		list = append(list, offered{
+			a.ID, q.say(a.Title), kind, a.Code, a.Preferred, func() source.Change { return a.Change },
+		})
 	}
 	if c, ok := q.left.change(q); ok {
-		list = append(list, offered{idRecipes, q.left.title, protocol.QuickFix, "", false, func() source.Change { return c }})
+		list = append(list, offered{
+			idRecipes, q.left.title, protocol.QuickFix, "", false, func() source.Change { return c },
+		})
 	}
 	if wantsKind(only, protocol.SourceFixAll) && len(only) > 0 {
 		list = append(list, offered{

@@ -36,7 +36,11 @@ func loadAlone(path, text string, lang diag.Language) *site {
 			})
 		}
 	}
-	return &site{dir: dir, file: file, snapshot: langquery.Snapshot{Result: result, Problems: problems, FS: fsys, Language: lang}}
+	return &site{
+		dir:      dir,
+		file:     file,
+		snapshot: langquery.Snapshot{Result: result, Problems: problems, FS: fsys, Language: lang},
+	}
 }
 
 // graphBeside returns the graph for a file of instances: main.graph, or the only graph file of the folder.

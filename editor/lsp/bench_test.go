@@ -41,7 +41,8 @@ func dial(b *testing.B, dir string) *wire {
 		}
 		toClient.Close()
 	}()
-	w.ask("initialize", fmt.Sprintf(`{"processId": null, "capabilities": %s, "workspaceFolders": [{"uri": %q}]}`, modern, protocol.FileURI(dir)))
+	w.ask("initialize", fmt.Sprintf(`{"processId": null, "capabilities": %s, "workspaceFolders": [{"uri": %q}]}`,
+		modern, protocol.FileURI(dir)))
 	w.send(rpc.Message{Method: "initialized", Params: json.RawMessage("{}")})
 	b.Cleanup(w.close)
 	return w
@@ -106,12 +107,15 @@ func (w *wire) ask(method, params string) json.RawMessage {
 }
 
 func (w *wire) open(path, text string) {
-	p, err := rpc.Value(protocol.DidOpenParams{TextDocument: protocol.TextDocumentItem{URI: protocol.FileURI(path), Version: 1, Text: text}})
+	p, err := rpc.Value(protocol.DidOpenParams{
+		TextDocument: protocol.TextDocumentItem{URI: protocol.FileURI(path), Version: 1, Text: text},
+	})
 	if err != nil {
 		w.b.Fatal(err)
 	}
 	w.send(rpc.Message{Method: "textDocument/didOpen", Params: p})
-	w.ask("textDocument/hover", fmt.Sprintf(`{"textDocument": {"uri": %q}, "position": {"line": 0, "character": 0}}`, protocol.FileURI(path)))
+	w.ask("textDocument/hover",
+		fmt.Sprintf(`{"textDocument": {"uri": %q}, "position": {"line": 0, "character": 0}}`, protocol.FileURI(path)))
 }
 
 // keystroke sends a change and waits for the diagnostics of that version.
@@ -125,7 +129,8 @@ func (w *wire) keystroke(change []byte, version string) time.Duration {
 		if err != nil {
 			w.b.Fatal(err)
 		}
-		if head := string(content[:min(len(content), 400)]); strings.Contains(head, "publishDiagnostics") && strings.Contains(head, version) {
+		if head := string(content[:min(len(content), 400)]); strings.Contains(head, "publishDiagnostics") &&
+			strings.Contains(head, version) {
 			return time.Since(start)
 		}
 	}
@@ -204,7 +209,10 @@ func BenchmarkKeystrokeToFindings(b *testing.B) {
 				c = protocol.ContentChange{Range: &protocol.Range{Start: at, End: after}}
 			}
 			params, err := rpc.Value(protocol.DidChangeParams{
-				TextDocument:   protocol.VersionedTextDocumentIdentifier{URI: protocol.FileURI(path), Version: int32(version)},
+				TextDocument: protocol.VersionedTextDocumentIdentifier{
+					URI:     protocol.FileURI(path),
+					Version: int32(version),
+				},
 				ContentChanges: []protocol.ContentChange{c},
 			})
 			if err != nil {

@@ -103,7 +103,10 @@ func (c client) annotates() bool {
 
 // markup converts Markdown to the first format that the client prefers.
 func markup(markdown string, formats []string) protocol.MarkupContent {
-	if i := slices.IndexFunc(formats, func(f string) bool { return f == protocol.Markdown || f == protocol.PlainText }); i >= 0 &&
+	if i := slices.IndexFunc(formats, func(f string) bool {
+		return f == protocol.Markdown ||
+			f == protocol.PlainText
+	}); i >= 0 &&
 		formats[i] == protocol.Markdown {
 		return protocol.MarkupContent{Kind: protocol.Markdown, Value: markdown}
 	}

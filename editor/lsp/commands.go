@@ -165,7 +165,10 @@ func (q *query) apply(o offered, c source.Change) (any, error) {
 	}
 	paths := programs(q.site.dir, c)
 	q.after = func(s *server) {
-		s.call("workspace/applyEdit", protocol.ApplyEditParams{Label: o.title, Edit: e}, func(result json.RawMessage, err *rpc.Error) {
+		s.call("workspace/applyEdit", protocol.ApplyEditParams{
+			Label: o.title,
+			Edit:  e,
+		}, func(result json.RawMessage, err *rpc.Error) {
 			var r protocol.ApplyEditResult
 			if err != nil || json.Unmarshal(result, &r) != nil || !r.Applied {
 				s.Log.Warn("the client did not apply an edit", "why", r.FailureReason)
@@ -206,7 +209,8 @@ func (s *server) explain(m rpc.Message, p protocol.ExecuteCommandParams) *rpc.Er
 	s.start(m, &running{}, func(q *query) (any, error) {
 		found, ok := page.Of(code)
 		if !ok {
-			return nil, rpc.Errorf(rpc.InvalidParams, "no finding has the code %s; docs/diagnostics.md lists them", code)
+			return nil, rpc.Errorf(rpc.InvalidParams, "no finding has the code %s; docs/diagnostics.md lists them",
+				code)
 		}
 		return q.show(string(code)+".md", found.Markdown(q.client.language, 1))
 	})

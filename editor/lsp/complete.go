@@ -9,14 +9,40 @@ import (
 // completionKinds and symbolKinds map kinds to the numbers of the protocol.
 var (
 	completionKinds = [...]uint32{
-		langquery.KindText: 1, langquery.KindKeyword: 14, langquery.KindProperty: 10, langquery.KindComponent: 7, langquery.KindFacet: 8, langquery.KindVariable: 6,
-		langquery.KindInstance: 9, langquery.KindFile: 17, langquery.KindFolder: 19, langquery.KindCommand: 3, langquery.KindRule: 2, langquery.KindEvent: 23,
-		langquery.KindValue: 12, langquery.KindTarget: 11, langquery.KindApplication: 9, langquery.KindSection: 9,
+		langquery.KindText:        1,
+		langquery.KindKeyword:     14,
+		langquery.KindProperty:    10,
+		langquery.KindComponent:   7,
+		langquery.KindFacet:       8,
+		langquery.KindVariable:    6,
+		langquery.KindInstance:    9,
+		langquery.KindFile:        17,
+		langquery.KindFolder:      19,
+		langquery.KindCommand:     3,
+		langquery.KindRule:        2,
+		langquery.KindEvent:       23,
+		langquery.KindValue:       12,
+		langquery.KindTarget:      11,
+		langquery.KindApplication: 9,
+		langquery.KindSection:     9,
 	}
 	symbolKinds = [...]uint32{
-		langquery.KindText: 15, langquery.KindKeyword: 20, langquery.KindProperty: 7, langquery.KindComponent: 5, langquery.KindFacet: 11, langquery.KindVariable: 13,
-		langquery.KindInstance: 19, langquery.KindFile: 1, langquery.KindFolder: 4, langquery.KindCommand: 12, langquery.KindRule: 6, langquery.KindEvent: 24,
-		langquery.KindValue: 14, langquery.KindTarget: 23, langquery.KindApplication: 2, langquery.KindSection: 3,
+		langquery.KindText:        15,
+		langquery.KindKeyword:     20,
+		langquery.KindProperty:    7,
+		langquery.KindComponent:   5,
+		langquery.KindFacet:       11,
+		langquery.KindVariable:    13,
+		langquery.KindInstance:    19,
+		langquery.KindFile:        1,
+		langquery.KindFolder:      4,
+		langquery.KindCommand:     12,
+		langquery.KindRule:        6,
+		langquery.KindEvent:       24,
+		langquery.KindValue:       14,
+		langquery.KindTarget:      23,
+		langquery.KindApplication: 2,
+		langquery.KindSection:     3,
 	}
 )
 

@@ -37,7 +37,11 @@ func TestConversations(t *testing.T) {
 			got := &txtar.Archive{Comment: want.Comment}
 			dir := lamp(t)
 			inBubble(t, func(t *testing.T) {
-				s := stage{t: t, names: strings.NewReplacer(string(protocol.FileURI(filepath.Dir(dir))), "$DIR", filepath.Dir(dir), "$PATH")}
+				s := stage{
+					t: t,
+					names: strings.NewReplacer(string(protocol.FileURI(filepath.Dir(dir))),
+						"$DIR", filepath.Dir(dir), "$PATH"),
+				}
 				s.back = strings.NewReplacer("$DIR", string(protocol.FileURI(filepath.Dir(dir))))
 				s.peer = connect(t, Options{Version: "test", Temp: filepath.Dir(dir), Simulate: pretended})
 				for _, chapter := range want.Files {
@@ -66,7 +70,8 @@ func compare(t *testing.T, file string, want, got *txtar.Archive) {
 		return
 	}
 	for i, chapter := range want.Files {
-		if diff := cmp.Diff(strings.Split(string(chapter.Data), "\n"), strings.Split(string(got.Files[i].Data), "\n")); diff != "" {
+		if diff := cmp.Diff(strings.Split(string(chapter.Data), "\n"),
+			strings.Split(string(got.Files[i].Data), "\n")); diff != "" {
 			t.Errorf("%s, %s: -update writes what the server says now\n%s", file, chapter.Name, diff)
 		}
 	}

@@ -15,7 +15,9 @@ const inRecipes = "recipes"
 // workspaceEdit converts a change for the client. It returns the parts that the client cannot apply: new files, moves.
 //
 // Edits come first, because they name files as they are before the moves.
-func (d *converter) workspaceEdit(c source.Change, apart []source.Edit, label string) (e protocol.WorkspaceEdit, left source.Change) {
+func (d *converter) workspaceEdit(
+	c source.Change, apart []source.Edit, label string,
+) (e protocol.WorkspaceEdit, left source.Change) {
 	main := d.edits(c.Edits, "")
 	if !d.client.structured() {
 		return d.simpleEdit(c, main)
@@ -52,14 +54,18 @@ func (d *converter) workspaceEdit(c source.Change, apart []source.Edit, label st
 			continue
 		}
 		e.DocumentChanges = append(e.DocumentChanges, protocol.RenameFile{
-			Kind: "rename", OldURI: d.uri(pathOf(d.site.dir, m.From)), NewURI: protocol.FileURI(pathOf(d.site.dir, m.To)),
+			Kind:   "rename",
+			OldURI: d.uri(pathOf(d.site.dir, m.From)),
+			NewURI: protocol.FileURI(pathOf(d.site.dir, m.To)),
 		})
 	}
 	return e, left
 }
 
 // simpleEdit is for clients that only support text edits.
-func (d *converter) simpleEdit(c source.Change, main []protocol.TextDocumentEdit) (e protocol.WorkspaceEdit, left source.Change) {
+func (d *converter) simpleEdit(
+	c source.Change, main []protocol.TextDocumentEdit,
+) (e protocol.WorkspaceEdit, left source.Change) {
 	e.Changes = map[protocol.URI][]protocol.TextEdit{}
 	for _, one := range main {
 		e.Changes[one.TextDocument.URI] = one.Edits
@@ -81,7 +87,9 @@ func (d *converter) edits(list []source.Edit, annotation string) []protocol.Text
 			TextDocument: protocol.OptionalVersionedTextDocumentIdentifier{URI: d.uri(path), Version: d.version(path)},
 		}
 		inOrder := byFile[file]
-		slices.SortStableFunc(inOrder, func(a, b source.Edit) int { return cmp.Compare(a.Place.Span.Start, b.Place.Span.Start) })
+		slices.SortStableFunc(inOrder, func(a, b source.Edit) int {
+			return cmp.Compare(a.Place.Span.Start, b.Place.Span.Start)
+		})
 		end := 0
 		for _, e := range inOrder {
 			if e.Place.Span.Start < end || e.Place.Span.End < e.Place.Span.Start {

@@ -45,7 +45,8 @@ func TestPullAndPushNeverTellTwice(t *testing.T) {
 		dir := lamp(t)
 		graph, instances := filepath.Join(dir, "graph/main.graph"), filepath.Join(dir, "instances/main.instances")
 		p := connect(t, Options{})
-		p.greet(with(t, `"hover"`, `"diagnostic": {}, "hover"`, `"applyEdit": true`, `"applyEdit": true, "diagnostics": {"refreshSupport": true}`), dir)
+		p.greet(with(t, `"hover"`, `"diagnostic": {}, "hover"`, `"applyEdit": true`,
+			`"applyEdit": true, "diagnostics": {"refreshSupport": true}`), dir)
 		p.open(graph)
 		name := at(t, graph, "Tomcat {", 0)
 		end := name.Position
@@ -72,7 +73,10 @@ func TestPullAndPushNeverTellTwice(t *testing.T) {
 		if first.Kind != protocol.FullReport || len(first.Items) == 0 {
 			t.Errorf("%+v", first)
 		}
-		again := result[report](p, "textDocument/diagnostic", map[string]any{"textDocument": document(graph).TextDocument, "previousResultId": first.ResultID})
+		again := result[report](p, "textDocument/diagnostic", map[string]any{
+			"textDocument":     document(graph).TextDocument,
+			"previousResultId": first.ResultID,
+		})
 		if again.Kind != protocol.UnchangedReport || again.ResultID != first.ResultID || again.Items != nil {
 			t.Errorf("%+v", again)
 		}
@@ -83,8 +87,11 @@ func TestPullAndPushNeverTellTwice(t *testing.T) {
 		}
 		for i, one := range all.Items { // clients may write a URI differently: this one escapes a letter
 			uri := protocol.URI(strings.Replace(string(one.URI), "/lamp/", "/%6Camp/", 1))
-			same := result[struct{ Items []report }](p, "workspace/diagnostic", map[string]any{"previousResultIds": []map[string]any{{"uri": uri, "value": one.ResultID}}})
-			if len(same.Items) != len(all.Items) || same.Items[i].URI != uri || same.Items[i].Kind != protocol.UnchangedReport {
+			same := result[struct{ Items []report }](p, "workspace/diagnostic", map[string]any{
+				"previousResultIds": []map[string]any{{"uri": uri, "value": one.ResultID}},
+			})
+			if len(same.Items) != len(all.Items) || same.Items[i].URI != uri ||
+				same.Items[i].Kind != protocol.UnchangedReport {
 				t.Errorf("%s: %+v", uri, same.Items)
 			}
 		}
@@ -94,8 +101,13 @@ func TestPullAndPushNeverTellTwice(t *testing.T) {
 		if pushed := findings(t, dir, p.accept(p.change(graph, 3, protocol.Range{}, "?\n"))); len(pushed) != 0 {
 			t.Errorf("pushed to who asks for everything: %v", pushed)
 		}
-		previous := []map[string]string{{"uri": string(protocol.FileURI(instances)), "value": "old"}, {"uri": string(protocol.FileURI(dir + "/gone")), "value": "old"}}
-		gone := result[struct{ Items []report }](p, "workspace/diagnostic", map[string]any{"previousResultIds": previous})
+		previous := []map[string]string{
+			{"uri": string(protocol.FileURI(instances)), "value": "old"},
+			{"uri": string(protocol.FileURI(dir + "/gone")), "value": "old"},
+		}
+		gone := result[struct{ Items []report }](p, "workspace/diagnostic", map[string]any{
+			"previousResultIds": previous,
+		})
 		last := gone.Items[len(gone.Items)-1]
 		if last.URI != protocol.FileURI(dir+"/gone") || last.Kind != protocol.FullReport || len(last.Items) != 0 {
 			t.Errorf("%+v", last)
@@ -138,7 +150,8 @@ func TestLanguageOfSentences(t *testing.T) {
 			return ""
 		}
 		english := message(p.change(file, 2, protocol.Range{}, "?\n"))
-		french := message(p.accept(p.exchange("workspace/didChangeConfiguration", `{"settings": {"roboconf": {"language": "fr"}}}`)))
+		french := message(p.accept(p.exchange("workspace/didChangeConfiguration",
+			`{"settings": {"roboconf": {"language": "fr"}}}`)))
 		want := diag.Problem{Code: diag.PUnrecognizedBlock}
 		if english != want.Message(diag.English) || french != want.Message(diag.French) {
 			t.Errorf("%q, then %q", english, french)
@@ -207,10 +220,12 @@ func TestApplicationsSideBySide(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		target := "VM {\n\tinstaller: target;\n\tchildren: A;\n}\n"
 		dir := folder(t, map[string]string{
-			"giver/descriptor/application.properties": fmt.Sprintf(descriptor, "giver") + "exports-prefix = Giver\nexports = A.ip as ip\n",
+			"giver/descriptor/application.properties": fmt.Sprintf(descriptor, "giver") +
+				"exports-prefix = Giver\nexports = A.ip as ip\n",
 			"giver/graph/main.graph":                  target + "A {\n\tinstaller: logger;\n\texports: ip;\n}\n",
 			"taker/descriptor/application.properties": fmt.Sprintf(descriptor, "taker"),
-			"taker/graph/main.graph":                  target + "A {\n\tinstaller: logger;\n\timports: external Giver.ip;\n}\n",
+			"taker/graph/main.graph": target +
+				"A {\n\tinstaller: logger;\n\timports: external Giver.ip;\n}\n",
 		})
 		p := connect(t, Options{})
 		before := findings(t, dir, p.greet(modern, dir))
@@ -223,16 +238,20 @@ func TestApplicationsSideBySide(t *testing.T) {
 		if len(after["taker/graph/main.graph"]) <= len(before["taker/graph/main.graph"]) {
 			t.Errorf("the taker has %v, then %v", before["taker/graph/main.graph"], after["taker/graph/main.graph"])
 		}
-		spots := result[[]protocol.LocationLink](p, "textDocument/definition", at(t, pathOf(dir, "taker/graph/main.graph"), "Giver", 0))
+		spots := result[[]protocol.LocationLink](p, "textDocument/definition",
+			at(t, pathOf(dir, "taker/graph/main.graph"), "Giver", 0))
 		p.accept(p.change(keys, 3, protocol.Range{Start: prefix, End: end}, "Giver"))
-		spots = append(spots, result[[]protocol.LocationLink](p, "textDocument/definition", at(t, pathOf(dir, "taker/graph/main.graph"), "Giver", 0))...)
-		if len(spots) == 0 || !strings.HasPrefix(string(spots[0].TargetURI), string(protocol.FileURI(pathOf(dir, "giver")))) {
+		spots = append(spots, result[[]protocol.LocationLink](p, "textDocument/definition",
+			at(t, pathOf(dir, "taker/graph/main.graph"), "Giver", 0))...)
+		if len(spots) == 0 ||
+			!strings.HasPrefix(string(spots[0].TargetURI), string(protocol.FileURI(pathOf(dir, "giver")))) {
 			t.Errorf("the prefix leads to %+v", spots)
 		}
 		said := p.exchange("workspace/didChangeWorkspaceFolders", map[string]any{"event": map[string]any{
 			"removed": []map[string]string{{"uri": string(protocol.FileURI(dir))}}, "added": []string{},
 		}})
-		if list, told := findings(t, dir, said)["taker/graph/main.graph"]; len(before["taker/graph/main.graph"]) > 0 && (!told || len(list) > 0) {
+		if list, told := findings(t, dir, said)["taker/graph/main.graph"]; len(before["taker/graph/main.graph"]) > 0 &&
+			(!told || len(list) > 0) {
 			t.Errorf("the findings of a folder that was closed stay: %v", list)
 		}
 		p.leave()
@@ -246,11 +265,17 @@ func TestRenameForSimpleClients(t *testing.T) {
 		dir := lamp(t)
 		file := filepath.Join(dir, "graph/main.graph")
 		p := connect(t, Options{})
-		p.greet(with(t, `, "changeAnnotationSupport": {}`, "", `"resourceOperations": ["create", "rename", "delete"]`, `"resourceOperations": []`), dir)
+		p.greet(with(t, `, "changeAnnotationSupport": {}`, "",
+			`"resourceOperations": ["create", "rename", "delete"]`, `"resourceOperations": []`), dir)
 		p.open(file)
 		where := at(t, file, "Tomcat {", 0)
-		m, said := p.ask("textDocument/rename", map[string]any{"textDocument": where.TextDocument, "position": where.Position, "newName": "AppServer"})
-		if m.Err != nil || strings.Contains(string(m.Result), "/scripts/") || strings.Contains(string(m.Result), "annotation") {
+		m, said := p.ask("textDocument/rename", map[string]any{
+			"textDocument": where.TextDocument,
+			"position":     where.Position,
+			"newName":      "AppServer",
+		})
+		if m.Err != nil || strings.Contains(string(m.Result), "/scripts/") ||
+			strings.Contains(string(m.Result), "annotation") {
 			t.Errorf("%v %s", m.Err, m.Result)
 		}
 		told := slices.DeleteFunc(methods(said), func(m string) bool { return m != "window/showMessage" })
@@ -268,7 +293,11 @@ func TestRenameForSimpleClients(t *testing.T) {
 		folders(t, dir, "Tomcat", "AppServer")
 		p.apply(edit)
 		folders(t, dir, "AppServer", "Tomcat")
-		ask := map[string]any{"textDocument": where.TextDocument, "range": protocol.Range{}, "context": map[string]any{"diagnostics": []int{}}}
+		ask := map[string]any{
+			"textDocument": where.TextDocument,
+			"range":        protocol.Range{},
+			"context":      map[string]any{"diagnostics": []int{}},
+		}
 		title := "Rename inside recipes"
 		find := func() *protocol.CodeAction {
 			for _, a := range result[[]protocol.CodeAction](p, "textDocument/codeAction", ask) {
@@ -313,9 +342,14 @@ func TestFilesThatAreRenamed(t *testing.T) {
 			{"graph/tiers/database.graph", "graph/tiers/db.graph", "graph/main.graph"},
 			{"graph/VM/target.properties", "graph/VM/x.properties", ""},
 		} {
-			e := result[*protocol.WorkspaceEdit](p, "workspace/willRenameFiles", map[string]any{"files": []map[string]string{
-				{"oldUri": string(protocol.FileURI(pathOf(dir, c.from))), "newUri": string(protocol.FileURI(pathOf(dir, c.to)))},
-			}})
+			e := result[*protocol.WorkspaceEdit](p, "workspace/willRenameFiles", map[string]any{
+				"files": []map[string]string{
+					{
+						"oldUri": string(protocol.FileURI(pathOf(dir, c.from))),
+						"newUri": string(protocol.FileURI(pathOf(dir, c.to))),
+					},
+				},
+			})
 			if (e == nil) != (c.want == "") || e != nil && !strings.Contains(fmt.Sprint(e.DocumentChanges), c.want) {
 				t.Errorf("%s to %s: %+v", c.from, c.to, e)
 			}
@@ -342,9 +376,20 @@ func TestActionsForEveryKindOfClient(t *testing.T) {
 		name, capabilities string
 	}{
 		{"edits at once", modern},
-		{"edits once chosen", with(t, `"codeActionLiteralSupport"`, `"dataSupport": true, "resolveSupport": {"properties": ["edit"]}, "codeActionLiteralSupport"`)},
-		{"commands only", with(t, `"codeAction": {"codeActionLiteralSupport": {"codeActionKind": {"valueSet": [""]}}},`, "")},
-		{"texts only", with(t, `"workspaceEdit": {"documentChanges": true, "resourceOperations": ["create", "rename", "delete"], "changeAnnotationSupport": {}},`, "")},
+		{
+			"edits once chosen",
+			with(t, `"codeActionLiteralSupport"`,
+				`"dataSupport": true, "resolveSupport": {"properties": ["edit"]}, "codeActionLiteralSupport"`),
+		},
+		{
+			"commands only",
+			with(t, `"codeAction": {"codeActionLiteralSupport": {"codeActionKind": {"valueSet": [""]}}},`, ""),
+		},
+		{
+			"texts only",
+			with(t, `"workspaceEdit": {"documentChanges": true, "resourceOperations": ["create", "rename", `+
+				`"delete"], "changeAnnotationSupport": {}},`, ""),
+		},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			inBubble(t, func(t *testing.T) {
@@ -356,7 +401,10 @@ func TestActionsForEveryKindOfClient(t *testing.T) {
 				r := p.broken(file)
 				list := result[[]json.RawMessage](p, "textDocument/codeAction", map[string]any{
 					"textDocument": document(file).TextDocument, "range": r, "context": map[string]any{
-						"only": []string{protocol.QuickFix}, "diagnostics": []map[string]any{{"code": "P_PROPERTY_ENDS_WITH_SEMI_COLON", "message": "", "range": r}},
+						"only": []string{protocol.QuickFix},
+						"diagnostics": []map[string]any{
+							{"code": "P_PROPERTY_ENDS_WITH_SEMI_COLON", "message": "", "range": r},
+						},
 					},
 				})
 				if len(list) == 0 {
@@ -384,7 +432,10 @@ func (p *peer) chosen(kind string, action json.RawMessage) json.RawMessage {
 		return result[struct{ Edit json.RawMessage }](p, "codeAction/resolve", action).Edit
 	case "commands only":
 		c := readAs[protocol.Command](p.t, action)
-		_, said := p.ask("workspace/executeCommand", protocol.ExecuteCommandParams{Command: c.Command, Arguments: c.Arguments})
+		_, said := p.ask("workspace/executeCommand", protocol.ExecuteCommandParams{
+			Command:   c.Command,
+			Arguments: c.Arguments,
+		})
 		if len(said) != 1 || said[0].Method != "workspace/applyEdit" {
 			p.t.Fatalf("%v", methods(said))
 		}
@@ -411,7 +462,9 @@ func TestFixAllOfAFile(t *testing.T) {
 		p.open(file)
 		p.broken(file)
 		list := result[[]protocol.CodeAction](p, "textDocument/codeAction", map[string]any{
-			"textDocument": document(file).TextDocument, "range": protocol.Range{}, "context": map[string]any{"only": []string{"source.fixAll"}, "diagnostics": []int{}},
+			"textDocument": document(file).TextDocument,
+			"range":        protocol.Range{},
+			"context":      map[string]any{"only": []string{"source.fixAll"}, "diagnostics": []int{}},
 		})
 		if len(list) != 1 || list[0].Kind != protocol.SourceFixAll || list[0].Edit == nil {
 			t.Errorf("%+v", list)
@@ -426,7 +479,8 @@ func TestExplainShowsThePage(t *testing.T) {
 			temp := t.TempDir()
 			p := connect(t, Options{Temp: temp})
 			p.greet(with(t, `{"support": true}`, fmt.Sprintf(`{"support": %v}`, shows)), "")
-			m, said := p.ask("workspace/executeCommand", `{"command": "roboconf.explain", "arguments": ["P_EMPTY_FILE"]}`)
+			m, said := p.ask("workspace/executeCommand",
+				`{"command": "roboconf.explain", "arguments": ["P_EMPTY_FILE"]}`)
 			text := readAs[shown](t, m.Result)
 			if !strings.Contains(text.Text, "P_EMPTY_FILE") || (len(said) == 1) != shows {
 				t.Errorf("%+v, with %v", text, methods(said))
@@ -437,7 +491,8 @@ func TestExplainShowsThePage(t *testing.T) {
 					t.Errorf("%v %s", err, got)
 				}
 			}
-			if m, _ := p.ask("workspace/executeCommand", `{"command": "roboconf.explain", "arguments": ["NO_CODE"]}`); codeOf(m) != rpc.InvalidParams {
+			if m, _ := p.ask("workspace/executeCommand",
+				`{"command": "roboconf.explain", "arguments": ["NO_CODE"]}`); codeOf(m) != rpc.InvalidParams {
 				t.Errorf("%v", m.Err)
 			}
 			p.leave()
@@ -459,7 +514,10 @@ func TestExecutableFilesOfApplicationsOnly(t *testing.T) {
 		}
 		p := connect(t, Options{})
 		p.greet(modern, dir)
-		p.ask("workspace/executeCommand", map[string]any{"command": commandExecutable, "arguments": []any{[]string{script, elsewhere + "/x.sh"}}})
+		p.ask("workspace/executeCommand", map[string]any{
+			"command":   commandExecutable,
+			"arguments": []any{[]string{script, elsewhere + "/x.sh"}},
+		})
 		for path, want := range map[string]os.FileMode{script: 0o750, elsewhere + "/x.sh": 0o644} {
 			info, err := os.Stat(path)
 			if err != nil || info.Mode().Perm()&0o111 != want&0o111 {
@@ -477,7 +535,9 @@ func TestURIsOfOpenDocumentsAreKept(t *testing.T) {
 		p := connect(t, Options{})
 		p.greet(modern, dir)
 		odd := strings.Replace(string(protocol.FileURI(filepath.Join(dir, "graph/main.graph"))), "main", "m%61in", 1)
-		said := p.exchange("textDocument/didOpen", map[string]any{"textDocument": map[string]any{"uri": odd, "version": 1, "text": "?\n"}})
+		said := p.exchange("textDocument/didOpen", map[string]any{
+			"textDocument": map[string]any{"uri": odd, "version": 1, "text": "?\n"},
+		})
 		uris := []string{}
 		for _, m := range said {
 			uris = append(uris, string(readAs[protocol.PublishParams](t, m.Params).URI))
@@ -533,7 +593,14 @@ func TestDifferenceOfTokens(t *testing.T) {
 
 // Neovim before 0.10 writes a folder like a file before it renames it.
 func TestClientsThatFailWithFolders(t *testing.T) {
-	for version, want := range map[string]bool{"0.7.2": true, "0.9.5": true, "0.10.0-dev": false, "0.11.1": false, "1.0": false, "": false} {
+	for version, want := range map[string]bool{
+		"0.7.2":      true,
+		"0.9.5":      true,
+		"0.10.0-dev": false,
+		"0.11.1":     false,
+		"1.0":        false,
+		"":           false,
+	} {
 		if got := failsWithFolders("Neovim", version); got != want {
 			t.Errorf("Neovim %q: %v", version, got)
 		}

@@ -283,7 +283,8 @@ func (d *converter) tags(code diag.Code) []protocol.DiagnosticTag {
 	support := d.client.TextDocument.PublishDiagnostics.TagSupport
 	tag := protocol.DiagnosticTag(0)
 	switch {
-	case strings.HasPrefix(string(code), "X_UNUSED_") || code == diag.XNeverInstantiated || code == diag.XCmdUnusedVariable ||
+	case strings.HasPrefix(string(code), "X_UNUSED_") ||
+		code == diag.XNeverInstantiated || code == diag.XCmdUnusedVariable ||
 		code == diag.XProbeUnusedParameter || code == diag.XCmdNeverUsed:
 		tag = protocol.Unnecessary
 	case code == diag.XLegacySyntax:

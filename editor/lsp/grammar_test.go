@@ -178,37 +178,122 @@ func TestGrammars(t *testing.T) {
 		grammar, line, want string
 	}{
 		{"roboconf", "# a; b {", "# a; b {=comment.line.number-sign"},
-		{"roboconf", "Import tiers/machines.graph; # x", "Import=keyword.control.import|tiers/machines.graph=string.unquoted.path|;=punctuation.terminator|# x=comment.line.number-sign"},
-		{"roboconf", "facet server {", "facet=keyword.other.facet|server=entity.name.type.facet|{=punctuation.section.block"},
+		{
+			"roboconf",
+			"Import tiers/machines.graph; # x",
+			"Import=keyword.control.import|tiers/machines.graph=string.unquoted.path|;=punctuation.terminator|# x=comment.line.number-sign",
+		},
+		{
+			"roboconf",
+			"facet server {",
+			"facet=keyword.other.facet|server=entity.name.type.facet|{=punctuation.section.block",
+		},
 		{"roboconf", "facet{", "facet=entity.name.type.component|{=punctuation.section.block"},
-		{"roboconf", "\tinstance of Tomcat { # x", "instance of=keyword.other.instance|Tomcat=entity.name.type.component|{=punctuation.section.block|# x=comment.line.number-sign"},
+		{
+			"roboconf",
+			"\tinstance of Tomcat { # x",
+			"instance of=keyword.other.instance|Tomcat=entity.name.type.component|{=punctuation.section.block|# x=comment.line.number-sign",
+		},
 		{"roboconf", "My-VM_1 {", "My-VM_1=entity.name.type.component|{=punctuation.section.block"},
-		{"roboconf", "\tchildren: a, B;", "children=support.type.property-name|:=punctuation.separator.key-value|a=entity.name.type|,=punctuation.separator|B=entity.name.type|;=punctuation.terminator"},
-		{"roboconf", "\timports: external A.*, B.ip (optional);", "imports=support.type.property-name|:=punctuation.separator.key-value|external=storage.modifier.external|A=entity.name.type|.=punctuation.accessor|*=variable.other|,=punctuation.separator|B=entity.name.type|.=punctuation.accessor|ip=variable.other|(optional)=storage.modifier.optional|;=punctuation.terminator"},
-		{"roboconf", `	exports: ip, port = 80, c = "#a;b", random[port] p;`, `exports=support.type.property-name|:=punctuation.separator.key-value|ip=variable.other|,=punctuation.separator|port=variable.other|==keyword.operator.assignment|80=string.unquoted|,=punctuation.separator|c=variable.other|==keyword.operator.assignment|"#a;b"=string.quoted.double|,=punctuation.separator|random[port]=storage.modifier.random|p=variable.other|;=punctuation.terminator`},
-		{"roboconf", "\tcount: 2;", "count=support.type.property-name|:=punctuation.separator.key-value|2=constant.numeric|;=punctuation.terminator"},
-		{"roboconf", "\tTomcat.port: 81;", "Tomcat.port=variable.other|:=punctuation.separator.key-value|81=constant.numeric|;=punctuation.terminator"},
+		{
+			"roboconf",
+			"\tchildren: a, B;",
+			"children=support.type.property-name|:=punctuation.separator.key-value|a=entity.name.type|," +
+				"=punctuation.separator|B=entity.name.type|;=punctuation.terminator",
+		},
+		{
+			"roboconf",
+			"\timports: external A.*, B.ip (optional);",
+			"imports=support.type.property-name|:=punctuation.separator.key-value|external=storage.modifier.external|" +
+				"A=entity.name.type|.=punctuation.accessor|*=variable.other|,=punctuation.separator|" +
+				"B=entity.name.type|.=punctuation.accessor|ip=variable.other|(optional)=storage.modifier.optional|;=punctuation.terminator",
+		},
+		{
+			"roboconf",
+			`	exports: ip, port = 80, c = "#a;b", random[port] p;`,
+			`exports=support.type.property-name|:=punctuation.separator.key-value|ip=variable.other|,` +
+				`=punctuation.separator|port=variable.other|==keyword.operator.assignment|80=string.unquoted|,` +
+				`=punctuation.separator|c=variable.other|==keyword.operator.assignment|"#a;b"=string.quoted.double|,` +
+				`=punctuation.separator|random[port]=storage.modifier.random|p=variable.other|;=punctuation.terminator`,
+		},
+		{
+			"roboconf",
+			"\tcount: 2;",
+			"count=support.type.property-name|:=punctuation.separator.key-value|2=constant.numeric|;=punctuation.terminator",
+		},
+		{
+			"roboconf",
+			"\tTomcat.port: 81;",
+			"Tomcat.port=variable.other|:=punctuation.separator.key-value|81=constant.numeric|;=punctuation.terminator",
+		},
 		{"roboconf", "}", "}=punctuation.section.block"},
 
-		{"roboconf-commands", "create Tomcat as t1 under /app 1 # x", "create=keyword.control|as=keyword.operator.word|under=keyword.operator.word|/app=string.unquoted.path|# x=comment.line.number-sign"},
-		{"roboconf-commands", "Deploy and start all instances of VM", "Deploy and start all=keyword.control|instances of=keyword.other"},
-		{"roboconf-commands", "define ip = $(RANDOM_UUID)", "define=keyword.control|==keyword.operator.assignment|$(RANDOM_UUID)=variable.other"},
-		{"roboconf-commands", `write a \# b into f \`, `write=keyword.control|\#=constant.character.escape|into=keyword.operator.word|\=constant.character.escape`},
+		{
+			"roboconf-commands",
+			"create Tomcat as t1 under /app 1 # x",
+			"create=keyword.control|as=keyword.operator.word|under=keyword.operator.word|/app=string.unquoted.path|# " +
+				"x=comment.line.number-sign",
+		},
+		{
+			"roboconf-commands",
+			"Deploy and start all instances of VM",
+			"Deploy and start all=keyword.control|instances of=keyword.other",
+		},
+		{
+			"roboconf-commands",
+			"define ip = $(RANDOM_UUID)",
+			"define=keyword.control|==keyword.operator.assignment|$(RANDOM_UUID)=variable.other",
+		},
+		{
+			"roboconf-commands",
+			`write a \# b into f \`,
+			`write=keyword.control|\#=constant.character.escape|into=keyword.operator.word|\=constant.character.escape`,
+		},
 
-		{"roboconf-rules", `rule "scale up" // why`, `rule=keyword.control.rule|"scale up"=entity.name.function.rule|// why=comment.line.double-slash`},
-		{"roboconf-rules", "sleep period is 30 s", "sleep period is=support.type.property-name|30=constant.numeric|s=keyword.other.unit"},
-		{"roboconf-rules", "to keep n at 0.5", "to keep=keyword.other|n=variable.other|at=keyword.other|0.5=constant.numeric"},
+		{
+			"roboconf-rules",
+			`rule "scale up" // why`,
+			`rule=keyword.control.rule|"scale up"=entity.name.function.rule|// why=comment.line.double-slash`,
+		},
+		{
+			"roboconf-rules",
+			"sleep period is 30 s",
+			"sleep period is=support.type.property-name|30=constant.numeric|s=keyword.other.unit",
+		},
+		{
+			"roboconf-rules",
+			"to keep n at 0.5",
+			"to keep=keyword.other|n=variable.other|at=keyword.other|0.5=constant.numeric",
+		},
 		{"roboconf-rules", "shrink after 2m", "shrink after=support.type.property-name|2m=constant.numeric"},
 		{"roboconf-rules", "c with u=http://h", "with=keyword.other|u=variable.other|http://h=string.unquoted"},
 		{"roboconf-rules", "WHEN", "WHEN=keyword.control"},
 		{"roboconf-rules", "on-sleep: defer", "on-sleep:=support.type.property-name|defer=constant.language"},
 		{"roboconf-rules", "a and b", "and=keyword.operator.word"},
 
-		{"roboconf-rollout", "at least 50% old-web", "at least=keyword.control|50%=constant.numeric|old-web=entity.name.type"},
-		{"roboconf-rollout", "2m unless slow", "2m=constant.numeric|unless=keyword.other|slow=entity.name.section.event"},
+		{
+			"roboconf-rollout",
+			"at least 50% old-web",
+			"at least=keyword.control|50%=constant.numeric|old-web=entity.name.type",
+		},
+		{
+			"roboconf-rollout",
+			"2m unless slow",
+			"2m=constant.numeric|unless=keyword.other|slow=entity.name.section.event",
+		},
 
-		{"roboconf-probes", "[EVENT file my-event] /srv/x", "[=punctuation.section.brackets|EVENT=keyword.control.event|file=support.function.handler|my-event=entity.name.section.event|]=punctuation.section.brackets"},
-		{"roboconf-probes", "Check http://h:80/q THAT load >= 5.5", "Check=keyword.other|http://h:80/q=string.unquoted.url|THAT=keyword.operator.word|>==keyword.operator.comparison|5.5=constant.numeric"},
+		{
+			"roboconf-probes",
+			"[EVENT file my-event] /srv/x",
+			"[=punctuation.section.brackets|EVENT=keyword.control.event|file=support.function.handler|" +
+				"my-event=entity.name.section.event|]=punctuation.section.brackets",
+		},
+		{
+			"roboconf-probes",
+			"Check http://h:80/q THAT load >= 5.5",
+			"Check=keyword.other|http://h:80/q=string.unquoted.url|THAT=keyword.operator.word|" +
+				">==keyword.operator.comparison|5.5=constant.numeric",
+		},
 		{"roboconf-probes", "{{ dir }}/x # no comment", "{{ dir }}=variable.other"},
 		{"roboconf-probes", "  # a comment", "# a comment=comment.line.number-sign"},
 	} {
@@ -262,7 +347,8 @@ func TestExtensionIsWhole(t *testing.T) {
 	}
 	coloured := map[string]bool{}
 	for _, g := range p.Contributes.Grammars {
-		if got := readGrammar(t, strings.TrimSuffix(filepath.Base(g.Path), ".tmLanguage.json")).ScopeName; got != g.ScopeName {
+		if got := readGrammar(t,
+			strings.TrimSuffix(filepath.Base(g.Path), ".tmLanguage.json")).ScopeName; got != g.ScopeName {
 			t.Errorf("%s has the scope %s, not %s", g.Path, got, g.ScopeName)
 		}
 		coloured[g.Language] = true

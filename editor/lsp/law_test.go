@@ -55,7 +55,10 @@ func TestIncrementalEqualsWhole(t *testing.T) {
 			c := randomChange(r, mine)
 			mine = change(mine, []protocol.ContentChange{c}, protocol.UTF8)
 			document := func(dir string) protocol.VersionedTextDocumentIdentifier {
-				return protocol.VersionedTextDocumentIdentifier{URI: protocol.FileURI(filepath.Join(dir, name)), Version: version}
+				return protocol.VersionedTextDocumentIdentifier{
+					URI:     protocol.FileURI(filepath.Join(dir, name)),
+					Version: version,
+				}
 			}
 			typed.exchange("textDocument/didChange",
 				protocol.DidChangeParams{TextDocument: document(dir), ContentChanges: []protocol.ContentChange{c}})
@@ -63,7 +66,9 @@ func TestIncrementalEqualsWhole(t *testing.T) {
 				TextDocument: document(fresh), ContentChanges: []protocol.ContentChange{{Text: mine.String()}},
 			})
 			ask := func(p *peer, dir string) string {
-				m, _ := p.ask("textDocument/diagnostic", protocol.DocumentParams{TextDocument: protocol.TextDocumentIdentifier{URI: document(dir).URI}})
+				m, _ := p.ask("textDocument/diagnostic", protocol.DocumentParams{
+					TextDocument: protocol.TextDocumentIdentifier{URI: document(dir).URI},
+				})
 				items := string(readAs[struct{ Items json.RawMessage }](t, m.Result).Items)
 				return strings.ReplaceAll(items, string(protocol.FileURI(dir)), "the application")
 			}
@@ -98,7 +103,8 @@ func TestEveryRequestIsAnsweredOnce(t *testing.T) {
 		for _, m := range p.settled() {
 			if m.IsResponse() {
 				answers[m.ID]++
-				if code := codeOf(m); code != 0 && code != rpc.RequestCancelled && code != rpc.ContentModified && code != rpc.RequestFailed {
+				if code := codeOf(m); code != 0 && code != rpc.RequestCancelled &&
+					code != rpc.ContentModified && code != rpc.RequestFailed {
 					t.Errorf("%s: %v (%d)", m.ID, m.Err, code)
 				}
 			}
@@ -171,7 +177,8 @@ func FuzzParameters(f *testing.F) {
 	uri := string(protocol.FileURI(filepath.Join(dir, "graph", "main.graph")))
 	methods := slices.Concat(questions(), slices.Sorted(maps.Keys(notifications)), []string{"workspace/executeCommand"})
 	for i := range methods {
-		f.Add(uint8(i), `{"textDocument": {"uri": "$URI", "version": 2}, "position": {"line": 3, "character": 2}, "context": {},
+		f.Add(uint8(i),
+			`{"textDocument": {"uri": "$URI", "version": 2}, "position": {"line": 3, "character": 2}, "context": {},
 			"contentChanges": [{"range": {"start": {"line": 1, "character": 0}, "end": {"line": 99, "character": 0}}, "text": "VM {"}],
 			"range": {"start": {"line": 9, "character": 0}, "end": {"line": 1, "character": 0}}, "positions": [{"line": 1, "character": 1}],
 			"newName": "x y", "item": {"uri": "$URI", "data": 1}, "data": {"uri": "$URI"}, "previousResultId": "1",
@@ -182,7 +189,8 @@ func FuzzParameters(f *testing.F) {
 		params = strings.ReplaceAll(params, "$URI", uri)
 		method := methods[int(which)%len(methods)]
 		// The folder is shared, so nothing may be watched, opened or made executable elsewhere.
-		if !json.Valid([]byte(params)) || method == "exit" || strings.Contains(params, "executable") || outside(params, uri) {
+		if !json.Valid([]byte(params)) || method == "exit" ||
+			strings.Contains(params, "executable") || outside(params, uri) {
 			return
 		}
 		inBubble(t, func(t *testing.T) {
@@ -212,7 +220,8 @@ func (p *peer) judge(said []rpc.Message, id rpc.ID) {
 		if m.IsResponse() && m.ID == id {
 			answers++
 		}
-		if codeOf(m) == rpc.InternalError || m.Method == "window/logMessage" && strings.Contains(string(m.Params), "goroutine") {
+		if codeOf(m) == rpc.InternalError ||
+			m.Method == "window/logMessage" && strings.Contains(string(m.Params), "goroutine") {
 			p.t.Errorf("%v %s", m.Err, m.Params)
 		}
 	}
@@ -227,13 +236,16 @@ func FuzzStream(f *testing.F) {
 	f.Add(slices.Concat(
 		rpc.Frame([]byte(`{"jsonrpc":"2.0","id":1,"method":"initialize","params":{"capabilities":{}}}`)),
 		rpc.Frame([]byte(`{"jsonrpc":"2.0","method":"initialized","params":{}}`)),
-		rpc.Frame([]byte(`{"jsonrpc":"2.0","method":"textDocument/didOpen","params":{"textDocument":{"uri":"file:///nowhere/x.graph","text":"VM {"}}}`)),
-		rpc.Frame([]byte(`{"jsonrpc":"2.0","id":2,"method":"textDocument/hover","params":{"textDocument":{"uri":"file:///nowhere/x.graph"}}}`)),
+		rpc.Frame([]byte(`{"jsonrpc":"2.0","method":"textDocument/didOpen","params":{"textDocument":{"uri":"file:///`+
+			`nowhere/x.graph","text":"VM {"}}}`)),
+		rpc.Frame([]byte(`{"jsonrpc":"2.0","id":2,"method":"textDocument/hover",`+
+			`"params":{"textDocument":{"uri":"file:///nowhere/x.graph"}}}`)),
 		rpc.Frame([]byte(`{"jsonrpc":"2.0","id":3,"method":"shutdown"}`)),
 		rpc.Frame([]byte(`{"jsonrpc":"2.0","method":"exit"}`)),
 	))
 	f.Fuzz(func(t *testing.T, data []byte) {
-		if bytes.Contains(data, []byte("rootUri")) || bytes.Contains(data, []byte("rootPath")) || bytes.Contains(data, []byte("olders")) {
+		if bytes.Contains(data, []byte("rootUri")) ||
+			bytes.Contains(data, []byte("rootPath")) || bytes.Contains(data, []byte("olders")) {
 			return // do not open folders of this machine
 		}
 		var out bytes.Buffer

@@ -163,7 +163,8 @@ func (c client) offer(simulates bool) protocol.ServerCapabilities {
 	if c.TextDocument.CodeAction.CodeActionLiteralSupport != nil {
 		o.CodeActionProvider = protocol.CodeActionOptions{
 			CodeActionKinds: []string{
-				protocol.QuickFix, protocol.RefactorExtract, protocol.RefactorMove, protocol.RefactorRewrite, protocol.SourceFixAll,
+				protocol.QuickFix, protocol.RefactorExtract, protocol.RefactorMove,
+				protocol.RefactorRewrite, protocol.SourceFixAll,
 			},
 			ResolveProvider: c.resolves(),
 		}
@@ -200,7 +201,9 @@ func (s *server) progress(title string) *progress {
 	}
 	s.lastID++
 	bar.token = fmt.Sprintf("roboconf/%d", s.lastID)
-	s.call("window/workDoneProgress/create", protocol.ProgressTokenParams{Token: bar.token}, func(_ json.RawMessage, err *rpc.Error) {
+	s.call("window/workDoneProgress/create", protocol.ProgressTokenParams{
+		Token: bar.token,
+	}, func(_ json.RawMessage, err *rpc.Error) {
 		if err == nil && !bar.over {
 			bar.shown = true
 			bar.send(protocol.Progress{Kind: "begin", Title: bar.title, Percentage: new(uint32)})

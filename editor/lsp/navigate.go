@@ -34,7 +34,8 @@ func definition(q *query, p protocol.TextDocumentPositionParams) (any, error) {
 }
 
 func references(q *query, p protocol.ReferenceParams) ([]protocol.Location, error) {
-	return q.locations(assist.References(q.site.snapshot, q.file, q.text.Offset(p.Position), p.Context.IncludeDeclaration)), nil
+	return q.locations(assist.References(q.site.snapshot, q.file,
+		q.text.Offset(p.Position), p.Context.IncludeDeclaration)), nil
 }
 
 func (q *query) locations(found []assist.Spot) []protocol.Location {
@@ -103,7 +104,9 @@ func inside(s, in source.Span) source.Span {
 }
 
 // flat returns an outline for clients that do not support trees.
-func (q *query) flat(list []langquery.Symbol, container string, to []protocol.SymbolInformation) []protocol.SymbolInformation {
+func (q *query) flat(
+	list []langquery.Symbol, container string, to []protocol.SymbolInformation,
+) []protocol.SymbolInformation {
 	for _, s := range list {
 		to = append(to, protocol.SymbolInformation{
 			Name: nameOf(s), Kind: q.symbolKind(s.Kind), ContainerName: container,
@@ -202,7 +205,10 @@ func itemName(i protocol.CallHierarchyItem) string {
 func incoming(q *query, p protocol.CallHierarchyParams) ([]protocol.IncomingCall, error) {
 	list := []protocol.IncomingCall{}
 	for _, step := range assist.Importers(q.site.snapshot, itemName(p.Item)) {
-		list = append(list, protocol.IncomingCall{From: q.node(step.Node), FromRanges: q.ranges(step.Node.Header.File, step.From)})
+		list = append(list, protocol.IncomingCall{
+			From:       q.node(step.Node),
+			FromRanges: q.ranges(step.Node.Header.File, step.From),
+		})
 	}
 	return list, nil
 }

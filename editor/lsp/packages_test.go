@@ -20,7 +20,8 @@ const (
 // not formatted, and both graphs have a misspelt installer.
 func withPackage(t *testing.T) string {
 	return folder(t, map[string]string{
-		"descriptor/application.properties": fmt.Sprintf(descriptor, "shop") + "instance-entry-point = main.instances\n",
+		"descriptor/application.properties": fmt.Sprintf(descriptor, "shop") +
+			"instance-entry-point = main.instances\n",
 		ownGraph: "VM {\n\tinstaller: target;\n\tchildren: Search, Shop;\n}\n\n" +
 			"Index {\n\textends: Search;\n\texports: tuning = 1;\n}\n\n" +
 			"Shop {\n\tinstaller: scrpit;\n\timports: Search.port;\n}\n",

@@ -220,7 +220,8 @@ func findings(t *testing.T, dir string, said []rpc.Message) map[string][]string 
 		}
 		list := []string{}
 		for _, d := range p.Diagnostics {
-			list = append(list, fmt.Sprintf("%s %d:%d-%d:%d", d.Code, d.Range.Start.Line, d.Range.Start.Character, d.Range.End.Line, d.Range.End.Character))
+			list = append(list, fmt.Sprintf("%s %d:%d-%d:%d",
+				d.Code, d.Range.Start.Line, d.Range.Start.Character, d.Range.End.Line, d.Range.End.Character))
 		}
 		files[filepath.ToSlash(name)] = list
 	}

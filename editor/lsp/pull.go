@@ -48,7 +48,8 @@ func diagnoseAll(q *query, p protocol.WorkspaceDiagnosticParams) (protocol.Works
 		}
 	}
 	for _, path := range slices.Sorted(maps.Keys(known)) {
-		report.Items = append(report.Items, reportOf(known[path].URI, nil, encoded([]protocol.Diagnostic{}), known[path].Value))
+		report.Items = append(report.Items,
+			reportOf(known[path].URI, nil, encoded([]protocol.Diagnostic{}), known[path].Value))
 	}
 	return report, nil
 }

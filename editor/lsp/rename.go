@@ -67,7 +67,8 @@ func (q *query) movable(c source.Change, edits []source.Edit) error {
 	for _, m := range c.Moves {
 		for _, path := range slices.Sorted(maps.Keys(q.docs)) {
 			if isBelow(path, pathOf(q.site.dir, m.From)) {
-				return rpc.Errorf(rpc.RequestFailed, "%s has to become %s, which this editor cannot do while a file of it is open; close %s first",
+				return rpc.Errorf(rpc.RequestFailed,
+					"%s has to become %s, which this editor cannot do while a file of it is open; close %s first",
 					m.From, m.To, filepath.Base(path))
 			}
 		}
@@ -129,7 +130,8 @@ func (q *query) leaveOver(r refactor.Renaming, to string) *leftover {
 		e.Place.File = after(e.Place.File, r.Moves)
 		rest.edits, rest.texts[e.Place.File] = append(rest.edits, e), text
 	}
-	rest.title = locale.Count(q.client.language, len(rest.edits), "Rename inside recipes too: %d mention of %s becomes %s",
+	rest.title = locale.Count(q.client.language, len(rest.edits),
+		"Rename inside recipes too: %d mention of %s becomes %s",
 		"Rename inside recipes too: %d mentions of %s become %s", r.Name.Text, to)
 	rest.notice = locale.Count(q.client.language, len(rest.edits),
 		"%d mention of %s in recipes was left as it is. A code action renames it too.",
@@ -165,7 +167,10 @@ func (l *leftover) change(q *query) (source.Change, bool) {
 // renameFilters select the files and folders whose names have a meaning: files of the languages, folders of recipes.
 func renameFilters() *protocol.FileOperationFilters {
 	filter := func(glob, matches string) protocol.FileOperationFilter {
-		return protocol.FileOperationFilter{Scheme: "file", Pattern: protocol.FileOperationPattern{Glob: glob, Matches: matches}}
+		return protocol.FileOperationFilter{
+			Scheme:  "file",
+			Pattern: protocol.FileOperationPattern{Glob: glob, Matches: matches},
+		}
 	}
 	return &protocol.FileOperationFilters{Filters: []protocol.FileOperationFilter{
 		filter("**/*.{graph,instances,commands}", "file"), filter("**/graph/*", "folder"),
@@ -230,7 +235,10 @@ func (q *query) meant(from, to string) (names.Name, string, bool) {
 	case ext != path.Ext(next):
 		return names.Name{}, "", false
 	case ext == ".commands":
-		return names.Name{Kind: names.Command, Text: strings.TrimSuffix(path.Base(old), ext)}, strings.TrimSuffix(path.Base(next), ext), true
+		return names.Name{
+			Kind: names.Command,
+			Text: strings.TrimSuffix(path.Base(old), ext),
+		}, strings.TrimSuffix(path.Base(next), ext), true
 	case ext == ".graph" || ext == ".instances":
 		return names.Name{Kind: names.File, Text: q.prefix() + old}, path.Base(next), path.Dir(old) == path.Dir(next)
 	}

@@ -17,9 +17,10 @@ var notifications = map[string]func(*server, json.RawMessage) *rpc.Error{
 	"textDocument/didSave":   told("textDocument/didSave", (*server).didSave),
 	"textDocument/didClose":  told("textDocument/didClose", (*server).didClose),
 
-	"workspace/didChangeWatchedFiles":     told("workspace/didChangeWatchedFiles", (*server).didChangeWatchedFiles),
-	"workspace/didChangeWorkspaceFolders": told("workspace/didChangeWorkspaceFolders", (*server).didChangeWorkspaceFolders),
-	"workspace/didChangeConfiguration":    told("workspace/didChangeConfiguration", (*server).didChangeConfiguration),
+	"workspace/didChangeWatchedFiles": told("workspace/didChangeWatchedFiles", (*server).didChangeWatchedFiles),
+	"workspace/didChangeWorkspaceFolders": told("workspace/didChangeWorkspaceFolders",
+		(*server).didChangeWorkspaceFolders),
+	"workspace/didChangeConfiguration": told("workspace/didChangeConfiguration", (*server).didChangeConfiguration),
 }
 
 // requests are the handlers of requests.

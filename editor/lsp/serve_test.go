@@ -37,7 +37,8 @@ func TestOrderOfTheConversation(t *testing.T) {
 			t.Errorf("before initialize: %v", m.Err)
 		}
 		p.exchange("textDocument/didOpen", `{"textDocument": 1}`) // ignored without a message
-		first := result[protocol.InitializeResult](p, "initialize", `{"processId": null, "rootUri": null, "capabilities": {}}`)
+		first := result[protocol.InitializeResult](p, "initialize",
+			`{"processId": null, "rootUri": null, "capabilities": {}}`)
 		if first.ServerInfo.Version != "1" || first.Capabilities.PositionEncoding != protocol.UTF16 {
 			t.Errorf("%+v", first)
 		}
@@ -80,7 +81,11 @@ func TestWaysToEnd(t *testing.T) {
 		{"exit without shutdown", func(p *peer) { p.exchange("exit", nil) }, 1},
 		{"exit before anything", func(p *peer) { p.exchange("exit", nil) }, 1},
 		{"the stream ends", func(p *peer) { p.in.Close() }, 0},
-		{"the stream ends inside a message", func(p *peer) { p.raw([]byte("Content-Length: 10\r\n\r\n{")); p.in.Close() }, 0},
+		{
+			"the stream ends inside a message",
+			func(p *peer) { p.raw([]byte("Content-Length: 10\r\n\r\n{")); p.in.Close() },
+			0,
+		},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			inBubble(t, func(t *testing.T) {
@@ -130,7 +135,9 @@ func TestBadFramesKillNothing(t *testing.T) {
 		for _, m := range p.settled() {
 			kinds = append(kinds, fmt.Sprint(m.Method, codeOf(m)))
 		}
-		want := []string{"window/logMessage0", "window/logMessage0", fmt.Sprint(rpc.ParseError), fmt.Sprint(rpc.InvalidRequest)}
+		want := []string{
+			"window/logMessage0", "window/logMessage0", fmt.Sprint(rpc.ParseError), fmt.Sprint(rpc.InvalidRequest),
+		}
 		if diff := cmp.Diff(want, kinds); diff != "" {
 			t.Error(diff)
 		}
@@ -185,7 +192,11 @@ func TestCancelAnswersAtOnce(t *testing.T) {
 		dir := lamp(t)
 		p := connect(t, Options{})
 		p.greet(modern, dir)
-		p.send(rpc.Message{ID: `"a"`, Method: "test/slow", Params: value(t, at(t, filepath.Join(dir, "graph/main.graph"), "#", 0))})
+		p.send(rpc.Message{
+			ID:     `"a"`,
+			Method: "test/slow",
+			Params: value(t, at(t, filepath.Join(dir, "graph/main.graph"), "#", 0)),
+		})
 		if said := p.settled(); len(said) != 0 {
 			t.Fatalf("answered before it could: %v", said)
 		}
@@ -231,12 +242,19 @@ func TestAnswerAboutAnOlderTextIsContentModified(t *testing.T) {
 func TestQuickAnswersExpire(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		let := make(chan struct{})
-		requests["test/slow"] = asked(func(*query, protocol.DocumentParams) (string, error) { <-let; return "", nil }, quick)
+		requests["test/slow"] = asked(func(*query, protocol.DocumentParams) (string, error) {
+			<-let
+			return "", nil
+		}, quick)
 		defer delete(requests, "test/slow")
 		dir := lamp(t)
 		p := connect(t, Options{})
 		p.greet(modern, dir)
-		p.send(rpc.Message{ID: "77", Method: "test/slow", Params: value(t, at(t, filepath.Join(dir, "graph/main.graph"), "#", 0))})
+		p.send(rpc.Message{
+			ID:     "77",
+			Method: "test/slow",
+			Params: value(t, at(t, filepath.Join(dir, "graph/main.graph"), "#", 0)),
+		})
 		time.Sleep(2 * quickTimeout)
 		said := p.settled()
 		if len(said) != 1 || codeOf(said[0]) != rpc.RequestFailed {
@@ -258,7 +276,10 @@ func TestFindingsComeOncePerBatch(t *testing.T) {
 		var burst []byte
 		for i := range 50 {
 			raw := value(t, protocol.DidChangeParams{
-				TextDocument:   protocol.VersionedTextDocumentIdentifier{URI: protocol.FileURI(file), Version: int32(2 + i)},
+				TextDocument: protocol.VersionedTextDocumentIdentifier{
+					URI:     protocol.FileURI(file),
+					Version: int32(2 + i),
+				},
 				ContentChanges: []protocol.ContentChange{{Range: &protocol.Range{}, Text: "x"}},
 			})
 			content, err := rpc.Message{Method: "textDocument/didChange", Params: raw}.Encode()
@@ -300,7 +321,10 @@ func TestOnlyWhatChangedIsPublished(t *testing.T) {
 		if diff := cmp.Diff(want, got); diff != "" {
 			t.Error(diff)
 		}
-		if said := p.change(file, 3, protocol.Range{Start: semicolon, End: semicolon}, " "); len(findings(t, dir, said)) != 0 {
+		if said := p.change(file, 3, protocol.Range{
+			Start: semicolon,
+			End:   semicolon,
+		}, " "); len(findings(t, dir, said)) != 0 {
 			t.Errorf("told again: %v", findings(t, dir, said))
 		}
 		got = findings(t, dir, p.change(file, 4, protocol.Range{Start: semicolon, End: end}, ";"))
@@ -355,7 +379,8 @@ func TestWatchedFiles(t *testing.T) {
 				Changes: []protocol.FileEvent{{URI: protocol.FileURI(path), Type: 2}},
 			}))
 		}
-		if got := findings(t, dir, changed(file)); !slices.Contains(got["graph/main.graph"], "P_UNRECOGNIZED_BLOCK 0:0-0:1") {
+		if got := findings(t, dir, changed(file)); !slices.Contains(got["graph/main.graph"],
+			"P_UNRECOGNIZED_BLOCK 0:0-0:1") {
 			t.Errorf("%v", got)
 		}
 		other := filepath.Join(dir, "..", "other", "descriptor", "application.properties")

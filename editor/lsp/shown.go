@@ -48,7 +48,12 @@ func hints(q *query, p protocol.RangeParams) ([]protocol.InlayHint, error) {
 		return list, nil
 	}
 	for _, h := range l.Hints(q.site.snapshot, q.file, q.text.Span(p.Range)) {
-		one := protocol.InlayHint{Position: q.text.Position(h.At), Label: h.Text, PaddingLeft: h.Left, PaddingRight: h.Right}
+		one := protocol.InlayHint{
+			Position:     q.text.Position(h.At),
+			Label:        h.Text,
+			PaddingLeft:  h.Left,
+			PaddingRight: h.Right,
+		}
 		if h.Tooltip != "" {
 			tip := markup(h.Tooltip, []string{protocol.Markdown})
 			one.Tooltip = &tip
@@ -78,7 +83,11 @@ func (q *query) lensCommand(lens langquery.Lens) *protocol.Command {
 	case "":
 		return &protocol.Command{Title: lens.Title}
 	case commandReferences:
-		return &protocol.Command{Title: lens.Title, Command: lens.Command, Arguments: arguments(uri, q.text.Position(lens.At))}
+		return &protocol.Command{
+			Title:     lens.Title,
+			Command:   lens.Command,
+			Arguments: arguments(uri, q.text.Position(lens.At)),
+		}
 	}
 	return &protocol.Command{Title: lens.Title, Command: lens.Command, Arguments: arguments(uri, lens.Arg)}
 }

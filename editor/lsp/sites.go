@@ -26,7 +26,13 @@ type sites struct {
 }
 
 func newSites() sites {
-	return sites{map[string]bool{}, map[string][]func(){}, map[string]*site{}, map[string]bool{}, map[string]context.CancelFunc{}}
+	return sites{
+		map[string]bool{},
+		map[string][]func(){},
+		map[string]*site{},
+		map[string]bool{},
+		map[string]context.CancelFunc{},
+	}
 }
 
 // siteOf returns the site of a file: its application, or the file itself if it is open.
@@ -75,7 +81,9 @@ func applicationOf(path string) (string, bool) {
 		return workspace.ProjectOf(app), true
 	}
 	for dir := filepath.Dir(path); ; dir = filepath.Dir(dir) {
-		for _, sign := range []string{"descriptor", "src/main/model/descriptor", workspace.ModelFolder + "/descriptor"} {
+		for _, sign := range []string{
+			"descriptor", "src/main/model/descriptor", workspace.ModelFolder + "/descriptor",
+		} {
 			if isFile(pathOf(dir, sign+"/application.properties")) {
 				return workspace.ProjectOf(dir), true
 			}
@@ -232,7 +240,8 @@ func (s *server) close(dir string) {
 }
 
 func isBelow(path, dir string) bool {
-	return path == dir || strings.HasPrefix(path, strings.TrimSuffix(dir, string(filepath.Separator))+string(filepath.Separator))
+	return path == dir ||
+		strings.HasPrefix(path, strings.TrimSuffix(dir, string(filepath.Separator))+string(filepath.Separator))
 }
 
 // look reads the application of a path again, on its own goroutine.
@@ -280,9 +289,11 @@ func (s *server) watch(dir string) {
 	inRoots := slices.ContainsFunc(s.roots, func(root string) bool { return isBelow(dir, root) })
 	switch {
 	case files.DynamicRegistration && files.RelativePatternSupport:
-		s.register("watch:"+dir, "workspace/didChangeWatchedFiles", protocol.WatchersOptions{Watchers: []protocol.Watcher{
-			{GlobPattern: protocol.RelativePattern{BaseURI: protocol.FileURI(dir), Pattern: "**/*"}},
-		}})
+		s.register("watch:"+dir, "workspace/didChangeWatchedFiles", protocol.WatchersOptions{
+			Watchers: []protocol.Watcher{
+				{GlobPattern: protocol.RelativePattern{BaseURI: protocol.FileURI(dir), Pattern: "**/*"}},
+			},
+		})
 	case files.DynamicRegistration && inRoots:
 		// The client already watches all files of its root folders.
 	case s.sites.watched[dir] == nil:

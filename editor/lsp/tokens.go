@@ -59,7 +59,10 @@ func (l legend) options() *protocol.SemanticTokensOptions {
 	if !l.asked {
 		return nil
 	}
-	o := &protocol.SemanticTokensOptions{Legend: protocol.SemanticTokensLegend{TokenTypes: l.types, TokenModifiers: []string{}}, Range: true}
+	o := &protocol.SemanticTokensOptions{
+		Legend: protocol.SemanticTokensLegend{TokenTypes: l.types, TokenModifiers: []string{}},
+		Range:  true,
+	}
 	if l.declares {
 		o.Legend.TokenModifiers = []string{"declaration"}
 	}
@@ -77,7 +80,8 @@ func (l legend) encode(t *protocol.Text, list []langquery.Token, in source.Span)
 	end := 0
 	for _, token := range list {
 		number, known := l.of[token.Class]
-		if !known || token.Span.Start < end || token.Span.Len() <= 0 || token.Span.End <= in.Start || token.Span.Start >= in.End {
+		if !known || token.Span.Start < end || token.Span.Len() <= 0 ||
+			token.Span.End <= in.Start || token.Span.Start >= in.End {
 			continue
 		}
 		end = token.Span.End

@@ -48,13 +48,17 @@ func TestServerWatchesForWhoCannot(t *testing.T) {
 	var seen wait.Revision
 	receive := func(word string) {
 		t.Helper()
-		_, seen = messages.For(t, seen, "a message with "+word, func(m string) bool { return strings.Contains(m, word) })
+		_, seen = messages.For(t, seen, "a message with "+word, func(m string) bool {
+			return strings.Contains(m, word)
+		})
 	}
-	say(fmt.Sprintf(`{"jsonrpc":"2.0","id":1,"method":"initialize","params":{"capabilities":{},"rootUri":%q}}`, protocol.FileURI(dir)))
+	say(fmt.Sprintf(`{"jsonrpc":"2.0","id":1,"method":"initialize","params":{"capabilities":{},"rootUri":%q}}`,
+		protocol.FileURI(dir)))
 	receive(`"id":1`)
 	say(`{"jsonrpc":"2.0","method":"initialized","params":{}}`)
 	graph := filepath.Join(dir, "graph", "main.graph")
-	say(fmt.Sprintf(`{"jsonrpc":"2.0","id":2,"method":"textDocument/hover","params":{"textDocument":{"uri":%q},"position":{"line":0,"character":0}}}`, protocol.FileURI(graph)))
+	say(fmt.Sprintf(`{"jsonrpc":"2.0","id":2,"method":"textDocument/hover","params":{"textDocument":{"uri":%q},`+
+		`"position":{"line":0,"character":0}}}`, protocol.FileURI(graph)))
 	receive(`"id":2`)
 	if err := os.WriteFile(graph, []byte("?\n"), 0o666); err != nil {
 		t.Fatal(err)

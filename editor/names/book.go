@@ -197,7 +197,8 @@ func (b *book) leftOut(known map[string]bool) {
 	}
 	for _, p := range b.Result.Problems {
 		switch p.Code {
-		case diag.COAlreadyDefinedComponent, diag.COAlreadyDefinedFacet, diag.PMEmptyComponentName, diag.PMEmptyFacetName:
+		case diag.COAlreadyDefinedComponent, diag.COAlreadyDefinedFacet,
+			diag.PMEmptyComponentName, diag.PMEmptyFacetName:
 			if base, chunk := b.chunkAt(p.Place); chunk != nil && !b.modelled(chunk, p.Place.File, base) {
 				b.chunk(p.Place.File, base, chunk)
 			}
@@ -217,7 +218,9 @@ func (b *book) modelled(chunk *syntax.Chunk, file string, base int) bool {
 		f := b.types.Facet(name)
 		return f != nil && f.File == file && f.Base == base
 	case syntax.Instance:
-		return slices.ContainsFunc(b.Result.App.Instances, func(i *model.Instance) bool { return i.File == file && i.Base == base })
+		return slices.ContainsFunc(b.Result.App.Instances, func(i *model.Instance) bool {
+			return i.File == file && i.Base == base
+		})
 	}
 	return false
 }

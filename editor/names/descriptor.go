@@ -33,7 +33,8 @@ func Root(g langquery.Snapshot, file string) string {
 // descriptor collects the occurrences in the descriptor.
 func (b *book) descriptor() {
 	p := b.Result.Descriptor
-	if p == nil || b.Result.Files[b.descriptorName()] == nil || !utf8.ValidString(b.Result.Files[b.descriptorName()].Text) {
+	if p == nil || b.Result.Files[b.descriptorName()] == nil ||
+		!utf8.ValidString(b.Result.Files[b.descriptorName()].Text) {
 		return
 	}
 	if b.about(File) {

@@ -72,7 +72,8 @@ func (b *book) probe(file string) {
 		if row.Gauge() {
 			continue
 		}
-		if e := row.Name; row.Kind == probe.Header && e.Text != "" && e.Span.Of(text) == e.Text && !strings.Contains(e.Text, "{{") {
+		if e := row.Name; row.Kind == probe.Header && e.Text != "" &&
+			e.Span.Of(text) == e.Text && !strings.Contains(e.Text, "{{") {
 			b.note(Name{Kind: Event, Text: e.Text}, source.Place{File: file, Span: e.Span}, Declaration)
 		}
 	}
@@ -95,7 +96,8 @@ func (b *book) quantities(file, text string) {
 				declare(row.Name.Span)
 			}
 		}
-		if m := afterThat().FindStringSubmatchIndex(row.Whole.Of(text)); m != nil && !inGauge && row.Kind != probe.Comment {
+		if m := afterThat().FindStringSubmatchIndex(row.Whole.Of(text)); m != nil &&
+			!inGauge && row.Kind != probe.Comment {
 			compared = append(compared, source.Span{Start: m[2], End: m[3]}.Shift(row.Whole.Start))
 		}
 	}

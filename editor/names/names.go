@@ -17,7 +17,8 @@ const (
 	Component Kind = iota
 	Facet
 	Variable // Owner is the type that declares it; if a redeclaration joins several, the first by name
-	Instance // Text is the path; for several copies, that of the first. Owner is the command file that creates the instance
+	// Text is the path; for several copies, that of the first. Owner is the command file that creates the instance
+	Instance
 	Command
 	Rule
 	Event    // of probes or rules

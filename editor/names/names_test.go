@@ -97,7 +97,8 @@ func show(g langquery.Snapshot, p source.Place) string {
 	text, _ := g.Text(p.File)
 	line := strings.Count(text[:min(p.Span.Start, len(text))], "\n") + 1
 	whole := source.NewLines(text).Span(line).Of(text)
-	return strings.Join([]string{p.File, ":", source.NewLines(text).Span(line).Of("")}, "") + " " + p.Span.Of(text) + " in " + whole
+	return strings.Join([]string{p.File, ":", source.NewLines(text).Span(line).Of("")}, "") +
+		" " + p.Span.Of(text) + " in " + whole
 }
 
 // DSL-10, MOD-40, MOD-70, MOD-110, MOD-130.

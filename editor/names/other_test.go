@@ -57,7 +57,8 @@ class roboconf_queue::start($runningState = undef, $maxsize = undef, $tomcat = u
 }
 
 func TestComponentInRecipes(t *testing.T) {
-	all(t, strings.NewReplacer("«port»", "port", "children: Tomcat", "children: «Tomcat»", "\nTomcat {", "\n«Tomcat» {", "Tomcat.*, Tomcat.", "«Tomcat».*, «Tomcat».",
+	all(t, strings.NewReplacer("«port»", "port", "children: Tomcat", "children: «Tomcat»",
+		"\nTomcat {", "\n«Tomcat» {", "Tomcat.*, Tomcat.", "«Tomcat».*, «Tomcat».",
 		"imports: Tomcat.«port»;", "imports: «Tomcat».port;").Replace(tiers)+`-- graph/Apache/scripts/update --
 #!/bin/bash
 echo $«Tomcat»_0_port $«Tomcat»_size ${«Tomcat»_0_name} $MyTomcat_0_port $Tomcats_0_port
@@ -77,7 +78,8 @@ class roboconf_queue::start($runningState = undef, $«tomcat» = undef) {
 }
 
 func TestSmallVariableOfPuppet(t *testing.T) {
-	all(t, strings.NewReplacer("«port»", "port", "maxSize", "«maxSize»").Replace(tiers)+`-- graph/Queue/roboconf_queue/manifests/start.pp --
+	all(t, strings.NewReplacer("«port»", "port", "maxSize", "«maxSize»").Replace(tiers)+
+		`-- graph/Queue/roboconf_queue/manifests/start.pp --
 class roboconf_queue::start($«maxsize» = undef) {
 	notify { "${«maxsize»}": }
 }
@@ -183,8 +185,12 @@ command-file-name = «other».commands
 /other
 `
 	all(t, archive, names.Name{Kind: names.Command, Text: "other"})
-	all(t, strings.NewReplacer("«", "", "»", "", "other-event", "«other-event»").Replace(archive), names.Name{Kind: names.Event, Text: "other-event"})
-	all(t, strings.NewReplacer("«", "", "»", "", `"other"`, `"«other»"`).Replace(archive), names.Name{Kind: names.Rule, Text: "other"})
+	all(t, strings.NewReplacer("«", "", "»", "", "other-event", "«other-event»").Replace(archive), names.Name{
+		Kind: names.Event,
+		Text: "other-event",
+	})
+	all(t, strings.NewReplacer("«", "", "»", "", `"other"`, `"«other»"`).Replace(archive),
+		names.Name{Kind: names.Rule, Text: "other"})
 }
 
 // MOD-56, CMD-30: targets, variables of commands.
@@ -237,7 +243,8 @@ Vault {
 	exports: gold = 1, account = 2;
 }
 `)
-	shop, _ := read(t, strings.ReplaceAll(strings.ReplaceAll(tiers, "«", ""), "»", "")+`-- graph/Apache/scripts/start.sh --
+	shop, _ := read(t,
+		strings.ReplaceAll(strings.ReplaceAll(tiers, "«", ""), "»", "")+`-- graph/Apache/scripts/start.sh --
 echo $Bank_0_account
 `)
 	shop.Beside = []langquery.Neighbour{{Dir: "/bank", Result: bank.Result}}
@@ -249,7 +256,8 @@ echo $Bank_0_account
 		want []string
 	}{
 		{"alias from the importer", shop, names.Name{Kind: names.Alias, Owner: "Bank", Text: "account"}, []string{
-			" graph/main.graph reference", " graph/Apache/scripts/start.sh recipe", "/bank descriptor/application.properties declaration",
+			" graph/main.graph reference", " graph/Apache/scripts/start.sh recipe",
+			"/bank descriptor/application.properties declaration",
 		}},
 		{"alias from the exporter", bank, names.Name{Kind: names.Alias, Owner: "Bank", Text: "account"}, []string{
 			" descriptor/application.properties declaration", "/shop graph/main.graph reference",

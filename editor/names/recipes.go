@@ -257,7 +257,9 @@ func (m mentions) anyImport(local string, at source.Span) {
 
 // external reports whether a component imports a prefix from other applications.
 func (m mentions) external(c *model.Component, prefix string) bool {
-	return slices.ContainsFunc(m.types.Imports(c), func(i model.Import) bool { return i.External && i.Prefix == prefix })
+	return slices.ContainsFunc(m.types.Imports(c), func(i model.Import) bool {
+		return i.External && i.Prefix == prefix
+	})
 }
 
 func (m mentions) prefix(c *model.Component, prefix string) Name {

@@ -52,7 +52,10 @@ func (b *book) property(kind syntax.Kind, owner string, o model.Origin, p syntax
 		entries, _, _ := syntax.ScanImports(text)
 		for _, e := range entries {
 			b.importEntry(o, model.Import{
-				Prefix: syntax.Clean(e.Prefix), Name: syntax.Clean(e.Name), External: e.External.Len() > 0, Span: e.Span.Shift(at),
+				Prefix:   syntax.Clean(e.Prefix),
+				Name:     syntax.Clean(e.Name),
+				External: e.External.Len() > 0,
+				Span:     e.Span.Shift(at),
 			})
 		}
 	case "exports":

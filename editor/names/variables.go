@@ -31,7 +31,9 @@ func (a ancestry) has(full string) bool {
 }
 
 func exported(sorted []model.Variable, full string) bool {
-	_, found := slices.BinarySearchFunc(sorted, full, func(v model.Variable, want string) int { return strings.Compare(v.Name, want) })
+	_, found := slices.BinarySearchFunc(sorted, full, func(v model.Variable, want string) int {
+		return strings.Compare(v.Name, want)
+	})
 	return found
 }
 
@@ -66,7 +68,8 @@ func (a ancestry) redeclared(written string) []string {
 func (a ancestry) called(local string) (found []string) {
 	for _, s := range a.from {
 		for _, v := range s.exports {
-			if n := len(v.Name) - len(local); n > 0 && v.Name[n-1] == '.' && v.Name[n:] == local && strings.IndexByte(v.Name, '.') == n-1 {
+			if n := len(v.Name) - len(local); n > 0 && v.Name[n-1] == '.' &&
+				v.Name[n:] == local && strings.IndexByte(v.Name, '.') == n-1 {
 				found = append(found, v.Name)
 			}
 		}
@@ -78,7 +81,9 @@ func (a ancestry) called(local string) (found []string) {
 		}
 		return len(a.order)
 	}
-	slices.SortFunc(found, func(x, y string) int { return cmp.Or(cmp.Compare(rank(x), rank(y)), strings.Compare(x, y)) })
+	slices.SortFunc(found, func(x, y string) int {
+		return cmp.Or(cmp.Compare(rank(x), rank(y)), strings.Compare(x, y))
+	})
 	return slices.Compact(found)
 }
 
@@ -101,7 +106,10 @@ func (b *book) inheritedBy(c *model.Component) ancestry {
 func (b *book) inheritedIn(chain []*model.Component) (a ancestry) {
 	above := chain[1:]
 	if len(above) > 0 {
-		a.from = append(a.from, ancestor{b.types.Exports(above[0]), func(full string) []string { return b.rootsIn(above, full) }})
+		a.from = append(a.from, ancestor{
+			b.types.Exports(above[0]),
+			func(full string) []string { return b.rootsIn(above, full) },
+		})
 	}
 	for _, c := range above {
 		a.order = append(a.order, c.Name)
@@ -156,7 +164,8 @@ func (b *book) rootsIn(chain []*model.Component, full string) []string {
 // isFull reports whether a written name means a full name in the exports of a type (MOD-70).
 func isFull(full, owner, written string) bool {
 	if n := len(full) - len(written); n > 0 {
-		return n == len(owner)+1 && full[n-1] == '.' && full[:n-1] == owner && full[n:] == written && model.FullName(owner, written) == full
+		return n == len(owner)+1 && full[n-1] == '.' && full[:n-1] == owner &&
+			full[n:] == written && model.FullName(owner, written) == full
 	}
 	return written == full && model.FullName(owner, written) == full
 }

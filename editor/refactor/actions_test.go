@@ -86,7 +86,9 @@ func TestActionsKeepSoundApplicationsSound(t *testing.T) {
 			add(offered(t, string(p.Code), folder(p.Right), 23))
 		}
 	}
-	for _, id := range []string{"extract.facet", "move.component", "add.child", "add.import", "add.instance", "skeleton.recipe"} {
+	for _, id := range []string{
+		"extract.facet", "move.component", "add.child", "add.import", "add.instance", "skeleton.recipe",
+	} {
 		if ids[id] == 0 {
 			t.Errorf("%s is never offered", id)
 		}
@@ -117,10 +119,13 @@ App {
 
 func shop() folder {
 	return folder{
-		"descriptor/application.properties": "name = shop\nversion = 1.0\ndsl-id = roboconf-1.0\ngraph-entry-point = main.graph\ninstance-entry-point = main.instances\n",
-		"graph/main.graph":                  shopGraph,
-		"graph/types.graph":                 "facet empty {\n\texports: zone = here;\n}\n\nDB {\n\tinstaller: script;\n\tfacets: empty;\n\texports: ip;\n}\n\nBox {\n\tinstaller: target;\n\tchildren: DB;\n}\n",
-		"instances/main.instances":          "instance of VM {\n\tname: vm;\n}\n",
+		"descriptor/application.properties": "" +
+			"name = shop\nversion = 1.0\ndsl-id = roboconf-1.0\ngraph-entry-point = main.graph\ninstance-entry-point = main.instances\n",
+		"graph/main.graph": shopGraph,
+		"graph/types.graph": "" +
+			"facet empty {\n\texports: zone = here;\n}\n\nDB {\n\tinstaller: script;\n\tfacets: empty;\n" +
+			"\texports: ip;\n}\n\nBox {\n\tinstaller: target;\n\tchildren: DB;\n}\n",
+		"instances/main.instances": "instance of VM {\n\tname: vm;\n}\n",
 	}
 }
 
@@ -161,39 +166,77 @@ func TestRefactorings(t *testing.T) {
 	}{
 		{
 			"extract one entry", graph, "ip, |port| = 80, host", "Extract the facet WebFacet",
-			map[string]string{graph: "\nfacet WebFacet {\n\texports: port = 80;\n}\n\n# The front.\nWeb {\n\tinstaller: script;\n\tfacets: WebFacet;\n\texports: ip, host = \"a, b\";\n"},
+			map[string]string{
+				graph: "\nfacet WebFacet {\n\texports: port = 80;\n}\n\n# The front.\nWeb {\n\tinstaller: script;\n" +
+					"\tfacets: WebFacet;\n\texports: ip, host = \"a, b\";\n",
+			},
 			nil,
 		},
 		{
 			"extract a whole line", graph, "ex|ports: ip, port = 80, host", "Extract the facet WebFacet",
-			map[string]string{graph: "facet WebFacet {\n\texports: ip, port = 80, host = \"a, b\";\n}\n\n# The front.\nWeb {\n\tinstaller: script;\n\tfacets: WebFacet;\n\timports: App.*;\n}\n"},
+			map[string]string{
+				graph: "facet WebFacet {\n\texports: ip, port = 80, host = \"a, b\";\n}\n\n# The front.\nWeb {\n" +
+					"\tinstaller: script;\n\tfacets: WebFacet;\n\timports: App.*;\n}\n",
+			},
 			nil,
 		},
 		{
 			"extract children", graph, "\tchild|ren: Web", "Extract the facet VMFacet",
-			map[string]string{graph: "facet VMFacet {\n\tchildren: Web, App;\n}\n\n# Where all runs.\nVM {\n\tinstaller: target;\n\tfacets: VMFacet;\n\texports: ip;\n}\n"},
+			map[string]string{
+				graph: "facet VMFacet {\n\tchildren: Web, App;\n}\n\n# Where all runs.\nVM {\n\tinstaller: target;\n" +
+					"\tfacets: VMFacet;\n\texports: ip;\n}\n",
+			},
 			nil,
 		},
 		{
-			"extract what components have in common", graph, "|Web {\n\tinstaller: script;\n\texports: ip, port = 80, host = \"a, b\";\n\timports: App.*;\n}\n\nApp {\n\tinst|aller", "Extract the facet Common",
-			map[string]string{graph: "facet Common {\n\texports: ip, port = 80;\n}\n\n# The front.\nWeb {\n\tinstaller: script;\n\tfacets: Common;\n\texports: host = \"a, b\";\n\timports: App.*;\n}\n\nApp {\n\tinstaller: script;\n\tfacets: Common;\n\texports: user = me;\n}\n"},
+			"extract what components have in common", graph,
+			"|Web {\n\tinstaller: script;\n\texports: ip, port = 80, host = \"a, b\";\n\timports: App.*;\n}\n\nApp {\n" +
+				"\tinst|aller", "Extract the facet Common",
+			map[string]string{
+				graph: "facet Common {\n\texports: ip, port = 80;\n}\n\n# The front.\nWeb {\n\tinstaller: script;\n" +
+					"\tfacets: Common;\n\texports: host = \"a, b\";\n\timports: App.*;\n}\n\nApp {\n" +
+					"\tinstaller: script;\n\tfacets: Common;\n\texports: user = me;\n}\n",
+			},
 			nil,
 		},
 		{
 			"move to a file", graph, "We|b {", "Move Web to types.graph",
-			map[string]string{graph: "children: Web, App; # both\n}\n\nApp {", "graph/types.graph": "children: DB;\n}\n\n# The front.\nWeb {\n\tinstaller: script;\n\texports: ip, port = 80, host = \"a, b\";\n\timports: App.*;\n}\n"},
+			map[string]string{
+				graph: "children: Web, App; # both\n}\n\nApp {",
+				"graph/types.graph": "children: DB;\n}\n\n# The front.\nWeb {\n\tinstaller: script;\n" +
+					"\texports: ip, port = 80, host = \"a, b\";\n\timports: App.*;\n}\n",
+			},
 			map[string]string{graph: "Web {"},
 		},
 		{
 			"move to a new file", graph, "We|b {", "Move Web to the new file web.graph",
-			map[string]string{graph: "import types.graph;\nimport web.graph;\n", "graph/web.graph": "# The front.\nWeb {\n"},
+			map[string]string{
+				graph:             "import types.graph;\nimport web.graph;\n",
+				"graph/web.graph": "# The front.\nWeb {\n",
+			},
 			map[string]string{graph: "Web {"},
 		},
-		{"add a child", graph, "V|M {", "Let DB run on VM", map[string]string{graph: "children: Web, App, DB; # both"}, nil},
-		{"add an import", graph, "Ap|p {", "Import the variables of DB", map[string]string{graph: "App {\n\tinstaller: script;\n\timports: DB.*;\n\texports: ip,"}, nil},
+		{
+			"add a child",
+			graph,
+			"V|M {",
+			"Let DB run on VM",
+			map[string]string{graph: "children: Web, App, DB; # both"},
+			nil,
+		},
+		{
+			"add an import",
+			graph,
+			"Ap|p {",
+			"Import the variables of DB",
+			map[string]string{graph: "App {\n\tinstaller: script;\n\timports: DB.*;\n\texports: ip,"},
+			nil,
+		},
 		{
 			"add an instance below", "instances/main.instances", "name: |vm", "Add an instance of Web to /vm",
-			map[string]string{"instances/main.instances": "\tname: vm;\n\n\tinstance of Web {\n\t\tname: web;\n\t}\n}\n"},
+			map[string]string{
+				"instances/main.instances": "\tname: vm;\n\n\tinstance of Web {\n\t\tname: web;\n\t}\n}\n",
+			},
 			nil,
 		},
 		{
@@ -276,7 +319,8 @@ func TestInstantiate(t *testing.T) {
 		t.Fatal(err)
 	}
 	after := done(t, files, c)
-	if got, want := after["instances/main.instances"], "instance of VM {\n\tname: one;\n\tsize: change-me;\n}\n"; got != want {
+	if got, want := after["instances/main.instances"],
+		"instance of VM {\n\tname: one;\n\tsize: change-me;\n}\n"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
 	now := snapshotOf(after, load.Options{})
@@ -303,7 +347,8 @@ func FuzzActions(f *testing.F) {
 			span := source.Span{Start: from, End: min(max(from, end), len(text))}
 			for _, a := range refactor.Actions(g, file, span) {
 				after := done(t, files, a.Change)
-				unharmed(t, a.ID+" "+a.Title.String(), files, a.Change, g.Problems, snapshotOf(after, load.Options{}).Problems)
+				unharmed(t, a.ID+" "+a.Title.String(), files, a.Change,
+					g.Problems, snapshotOf(after, load.Options{}).Problems)
 			}
 		}
 	})

@@ -96,7 +96,8 @@ func addRoot(r *load.Result, component, name string) ([]source.Edit, error) {
 		if f.Tree.Kind() == syntax.GraphFile {
 			return nil, i18n.Errorf("%s is a file of the graph; instances have a file of their own", file)
 		}
-		if _, last := f.Tree.ChunkAt(len(f.Text)); last != nil && last.Item().Opens() && last.Item().Close().Len() == 0 {
+		if _, last := f.Tree.ChunkAt(len(f.Text)); last != nil &&
+			last.Item().Opens() && last.Item().Close().Len() == 0 {
 			return nil, i18n.Errorf("the last block of %s has no closing bracket; add it first", file)
 		}
 	}

@@ -33,7 +33,8 @@ func Cure(g langquery.Snapshot, code diag.Code, file string) source.Change {
 	n := newNotes()
 	m := &fixSet{edits: map[string][]source.Edit{}, files: map[string]bool{}, moved: map[string]bool{}}
 	for _, p := range g.Problems {
-		if code != "" && p.Code != code || file != "" && p.Place.File != file || cures[p.Code] == nil && len(p.Fixes) == 0 {
+		if code != "" && p.Code != code || file != "" && p.Place.File != file ||
+			cures[p.Code] == nil && len(p.Fixes) == 0 {
 			continue
 		}
 		fix, ok := certain(p, n.fixes(g, p))
@@ -56,7 +57,8 @@ func harmlessUnasked(p diag.Problem, f diag.Fix) bool {
 	if len(f.Files) > 0 || len(f.Moves) > 0 && len(f.Edits) == 0 {
 		return false
 	}
-	return !drastic[p.Code] || misspelt[p.Code] && slices.ContainsFunc(p.Fixes, func(own diag.Fix) bool { return sameChange(own, f) })
+	return !drastic[p.Code] ||
+		misspelt[p.Code] && slices.ContainsFunc(p.Fixes, func(own diag.Fix) bool { return sameChange(own, f) })
 }
 
 // readable reports whether all files that a fix changes can be read.

@@ -102,7 +102,9 @@ func (b body) propertyAt(at int) (syntax.Node, bool) {
 }
 
 // ranks is the order of properties in generated text. Unknown properties come after channels.
-var ranks = []string{"name", "count", "channels", "", "extends", "installer", "facets", "imports", "exports", "children"}
+var ranks = []string{
+	"name", "count", "channels", "", "extends", "installer", "facets", "imports", "exports", "children",
+}
 
 func rank(name string) int {
 	if i := slices.Index(ranks, name); i >= 0 {

@@ -32,7 +32,8 @@ func TestFixesThatMeetWait(t *testing.T) {
 			fix(edit(6, 7, "six")),
 			fix(edit(0, 1, ""), edit(6, 8, "meets the first")),
 			fix(edit(3, 3, ";")),
-			{Fixes: []diag.Fix{{Edits: []source.Edit{edit(8, 9, "a")}}, {Edits: []source.Edit{edit(8, 9, "b")}}}}, // a choice
+			// a choice
+			{Fixes: []diag.Fix{{Edits: []source.Edit{edit(8, 9, "a")}}, {Edits: []source.Edit{edit(8, 9, "b")}}}},
 			fix(source.Edit{Place: source.Place{File: "unread.graph"}}),
 		},
 	}
@@ -90,7 +91,8 @@ func TestCureSettles(t *testing.T) {
 func TestCureLeavesChoices(t *testing.T) {
 	files := folder{
 		"descriptor/application.properties": "name = a\nversion = 1.0\ndsl-id = roboconf-1.0\ngraph-entry-point = main.graph\n",
-		"graph/main.graph":                  "VM {\n\tinstaller: target;\n\texports: ip;\n}\nLonely {\n\tinstaller: script;\n}\nfacet orphan {\n}\n",
+		"graph/main.graph": "" +
+			"VM {\n\tinstaller: target;\n\texports: ip;\n}\nLonely {\n\tinstaller: script;\n}\nfacet orphan {\n}\n",
 	}
 	if c := refactor.Cure(snapshotOf(files, load.Options{}), "", ""); !c.Empty() {
 		t.Errorf("changes %+v", c)
@@ -110,7 +112,8 @@ func TestMissingFolders(t *testing.T) {
 	}
 	after := done(t, files, refactor.Cure(snapshotOf(files, load.Options{}), diag.ProjNoResourceDirectory, ""))
 	for _, p := range snapshotOf(after, load.Options{}).Problems {
-		if strings.HasPrefix(string(p.Code), "REC_") || p.Code == diag.ProjNoResourceDirectory || p.Code == diag.XMissingScript {
+		if strings.HasPrefix(string(p.Code), "REC_") ||
+			p.Code == diag.ProjNoResourceDirectory || p.Code == diag.XMissingScript {
 			t.Errorf("left: %s", p)
 		}
 	}
@@ -189,7 +192,9 @@ func TestConvertLegacy(t *testing.T) {
 		if was, is := meaning(before.Result.App), meaning(now.Result.App); was != is {
 			t.Errorf("it said\n%s\nit says\n%s", was, is)
 		}
-		if strict := snapshotOf(after, load.Options{Options: decl.Options{Strict: true}}); diag.Has(strict.Problems, diag.Severe) {
+		if strict := snapshotOf(after, load.Options{
+			Options: decl.Options{Strict: true},
+		}); diag.Has(strict.Problems, diag.Severe) {
 			t.Errorf("the reference refuses\n%s", changed(files, after))
 		}
 	}
@@ -199,11 +204,13 @@ func TestConvertLegacy(t *testing.T) {
 func meaning(app *model.Application) string {
 	var b strings.Builder
 	for _, c := range app.Graph.Components() {
-		fmt.Fprintln(&b, c.Name, app.Graph.Installer(c), values(app.Graph.Exports(c)), len(app.Graph.Imports(c)), len(app.Graph.Children(c)))
+		fmt.Fprintln(&b, c.Name, app.Graph.Installer(c), values(app.Graph.Exports(c)),
+			len(app.Graph.Imports(c)), len(app.Graph.Children(c)))
 	}
 	for path, i := range model.Walk(app.Instances) {
 		channels := slices.Sorted(slices.Values(i.Channels))
-		fmt.Fprintln(&b, path, i.Component, slices.Compact(channels), i.State, i.Data, values(model.EffectiveExports(app.Graph, path, i, "")))
+		fmt.Fprintln(&b, path, i.Component, slices.Compact(channels), i.State,
+			i.Data, values(model.EffectiveExports(app.Graph, path, i, "")))
 	}
 	fmt.Fprintln(&b, app.Descriptor.Name, app.Descriptor.Version, app.Descriptor.DSL)
 	return b.String()
@@ -220,16 +227,22 @@ func values(list []model.Variable) (out []string) {
 // the recipe folder.
 func TestImpossibleNamesAreCorrectedEverywhere(t *testing.T) {
 	files := over(map[string]string{
-		descriptor:                 "name = a\nversion = 1.0\ndsl-id = roboconf-1.0\ngraph-entry-point = main.graph\ninstance-entry-point = main.instances\nexports-prefix = A\nexports = Café.ip as ip\n",
-		graphFile:                  strings.ReplaceAll(hostGraph, "Web", "Café") + "\nBar {\n\textends: Café;\n\timports: Café.port (optional), Host.ip;\n}\n",
-		instancesFile:              "instance of Host {\n\tname: host;\n\tinstance of Café {\n\t\tname: Café;\n\t\tCafé.port: 81;\n\t}\n}\n",
+		descriptor: "name = a\nversion = 1.0\ndsl-id = roboconf-1.0\ngraph-entry-point = main.graph\n" +
+			"instance-entry-point = main.instances\nexports-prefix = A\nexports = Café.ip as ip\n",
+		graphFile: strings.ReplaceAll(hostGraph, "Web", "Café") +
+			"\nBar {\n\textends: Café;\n\timports: Café.port (optional), Host.ip;\n}\n",
+		instancesFile: "instance of Host {\n\tname: host;\n\tinstance of Café {\n\t\tname: Café;\n" +
+			"\t\tCafé.port: 81;\n\t}\n}\n",
 		"commands/more.commands":   "create Café as more under /host\n",
 		"graph/Café/scripts/a.txt": "Café\n",
 	})
 	after := settled(t, "", files, load.Options{}, "")
 	for name, want := range map[string]string{
-		descriptor: "exports = Cafe.ip as ip\n", "commands/more.commands": "create Cafe as more under /host\n", "graph/Cafe/scripts/a.txt": "Café\n",
-		graphFile: "extends: Cafe;\n\timports: Cafe.port (optional), Host.ip;\n}\n", instancesFile: "\t\tCafe.port: 81;\n\t}\n}\n",
+		descriptor:                 "exports = Cafe.ip as ip\n",
+		"commands/more.commands":   "create Cafe as more under /host\n",
+		"graph/Cafe/scripts/a.txt": "Café\n",
+		graphFile:                  "extends: Cafe;\n\timports: Cafe.port (optional), Host.ip;\n}\n",
+		instancesFile:              "\t\tCafe.port: 81;\n\t}\n}\n",
 	} {
 		if !strings.HasSuffix(after[name], want) {
 			t.Errorf("%s: %q does not end with %q", name, after[name], want)
@@ -240,19 +253,22 @@ func TestImpossibleNamesAreCorrectedEverywhere(t *testing.T) {
 	}
 }
 
-// A variable with an impossible name is renamed where it is exported, imported and set, an instance also in commands. No
-// import is removed.
+// A variable with an impossible name is renamed where it is exported, imported and set, an instance also in commands.
+// No import is removed.
 func TestImpossibleVariablesAndInstancesAreCorrectedEverywhere(t *testing.T) {
 	files := over(map[string]string{
-		graphFile: strings.Replace(hostGraph, "exports: ip, port = 80;", "exports: ip, débit = 80, Web.n°port = 1;", 1) +
+		graphFile: strings.Replace(hostGraph, "exports: ip, port = 80;",
+			"exports: ip, débit = 80, Web.n°port = 1;", 1) +
 			"\nBar {\n\textends: Web;\n\timports: Web.débit (optional), Web.n°port (optional);\n}\n",
-		instancesFile:            "instance of Host {\n\tname: été;\n\tinstance of Web {\n\t\tname: web;\n\t\tdébit: 81;\n\t\tWeb.n°port: 2;\n\t}\n}\n",
+		instancesFile: "instance of Host {\n\tname: été;\n\tinstance of Web {\n\t\tname: web;\n" +
+			"\t\tdébit: 81;\n\t\tWeb.n°port: 2;\n\t}\n}\n",
 		"commands/more.commands": "Stop all /été/web\n",
 	})
 	after := settled(t, "", files, load.Options{}, "")
 	for name, want := range map[string]string{
-		graphFile:                "\timports: Web.debit (optional), Web.n_port (optional);\n}\n",
-		instancesFile:            "instance of Host {\n\tname: ete;\n\tinstance of Web {\n\t\tname: web;\n\t\tdebit: 81;\n\t\tWeb.n_port: 2;\n\t}\n}\n",
+		graphFile: "\timports: Web.debit (optional), Web.n_port (optional);\n}\n",
+		instancesFile: "instance of Host {\n\tname: ete;\n\tinstance of Web {\n\t\tname: web;\n" +
+			"\t\tdebit: 81;\n\t\tWeb.n_port: 2;\n\t}\n}\n",
 		"commands/more.commands": "Stop all /ete/web\n",
 	} {
 		if !strings.HasSuffix(after[name], want) {
@@ -287,7 +303,9 @@ func TestHabitsOfOtherLanguagesAreCured(t *testing.T) {
 		{"children: Db Cache;", "children: Db, Cache;"},
 	} {
 		others := "\nDb {\n\tinstaller: script;\n}\n\nCache {\n\tinstaller: script;\n}\n"
-		files := over(map[string]string{graphFile: strings.Replace(hostGraph, "exports: ip, port = 80;", c[0], 1) + others})
+		files := over(map[string]string{
+			graphFile: strings.Replace(hostGraph, "exports: ip, port = 80;", c[0], 1) + others,
+		})
 		after := settled(t, c[0], files, load.Options{}, "")
 		if !strings.Contains(after[graphFile], "\t"+c[1]+"\n}") {
 			t.Errorf("%q becomes\n%s", c[0], after[graphFile])

@@ -102,7 +102,8 @@ func (b *block) canBeCalled(r *load.Result, path, name string) error {
 	for other, i := range model.Walk(r.App.Instances) {
 		same := i.File == b.instance.File && i.Base == b.instance.Base && i.Header == b.instance.Header
 		if model.Parent(other) == model.Parent(path) && !same && declaredName(r, i) == name {
-			return i18n.Errorf("the block would have to be called %s, as the one of %s is; rename that one first", name, other)
+			return i18n.Errorf("the block would have to be called %s, as the one of %s is; rename that one first",
+				name, other)
 		}
 	}
 	return nil

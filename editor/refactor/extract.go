@@ -28,7 +28,9 @@ func (p place) extract() []Action {
 	if len(e.exports) == 0 && len(e.children) == 0 {
 		return nil
 	}
-	name := model.FreeName(e.wish(), func(name string) bool { return p.graph.Component(name) != nil || p.graph.Facet(name) != nil })
+	name := model.FreeName(e.wish(), func(name string) bool {
+		return p.graph.Component(name) != nil || p.graph.Facet(name) != nil
+	})
 	title := diag.Say("Extract the facet %s", name)
 	return []Action{{ID: "extract.facet", Kind: Extract, Title: title, Change: source.Change{Edits: e.edits(name)}}}
 }
@@ -74,7 +76,8 @@ func (e *extraction) selected() (list []*model.Component) {
 		at = base + len(chunk.Text())
 		item := body{file: e.file, text: f.Text, base: base, node: chunk.Item()}
 		s := item.span()
-		if item.node.Kind() != syntax.Component || s.Start > e.in.End || s.End <= e.in.Start && s.Len() > 0 && e.in.Len() > 0 {
+		if item.node.Kind() != syntax.Component || s.Start > e.in.End ||
+			s.End <= e.in.Start && s.Len() > 0 && e.in.Len() > 0 {
 			continue
 		}
 		if t := e.graph.Component(item.word(item.node.Name())); t != nil && t.File == e.file && t.Base == base {

@@ -68,7 +68,8 @@ func Unwritable(file string) string {
 	name := []rune(stem(file))
 	for i, c := range name {
 		atEnd := i == 0 || i == len(name)-1
-		if !unicode.IsPrint(c) || strings.ContainsRune(`#;"`, c) || atEnd && unicode.In(c, unicode.Zs, unicode.Quotation_Mark) {
+		if !unicode.IsPrint(c) || strings.ContainsRune(`#;"`, c) ||
+			atEnd && unicode.In(c, unicode.Zs, unicode.Quotation_Mark) {
 			return string(c)
 		}
 	}
@@ -106,7 +107,8 @@ func NewFile(r *load.Result, name string) source.File {
 		instance = "machine"
 	}
 	f.Text = strings.NewReplacer(
-		"{name}", stem(name), "{instance}", instance, "{command}", cmp.Or(first, "my-command"), "{machine}", firstMachine(r),
+		"{name}", stem(name), "{instance}", instance, "{command}",
+		cmp.Or(first, "my-command"), "{machine}", firstMachine(r),
 		"{import}", strings.TrimPrefix(strings.TrimPrefix(inner, "graph/"), "instances/"),
 	).Replace(f.Text)
 	return f

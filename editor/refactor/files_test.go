@@ -17,7 +17,10 @@ func TestANewFileHasNoSevereFinding(t *testing.T) {
 		"no instance":  {"instances/main.instances": "# none\n"},
 		"a command":    {"commands/halt.commands": "stop all /h\n"},
 		"a stray file": {"docs/old.commands": "stop all /h\n"},
-		"parameters":   {"commands/a.commands": "stop all /$(host)\n", "commands/b.commands": "execute a with host=h\n"},
+		"parameters": {
+			"commands/a.commands": "stop all /$(host)\n",
+			"commands/b.commands": "execute a with host=h\n",
+		},
 	} {
 		for _, file := range []string{
 			"graph/new.graph", "instances/new.instances", "commands/new.commands", "rules.autonomic/new.drl",
@@ -46,7 +49,8 @@ func TestEveryAcceptedNameGivesAValidExample(t *testing.T) {
 	}
 	for i, name := range append(usual, odd...) {
 		for _, kinds := range []string{
-			"graph/*.graph", "instances/*.instances", "rules.autonomic/*.drl", "probes/*.measures", "scheduler/*.properties",
+			"graph/*.graph", "instances/*.instances", "rules.autonomic/*.drl",
+			"probes/*.measures", "scheduler/*.properties",
 			"graph/Host/scripts/*.sh", "commands/*.commands rules.autonomic/r.drl scheduler/j.properties",
 			".roboconf/targets/*.properties .roboconf/environments/*.properties",
 		} {
@@ -74,7 +78,9 @@ func TestEnvironmentsFollowARenamedTarget(t *testing.T) {
 	const a, b = ".roboconf/environments/old.properties", ".roboconf/environments/b.properties"
 	files := messy("Host {\n\tinstaller: target;\n}\n", "instance of Host {\n\tname: h;\n}\n")
 	maps.Copy(files, folder{
-		from: "handler = embedded\n", a: "# old\ntarget = old\n", b: "target = older\ntarget./h=old\nexport./h.x = old\n",
+		from: "handler = embedded\n",
+		a:    "# old\ntarget = old\n",
+		b:    "target = older\ntarget./h=old\nexport./h.x = old\n",
 	})
 	c, named := refactor.RenameFile(snapshotOf(files, load.Options{}), source.Move{From: from, To: to})
 	now := done(t, files, c)

@@ -201,7 +201,8 @@ func takenAlias(c *cure) {
 
 // descriptorKeys are the valid keys.
 var descriptorKeys = []string{
-	load.KeyName, load.KeyVersion, load.KeyDescription, load.KeyDSL, load.KeyTags, load.KeyGraphEntry, load.KeyInstanceEntry,
+	load.KeyName, load.KeyVersion, load.KeyDescription, load.KeyDSL,
+	load.KeyTags, load.KeyGraphEntry, load.KeyInstanceEntry,
 	load.KeyExportsPrefix, load.KeyExports,
 }
 

@@ -168,7 +168,11 @@ func instanceInType(c *cure) {
 	if entry != "" {
 		text := unindented(b.span().Of(b.text), indentOf(b.text, b.span().Start))
 		if files, edits, ok := c.appendTo(inProject(c.Result, "instances", entry), text); ok {
-			c.fixes = append(c.fixes, diag.Fix{Title: diag.Say("Move it to %s", entry), Edits: append(edits, cut), Files: files})
+			c.fixes = append(c.fixes, diag.Fix{
+				Title: diag.Say("Move it to %s", entry),
+				Edits: append(edits, cut),
+				Files: files,
+			})
 		}
 	}
 	c.offer(diag.Say("Remove the instance"), cut)
@@ -176,7 +180,8 @@ func instanceInType(c *cure) {
 
 // states are the valid states of a saved instance.
 var states = []string{
-	"not_deployed", "deploying", "deployed_stopped", "unresolved", "waiting_for_ancestor", "starting", "deployed_started", "stopping",
+	"not_deployed", "deploying", "deployed_stopped", "unresolved",
+	"waiting_for_ancestor", "starting", "deployed_started", "stopping",
 	"undeploying", "problem",
 }
 
@@ -308,7 +313,8 @@ func ownValue(c *cure) {
 	var values []string
 	for _, v := range c.graph.Exports(t) {
 		prefix, name := model.SplitName(v.Name)
-		if name == local && prefix != t.Name && v.Value.Set && !slices.Contains(values, v.Value.Text) && len(values) < atMost {
+		if name == local && prefix != t.Name && v.Value.Set &&
+			!slices.Contains(values, v.Value.Text) && len(values) < atMost {
 			values = append(values, v.Value.Text)
 		}
 	}

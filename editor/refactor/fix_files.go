@@ -52,7 +52,9 @@ func unreachableFile(c *cure) {
 		c.offer(diag.Say("Replace %s by %s", location, name), edits...)
 	}
 	if strings.HasPrefix(missing, root+"/") && !strings.Contains(location, "://") {
-		c.offerFiles(diag.Say("Create %s", missing), []source.File{{Name: missing, Text: "# " + path.Base(missing) + "\n"}})
+		c.offerFiles(diag.Say("Create %s", missing), []source.File{
+			{Name: missing, Text: "# " + path.Base(missing) + "\n"},
+		})
 	}
 	c.offer(diag.Say("Remove the import"), lines...)
 }
@@ -101,7 +103,10 @@ func missingEntry(key, dir, ext string) func(*cure) {
 // firstFile returns a first graph with a machine, or a first instances file with an instance of each root.
 func (c *cure) firstFile(name, ext string) source.File {
 	if ext == ".graph" {
-		return source.File{Name: name, Text: "# A machine.\nVM {\n\tinstaller: " + model.MachineInstaller + ";\n\texports: ip;\n}\n"}
+		return source.File{
+			Name: name,
+			Text: "# A machine.\nVM {\n\tinstaller: " + model.MachineInstaller + ";\n\texports: ip;\n}\n",
+		}
 	}
 	text := "# What runs at first.\n"
 	for _, root := range firstOf(c.graph.Roots(), 1) {
@@ -234,7 +239,8 @@ func commandComponent(c *cure) {
 	name := c.word(c.p.Place)
 	c.replaceBy(c.p.Place, c.like(name, componentNames(c.graph.Components())))
 	if o, ok := c.lastComponent(); ok && declarable(name) {
-		c.insertAfter(diag.Say("Declare the component %s", name), o, name+" {", "installer: "+model.MachineInstaller+";")
+		c.insertAfter(diag.Say("Declare the component %s", name),
+			o, name+" {", "installer: "+model.MachineInstaller+";")
 	}
 }
 

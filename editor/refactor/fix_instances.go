@@ -150,7 +150,8 @@ func (c *cure) moveBelow(b body, t *model.Component) {
 			return true
 		}
 		n++
-		c.offer(diag.Say("Move it to %s", pathOf(branch)), into.insideText(b), b.edit((&block{body: b}).withSurroundings(), ""))
+		c.offer(diag.Say("Move it to %s", pathOf(branch)), into.insideText(b),
+			b.edit((&block{body: b}).withSurroundings(), ""))
 		return n < atMost
 	})
 }
@@ -246,7 +247,10 @@ func unsatisfied(c *cure) {
 
 // optionalEdit makes the import at a place optional.
 func optionalEdit(at source.Place) source.Edit {
-	return source.Edit{Place: source.Place{File: at.File, Span: source.Span{Start: at.Span.End, End: at.Span.End}}, With: " (optional)"}
+	return source.Edit{
+		Place: source.Place{File: at.File, Span: source.Span{Start: at.Span.End, End: at.Span.End}},
+		With:  " (optional)",
+	}
 }
 
 func firstOf[T any](list []T, n int) []T { return list[:min(n, len(list))] }

@@ -103,7 +103,8 @@ func sharedPort(c *cure) {
 	for _, v := range t.Exports {
 		if entry, _, ok := c.exportAt(t.Place(v.Span)); ok && model.FullName(t.Name, v.Name) == full {
 			at := source.Place{File: t.File, Span: entry}
-			c.offer(diag.Say("Use a random port"), append(edits, source.Edit{Place: at, With: "random[port] " + v.Name})...)
+			c.offer(diag.Say("Use a random port"),
+				append(edits, source.Edit{Place: at, With: "random[port] " + v.Name})...)
 		}
 	}
 }

@@ -57,7 +57,10 @@ func (c *cure) renameVariable(old string) bool {
 		case property != "exports" && property != "imports":
 		case local == old:
 			exported = exported || property == "exports"
-			edits = append(edits, l.edit(source.Span{Start: s.Start + len(name) - len(old), End: s.Start + len(name)}, to))
+			edits = append(edits, l.edit(source.Span{
+				Start: s.Start + len(name) - len(old),
+				End:   s.Start + len(name),
+			}, to))
 		case local == to:
 			taken = true
 		}
@@ -78,7 +81,10 @@ func (c *cure) settings(old, to string) (edits []source.Edit) {
 		if b.node.Kind() != syntax.Instance {
 			return
 		}
-		for _, line := range b.properties(b.node, true, func(name string) bool { return name == old || strings.HasSuffix(name, "."+old) }) {
+		for _, line := range b.properties(b.node, true, func(name string) bool {
+			return name == old ||
+				strings.HasSuffix(name, "."+old)
+		}) {
 			start := line.Start + strings.Index(line.Of(b.text), old)
 			edits = append(edits, b.edit(source.Span{Start: start, End: start + len(old)}, to))
 		}
@@ -121,7 +127,10 @@ func (c *cure) entries(text string, do func(property string, l list, entry sourc
 func (c *cure) unreadMentions(old string) (found []source.Place) {
 	c.entries(old, func(_ string, l list, s source.Span) {
 		if entry := s.Of(l.body.text); entry == old || strings.HasPrefix(entry, old+".") {
-			found = append(found, source.Place{File: l.file, Span: source.Span{Start: s.Start, End: s.Start + len(old)}})
+			found = append(found, source.Place{
+				File: l.file,
+				Span: source.Span{Start: s.Start, End: s.Start + len(old)},
+			})
 		}
 	})
 	return found

@@ -34,7 +34,8 @@ func badName(c *cure) {
 	if c.renameType(word) {
 		return
 	}
-	if names := strings.Fields(word); len(names) > 1 && !slices.ContainsFunc(names, func(n string) bool { return !slices.Contains(c.typeNames(), n) }) {
+	if names := strings.Fields(word); len(names) > 1 &&
+		!slices.ContainsFunc(names, func(n string) bool { return !slices.Contains(c.typeNames(), n) }) {
 		c.put(diag.Say("Write %s", strings.Join(names, ", ")), c.p.Place, strings.Join(names, ", "))
 		return
 	}
@@ -67,7 +68,8 @@ func cleaned(word, others string) string {
 	var b strings.Builder
 	for _, r := range syntax.Trim(word) {
 		switch {
-		case 'a' <= r && r <= 'z', 'A' <= r && r <= 'Z', b.Len() > 0 && ('0' <= r && r <= '9' || strings.ContainsRune(others, r)):
+		case 'a' <= r && r <= 'z', 'A' <= r && r <= 'Z',
+			b.Len() > 0 && ('0' <= r && r <= '9' || strings.ContainsRune(others, r)):
 			b.WriteRune(r)
 		case b.Len() > 0 && !strings.HasSuffix(b.String(), "_"):
 			b.WriteByte('_')
@@ -93,7 +95,8 @@ var installers = []string{"script", "puppet", "file", "logger", model.MachineIns
 // name.
 func badExport(c *cure) {
 	word := c.word(c.p.Place)
-	if _, local := model.SplitName(word); c.renameVariable(local) || strings.Count(word, `"`)%2 == 1 { // one quote: it is a part of a value
+	// one quote: it is a part of a value
+	if _, local := model.SplitName(word); c.renameVariable(local) || strings.Count(word, `"`)%2 == 1 {
 		return
 	}
 	parts := strings.FieldsFunc(word, func(r rune) bool { return r <= ' ' || r == ':' })
@@ -161,7 +164,9 @@ func (c *cure) ownerAt() string {
 
 // has reports whether a variable is among exports, which are sorted.
 func has(exports []model.Variable, full string) bool {
-	_, found := slices.BinarySearchFunc(exports, full, func(v model.Variable, name string) int { return strings.Compare(v.Name, name) })
+	_, found := slices.BinarySearchFunc(exports, full, func(v model.Variable, name string) int {
+		return strings.Compare(v.Name, name)
+	})
 	return found
 }
 
@@ -261,7 +266,10 @@ func invalidName(c *cure) {
 	}
 	name = c.freeInstance(name)
 	edits := []source.Edit{b.edit(b.value(p), name)}
-	if r, err := RenameName(c.Snapshot, names.Name{Kind: names.Instance, Text: c.pathAt(c.p.Place)}, name); err == nil && len(r.Edits) > 0 {
+	if r, err := RenameName(c.Snapshot, names.Name{
+		Kind: names.Instance,
+		Text: c.pathAt(c.p.Place),
+	}, name); err == nil && len(r.Edits) > 0 {
 		edits = r.Edits // also in commands
 	}
 	c.offer(diag.Say("Call it %s", name), edits...)

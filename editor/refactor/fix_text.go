@@ -55,7 +55,10 @@ func unknownLine(c *cure) {
 		return
 	}
 	c.colon(line)
-	start := source.Place{File: c.p.Place.File, Span: source.Span{Start: c.p.Place.Span.Start, End: c.p.Place.Span.Start}}
+	start := source.Place{
+		File: c.p.Place.File,
+		Span: source.Span{Start: c.p.Place.Span.Start, End: c.p.Place.Span.Start},
+	}
 	c.put(diag.Say("Make the line a comment"), start, "# ")
 	c.dropLine(diag.Say("Remove the line"), c.p.Place)
 }

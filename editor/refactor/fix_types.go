@@ -127,7 +127,8 @@ func (c *cure) declareFor(name string) {
 	above := model.Find(c.Result.App.Instances, model.Parent(c.p.On))
 	if above == nil {
 		if at, ok := c.lastComponent(); ok {
-			c.insertAfter(diag.Say("Declare the component %s", name), at, name+" {", "installer: "+model.MachineInstaller+";")
+			c.insertAfter(diag.Say("Declare the component %s", name),
+				at, name+" {", "installer: "+model.MachineInstaller+";")
 		}
 		return
 	}
@@ -319,7 +320,9 @@ func (c *cure) instantiated(t *model.Component) bool {
 
 // removeFacet removes the block of a facet and all references to it.
 func (c *cure) removeFacet(f *model.Facet) {
-	twice := slices.ContainsFunc(c.Problems, func(p diag.Problem) bool { return p.Code == diag.COAlreadyDefinedFacet && p.On == f.Name })
+	twice := slices.ContainsFunc(c.Problems, func(p diag.Problem) bool {
+		return p.Code == diag.COAlreadyDefinedFacet && p.On == f.Name
+	})
 	edits := c.withoutType(f.Origin)
 	if edits == nil || twice {
 		return // otherwise another declaration would be used

@@ -140,7 +140,10 @@ func (c *cure) export1() (random, value source.Place, ok bool) {
 			end++
 		}
 		return source.Place{File: at.File, Span: e.Random.Shift(base)},
-			source.Place{File: at.File, Span: source.Span{Start: base + e.Span.End, End: base + max(end, e.Span.End)}}, true
+			source.Place{
+				File: at.File,
+				Span: source.Span{Start: base + e.Span.End, End: base + max(end, e.Span.End)},
+			}, true
 	}
 	return random, value, false
 }

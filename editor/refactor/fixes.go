@@ -115,7 +115,8 @@ func (c *cure) nearNames() {
 }
 
 func sameChange(a, b diag.Fix) bool {
-	return slices.Equal(a.Edits, b.Edits) && slices.Equal(a.Files, b.Files) && slices.Equal(a.Moves, b.Moves) && slices.Equal(a.UTF8, b.UTF8)
+	return slices.Equal(a.Edits, b.Edits) && slices.Equal(a.Files, b.Files) &&
+		slices.Equal(a.Moves, b.Moves) && slices.Equal(a.UTF8, b.UTF8)
 }
 
 // like returns the names that a word may stand for.

@@ -28,11 +28,13 @@ type fixable struct {
 	want   string // of that file; what it has to hold when it starts with "..."
 }
 
-const hostGraph = "Host {\n\tinstaller: target;\n\texports: ip;\n\tchildren: Web;\n}\n\nWeb {\n\tinstaller: script;\n\texports: ip, port = 80;\n}\n"
+const hostGraph = "Host {\n\tinstaller: target;\n\texports: ip;\n\tchildren: Web;\n}\n\nWeb {\n\tinstaller: script;\n" +
+	"\texports: ip, port = 80;\n}\n"
 
 func over(files map[string]string) folder {
 	all := folder{
-		descriptor:    "name = a\nversion = 1.0\ndsl-id = roboconf-1.0\ngraph-entry-point = main.graph\ninstance-entry-point = main.instances\n",
+		descriptor: "name = a\nversion = 1.0\ndsl-id = roboconf-1.0\ngraph-entry-point = main.graph\n" +
+			"instance-entry-point = main.instances\n",
 		graphFile:     hostGraph,
 		instancesFile: "instance of Host {\n\tname: host;\n}\n",
 	}
@@ -54,12 +56,14 @@ func instancesWith(text string) map[string]string { return map[string]string{ins
 func TestDIA51Fixes(t *testing.T) {
 	for _, c := range []fixable{
 		{
-			"lists are merged", graphWith("children: Web;", "children: Web;\n\tchildren: Web, Db;"), diag.PMDuplicateProperty,
+			"lists are merged", graphWith("children: Web;", "children: Web;\n\tchildren: Web, Db;"),
+			diag.PMDuplicateProperty,
 			[]string{"Merge both lists"},
 			0, graphFile, "...\tchildren: Web, Db;\n}\n",
 		},
 		{
-			"one of two values is kept", graphWith("installer: script;", "installer: script;\n\tinstaller: puppet;"), diag.PMDuplicateProperty,
+			"one of two values is kept",
+			graphWith("installer: script;", "installer: script;\n\tinstaller: puppet;"), diag.PMDuplicateProperty,
 			[]string{"Keep script", "Keep puppet"},
 			1, graphFile, "...Web {\n\tinstaller: puppet;\n\texports",
 		},
@@ -71,30 +75,40 @@ func TestDIA51Fixes(t *testing.T) {
 			0, graphFile, strings.ReplaceAll(hostGraph, "Web", "Web_x"),
 		},
 		{
-			"an import of a type", graphWith("port = 80;", "port = 80;\n\timports: Host;"), diag.PMIncompleteImportedVarName,
+			"an import of a type", graphWith("port = 80;", "port = 80;\n\timports: Host;"),
+			diag.PMIncompleteImportedVarName,
 			[]string{"Import every variable"},
 			0, graphFile, "...imports: Host.*;",
 		},
 		{
-			"an import of a variable", graphWith("port = 80;", "port = 80;\n\timports: ip (optional);"), diag.PMIncompleteImportedVarName,
+			"an import of a variable", graphWith("port = 80;", "port = 80;\n\timports: ip (optional);"),
+			diag.PMIncompleteImportedVarName,
 			[]string{"Import Host.ip"},
 			0, graphFile, "...imports: Host.ip (optional);",
 		},
 		{
-			"an import of its own", graphWith("port = 80;", "port = 80;\n\timports: Web.ip;"), diag.RMComponentImportsExports,
+			"an import of its own", graphWith("port = 80;", "port = 80;\n\timports: Web.ip;"),
+			diag.RMComponentImportsExports,
 			[]string{"Mark the import optional", "Remove the import"},
 			0, graphFile, "...imports: Web.ip (optional);",
 		},
 		{
-			"a variable that nobody exports", graphWith("port = 80;", "port = 80;\n\timports: Host.memory, Host.ip;"), diag.RMUnresolvableVariable,
+			"a variable that nobody exports",
+			graphWith("port = 80;", "port = 80;\n\timports: Host.memory, Host.ip;"), diag.RMUnresolvableVariable,
 			[]string{"Export memory from Host", "Remove the import"},
 			0, graphFile, "...\texports: ip, memory = change-me;\n\tchildren",
 		},
 		{
 			"several near names",
-			map[string]string{graphFile: hostGraph + "\nWeb1 {\n\tinstaller: target;\n\tchildren: Weab;\n}\nWeb2 {\n\tinstaller: target;\n}\n"},
+			map[string]string{
+				graphFile: hostGraph +
+					"\nWeb1 {\n\tinstaller: target;\n\tchildren: Weab;\n}\nWeb2 {\n\tinstaller: target;\n}\n",
+			},
 			diag.COInexistingChild,
-			[]string{"Replace Weab by Web", "Declare the component Weab", "Declare the facet Weab", "Remove it from the children"},
+			[]string{
+				"Replace Weab by Web", "Declare the component Weab",
+				"Declare the facet Weab", "Remove it from the children",
+			},
 			2, graphFile, "...facet Weab {\n}\n",
 		},
 		{
@@ -136,7 +150,8 @@ func TestDIA51Fixes(t *testing.T) {
 			0, graphFile, hostGraph,
 		},
 		{
-			"an installer of another tool", graphWith("installer: script;", "installer: ansible;"), diag.XUnknownInstaller,
+			"an installer of another tool",
+			graphWith("installer: script;", "installer: ansible;"), diag.XUnknownInstaller,
 			[]string{"Replace ansible by script", "Replace ansible by puppet", "Replace ansible by file"},
 			0, graphFile, hostGraph,
 		},
@@ -148,8 +163,10 @@ func TestDIA51Fixes(t *testing.T) {
 		},
 		{
 			"two instances with one port",
-			map[string]string{instancesFile: "instance of Host {\n\tname: host;\n\tinstance of Web {\n\t\tname: a;\n\t}\n" +
-				"\tinstance of Web {\n\t\tname: b;\n\t}\n\tinstance of Web {\n\t\tname: c;\n\t\tport: 81;\n\t}\n}\n"},
+			map[string]string{
+				instancesFile: "instance of Host {\n\tname: host;\n\tinstance of Web {\n\t\tname: a;\n\t}\n" +
+					"\tinstance of Web {\n\t\tname: b;\n\t}\n\tinstance of Web {\n\t\tname: c;\n\t\tport: 81;\n\t}\n}\n",
+			},
 			diag.XSharedPort,
 			[]string{"Set port to 82 on this instance", "Use a random port"},
 			0, instancesFile, "...name: b;\n\t\tport: 82;\n",
@@ -174,13 +191,16 @@ func TestDIA51Fixes(t *testing.T) {
 			"instance of Host {\n\tname: host;\n\tsize: big;\n}\ninstance of Host {\n\tname: other;\n\tsize: big;\n}\n",
 		},
 		{
-			"an instance without its parent", instancesWith("instance of Web {\n\tname: web;\n}\n"), diag.RMMissingInstanceParent,
+			"an instance without its parent",
+			instancesWith("instance of Web {\n\tname: web;\n}\n"), diag.RMMissingInstanceParent,
 			[]string{"Put it on a new instance of Host"},
 			0, instancesFile,
 			"instance of Host {\n\tname: host;\n\n\tinstance of Web {\n\t\tname: web;\n\t}\n}\n",
 		},
 		{
-			"an instance beside its parent", instancesWith("instance of Host {\n\tname: host;\n}\n\n# web\ninstance of Web {\n\tname: web;\n}\n"), diag.RMMissingInstanceParent,
+			"an instance beside its parent",
+			instancesWith("instance of Host {\n\tname: host;\n}\n\n# web\ninstance of Web {\n\tname: web;\n}\n"),
+			diag.RMMissingInstanceParent,
 			[]string{"Put it on a new instance of Host", "Move it to /host"},
 			1, instancesFile,
 			"instance of Host {\n\tname: host;\n\n\tinstance of Web {\n\t\tname: web;\n\t}\n}\n",
@@ -210,11 +230,14 @@ func TestDIA51Fixes(t *testing.T) {
 			diag.ProjNoDescDir,
 			[]string{"Create descriptor/application.properties"},
 			0, descriptor,
-			"name = application\nversion = 1.0\ndsl-id = roboconf-1.0\ngraph-entry-point = main.graph\ninstance-entry-point = main.instances\n",
+			"name = application\nversion = 1.0\ndsl-id = roboconf-1.0\ngraph-entry-point = main.graph\n" +
+				"instance-entry-point = main.instances\n",
 		},
 		{
 			"a version with nothing",
-			map[string]string{descriptor: "name = a\nversion =\ndsl-id = roboconf-1.0\ngraph-entry-point = main.graph\n"},
+			map[string]string{
+				descriptor: "name = a\nversion =\ndsl-id = roboconf-1.0\ngraph-entry-point = main.graph\n",
+			},
 			diag.RMMissingApplicationVersion,
 			[]string{"Set version to 1.0"},
 			0, descriptor, "...version = 1.0\n",
@@ -225,7 +248,8 @@ func TestDIA51Fixes(t *testing.T) {
 			0, graphFile, hostGraph,
 		},
 		{
-			"an instance in a type", graphWith("port = 80;\n", "port = 80;\n\n\tinstance of Host {\n\t\tname: b;\n\t}\n"), diag.XInstanceInGraphType,
+			"an instance in a type", graphWith("port = 80;\n",
+				"port = 80;\n\n\tinstance of Host {\n\t\tname: b;\n\t}\n"), diag.XInstanceInGraphType,
 			[]string{"Move it to main.instances", "Remove the instance"},
 			0, instancesFile,
 			"instance of Host {\n\tname: host;\n}\n\ninstance of Host {\n\tname: b;\n}\n",

@@ -20,7 +20,8 @@ func (c *cure) harmless() []diag.Fix {
 		c.fixes[i].Edits = ordered(c.fixes[i].Edits)
 	}
 	return slices.DeleteFunc(c.fixes, func(f diag.Fix) bool {
-		return !possible(c.notes, c.Result, f.Change()) || harms(c.Result, f.Edits) || c.p.Category() == diag.Parsing && !c.helps(f.Edits)
+		return !possible(c.notes, c.Result, f.Change()) || harms(c.Result, f.Edits) ||
+			c.p.Category() == diag.Parsing && !c.helps(f.Edits)
 	})
 }
 
@@ -88,7 +89,8 @@ func soundText(f source.File) bool {
 
 // possibleName reports whether a name of a file is valid on all systems, and inside the folder.
 func possibleName(name string) bool {
-	return fs.ValidPath(name) && !strings.ContainsFunc(name, func(r rune) bool { return r < ' ' || strings.ContainsRune(`\:*?"<>|`, r) })
+	return fs.ValidPath(name) &&
+		!strings.ContainsFunc(name, func(r rune) bool { return r < ' ' || strings.ContainsRune(`\:*?"<>|`, r) })
 }
 
 // ordered sorts edits by file, then by place. At the same place, insertions come before deletions.

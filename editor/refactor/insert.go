@@ -214,7 +214,8 @@ func (p place) imports(t *model.Component) (list []Action) {
 			if len(list) == atMost {
 				return list
 			}
-			if (other.File == t.File) != near || known[other.Name] || !model.IsTypeName(other.Name) || p.graph.IsMachine(other) {
+			if (other.File == t.File) != near || known[other.Name] ||
+				!model.IsTypeName(other.Name) || p.graph.IsMachine(other) {
 				continue
 			}
 			locals := exportsUnder(p.graph, other.Name)
@@ -250,7 +251,10 @@ func (p place) below() (list []Action) {
 		change, err := Instantiate(p.Result, path, child.Name, c.freeInstance(child.Name))
 		if err == nil && !atLimit(p.Result.App, child.Name) && !hasOtherImage(p.Result, path, child.Name) {
 			list = append(list, Action{
-				ID: "add.instance", Kind: Insert, Title: diag.Say("Add an instance of %s to %s", child.Name, path), Change: change,
+				ID:     "add.instance",
+				Kind:   Insert,
+				Title:  diag.Say("Add an instance of %s to %s", child.Name, path),
+				Change: change,
 			})
 		}
 	}
@@ -275,5 +279,6 @@ func (p place) inInstance() bool { return p.inBlock && p.body.node.Kind() == syn
 // instancesTop reports whether the place is in a file of instances, outside of all blocks.
 func (p place) instancesTop() bool {
 	f := p.Result.Files[p.file]
-	return !p.inBlock && f != nil && f.Tree != nil && p.file == inProject(p.Result, "instances", p.Result.App.Descriptor.InstanceEntry)
+	return !p.inBlock && f != nil && f.Tree != nil &&
+		p.file == inProject(p.Result, "instances", p.Result.App.Descriptor.InstanceEntry)
 }

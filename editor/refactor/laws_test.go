@@ -192,7 +192,8 @@ func cured(t testing.TB, name string, files folder, o load.Options, most int) ma
 			}
 			after := done(t, files, f.Change())
 			now := snapshotOf(after, o).Problems
-			if count(now, key(p)) >= count(g.Problems, key(p)) && !fewerErrors(p, g.Problems, now) && !lineMended(p, files, after, g.Problems, now) {
+			if count(now, key(p)) >= count(g.Problems, key(p)) &&
+				!fewerErrors(p, g.Problems, now) && !lineMended(p, files, after, g.Problems, now) {
 				t.Errorf("%s: it is still there\n%s", what, changed(files, after))
 			}
 			if unharmed(t, what, files, f.Change(), g.Problems, now); t.Failed() && testing.Verbose() {
@@ -203,8 +204,8 @@ func cured(t testing.TB, name string, files folder, o load.Options, most int) ma
 	return fixed
 }
 
-// fewerErrors reports whether a text has fewer errors than before: what is cured may show that a later line has the same
-// mistake.
+// fewerErrors reports whether a text has fewer errors than before: what is cured may show that a later line has the
+// same mistake.
 func fewerErrors(p diag.Problem, before, after []diag.Problem) bool {
 	sum := func(list []diag.Problem) (n int) {
 		for _, p := range list {
@@ -217,8 +218,8 @@ func fewerErrors(p diag.Problem, before, after []diag.Problem) bool {
 	return p.Category() == diag.Parsing && sum(after) < sum(before)
 }
 
-// lineMended reports whether, in a text that is torn, the finding has left its line: where brackets are missing, another
-// line may have it then.
+// lineMended reports whether, in a text that is torn, the finding has left its line: where brackets are missing,
+// another line may have it then.
 func lineMended(p diag.Problem, files, after folder, before, now []diag.Problem) bool {
 	of := line(files, p)
 	here := func(in folder, list []diag.Problem) (n int) {
@@ -277,21 +278,31 @@ var expected = []diag.Code{
 	diag.POCBracketExtraCharacters, diag.PCCBracketExtraCharacters, diag.POneBlockPerLine,
 	diag.PMDuplicateProperty, diag.PMDotIsNotAllowed, diag.PMUselessInstanceCount, diag.PMIncompleteImportedVarName,
 	diag.RMComponentImportsExports, diag.RMUnresolvableVariable, diag.RMUnresolvableFacetVariable,
-	diag.COInexistingChild, diag.COInexistingComponent, diag.COInexistingFacet, diag.CmdInexistingComponent, diag.CmdInexistingCommand,
+	diag.COInexistingChild, diag.COInexistingComponent, diag.COInexistingFacet,
+	diag.CmdInexistingComponent, diag.CmdInexistingCommand,
 	diag.COUnreachableFile, diag.RMOrphanFacet, diag.RMOrphanFacetWithChildren, diag.RMRootInstallerMustBeTarget,
 	diag.RMMissingVariableValue, diag.RMAmbiguousOverriding, diag.ProjNoResourceDirectory, diag.ProjUnreachableFile,
-	diag.ProjInvalidFileLocation, diag.ProjNoDescDir, diag.ProjNoDescFile, diag.ProjNoGraphDir, diag.ProjMissingGraphEp, diag.ProjMissingInstanceEp,
-	diag.RMMissingApplicationName, diag.RMMissingApplicationVersion, diag.RMMissingApplicationDSLID, diag.RMMissingApplicationGEP,
+	diag.ProjInvalidFileLocation, diag.ProjNoDescDir, diag.ProjNoDescFile,
+	diag.ProjNoGraphDir, diag.ProjMissingGraphEp, diag.ProjMissingInstanceEp,
+	diag.RMMissingApplicationName, diag.RMMissingApplicationVersion,
+	diag.RMMissingApplicationDSLID, diag.RMMissingApplicationGEP,
 	diag.RMMissingApplicationExportPrefix, diag.RMMissingInstanceParent, diag.RMInvalidInstanceParent,
-	diag.XByteOrderMark, diag.XLegacySyntax, diag.XInstanceOfSpacing, diag.XExtraBracket, diag.XTextBeforeProperty, diag.XTrailingComma,
+	diag.XByteOrderMark, diag.XLegacySyntax, diag.XInstanceOfSpacing,
+	diag.XExtraBracket, diag.XTextBeforeProperty, diag.XTrailingComma,
 	diag.XTrailingBlanks, diag.XNameTrailingBlank, diag.XMixedLineEnds, diag.XDuplicateExport, diag.XDuplicateImport,
-	diag.XDuplicateReference, diag.XSingleInheritance, diag.XUnknownState, diag.XUnknownMetaVariable, diag.XUselessOverride,
+	diag.XDuplicateReference, diag.XSingleInheritance, diag.XUnknownState,
+	diag.XUnknownMetaVariable, diag.XUselessOverride,
 	diag.XRedundantImport, diag.XPathCase, diag.XUnknownDSL, diag.XUnknownDescriptorKey, diag.XDuplicateDescriptorKey,
-	diag.XRedundantReference, diag.XUnusedExport, diag.XUnusedImport, diag.XUnusedFacet, diag.XShadowedVariable, diag.XTargetLetterCase,
-	diag.XUnknownInstaller, diag.XImportDeadlock, diag.XMissingScript, diag.XMissingUpdateRecipe, diag.XMissingManifest, diag.XMissingTarget,
-	diag.RMCycleInComponents, diag.RMCycleInComponentsInheritance, diag.RMCycleInFacetsInheritance, diag.XDuplicateCommandName,
-	diag.RecTargetNoID, diag.RecTargetNoHandler, diag.RecTargetNoName, diag.RecTargetConflictingID, diag.RecScriptNoScriptsDir,
-	diag.RecPuppetHasNoRbcfModule, diag.RecPuppetMissingParamImportDiff, diag.RecPuppetDislikesWildcardImports, diag.PInvalidFileType,
+	diag.XRedundantReference, diag.XUnusedExport, diag.XUnusedImport,
+	diag.XUnusedFacet, diag.XShadowedVariable, diag.XTargetLetterCase,
+	diag.XUnknownInstaller, diag.XImportDeadlock, diag.XMissingScript,
+	diag.XMissingUpdateRecipe, diag.XMissingManifest, diag.XMissingTarget,
+	diag.RMCycleInComponents, diag.RMCycleInComponentsInheritance,
+	diag.RMCycleInFacetsInheritance, diag.XDuplicateCommandName,
+	diag.RecTargetNoID, diag.RecTargetNoHandler, diag.RecTargetNoName,
+	diag.RecTargetConflictingID, diag.RecScriptNoScriptsDir,
+	diag.RecPuppetHasNoRbcfModule, diag.RecPuppetMissingParamImportDiff,
+	diag.RecPuppetDislikesWildcardImports, diag.PInvalidFileType,
 	diag.XScriptLineEnds, diag.XUnknownTargetHandler, diag.XCmdMissingSlash,
 }
 
@@ -312,9 +323,10 @@ func TestFixesCureMesses(t *testing.T) {
 
 func messy(graph, instances string) folder {
 	return folder{
-		"descriptor/application.properties": "name = mess\nversion = 1.0\ndsl-id = roboconf-1.0\ngraph-entry-point = main.graph\ninstance-entry-point = main.instances\n",
-		"graph/main.graph":                  graph,
-		"instances/main.instances":          instances,
+		"descriptor/application.properties": "" +
+			"name = mess\nversion = 1.0\ndsl-id = roboconf-1.0\ngraph-entry-point = main.graph\ninstance-entry-point = main.instances\n",
+		"graph/main.graph":         graph,
+		"instances/main.instances": instances,
 	}
 }
 
@@ -323,7 +335,9 @@ func TestFixesCureTheCorpus(t *testing.T) {
 	t.Parallel()
 	corpus := testenv.Corpus(t)
 	for _, dir := range seed.Sample(projects(t, corpus), 8) {
-		t.Run(strings.TrimPrefix(dir, corpus), func(t *testing.T) { cured(t, dir, readFolder(t, dir), load.Options{}, 6) })
+		t.Run(strings.TrimPrefix(dir, corpus), func(t *testing.T) {
+			cured(t, dir, readFolder(t, dir), load.Options{}, 6)
+		})
 	}
 	for _, file := range seed.Sample(single(corpus), 8) {
 		data, err := os.ReadFile(file)
@@ -342,7 +356,8 @@ func TestFixesCureTheCorpus(t *testing.T) {
 func single(root string) (found []string) {
 	_ = filepath.WalkDir(root, func(name string, d fs.DirEntry, err error) error {
 		ext := filepath.Ext(name)
-		if err == nil && !d.IsDir() && (ext == ".graph" || ext == ".instances") && strings.Contains(filepath.ToSlash(name), "/configurations/") {
+		if err == nil && !d.IsDir() && (ext == ".graph" || ext == ".instances") &&
+			strings.Contains(filepath.ToSlash(name), "/configurations/") {
 			found = append(found, name)
 		}
 		return nil

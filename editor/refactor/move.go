@@ -41,7 +41,9 @@ func (p place) moves() (list []Action) {
 			}
 			if _, edits, ok := c.appendTo(file, text); ok {
 				list = append(list, Action{
-					ID: "move.component", Kind: MoveTo, Title: diag.Say("Move %s to %s", name, strings.TrimPrefix(file, root+"/")),
+					ID:     "move.component",
+					Kind:   MoveTo,
+					Title:  diag.Say("Move %s to %s", name, strings.TrimPrefix(file, root+"/")),
 					Change: source.Change{Edits: append(edits, cut)},
 				})
 			}
@@ -64,7 +66,8 @@ func (p place) originOf(name string) model.Origin {
 func (p place) moveToNew(root, name, text string, cut source.Edit) []Action {
 	location := strings.ToLower(name) + ".graph"
 	file := path.Join(root, location)
-	if p.notes.exists(p.Result, file) || !strings.HasPrefix(p.file, root+"/") || !slices.Contains(p.Result.Reached, p.file) {
+	if p.notes.exists(p.Result, file) || !strings.HasPrefix(p.file, root+"/") ||
+		!slices.Contains(p.Result.Reached, p.file) {
 		return nil
 	}
 	edits := p.importing(location, cut)
@@ -84,7 +87,8 @@ func (p place) importing(location string, cut source.Edit) []source.Edit {
 	}
 	switch {
 	case at >= s.Start && at < s.End: // only one of the blank lines around the block is removed
-		if line = text[s.Start:at] + line; s.Start == at && !strings.HasPrefix(strings.TrimLeft(text[at:], " \t\r"), "\n") {
+		if line = text[s.Start:at] + line; s.Start == at &&
+			!strings.HasPrefix(strings.TrimLeft(text[at:], " \t\r"), "\n") {
 			line += end
 		}
 		cut.With = line

@@ -18,17 +18,27 @@ func TestWhereTheImportOfAMovedTypeStands(t *testing.T) {
 		head = "# Who runs where.\n"
 	)
 	for name, c := range map[string]struct{ text, want string }{
-		"the first block":             {app + "\n" + vm, "import app.graph;\n\n" + vm},
-		"the last block":              {vm + "\n" + app, "import app.graph;\n\n" + vm},
-		"its comment goes along":      {"# It serves.\n" + app + "\n# Big.\n" + vm, "import app.graph;\n\n# Big.\n" + vm},
+		"the first block": {app + "\n" + vm, "import app.graph;\n\n" + vm},
+		"the last block":  {vm + "\n" + app, "import app.graph;\n\n" + vm},
+		"its comment goes along": {
+			"# It serves.\n" + app + "\n# Big.\n" + vm, "import app.graph;\n\n# Big.\n" + vm,
+		},
 		"that of another block stays": {"# Big.\n" + vm + "\n" + app, "import app.graph;\n\n# Big.\n" + vm},
 		"a comment about the file":    {head + "\n" + app + "\n" + vm, head + "\nimport app.graph;\n\n" + vm},
 		"and another block below it":  {head + "\n" + vm + "\n" + app, head + "\nimport app.graph;\n\n" + vm},
-		"imports":                     {head + "import x.graph;\n\n" + vm + "\n" + app, head + "import x.graph;\nimport app.graph;\n\n" + vm},
-		"right below imports":         {"import x.graph;\n" + app + "\n" + vm, "import x.graph;\nimport app.graph;\n\n" + vm},
-		"the first below imports":     {"import x.graph;\n\n" + app + "\n" + vm, "import x.graph;\nimport app.graph;\n\n" + vm},
-		"imports at the end":          {app + "\n" + vm + "\nimport x.graph;", vm + "\nimport x.graph;\nimport app.graph;"},
-		"a mark":                      {"\uFEFF" + app + "\n" + vm, "\uFEFFimport app.graph;\n\n" + vm},
+		"imports": {
+			head + "import x.graph;\n\n" + vm + "\n" + app, head + "import x.graph;\nimport app.graph;\n\n" + vm,
+		},
+		"right below imports": {
+			"import x.graph;\n" + app + "\n" + vm, "import x.graph;\nimport app.graph;\n\n" + vm,
+		},
+		"the first below imports": {
+			"import x.graph;\n\n" + app + "\n" + vm, "import x.graph;\nimport app.graph;\n\n" + vm,
+		},
+		"imports at the end": {
+			app + "\n" + vm + "\nimport x.graph;", vm + "\nimport x.graph;\nimport app.graph;",
+		},
+		"a mark": {"\uFEFF" + app + "\n" + vm, "\uFEFFimport app.graph;\n\n" + vm},
 		"other line ends": {
 			strings.ReplaceAll(vm+"\n"+app, "\n", "\r\n"), strings.ReplaceAll("import app.graph;\n\n"+vm, "\n", "\r\n"),
 		},

@@ -62,7 +62,8 @@ func isPrivate(name string) bool {
 // free returns the reason why a new instance below a parent cannot have a name; nil if it can.
 func free(r *load.Result, parent, name string) error {
 	if !model.IsFlexID(name) {
-		return i18n.Errorf("%q is not a valid name: it starts with a letter or _, then has letters, digits, spaces, _, - or dots", name)
+		return i18n.Errorf("%q is not a valid name: it starts with a letter or _, then has letters, digits, spaces, _, - or dots",
+			name)
 	}
 	siblings := r.App.Instances
 	if over := model.Find(r.App.Instances, parent); over != nil {
@@ -73,7 +74,8 @@ func free(r *load.Result, parent, name string) error {
 		case i.Name == name:
 			return i18n.Errorf("the instance %s already exists; give another name", path)
 		case declaredName(r, i) == name:
-			return i18n.Errorf("the block of %s has the name %s already, its count adds the index; give another name", path, name)
+			return i18n.Errorf("the block of %s has the name %s already, its count adds the index; give another name",
+				path, name)
 		}
 	}
 	return nil

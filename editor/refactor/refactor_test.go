@@ -18,14 +18,17 @@ import (
 
 const (
 	entry = "instances/main.instances"
-	graph = "vm {\n\tinstaller: target;\n\tchildren: web, app;\n}\nweb {\n\tinstaller: script;\n\tchildren: app;\n\texports: port = 80;\n}\napp {\n\tinstaller: script;\n}\n"
+	graph = "vm {\n\tinstaller: target;\n\tchildren: web, app;\n}\nweb {\n\tinstaller: script;\n\tchildren: app;\n" +
+		"\texports: port = 80;\n}\napp {\n\tinstaller: script;\n}\n"
 )
 
 // project is an application with the given text of instances; without any, the file does not exist.
 func project(instances string) fstest.MapFS {
 	fsys := fstest.MapFS{
-		"descriptor/application.properties": {Data: []byte("name = shop\ngraph-entry-point = main.graph\ninstance-entry-point = main.instances\n")},
-		"graph/main.graph":                  {Data: []byte(graph)},
+		"descriptor/application.properties": {
+			Data: []byte("name = shop\ngraph-entry-point = main.graph\ninstance-entry-point = main.instances\n"),
+		},
+		"graph/main.graph": {Data: []byte(graph)},
 	}
 	if instances != "" {
 		fsys[entry] = &fstest.MapFile{Data: []byte(instances)}
@@ -105,7 +108,8 @@ func adds(parent, component, name string) func(*load.Result) ([]source.Edit, err
 
 const (
 	one     = "instance of vm {\n\tname: a;\n}\n"
-	counted = "# two alike\ninstance of vm {\n\tname: app;\n\tcount: 2; # for now\n\n\tinstance of web {\n\t\tname: w;\n\t\tport: 81;\n\t}\n}\n"
+	counted = "# two alike\ninstance of vm {\n\tname: app;\n\tcount: 2; # for now\n\n\tinstance of web {\n" +
+		"\t\tname: w;\n\t\tport: 81;\n\t}\n}\n"
 )
 
 func TestCopy(t *testing.T) {
@@ -113,34 +117,80 @@ func TestCopy(t *testing.T) {
 		{"a root", one, copies("/a", "b"), one + "\ninstance of vm {\n\tname: b;\n}\n", "/b", ""},
 		{
 			"MOD-100 the count stays with the model", counted, copies("/app1", "app3"),
-			counted + "\ninstance of vm {\n\tname: app3;\n\n\tinstance of web {\n\t\tname: w;\n\t\tport: 81;\n\t}\n}\n", "/app3 /app3/w", "",
+			counted + "\ninstance of vm {\n\tname: app3;\n\n\tinstance of web {\n\t\tname: w;\n\t\tport: 81;\n\t}\n}\n",
+			"/app3 /app3/w", "",
 		},
 		{
-			"the copy of an inner count has it", "instance of vm {\n\tname: a;\n\tinstance of web {\n\t\tname: w;\n\t\tcount: 2;\n\t}\n}\n", copies("/a", "b"),
+			"the copy of an inner count has it",
+			"instance of vm {\n\tname: a;\n\tinstance of web {\n\t\tname: w;\n\t\tcount: 2;\n\t}\n}\n",
+			copies("/a", "b"),
 			"instance of vm {\n\tname: a;\n\tinstance of web {\n\t\tname: w;\n\t\tcount: 2;\n\t}\n}\n" +
-				"\ninstance of vm {\n\tname: b;\n\tinstance of web {\n\t\tname: w;\n\t\tcount: 2;\n\t}\n}\n", "/b /b/w1 /b/w2", "",
+				"\ninstance of vm {\n\tname: b;\n\tinstance of web {\n\t\tname: w;\n\t\tcount: 2;\n\t}\n}\n",
+			"/b /b/w1 /b/w2", "",
 		},
 		{
 			"MOD-101 data and states are not copied",
-			"instance of vm {\n\tname: a;\n\tinstance-state: starting;\n\tdata.x: 1;\n\tchannels: c;\n\tinstance of web {\n\t\tname: w;\n\t\tDATA.y: 2;\n\t\tinstance-data: a = b;\n\t\tport: 1;\n\t}\n}\n", copies("/a", "b"),
-			"instance of vm {\n\tname: a;\n\tinstance-state: starting;\n\tdata.x: 1;\n\tchannels: c;\n\tinstance of web {\n\t\tname: w;\n\t\tDATA.y: 2;\n\t\tinstance-data: a = b;\n\t\tport: 1;\n\t}\n}\n" +
-				"\ninstance of vm {\n\tname: b;\n\tchannels: c;\n\tinstance of web {\n\t\tname: w;\n\t\tport: 1;\n\t}\n}\n", "/b /b/w", "",
+			"instance of vm {\n\tname: a;\n\tinstance-state: starting;\n\tdata.x: 1;\n\tchannels: c;\n" +
+				"\tinstance of web {\n\t\tname: w;\n\t\tDATA.y: 2;\n\t\tinstance-data: a = b;\n\t\tport: 1;\n\t}\n}\n",
+			copies("/a", "b"),
+			"instance of vm {\n\tname: a;\n\tinstance-state: starting;\n\tdata.x: 1;\n\tchannels: c;\n" +
+				"\tinstance of web {\n\t\tname: w;\n\t\tDATA.y: 2;\n\t\tinstance-data: a = b;\n\t\tport: 1;\n\t}\n}\n" +
+				"\ninstance of vm {\n\tname: b;\n\tchannels: c;\n\tinstance of web {\n\t\tname: w;\n\t\tport: 1;\n\t}\n}\n",
+			"/b /b/w", "",
 		},
 		{
-			"nested, with its indentation", "instance of vm {\n  name: a;\n\n  instance of web {\n    name: w; # here\n  } # done\n}\n" + one[:0], copies("/a/w", "x"),
-			"instance of vm {\n  name: a;\n\n  instance of web {\n    name: w; # here\n  } # done\n\n  instance of web {\n    name: x; # here\n  } # done\n}\n", "/a/x", "",
+			"nested, with its indentation",
+			"instance of vm {\n  name: a;\n\n  instance of web {\n    name: w; # here\n  } # done\n}\n" + one[:0],
+			copies("/a/w", "x"),
+			"instance of vm {\n  name: a;\n\n  instance of web {\n    name: w; # here\n  } # done\n\n" +
+				"  instance of web {\n    name: x; # here\n  } # done\n}\n", "/a/x", "",
 		},
-		{"line ends of its own", "instance of vm {\r\n\tname: a;\r\n}\r\n", copies("/a", "b"), "instance of vm {\r\n\tname: a;\r\n}\r\n\r\ninstance of vm {\r\n\tname: b;\r\n}\r\n", "/b", ""},
-		{"no line end", "instance of vm {\n\tname: a;\n}", copies("/a", "b"), "instance of vm {\n\tname: a;\n}\n\ninstance of vm {\n\tname: b;\n}", "/b", ""},
-		{"between others", one + "\n# next\ninstance of vm {\n\tname: z;\n}\n", copies("/a", "b"), one + "\ninstance of vm {\n\tname: b;\n}\n\n# next\ninstance of vm {\n\tname: z;\n}\n", "/b", ""},
-		{"a byte-order mark", "\uFEFF" + one, copies("/a", "b"), "\uFEFF" + one + "\ninstance of vm {\n\tname: b;\n}\n", "/b", ""},
+		{
+			"line ends of its own",
+			"instance of vm {\r\n\tname: a;\r\n}\r\n",
+			copies("/a", "b"),
+			"instance of vm {\r\n\tname: a;\r\n}\r\n\r\ninstance of vm {\r\n\tname: b;\r\n}\r\n",
+			"/b",
+			"",
+		},
+		{
+			"no line end",
+			"instance of vm {\n\tname: a;\n}",
+			copies("/a", "b"),
+			"instance of vm {\n\tname: a;\n}\n\ninstance of vm {\n\tname: b;\n}",
+			"/b",
+			"",
+		},
+		{
+			"between others",
+			one + "\n# next\ninstance of vm {\n\tname: z;\n}\n",
+			copies("/a", "b"),
+			one + "\ninstance of vm {\n\tname: b;\n}\n\n# next\ninstance of vm {\n\tname: z;\n}\n",
+			"/b",
+			"",
+		},
+		{
+			"a byte-order mark",
+			"\uFEFF" + one,
+			copies("/a", "b"),
+			"\uFEFF" + one + "\ninstance of vm {\n\tname: b;\n}\n",
+			"/b",
+			"",
+		},
 
 		{"unknown", one, copies("/x", "b"), "refuses copy /x: there is no instance /x", "", ""},
 		{"taken", one, copies("/a", "a"), "refuses the instance /a already exists", "", ""},
 		{"taken by a copy", counted, copies("/app1", "app2"), "refuses the instance /app2 already exists", "", ""},
 		{"MOD-93 taken in the text", counted, copies("/app1", "app"), "refuses has the name app already", "", ""},
 		{"DSL-12 no name", one, copies("/a", "1/b"), "refuses \"1/b\" is not a valid name", "", ""},
-		{"never closed", "instance of vm {\n\tname: a;\n", copies("/a", "b"), "refuses no closing bracket (" + entry + ":1)", "", ""},
+		{
+			"never closed",
+			"instance of vm {\n\tname: a;\n",
+			copies("/a", "b"),
+			"refuses no closing bracket (" + entry + ":1)",
+			"",
+			"",
+		},
 	})
 }
 
@@ -150,21 +200,86 @@ func TestDelete(t *testing.T) {
 	run(t, []change{
 		{"the last, with its comment", two, deletes("/b"), one, "", "/b"},
 		{"the first, with the blank line after it", two, deletes("/a"), two[len(one)+1:], "", "/a"},
-		{"one between", two + "\ninstance of vm {\n\tname: c;\n}\n", deletes("/b"), one + "\ninstance of vm {\n\tname: c;\n}\n", "", "/b"},
+		{
+			"one between",
+			two + "\ninstance of vm {\n\tname: c;\n}\n",
+			deletes("/b"),
+			one + "\ninstance of vm {\n\tname: c;\n}\n",
+			"",
+			"/b",
+		},
 		{"a comment that does not touch stays", "# all\n\n" + one, deletes("/a"), "# all\n", "", "/a"},
-		{"with what is below", "instance of vm {\n\tname: a;\n\n\tinstance of web {\n\t\tname: w;\n\t}\n}\n\n" + strings.ReplaceAll(one, "a;", "b;"), deletes("/a"), strings.ReplaceAll(one, "a;", "b;"), "", "/a /a/w"},
-		{"nested", "instance of vm {\n\tname: a;\n\n\t# web\n\tinstance of web {\n\t\tname: w;\n\t}\n\n\tinstance of app {\n\t\tname: x;\n\t}\n}\n", deletes("/a/w"), "instance of vm {\n\tname: a;\n\n\tinstance of app {\n\t\tname: x;\n\t}\n}\n", "", "/a/w"},
-		{"line ends of its own", "instance of vm {\r\n\tname: a;\r\n}\r\n\r\n# c\r\ninstance of vm {\r\n\tname: b;\r\n}\r\n", deletes("/b"), "instance of vm {\r\n\tname: a;\r\n}\r\n", "", "/b"},
-		{"no line end", "instance of vm {\r\n\tname: a;\r\n}\r\n\r\ninstance of vm {\r\n\tname: b;\r\n}", deletes("/b"), "instance of vm {\r\n\tname: a;\r\n}", "", "/b"},
+		{
+			"with what is below",
+			"instance of vm {\n\tname: a;\n\n\tinstance of web {\n\t\tname: w;\n\t}\n}\n\n" +
+				strings.ReplaceAll(one, "a;", "b;"),
+			deletes("/a"),
+			strings.ReplaceAll(one, "a;", "b;"),
+			"",
+			"/a /a/w",
+		},
+		{
+			"nested",
+			"instance of vm {\n\tname: a;\n\n\t# web\n\tinstance of web {\n\t\tname: w;\n\t}\n\n\tinstance of app {\n" +
+				"\t\tname: x;\n\t}\n}\n",
+			deletes("/a/w"),
+			"instance of vm {\n\tname: a;\n\n\tinstance of app {\n\t\tname: x;\n\t}\n}\n",
+			"",
+			"/a/w",
+		},
+		{
+			"line ends of its own",
+			"instance of vm {\r\n\tname: a;\r\n}\r\n\r\n# c\r\ninstance of vm {\r\n\tname: b;\r\n}\r\n",
+			deletes("/b"),
+			"instance of vm {\r\n\tname: a;\r\n}\r\n",
+			"",
+			"/b",
+		},
+		{
+			"no line end",
+			"instance of vm {\r\n\tname: a;\r\n}\r\n\r\ninstance of vm {\r\n\tname: b;\r\n}",
+			deletes("/b"),
+			"instance of vm {\r\n\tname: a;\r\n}",
+			"",
+			"/b",
+		},
 		{"the only one", one, deletes("/a"), "", "", "/a"},
-		{"MOD-100 the last copy", strings.ReplaceAll(counted, "2;", "3;"), deletes("/app3"), counted, "", "/app3 /app3/w"},
-		{"MOD-100 one is left: it keeps its name", counted, deletes("/app2"), strings.Replace(strings.Replace(counted, "\tcount: 2; # for now\n", "", 1), "app;", "app1;", 1), "", "/app2 /app2/w"},
-		{"MOD-100 an index keeps its zero", ten, deletes("/a10"), strings.NewReplacer("a;", "a0;", "10", "9").Replace(ten), "", "/a10"},
+		{
+			"MOD-100 the last copy",
+			strings.ReplaceAll(counted, "2;", "3;"),
+			deletes("/app3"),
+			counted,
+			"",
+			"/app3 /app3/w",
+		},
+		{
+			"MOD-100 one is left: it keeps its name",
+			counted,
+			deletes("/app2"),
+			strings.Replace(strings.Replace(counted, "\tcount: 2; # for now\n", "", 1), "app;", "app1;", 1),
+			"",
+			"/app2 /app2/w",
+		},
+		{
+			"MOD-100 an index keeps its zero",
+			ten,
+			deletes("/a10"),
+			strings.NewReplacer("a;", "a0;", "10", "9").Replace(ten),
+			"",
+			"/a10",
+		},
 
 		{"unknown", one, deletes("/x"), "refuses delete /x: there is no instance /x", "", ""},
 		{"MOD-100 not the last copy", counted, deletes("/app1"), "refuses delete /app2", "", ""},
 		{"below copies", counted, deletes("/app2/w"), "refuses declared once for the 2 copies", "", ""},
-		{"MOD-93 the name that would stay is another's", counted + "instance of vm {\n\tname: app1;\n\tcount: 3;\n}\n", deletes("/app2"), "refuses would have to be called app1", "", ""},
+		{
+			"MOD-93 the name that would stay is another's",
+			counted + "instance of vm {\n\tname: app1;\n\tcount: 3;\n}\n",
+			deletes("/app2"),
+			"refuses would have to be called app1",
+			"",
+			"",
+		},
 	})
 }
 
@@ -175,13 +290,48 @@ func TestAdd(t *testing.T) {
 		{"a root", one, adds("/", "vm", "b"), one + "\n" + b, "/b", ""},
 		{"after a comment", "# all\n", adds("", "vm", "b"), "# all\n\n" + b, "/b", ""},
 		{"after a blank line", one + "\n", adds("", "vm", "b"), one + "\n" + b, "/b", ""},
-		{"after a text without line end", "instance of vm {\r\n  name: a;\r\n}", adds("", "vm", "b"), "instance of vm {\r\n  name: a;\r\n}\r\n\r\ninstance of vm {\r\n  name: b;\r\n}\r\n", "/b", ""},
-		{"below one", one, adds("/a", "web", "w"), "instance of vm {\n\tname: a;\n\n\tinstance of web {\n\t\tname: w;\n\t}\n}\n", "/a/w", ""},
-		{"below one of the second level", "instance of vm {\n  name: a;\n  instance of web {\n    name: w;\n\n  }\n}\n", adds("/a/w", "app", "x"), "instance of vm {\n  name: a;\n  instance of web {\n    name: w;\n\n    instance of app {\n      name: x;\n    }\n  }\n}\n", "/a/w/x", ""},
-		{"below copies", counted, adds("/app2", "app", "x"), counted[:len(counted)-2] + "\n\tinstance of app {\n\t\tname: x;\n\t}\n}\n", "/app1/x /app2/x", ""},
+		{
+			"after a text without line end",
+			"instance of vm {\r\n  name: a;\r\n}",
+			adds("", "vm", "b"),
+			"instance of vm {\r\n  name: a;\r\n}\r\n\r\ninstance of vm {\r\n  name: b;\r\n}\r\n",
+			"/b",
+			"",
+		},
+		{
+			"below one",
+			one,
+			adds("/a", "web", "w"),
+			"instance of vm {\n\tname: a;\n\n\tinstance of web {\n\t\tname: w;\n\t}\n}\n",
+			"/a/w",
+			"",
+		},
+		{
+			"below one of the second level",
+			"instance of vm {\n  name: a;\n  instance of web {\n    name: w;\n\n  }\n}\n",
+			adds("/a/w", "app", "x"),
+			"instance of vm {\n  name: a;\n  instance of web {\n    name: w;\n\n    instance of app {\n      name: x;\n    }\n  }\n}\n",
+			"/a/w/x",
+			"",
+		},
+		{
+			"below copies",
+			counted,
+			adds("/app2", "app", "x"),
+			counted[:len(counted)-2] + "\n\tinstance of app {\n\t\tname: x;\n\t}\n}\n",
+			"/app1/x /app2/x",
+			"",
+		},
 
 		{"unknown parent", one, adds("/x", "web", "w"), "refuses there is no instance /x", "", ""},
-		{"unknown component", one, adds("/a", "Web", "w"), `refuses there is no component "Web"; did you mean web?`, "", ""},
+		{
+			"unknown component",
+			one,
+			adds("/a", "Web", "w"),
+			`refuses there is no component "Web"; did you mean web?`,
+			"",
+			"",
+		},
 		{"taken", one, adds("", "vm", "a"), "refuses add /a: the instance /a already exists", "", ""},
 		{"never closed", "instance of vm {\n\tname: a;\n", adds("", "vm", "b"), "refuses no closing bracket", "", ""},
 		{"another language", graph, adds("", "vm", "b"), "refuses is a file of the graph", "", ""},
@@ -198,7 +348,9 @@ func TestNoFile(t *testing.T) {
 	app := *r.App
 	app.Instances = []*model.Instance{{Name: "made", Component: "vm"}}
 	bare := &load.Result{App: &app, Files: r.Files}
-	for _, do := range []func(*load.Result) ([]source.Edit, error){copies("/made", "b"), deletes("/made"), adds("/made", "web", "w")} {
+	for _, do := range []func(*load.Result) ([]source.Edit, error){
+		copies("/made", "b"), deletes("/made"), adds("/made", "web", "w"),
+	} {
 		if _, err := do(bare); err == nil || !strings.Contains(err.Error(), "no file declares it") {
 			t.Errorf("says %v", err)
 		}
@@ -266,7 +418,10 @@ func codes(r *load.Result) map[string]bool {
 }
 
 func TestCopyThenDelete(t *testing.T) {
-	for _, text := range []string{one, counted, one + "\n" + counted + "\n\n# end\n", strings.ReplaceAll(one+counted, "\n", "\r\n"), counted[:len(counted)-1], gen.Instances(12, 30)} {
+	for _, text := range []string{
+		one, counted, one + "\n" + counted + "\n\n# end\n", strings.ReplaceAll(one+counted, "\n", "\r\n"),
+		counted[:len(counted)-1], gen.Instances(12, 30),
+	} {
 		copyThenDelete(t, read, text)
 	}
 }
@@ -297,7 +452,10 @@ func TestLamp(t *testing.T) {
 var manyDigits = regexp.MustCompile(`[0-9]{3}`)
 
 func FuzzCopyThenDelete(f *testing.F) {
-	for _, text := range []string{one, counted, strings.ReplaceAll(counted, "\n", "\r\n"), "\uFEFF" + one + one, gen.Instances(6, 9), "instance of vm\n{\nname: a;\n}\n", gen.Mess(4, 20)} {
+	for _, text := range []string{
+		one, counted, strings.ReplaceAll(counted, "\n", "\r\n"), "\uFEFF" + one + one,
+		gen.Instances(6, 9), "instance of vm\n{\nname: a;\n}\n", gen.Mess(4, 20),
+	} {
 		f.Add(text)
 	}
 	f.Fuzz(func(t *testing.T, text string) {

@@ -208,7 +208,8 @@ func (r *renamer) known() error {
 		return i18n.Errorf("%s sets the variable of this name; remove that line first", l.Cite())
 	}
 	if at, found := r.readByCheck(); found {
-		return i18n.Errorf("%s reads the value by this name; a section [VALUE HANDLER NAME] can give it another", r.where(at))
+		return i18n.Errorf("%s reads the value by this name; a section [VALUE HANDLER NAME] can give it another",
+			r.where(at))
 	}
 	return nil
 }

@@ -14,19 +14,24 @@ import (
 // wide is an application where one variable is used so often in each of so many files, scripts included.
 func wide(files, uses int) folder {
 	out := folder{
-		"descriptor/application.properties": "name = wide\nversion = 1.0\ngraph-entry-point = main.graph\ninstance-entry-point = model.instances\n",
-		"instances/model.instances":         "instance of VM {\n\tname: vm;\n\tinstance of Base {\n\t\tname: base;\n\t\tport: 81;\n\t}\n}\n",
+		"descriptor/application.properties": "" +
+			"name = wide\nversion = 1.0\ngraph-entry-point = main.graph\ninstance-entry-point = model.instances\n",
+		"instances/model.instances": "" +
+			"instance of VM {\n\tname: vm;\n\tinstance of Base {\n\t\tname: base;\n\t\tport: 81;\n\t}\n}\n",
 	}
 	var main strings.Builder
-	main.WriteString("VM {\n\tinstaller: target;\n\tchildren: app;\n}\nfacet app {\n}\nBase {\n\tinstaller: script;\n\tfacets: app;\n\texports: ip, port = 80;\n}\n")
+	main.WriteString("VM {\n\tinstaller: target;\n\tchildren: app;\n}\nfacet app {\n}\nBase {\n\tinstaller: script;\n" +
+		"\tfacets: app;\n\texports: ip, port = 80;\n}\n")
 	for f := range files {
 		fmt.Fprintf(&main, "import part%d.graph;\n", f)
 		var part strings.Builder
 		for c := range uses {
 			name := fmt.Sprintf("App%dx%d", f, c)
-			fmt.Fprintf(&part, "# Number %d.\n%s {\n\tinstaller: script;\n\tfacets: app;\n\texports: ip, path = /srv/%d;\n\timports: Base.port, Base.ip (optional);\n}\n\n", c, name, c)
+			fmt.Fprintf(&part, "# Number %d.\n%s {\n\tinstaller: script;\n\tfacets: app;\n"+
+				"\texports: ip, path = /srv/%d;\n\timports: Base.port, Base.ip (optional);\n}\n\n", c, name, c)
 			if c == 0 {
-				out["graph/"+name+"/scripts/start.sh"] = "#!/bin/sh\nset -e\n. ./settings.sh\necho \"$Base_0_ip:$Base_0_port\" > ${ROBOCONF_FILES_DIR}/list\n"
+				out["graph/"+name+"/scripts/start.sh"] = "#!/bin/sh\nset -e\n. ./settings.sh\n" +
+					"echo \"$Base_0_ip:$Base_0_port\" > ${ROBOCONF_FILES_DIR}/list\n"
 			}
 		}
 		out[fmt.Sprintf("graph/part%d.graph", f)] = part.String()

@@ -104,7 +104,8 @@ func applied(t *testing.T, files folder, r refactor.Renaming) folder {
 // oldWord is what a name is given back as.
 func oldWord(g langquery.Snapshot, n names.Name) string {
 	for _, u := range names.Uses(g, n) {
-		if text, _ := g.Text(u.Place.File); n.Kind != names.File && u.Role == names.Declaration && u.Place.Span.Len() > 0 && u.Dir == "" {
+		if text, _ := g.Text(u.Place.File); n.Kind != names.File &&
+			u.Role == names.Declaration && u.Place.Span.Len() > 0 && u.Dir == "" {
 			return u.Place.Span.Of(text)
 		}
 	}

@@ -124,7 +124,11 @@ func (r *renamer) scripts() error {
 	for _, e := range r.out.Edits {
 		byFile[e.Place.File] = append(byFile[e.Place.File], e)
 	}
-	before := command.Context{Graph: r.Result.App.Graph, Instances: command.Of(r.Result.App.Instances), Commands: r.commands()}
+	before := command.Context{
+		Graph:     r.Result.App.Graph,
+		Instances: command.Of(r.Result.App.Instances),
+		Commands:  r.commands(),
+	}
 	after := before
 	after.Instances = r.renamedInstances()
 	for _, file := range r.Result.All {

@@ -16,14 +16,18 @@ import (
 // MOD-133: what others import from outside gets the new name there too.
 func TestRenameReachesOtherApplications(t *testing.T) {
 	bank := folder{
-		"descriptor/application.properties": "name = Bank\ngraph-entry-point = main.graph\nexports-prefix = Bank\nexports = Vault.gold as account\n",
-		"graph/main.graph":                  "Vault {\n\tinstaller: target;\n\texports: gold = 1;\n}\n",
+		"descriptor/application.properties": "" +
+			"name = Bank\ngraph-entry-point = main.graph\nexports-prefix = Bank\nexports = Vault.gold as account\n",
+		"graph/main.graph": "Vault {\n\tinstaller: target;\n\texports: gold = 1;\n}\n",
 	}
 	shop := filesOf(busyShop)
 	b, s := snapshotOf(bank, load.Options{}), snapshotOf(shop, load.Options{})
 	b.Beside = []langquery.Neighbour{{Dir: "/shop", Result: s.Result}}
 	s.Beside = []langquery.Neighbour{{Dir: "/bank", Result: b.Result}}
-	for _, n := range []names.Name{{Kind: names.Prefix, Text: "Bank"}, {Kind: names.Alias, Owner: "Bank", Text: "account"}} {
+	for _, n := range []names.Name{
+		{Kind: names.Prefix, Text: "Bank"},
+		{Kind: names.Alias, Owner: "Bank", Text: "account"},
+	} {
 		from, err := refactor.RenameName(b, n, "Treasure")
 		if err != nil {
 			t.Fatal(err)
@@ -58,7 +62,11 @@ func TestRenameInsideABuildProject(t *testing.T) {
 		}
 		deep[base+name] = text
 	}
-	for _, n := range []names.Name{{Kind: names.Component, Text: "Tomcat"}, {Kind: names.Command, Text: "grow"}, {Kind: names.Rule, Text: "busy"}} {
+	for _, n := range []names.Name{
+		{Kind: names.Component, Text: "Tomcat"},
+		{Kind: names.Command, Text: "grow"},
+		{Kind: names.Rule, Text: "busy"},
+	} {
 		r, err := refactor.RenameName(snapshotOf(plain, load.Options{}), n, "Other")
 		if err != nil {
 			t.Fatal(err)
@@ -84,7 +92,10 @@ func TestRenameMovesGraphFilesInRecipes(t *testing.T) {
 		"graph/VM/main.graph":               "import VM/parts/app.graph;\nVM {\n\tinstaller: target;\n\tchildren: App;\n}\n",
 		"graph/VM/parts/app.graph":          "import VM/main.graph;\nApp {\n\tinstaller: script;\n}\n",
 	}
-	r, err := refactor.RenameName(snapshotOf(files, load.Options{}), names.Name{Kind: names.Component, Text: "VM"}, "Host")
+	r, err := refactor.RenameName(snapshotOf(files, load.Options{}), names.Name{
+		Kind: names.Component,
+		Text: "VM",
+	}, "Host")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -184,14 +184,17 @@ func TestRename(t *testing.T) {
 		{"component with folder, probes, profile", "graph/main.graph: ¦Tomcat {", "Web", []string{
 			"gone graph/Tomcat/scripts/start.sh", "gone probes/Tomcat.measures",
 			".roboconf/profile: Web start 1s..2s",
-			"commands/grow.commands: create Web as tomcat under /$(n)", "commands/grow.commands: stop all instances of Web",
+			"commands/grow.commands: create Web as tomcat under /$(n)",
+			"commands/grow.commands: stop all instances of Web",
 			"descriptor/application.properties: exports = Apache.ip as lb, Web.port as web",
 			"graph/Apache/scripts/update.sh: for ((i = 0; i < Web_size; i++)); do",
-			"graph/Apache/scripts/update.sh: name=Web_${i}_port", "graph/Apache/scripts/update.sh: echo ${!name} $Web_0_port",
+			"graph/Apache/scripts/update.sh: name=Web_${i}_port",
+			"graph/Apache/scripts/update.sh: echo ${!name} $Web_0_port",
 			"new graph/Web/scripts/start.sh",
 			"graph/main.graph: Web {", "graph/main.graph: imports: Web.*, Web.port (optional), server.zone (optional);",
 			"graph/main.graph: extends: Web;",
-			"instances/main.instances: instance of Web {", "new probes/Web.measures", "rules.autonomic/busy.drl: at most 5 Web",
+			"instances/main.instances: instance of Web {",
+			"new probes/Web.measures", "rules.autonomic/busy.drl: at most 5 Web",
 		}},
 		{"PL-38 a name that scripts write otherwise", "graph/main.graph: MySQL.¦port", "tcp-port", []string{
 			"graph/MySQL/roboconf_mysql/manifests/start.pp: class roboconf_mysql::start($runningState = undef, $tcp_port = undef) {",
@@ -202,7 +205,8 @@ func TestRename(t *testing.T) {
 		}},
 		{"MOD-72 variable with its heirs", "graph/main.graph: imports: Big.po¦rt", "web", []string{
 			"descriptor/application.properties: exports = Apache.ip as lb, Tomcat.web as web",
-			"graph/Apache/scripts/update.sh: name=Tomcat_${i}_web", "graph/Apache/scripts/update.sh: echo ${!name} $Tomcat_0_web",
+			"graph/Apache/scripts/update.sh: name=Tomcat_${i}_web",
+			"graph/Apache/scripts/update.sh: echo ${!name} $Tomcat_0_web",
 			"graph/Tomcat/scripts/start.sh: echo $web $zone $MySQL_0_ip \"${MySQL_0_port}\" $ANCESTOR_VM_ip $Bank_0_account",
 			"graph/main.graph: exports: ip, web = 8080;",
 			"graph/main.graph: imports: Tomcat.*, Tomcat.web (optional), server.zone (optional);",
@@ -210,7 +214,8 @@ func TestRename(t *testing.T) {
 			"instances/main.instances: web: 8081;",
 		}},
 		{"facet", "graph/main.graph: imports: Tomcat.*, Tomcat.port (optional), ser¦ver.zone", "tier", []string{
-			"graph/main.graph: children: tier;", "graph/main.graph: facet tier {", "graph/main.graph: facets: tier;", "graph/main.graph: facets: tier;",
+			"graph/main.graph: children: tier;", "graph/main.graph: facet tier {",
+			"graph/main.graph: facets: tier;", "graph/main.graph: facets: tier;",
 			"graph/main.graph: imports: Tomcat.*, Tomcat.port (optional), tier.zone (optional);",
 			"graph/tiers/back.graph: facets: tier;",
 		}},
@@ -218,23 +223,31 @@ func TestRename(t *testing.T) {
 			"gone graph/VM/target.properties",
 			"commands/grow.commands: create Host as $(n)", "new graph/Host/target.properties",
 			"graph/Tomcat/scripts/start.sh: echo $port $zone $MySQL_0_ip \"${MySQL_0_port}\" $ANCESTOR_Host_ip $Bank_0_account",
-			"graph/main.graph: Host {", "instances/main.instances: instance of Host {", "instances/main.instances: instance of Host {",
+			"graph/main.graph: Host {", "instances/main.instances: instance of Host {",
+			"instances/main.instances: instance of Host {",
 		}},
 		{"MOD-100 instance with a count", "commands/grow.commands: deploy and start all /v¦m1", "box", []string{
 			".roboconf/profile: \"/box1/tomcat\" start 3s", "commands/grow.commands: deploy and start all /box1/tomcat",
 			"instances/main.instances: name: box;",
 		}},
 		{"instance that commands copy, rename", "instances/main.instances: name: apa¦che;", "httpd", []string{
-			"commands/grow.commands: stop all /other/httpd", "commands/shrink.commands: stop all /back/httpd", "instances/main.instances: name: httpd;",
+			"commands/grow.commands: stop all /other/httpd",
+			"commands/shrink.commands: stop all /back/httpd", "instances/main.instances: name: httpd;",
 		}},
 		{"instance that a command makes", "commands/shrink.commands: stop all /ba¦ck/apache", "rear", []string{
 			"commands/shrink.commands: rename /front as rear", "commands/shrink.commands: stop all /rear/apache",
 		}},
 		{"command", "rules.autonomic/busy.drl: gr¦ow", "add machine", []string{
-			"gone commands/grow.commands", "new commands/add machine.commands", "commands/shrink.commands: execute add machine",
+			"gone commands/grow.commands", "new commands/add machine.commands",
+			"commands/shrink.commands: execute add machine",
 			"rules.autonomic/busy.drl: add machine ; shrink",
 		}},
-		{"rule with its file", "rules.autonomic/busy.drl: rule \"¦busy", "slow", []string{"gone rules.autonomic/busy.drl", "new rules.autonomic/slow.drl"}},
+		{
+			"rule with its file",
+			"rules.autonomic/busy.drl: rule \"¦busy",
+			"slow",
+			[]string{"gone rules.autonomic/busy.drl", "new rules.autonomic/slow.drl"},
+		},
 		{"event", "probes/Tomcat.measures: file ¦too-busy", "overload", []string{
 			"probes/Tomcat.measures: [EVENT file overload]", "rules.autonomic/busy.drl: overload",
 		}},
@@ -248,13 +261,23 @@ func TestRename(t *testing.T) {
 		{"alias", "descriptor/application.properties: as ¦lb", "balancer", []string{
 			"descriptor/application.properties: exports = Apache.ip as balancer, Tomcat.port as web",
 		}},
-		{"prefix", "descriptor/application.properties: exports-prefix = ¦Shop", "Store", []string{"descriptor/application.properties: exports-prefix = Store"}},
+		{
+			"prefix",
+			"descriptor/application.properties: exports-prefix = ¦Shop",
+			"Store",
+			[]string{"descriptor/application.properties: exports-prefix = Store"},
+		},
 		{"DSL-71 file that keeps its folder", "graph/main.graph: import tiers/¦back.graph", "data.graph", []string{
 			"gone graph/tiers/back.graph", "graph/main.graph: import tiers/data.graph;", "new graph/tiers/data.graph",
 		}},
-		{"MOD-13 entry point that gets a folder", "descriptor/application.properties: graph-entry-point = ¦main.graph", "all/in.graph", []string{
-			"gone graph/main.graph", "descriptor/application.properties: graph-entry-point = all/in.graph", "new graph/all/in.graph",
-		}},
+		{
+			"MOD-13 entry point that gets a folder",
+			"descriptor/application.properties: graph-entry-point = ¦main.graph", "all/in.graph",
+			[]string{
+				"gone graph/main.graph", "descriptor/application.properties: graph-entry-point = all/in.graph",
+				"new graph/all/in.graph",
+			},
+		},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			fsys := filesOf(busyShop)

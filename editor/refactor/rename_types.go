@@ -95,7 +95,8 @@ func (r *renamer) noVariableUnder(prefix string) error {
 	found := func(o model.Origin, list []model.Variable) error {
 		for _, v := range list {
 			if starts(v.Name) {
-				return i18n.Errorf("%s is a variable at %s; it would become one of this type", v.Name, r.where(o.Place(v.Span)))
+				return i18n.Errorf("%s is a variable at %s; it would become one of this type",
+					v.Name, r.where(o.Place(v.Span)))
 			}
 		}
 		return nil
@@ -113,7 +114,8 @@ func (r *renamer) noVariableUnder(prefix string) error {
 	for _, i := range model.Walk(r.Result.App.Instances) {
 		for _, o := range i.Overrides {
 			if starts(o.Name) {
-				return i18n.Errorf("%s is set at %s; it would become a variable of this type", o.Name, r.where(i.Place(o.Span)))
+				return i18n.Errorf("%s is set at %s; it would become a variable of this type",
+					o.Name, r.where(i.Place(o.Span)))
 			}
 		}
 	}
@@ -242,7 +244,8 @@ func (r *renamer) unmentioned(p *publishers) error {
 			prefix, local := model.SplitName(o.Name)
 			switch {
 			case o.Name == r.to, local == r.to && p.named[prefix]:
-				return i18n.Errorf("%s sets %s of its own at %s; it would override this", path, o.Name, r.where(i.Place(o.Span)))
+				return i18n.Errorf("%s sets %s of its own at %s; it would override this",
+					path, o.Name, r.where(i.Place(o.Span)))
 			case o.Name == r.name.Text && r.shared(i.Component):
 				return i18n.Errorf("%s sets several variables at once by %s, at %s; write the full name of each",
 					path, o.Name, r.where(i.Place(o.Span)))

@@ -25,10 +25,12 @@ func (r *renamer) acceptableInstance() error {
 			"then has letters, digits, spaces, _, - or dots")
 	}
 	if hidden := names.Hidden(r.Snapshot, r.name); len(hidden) > 0 {
-		return i18n.Errorf("%s leads to it by a variable, which would lead nowhere; write the name there first", r.where(hidden[0]))
+		return i18n.Errorf("%s leads to it by a variable, which would lead nowhere; write the name there first",
+			r.where(hidden[0]))
 	}
 	if at, bare := r.unquoted(); bare && strings.Contains(r.to, " ") {
-		return i18n.Errorf("%s writes its path without quotes, which a name with a blank needs; add them first", r.where(at))
+		return i18n.Errorf("%s writes its path without quotes, which a name with a blank needs; add them first",
+			r.where(at))
 	}
 	above := path.Dir(r.name.Text)
 	if r.name.Owner != "" {
@@ -172,7 +174,9 @@ func (r *renamer) acceptableWord() error {
 }
 
 // generators are the names with a fixed meaning in commands.
-var generators = []string{"UUID", "MILLI_TIME", "NANO_TIME", "SMART_INDEX", "EXISTING_INDEX", "FORMATTED_TIME", "PARAMETER"}
+var generators = []string{
+	"UUID", "MILLI_TIME", "NANO_TIME", "SMART_INDEX", "EXISTING_INDEX", "FORMATTED_TIME", "PARAMETER",
+}
 
 func (r *renamer) acceptableScript() error {
 	word, _, _ := strings.Cut(r.to, " ")

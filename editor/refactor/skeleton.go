@@ -61,7 +61,8 @@ func served(inside []string, file string) bool {
 	case name == load.RecipeFile:
 		return slices.Contains(inside, name) || slices.ContainsFunc(inside, recipe.IsScript)
 	case path.Ext(name) == ".pp":
-		return len(recipe.Modules(inside)) > 0 && slices.ContainsFunc(inside, func(f string) bool { return path.Ext(f) == ".pp" })
+		return len(recipe.Modules(inside)) > 0 &&
+			slices.ContainsFunc(inside, func(f string) bool { return path.Ext(f) == ".pp" })
 	case name == targetFile:
 		return slices.ContainsFunc(inside, isTargetDefinition)
 	case name == recipe.Instructions:

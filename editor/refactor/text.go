@@ -60,7 +60,9 @@ func Append(r *load.Result, file, text string) []source.Edit {
 			with = end + with
 		}
 	}
-	return []source.Edit{{Place: source.Place{File: file, Span: source.Span{Start: len(old), End: len(old)}}, With: with}}
+	return []source.Edit{
+		{Place: source.Place{File: file, Span: source.Span{Start: len(old), End: len(old)}}, With: with},
+	}
 }
 
 // Put adds blocks at the end of the block of an instance.

@@ -42,8 +42,13 @@ type lookup = func(name string) (string, bool)
 // convert reads the files of the project.
 func (b baseline) convert(ctx context.Context, root string, env lookup) (*compose.Application, error) {
 	from := compose.Source{
-		Root: root, Model: filepath.Join(root, workspace.ModelFolder), LookupEnv: env, Port: b.Port, Shared: len(b.Packages) > 0,
-		Balancer: b.Balancer, Debian: b.debian(),
+		Root:      root,
+		Model:     filepath.Join(root, workspace.ModelFolder),
+		LookupEnv: env,
+		Port:      b.Port,
+		Shared:    len(b.Packages) > 0,
+		Balancer:  b.Balancer,
+		Debian:    b.debian(),
 	}
 	from.FixedPorts, from.DotenvEverywhere, from.RedisDumpsOnly = !b.PortRanges, !b.LabDotenv, !b.AppendOnly
 	names, manifest := b.From, ""
@@ -61,8 +66,11 @@ func (b baseline) convert(ctx context.Context, root string, env lookup) (*compos
 	for _, name := range names {
 		from.Files = append(from.Files, filepath.Join(root, filepath.FromSlash(name)))
 	}
-	if chosenCompose := len(b.From) > 0 && len(names) > 0 && !compose.IsDockerfile(names[0]); b.Format != plainFormat && !chosenCompose {
-		from.Describe = func(dockerfile string) (*compose.Program, error) { return b.describe(ctx, root, manifest, dockerfile) }
+	if chosenCompose := len(b.From) > 0 && len(names) > 0 &&
+		!compose.IsDockerfile(names[0]); b.Format != plainFormat && !chosenCompose {
+		from.Describe = func(dockerfile string) (*compose.Program, error) {
+			return b.describe(ctx, root, manifest, dockerfile)
+		}
 	}
 	app, err := compose.ReadFrom(ctx, from, b.Name)
 	if errors.Is(err, detect.ErrNoProgram) {
@@ -81,7 +89,15 @@ func (b baseline) describe(ctx context.Context, root, manifest, dockerfile strin
 	for n, f := range files {
 		names[n] = f.Name
 	}
-	choices := detect.Choices{Manifest: manifest, App: b.App, Start: b.Start, Keep: b.Keep, Port: b.Port, Needs: b.Needs, Local: b.Local}
+	choices := detect.Choices{
+		Manifest: manifest,
+		App:      b.App,
+		Start:    b.Start,
+		Keep:     b.Keep,
+		Port:     b.Port,
+		Needs:    b.Needs,
+		Local:    b.Local,
+	}
 	choices.Debian, choices.Volumes = b.debian(), b.volumes()
 	p := &compose.Program{Project: detect.NewProject(os.DirFS(root), names, choices), Dockerfile: dockerfile}
 	if dockerfile != "" {
@@ -90,7 +106,8 @@ func (b baseline) describe(ctx context.Context, root, manifest, dockerfile strin
 	}
 	p.Description, err = detect.Describe(all.Languages(), p.Project)
 	if _, unknown := errors.AsType[*detect.NoStartError](err); unknown {
-		err = i18n.Errorf("%w; name the command with: roboconf init --start COMMAND, or in a Procfile as web: COMMAND", err)
+		err = i18n.Errorf("%w; name the command with: roboconf init --start COMMAND, or in a Procfile as web: COMMAND",
+			err)
 	}
 	return p, err
 }
@@ -118,9 +135,11 @@ func nothingToConvert(root string) error {
 	advice := i18n.Text("go to the folder of your project, or start from a sample with: roboconf new NAME")
 	switch {
 	case len(candidates) > 0:
-		advice = i18n.Textf("choose a file with --from: %s", strings.Join(candidates[:min(len(candidates), mostCandidates)], ", "))
+		advice = i18n.Textf("choose a file with --from: %s",
+			strings.Join(candidates[:min(len(candidates), mostCandidates)], ", "))
 	case len(projects) > 0:
-		advice = i18n.Textf("name the folder of a project: %s", strings.Join(projects[:min(len(projects), mostCandidates)], ", "))
+		advice = i18n.Textf("name the folder of a project: %s",
+			strings.Join(projects[:min(len(projects), mostCandidates)], ", "))
 	}
 	folder := i18n.Raw(root)
 	if root == "." {

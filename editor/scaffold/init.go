@@ -116,7 +116,8 @@ func (o InitOptions) check(app *compose.Application) error {
 	case len(o.Needs) > 0 && !built:
 		return i18n.Errorf("--needs is for a program; %s names its services itself", app.Sources[0])
 	case (o.Start+o.App != "" || len(o.Keep) > 0) && app.Language == "":
-		return i18n.Errorf("--start, --app and --keep are for a generated Dockerfile, and the project has %s", app.Sources[0])
+		return i18n.Errorf("--start, --app and --keep are for a generated Dockerfile, and the project has %s",
+			app.Sources[0])
 	}
 	return nil
 }
@@ -138,9 +139,11 @@ func (p *Plan) planPackages(old baseline) {
 	}
 	p.baseline.Packages = slices.Compact(slices.Sorted(slices.Values(slices.Concat(old.Packages, p.packages))))
 	for _, s := range old.Packages {
-		if !slices.ContainsFunc(p.App.Bindings, func(b compose.Binding) bool { return b.Service == s && !b.Added }) && p.has(s) {
-			p.Conflicts = append(p.Conflicts, i18n.Textf("%s stays with its data, though the program no longer gets it; "+
-				"to remove it: roboconf packages remove %[1]s", s))
+		if !slices.ContainsFunc(p.App.Bindings, func(b compose.Binding) bool { return b.Service == s && !b.Added }) &&
+			p.has(s) {
+			p.Conflicts = append(p.Conflicts,
+				i18n.Textf("%s stays with its data, though the program no longer gets it; "+
+					"to remove it: roboconf packages remove %[1]s", s))
 		}
 	}
 }
@@ -164,7 +167,10 @@ func (p *Plan) addPackages(ctx context.Context, dir string) error {
 	}
 	for _, s := range p.packages {
 		if err == nil {
-			err = d.Add(ctx, edit.Service{Ref: catalogue.Ref{Location: string(s)}, For: []string{compose.ProgramComponent}})
+			err = d.Add(ctx, edit.Service{
+				Ref: catalogue.Ref{Location: string(s)},
+				For: []string{compose.ProgramComponent},
+			})
 		}
 	}
 	if err != nil {
@@ -252,7 +258,8 @@ func Outdated(ctx context.Context, model string, env lookup) i18n.Text {
 	listing, _ := compose.OwnListing(root, env) // the conversion reports a .env that cannot be read
 	b, err = b.follow(root, listing)
 	generated := b.Files["Dockerfile"] != nil
-	if len(b.From)+len(b.listed) == 0 && !generated && compose.FindUsual(root) == "" { // the model may have replaced them
+	// the model may have replaced them
+	if len(b.From)+len(b.listed) == 0 && !generated && compose.FindUsual(root) == "" {
 		return ""
 	}
 

@@ -55,9 +55,11 @@ func Summary(app *compose.Application) []i18n.Text {
 		lines = append(lines, i18n.Join("", cells, last[n]))
 	}
 	if app.StopsFirst {
-		lines = append(lines, i18n.Textf("%s answers 503 during a change, because a program with volumes gets no copy", app.Balancer))
+		lines = append(lines,
+			i18n.Textf("%s answers 503 during a change, because a program with volumes gets no copy", app.Balancer))
 	} else if app.Balancer != compose.NoBalancer {
-		lines = append(lines, i18n.Textf("%s keeps the port open during a change (to do without: --balancer none)", app.Balancer))
+		lines = append(lines,
+			i18n.Textf("%s keeps the port open during a change (to do without: --balancer none)", app.Balancer))
 	}
 	lines = append(lines, bindings(app)...)
 	if len(app.Data) > 0 {
@@ -101,7 +103,8 @@ func bindings(app *compose.Application) (lines []i18n.Text) {
 	for _, b := range app.Bindings {
 		line := i18n.Raw("  " + cmp.Or(b.Server, string(b.Service)))
 		if b.Driver != "" {
-			line, title = i18n.Textf("%s, for %s in %s", line, b.Driver, b.At.File), "services (to choose others, or none: --needs):"
+			line, title = i18n.Textf("%s, for %s in %s", line, b.Driver, b.At.File),
+				"services (to choose others, or none: --needs):"
 		}
 		lines = append(lines, i18n.Textf("%s: %s", line, strings.Join(slices.Concat(b.Variables, b.Addresses), ", ")))
 	}
@@ -114,8 +117,8 @@ func bindings(app *compose.Application) (lines []i18n.Text) {
 // namedServices is how many services one finding names.
 const namedServices = 4
 
-// Findings returns a line for each thing that was changed or left out. One that several services share is at the line of
-// the first. What the user must do comes last, next to the prompt.
+// Findings returns a line for each thing that was changed or left out. One that several services share is at the line
+// of the first. What the user must do comes last, next to the prompt.
 func Findings(app *compose.Application) (lines []i18n.Text) {
 	type finding struct {
 		compose.Note

@@ -286,7 +286,8 @@ func (b *Buffer) Past(id int) (Text, bool) {
 		return Text{}, false
 	}
 	way, t, at := b.history.line(id), b.text, b.history.at
-	step, found := slices.BinarySearch(way, at) // the states are in ascending order, because a state is newer than its parent
+	// the states are in ascending order, because a state is newer than its parent
+	step, found := slices.BinarySearch(way, at)
 	for ; !found; step, found = slices.BinarySearch(way, at) {
 		for _, c := range slices.Backward(b.history.all[at].changes) {
 			t = c.inverse().apply(t)

@@ -17,7 +17,10 @@ func (b *Buffer) AddNext() (source.Span, bool) {
 	all := b.same(last)
 	later := slices.IndexFunc(all, func(s source.Span) bool { return s.Start >= last.Span().End })
 	for _, s := range slices.Concat(all[max(later, 0):], all[:max(later, 0)]) {
-		if !slices.ContainsFunc(b.cursors, func(c Cursor) bool { return c.Span().Start < s.End && s.Start < c.Span().End }) {
+		if !slices.ContainsFunc(b.cursors, func(c Cursor) bool {
+			return c.Span().Start < s.End &&
+				s.Start < c.Span().End
+		}) {
 			b.SetCursors(append(b.Cursors(), Cursor{Anchor: s.Start, Head: s.End})...)
 			return s, true
 		}

@@ -26,7 +26,10 @@ func (s *script) next(n int) int {
 	return v % n
 }
 
-var pieces = []string{"", "a", "\n", "\r\n", "{", "}", "\t", "é", "\xff", "e\u0301", "👩‍👩‍👧", "# x\n", "one two\nthree\n", "日本", "\r", strings.Repeat("long line of text ", 40) + "\n", strings.Repeat("x\n", 900)}
+var pieces = []string{
+	"", "a", "\n", "\r\n", "{", "}", "\t", "é", "\xff", "e\u0301", "👩‍👩‍👧", "# x\n", "one two\nthree\n",
+	"日本", "\r", strings.Repeat("long line of text ", 40) + "\n", strings.Repeat("x\n", 900),
+}
 
 // FuzzText compares the chunked text with plain bytes: no replacement loses anything (product requirement 5.4).
 func FuzzText(f *testing.F) {
@@ -78,7 +81,8 @@ func checkText(t *testing.T, text Text, want []byte) {
 		if got := lines.Position(offset); got != p {
 			t.Fatalf("Position(%d) is %v, want %v", offset, p, got)
 		}
-		if span := text.LineSpan(line); utf8.Valid(want) && offset <= span.End && utf8.RuneStart(text.at(offset)) && text.Offset(p) != offset {
+		if span := text.LineSpan(line); utf8.Valid(want) && offset <= span.End &&
+			utf8.RuneStart(text.at(offset)) && text.Offset(p) != offset {
 			t.Fatalf("Offset(Position(%d)) is %d", offset, text.Offset(p))
 		}
 	}
@@ -87,7 +91,9 @@ func checkText(t *testing.T, text Text, want []byte) {
 // FuzzBuffer runs random actions with one or more cursors. Undoing all of them returns the original text, redoing
 // them the final one, and each state in between can be restored. Cursors never overlap or leave the text.
 func FuzzBuffer(f *testing.F) {
-	f.Add("Apache {\n\tinstaller: script;\n}\n", []byte{0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23})
+	f.Add("Apache {\n\tinstaller: script;\n}\n", []byte{
+		0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23,
+	})
 	f.Add("a\r\nb\r\n", []byte{24, 3, 5, 0, 2, 24, 1, 1, 7, 7, 7, 12, 13, 14})
 	f.Add("", []byte{0, 0, 0, 0, 0, 4, 4, 4})
 	f.Fuzz(func(t *testing.T, start string, ops []byte) {
@@ -184,7 +190,10 @@ func act(b *Buffer, s *script) {
 		func() { b.GoTo(s.next(len(b.history.all))) },
 		func() { b.Join(s.next(len(b.history.all))) },
 		func() {
-			b.Apply([]source.Edit{{Place: source.Place{Span: spanOf(s.next(size), s.next(5))}, With: "fix"}, {Place: source.Place{Span: spanOf(s.next(size), 1)}}})
+			b.Apply([]source.Edit{
+				{Place: source.Place{Span: spanOf(s.next(size), s.next(5))}, With: "fix"},
+				{Place: source.Place{Span: spanOf(s.next(size), 1)}},
+			})
 		},
 		func() { b.SetCursors(Cursor{Anchor: s.next(size), Head: s.next(size)}) },
 		func() {

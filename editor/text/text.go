@@ -219,7 +219,8 @@ func (t Text) Replace(s source.Span, with string) Text {
 		return New(with)
 	}
 	first, last := t.chunkAt(s.Start), t.chunkAt(s.End)
-	body := t.chunks[first].text[:s.Start-t.marks[first].offset] + with + t.chunks[last].text[s.End-t.marks[last].offset:]
+	body := t.chunks[first].text[:s.Start-t.marks[first].offset] +
+		with + t.chunks[last].text[s.End-t.marks[last].offset:]
 	for last+1 < len(t.chunks) && (len(body) < chunkSmall || body[len(body)-1] != '\n') {
 		last++
 		body += t.chunks[last].text

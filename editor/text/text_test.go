@@ -138,19 +138,37 @@ func TestActs(t *testing.T) {
 		{"cut and paste", "a^bc|d", func(b *Buffer) { b.Paste(b.Cut()) }, "abc|d"},
 		{"cut of a line, pasted above", "a\nb|\nc", func(b *Buffer) { b.Paste(b.Cut()) }, "a\nb\n|c"},
 		{"copy of the last line", "a\nb|", func(b *Buffer) { b.Paste(b.Copy()) }, "a\nb\nb|"},
-		{"each cursor pastes its part", "^a| ^b|", func(b *Buffer) { c := b.Copy(); b.Move(Right, false); b.Paste(c) }, "aa| bb|"},
+		{
+			"each cursor pastes its part",
+			"^a| ^b|",
+			func(b *Buffer) { c := b.Copy(); b.Move(Right, false); b.Paste(c) },
+			"aa| bb|",
+		},
 		{"apply", "ab|cd", func(b *Buffer) {
-			b.Apply([]source.Edit{{Place: source.Place{Span: source.Span{Start: 3, End: 4}}, With: "D"}, {Place: source.Place{Span: source.Span{End: 1}}, With: "AA"}})
+			b.Apply([]source.Edit{
+				{Place: source.Place{Span: source.Span{Start: 3, End: 4}}, With: "D"},
+				{Place: source.Place{Span: source.Span{End: 1}}, With: "AA"},
+			})
 		}, "AAb|cD"},
 		{"become", "one\ntw|o\nthree\n", func(b *Buffer) { b.Become("zero\none\ntwo\n") }, "zero\none\ntw|o\n"},
 		{"replace all", "a|bAb", func(b *Buffer) { b.ReplaceAll(Query{Text: "B"}, "xx") }, "a|xxAxx"},
 		{"replace the selection", "a^b|", func(b *Buffer) { b.ReplaceSelection(Query{Text: "B"}, "x") }, "ax|"},
-		{"the word, then the next places", "on|e two one", func(b *Buffer) { b.AddNext(); b.AddNext() }, "^one| two ^one|"},
+		{
+			"the word, then the next places",
+			"on|e two one",
+			func(b *Buffer) { b.AddNext(); b.AddNext() },
+			"^one| two ^one|",
+		},
 		{"from the last place on at the beginning", "x x ^x|", func(b *Buffer) { b.AddNext() }, "^x| x ^x|"},
 		{"no more places", "^x| ^x|", func(b *Buffer) { b.AddNext() }, "^x| ^x|"},
 		{"next places are written alike", "^x| X x", func(b *Buffer) { b.AddNext() }, "^x| X ^x|"},
 		{"every place", "a b| a b", func(b *Buffer) { b.AddAll(); b.Type("c") }, "a c| a c|"},
-		{"above and below", "abcd\nx\nab|c\nx\nabcd", func(b *Buffer) { b.AddAbove(); b.AddAbove(); b.AddBelow(); b.AddBelow() }, "ab|cd\nx|\nab|c\nx|\nab|cd"},
+		{
+			"above and below",
+			"abcd\nx\nab|c\nx\nabcd",
+			func(b *Buffer) { b.AddAbove(); b.AddAbove(); b.AddBelow(); b.AddBelow() },
+			"ab|cd\nx|\nab|c\nx|\nab|cd",
+		},
 		{"above the first line", "a|", func(b *Buffer) { b.AddAbove(); b.AddBelow() }, "a|"},
 		{"one cursor again", "a|b|", func(b *Buffer) { b.Single() }, "a|b"},
 		{"replace no match", "a^b|", func(b *Buffer) { b.ReplaceSelection(Query{Text: "B", Case: true}, "x") }, "a^b|"},
@@ -325,11 +343,35 @@ func TestMerge(t *testing.T) {
 		name, mine, theirs, want string
 		conflicts                int
 	}{
-		{"different lines", "ONE\ntwo\nthree\nfour\nfive\n", "one\ntwo\nthree\nfour\nFIVE\n", "ONE\ntwo\nthree\nfour\nFIVE\n", 0},
+		{
+			"different lines",
+			"ONE\ntwo\nthree\nfour\nfive\n",
+			"one\ntwo\nthree\nfour\nFIVE\n",
+			"ONE\ntwo\nthree\nfour\nFIVE\n",
+			0,
+		},
 		{"added at both ends", "zero\n" + base, base + "six\n", "zero\n" + base + "six\n", 0},
-		{"the same change", "one\n2\nthree\nfour\nfive\n", "one\n2\nthree\nfour\nfive\n", "one\n2\nthree\nfour\nfive\n", 0},
-		{"the same change with another", "one\n2\nthree\nfour\nfive\n", "one\n2\nthree\nfour\n5\n", "one\n2\nthree\nfour\n5\n", 0},
-		{"removed here, changed there", "one\nthree\nfour\nfive\n", "one\ntwo\nthree\nfour\n5\n", "one\nthree\nfour\n5\n", 0},
+		{
+			"the same change",
+			"one\n2\nthree\nfour\nfive\n",
+			"one\n2\nthree\nfour\nfive\n",
+			"one\n2\nthree\nfour\nfive\n",
+			0,
+		},
+		{
+			"the same change with another",
+			"one\n2\nthree\nfour\nfive\n",
+			"one\n2\nthree\nfour\n5\n",
+			"one\n2\nthree\nfour\n5\n",
+			0,
+		},
+		{
+			"removed here, changed there",
+			"one\nthree\nfour\nfive\n",
+			"one\ntwo\nthree\nfour\n5\n",
+			"one\nthree\nfour\n5\n",
+			0,
+		},
 		{
 			"the same line", "one\nmine\nthree\nfour\nfive\n", "one\ntheirs\nthree\nfour\nfive\n",
 			"one\n<<<<<<< mine\nmine\n=======\ntheirs\n>>>>>>> on disk\nthree\nfour\nfive\n", 1,

@@ -12,7 +12,10 @@ func (b *Buffer) Type(s string) bool {
 	return b.each(typing, func(c Cursor) stroke {
 		span := c.Span()
 		if s == "}" && c.Empty() {
-			if line := b.text.LineOf(span.Start); strings.Trim(b.text.Slice(source.Span{Start: b.text.LineStart(line), End: span.Start}), " \t") == "" {
+			if line := b.text.LineOf(span.Start); strings.Trim(b.text.Slice(source.Span{
+				Start: b.text.LineStart(line),
+				End:   span.Start,
+			}), " \t") == "" {
 				return typed(source.Span{Start: b.text.LineStart(line), End: span.End}, b.closingIndent(line)+s)
 			}
 		}

@@ -222,7 +222,10 @@ func (k *Keys) join(b *text.Buffer, c command) {
 			if next == g.LineSpan(n+1).End || g.s[next] == ')' || end == g.LineStart(n) {
 				with = ""
 			}
-			edits = append(edits, source.Edit{Place: source.Place{Span: source.Span{Start: end, End: next}}, With: with})
+			edits = append(edits, source.Edit{
+				Place: source.Place{Span: source.Span{Start: end, End: next}},
+				With:  with,
+			})
 		}
 		cursors[i] = text.At(g.LineSpan(first).End)
 	}

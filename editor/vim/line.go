@@ -67,7 +67,8 @@ func readSwap(s string) (Swap, bool) {
 	rest, ok := strings.CutPrefix(rest, "s/")
 	const slash = "\x00"
 	parts := strings.Split(strings.ReplaceAll(rest, `\/`, slash), "/")
-	if !ok || len(parts) < 2 || len(parts) > 3 || parts[0] == "" || len(parts) == 3 && strings.Trim(parts[2], "gi") != "" {
+	if !ok || len(parts) < 2 || len(parts) > 3 || parts[0] == "" ||
+		len(parts) == 3 && strings.Trim(parts[2], "gi") != "" {
 		return Swap{}, false
 	}
 	for i := range parts {

@@ -191,7 +191,17 @@ const (
 )
 
 // extents contains the motions whose extent is not before.
-var extents = map[string]extent{"e": onto, "E": onto, "%": onto, "f": onto, "t": onto, "j": lines, "k": lines, "G": lines, "gg": lines}
+var extents = map[string]extent{
+	"e":  onto,
+	"E":  onto,
+	"%":  onto,
+	"f":  onto,
+	"t":  onto,
+	"j":  lines,
+	"k":  lines,
+	"G":  lines,
+	"gg": lines,
+}
 
 // lead returns the target of a motion; false if there is none.
 func (g motionText) lead(at int, c command) (int, bool) {

@@ -125,7 +125,10 @@ func (k *Keys) rewrite(b *text.Buffer, spans []text.Cursor, lined bool) {
 			if s.Head == g.LineStart(last) && s.Head > s.Anchor {
 				last--
 			}
-			spans[i] = text.Cursor{Anchor: min(g.firstWord(g.LineOf(s.Anchor)), g.LineSpan(last).End), Head: g.LineSpan(last).End}
+			spans[i] = text.Cursor{
+				Anchor: min(g.firstWord(g.LineOf(s.Anchor)), g.LineSpan(last).End),
+				Head:   g.LineSpan(last).End,
+			}
 		}
 	}
 	b.SetCursors(spans...)

@@ -159,5 +159,6 @@ func number(keys string) (count int, rest string) {
 
 // changes reports whether a command changes the text.
 func (c command) changes() bool {
-	return c.op != 0 && c.op != 'y' || c.op == 0 && slices.Contains(strings.Split("p P i a I A o O J ~ u U . r", " "), c.act)
+	return c.op != 0 && c.op != 'y' ||
+		c.op == 0 && slices.Contains(strings.Split("p P i a I A o O J ~ u U . r", " "), c.act)
 }

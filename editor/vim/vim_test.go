@@ -221,7 +221,17 @@ func TestKeys(t *testing.T) {
 }
 
 func TestWishes(t *testing.T) {
-	for keys, want := range map[string]Wish{":": Ask, "/": Find, "n": Next, "N": Previous, "*": Word, "yy": Copied, "ZZ": Leave, "2": Nothing, "x": Nothing} {
+	for keys, want := range map[string]Wish{
+		":":  Ask,
+		"/":  Find,
+		"n":  Next,
+		"N":  Previous,
+		"*":  Word,
+		"yy": Copied,
+		"ZZ": Leave,
+		"2":  Nothing,
+		"x":  Nothing,
+	} {
 		var k Keys
 		b, got := sheet("|ab"), Nothing
 		for _, r := range keys {
@@ -236,7 +246,9 @@ func TestWishes(t *testing.T) {
 // A locked text does not change, but it can still be read and copied.
 func TestLocked(t *testing.T) {
 	k, b := Keys{Locked: true}, sheet("|one two")
-	for _, keys := range []string{"x", "dd", "ix", "p", ".", "J", "u", "rx", "vd", "vp", "vrx", "v~", "V>", "vU", "vJ", "vc"} {
+	for _, keys := range []string{
+		"x", "dd", "ix", "p", ".", "J", "u", "rx", "vd", "vp", "vrx", "v~", "V>", "vU", "vJ", "vc",
+	} {
 		press(&k, b, keys)
 		press(&k, b, esc)
 	}
@@ -270,10 +282,24 @@ func TestOthersInterfere(t *testing.T) {
 
 func TestReadLine(t *testing.T) {
 	for line, want := range map[string]Line{
-		"w": {Save: true}, ":w!": {Save: true}, "wa": {Save: true, All: true}, "q": {Leave: true}, "q!": {Leave: true, Drop: true},
-		"wq": {Save: true, Leave: true}, " x ": {Save: true, Leave: true}, "qa": {Leave: true, All: true}, "12": {Row: 12}, "0": {Row: 1},
-		"$": {Row: -1}, "e graph/main.graph": {File: "graph/main.graph"}, "": {}, "make": {},
-		"%s/a/b/g": {Swap: Swap{Old: "a", New: "b", Whole: true, Every: true}}, `s/a\/b/`: {Swap: Swap{Old: "a/b"}}, "s//b/": {}, "s/a/b/x": {},
+		"w":                  {Save: true},
+		":w!":                {Save: true},
+		"wa":                 {Save: true, All: true},
+		"q":                  {Leave: true},
+		"q!":                 {Leave: true, Drop: true},
+		"wq":                 {Save: true, Leave: true},
+		" x ":                {Save: true, Leave: true},
+		"qa":                 {Leave: true, All: true},
+		"12":                 {Row: 12},
+		"0":                  {Row: 1},
+		"$":                  {Row: -1},
+		"e graph/main.graph": {File: "graph/main.graph"},
+		"":                   {},
+		"make":               {},
+		"%s/a/b/g":           {Swap: Swap{Old: "a", New: "b", Whole: true, Every: true}},
+		`s/a\/b/`:            {Swap: Swap{Old: "a/b"}},
+		"s//b/":              {},
+		"s/a/b/x":            {},
 	} {
 		if got, ok := ReadLine(line); got != want || ok != (want != Line{}) {
 			t.Errorf("%q is %+v, %v", line, got, ok)
@@ -283,7 +309,11 @@ func TestReadLine(t *testing.T) {
 
 func TestSwap(t *testing.T) {
 	for line, want := range map[string]string{
-		"s/a/b/": "ba A|\naa\n", "s/a/b/gi": "bb b|\naa\n", "%s/a/bb": "bba A|\nbba\n", "%s/a//g": " A|\n\n", "%s/x/y": "aa A|\naa\n",
+		"s/a/b/":   "ba A|\naa\n",
+		"s/a/b/gi": "bb b|\naa\n",
+		"%s/a/bb":  "bba A|\nbba\n",
+		"%s/a//g":  " A|\n\n",
+		"%s/x/y":   "aa A|\naa\n",
 	} {
 		b := sheet("aa A|\naa\n")
 		l, _ := ReadLine(line)

@@ -152,7 +152,8 @@ func (c *Changes) isOneSave() bool {
 	}
 	written := 0
 	for path := range c.paths { // the order does not matter
-		if info, err := os.Lstat(path); err == nil && info.Mode().IsRegular() && info.Size() > 0 && !hidden(info.Name()) {
+		if info, err := os.Lstat(path); err == nil &&
+			info.Mode().IsRegular() && info.Size() > 0 && !hidden(info.Name()) {
 			written++
 		}
 	}

@@ -161,16 +161,17 @@ func (w *watcher) take() Kind {
 }
 
 // saved reports whether an event ends the save of one file of a recipe. Editors empty a file and write it, or replace
-// it by a new one. So a file that is missing, empty or new is not the end, and a second file means that more may follow.
-// Files of the model never count: half of a list of instances would remove the others, while half of a recipe only
-// fails until the next look.
+// it by a new one. So a file that is missing, empty or new is not the end, and a second file means that more may
+// follow. Files of the model never count: half of a list of instances would remove the others, while half of a recipe
+// only fails until the next look.
 func (w *watcher) saved(path string) bool {
 	if !w.known[path] {
 		return false
 	}
 	w.touched[path] = true
 	info, err := os.Stat(path)
-	return len(w.touched) == 1 && err == nil && info.Size() > 0 && inRecipe.MatchString(filepath.ToSlash(path[len(w.dir):]))
+	return len(w.touched) == 1 && err == nil && info.Size() > 0 &&
+		inRecipe.MatchString(filepath.ToSlash(path[len(w.dir):]))
 }
 
 var inRecipe = regexp.MustCompile(`/graph/[^/]+/(files|scripts|templates)/`)

@@ -157,7 +157,8 @@ func TestOnlyACompleteSaveOfARecipeIsToldAtOnce(t *testing.T) {
 				save := func(writes ...write) []string {
 					for _, w := range writes {
 						path := filepath.Join(dir, w.name)
-						err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, []byte(w.text), 0o600))
+						err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o700),
+							os.WriteFile(path, []byte(w.text), 0o600))
 						if err != nil {
 							t.Fatal(err)
 						}
@@ -235,7 +236,8 @@ func TestAFolderThatComesBack(t *testing.T) {
 			t.Fatal(err)
 		}
 		pass(3*time.Second, looks)
-		if !slices.Contains(f.dirs, filepath.Join(dir, "sub")) || slices.Contains(f.dirs, filepath.Join(dir, "sub", ".git")) {
+		if !slices.Contains(f.dirs, filepath.Join(dir, "sub")) ||
+			slices.Contains(f.dirs, filepath.Join(dir, "sub", ".git")) {
 			t.Errorf("watched %q", f.dirs)
 		}
 		if got := pass(time.Hour, looks); len(got) != 0 {

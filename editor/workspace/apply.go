@@ -146,7 +146,9 @@ func (v view) room(name string) error {
 func (w *Workspace) stay(names []string) {
 	for i := range w.acts {
 		a := &w.acts[i]
-		a.moves = slices.DeleteFunc(slices.Clone(a.moves), func(m source.Move) bool { return m.To == "" && slices.Contains(names, m.From) })
+		a.moves = slices.DeleteFunc(slices.Clone(a.moves), func(m source.Move) bool {
+			return m.To == "" && slices.Contains(names, m.From)
+		})
 	}
 	w.disk = w.real.as(w.pending())
 }

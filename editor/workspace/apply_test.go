@@ -34,12 +34,17 @@ func everything(t *testing.T, w *Workspace) map[string]string {
 
 // One act is unsaved as a whole, can be taken back in memory, and is saved as a whole with any of its files.
 func TestAnActIsSavedAsAWhole(t *testing.T) {
-	w := project(t, graph, "Tomcat {\n}\n", "graph/Tomcat/scripts/start.sh", "#!/bin/sh\n", "instances/a.instances", "x", "other", "o")
+	w := project(t, graph, "Tomcat {\n}\n", "graph/Tomcat/scripts/start.sh",
+		"#!/bin/sh\n", "instances/a.instances", "x", "other", "o")
 	w.Edit("graph/Tomcat/scripts/start.sh", "#!/bin/bash\n")
 	w.Edit("other", "not of the act")
 	before := everything(t, w)
 	change := source.Change{
-		Edits: []source.Edit{edit(graph, 0, 6, "Jetty"), edit("instances/a.instances", 1, 1, "y"), edit("graph/new.graph", 0, 0, "fresh")},
+		Edits: []source.Edit{
+			edit(graph, 0, 6, "Jetty"),
+			edit("instances/a.instances", 1, 1, "y"),
+			edit("graph/new.graph", 0, 0, "fresh"),
+		},
 		Files: []source.File{{Name: "graph/Jetty2/scripts/stop.sh", Text: "exit\n", Executable: true}},
 		Moves: []source.Move{{From: "graph/Tomcat", To: "graph/Jetty"}},
 	}
@@ -48,19 +53,25 @@ func TestAnActIsSavedAsAWhole(t *testing.T) {
 		t.Fatal(err)
 	}
 	want := map[string]string{
-		graph: "Jetty {\n}\n (unsaved)", "instances/a.instances": "xy (unsaved)", "graph/new.graph": "fresh (unsaved)",
-		"graph/Jetty2/scripts/stop.sh": "exit\n (unsaved)", "graph/Jetty/scripts/start.sh": "#!/bin/bash\n (unsaved)", "other": "not of the act (unsaved)",
+		graph:                          "Jetty {\n}\n (unsaved)",
+		"instances/a.instances":        "xy (unsaved)",
+		"graph/new.graph":              "fresh (unsaved)",
+		"graph/Jetty2/scripts/stop.sh": "exit\n (unsaved)",
+		"graph/Jetty/scripts/start.sh": "#!/bin/bash\n (unsaved)",
+		"other":                        "not of the act (unsaved)",
 	}
 	if got := everything(t, w); !equal(got, want) || snap != w.Snapshot() || !snap.Dirty["graph/Jetty"] {
 		t.Errorf("after: %q, unsaved: %v", got, snap.Dirty)
 	}
-	if disked(t, w, graph) != "Tomcat {\n}\n" || disked(t, w, "graph/Tomcat/scripts/start.sh") != "#!/bin/sh\n" || rescan(t, w) != nil {
+	if disked(t, w, graph) != "Tomcat {\n}\n" ||
+		disked(t, w, "graph/Tomcat/scripts/start.sh") != "#!/bin/sh\n" || rescan(t, w) != nil {
 		t.Fatal("it is on the disk, although nothing was saved")
 	}
 
 	back := Act{
 		Texts: map[string]string{graph: "Tomcat {\n}\n", "instances/a.instances": "x"},
-		Moves: []source.Move{{From: "graph/Jetty", To: "graph/Tomcat"}}, Gone: []string{"graph/new.graph", "graph/Jetty2/scripts/stop.sh"},
+		Moves: []source.Move{{From: "graph/Jetty", To: "graph/Tomcat"}},
+		Gone:  []string{"graph/new.graph", "graph/Jetty2/scripts/stop.sh"},
 	}
 	if _, err := w.Do(back); err != nil {
 		t.Fatal(err)
@@ -120,17 +131,20 @@ func TestAnActIsNotSavedInPart(t *testing.T) {
 	if !errors.Is(err, ErrChanged) || !errors.As(err, &at) || at.Path != "instances/a.instances" {
 		t.Fatalf("saved, or the wrong file named: %v", err)
 	}
-	if disked(t, w, graph) != "Tomcat {\n}\n" || disked(t, w, "graph/Tomcat/start.sh") != "1" || !w.Snapshot().Dirty["graph/Jetty"] {
+	if disked(t, w, graph) != "Tomcat {\n}\n" ||
+		disked(t, w, "graph/Tomcat/start.sh") != "1" || !w.Snapshot().Dirty["graph/Jetty"] {
 		t.Error("a part was saved")
 	}
 	put(t, w.path("graph/Jetty/start.sh"), "another folder of that name")
-	if _, err := w.Save("instances/a.instances", true); !errors.Is(err, errTaken) || disked(t, w, "instances/a.instances") != "theirs" {
+	if _, err := w.Save("instances/a.instances", true); !errors.Is(err, errTaken) ||
+		disked(t, w, "instances/a.instances") != "theirs" {
 		t.Fatalf("saved over a folder: %v", err)
 	}
 	if err := os.RemoveAll(w.path("graph/Jetty")); err != nil {
 		t.Fatal(err)
 	}
-	if snap, err := w.Save("instances/a.instances", true); err != nil || len(snap.Dirty) > 0 || disked(t, w, "graph/Jetty/start.sh") != "1" {
+	if snap, err := w.Save("instances/a.instances", true); err != nil ||
+		len(snap.Dirty) > 0 || disked(t, w, "graph/Jetty/start.sh") != "1" {
 		t.Errorf("not saved: %v, unsaved: %v", err, snap.Dirty)
 	}
 }
@@ -138,7 +152,12 @@ func TestAnActIsNotSavedInPart(t *testing.T) {
 // A name that changes several times is one move; texts that are as on the disk are not held together any more.
 func TestMovesInARow(t *testing.T) {
 	w := project(t, graph, "A {\n}\n", "graph/A/start.sh", "1", "graph/X/start.sh", "2")
-	for _, m := range []source.Move{{From: "graph/A", To: "graph/B"}, {From: "graph/X", To: "graph/Y"}, {From: "graph/B", To: "graph/C"}, {From: "graph/Y", To: "graph/X"}} {
+	for _, m := range []source.Move{
+		{From: "graph/A", To: "graph/B"},
+		{From: "graph/X", To: "graph/Y"},
+		{From: "graph/B", To: "graph/C"},
+		{From: "graph/Y", To: "graph/X"},
+	} {
 		if _, err := w.Do(Act{Moves: []source.Move{m}}); err != nil {
 			t.Fatal(err)
 		}
@@ -147,7 +166,8 @@ func TestMovesInARow(t *testing.T) {
 		t.Errorf("moves: %v", got)
 	}
 	w.Edit("graph/C/start.sh", "3")
-	if snap, err := w.Save("graph/C/start.sh", false); err != nil || len(snap.Dirty) > 0 || disked(t, w, "graph/C/start.sh") != "3" {
+	if snap, err := w.Save("graph/C/start.sh", false); err != nil ||
+		len(snap.Dirty) > 0 || disked(t, w, "graph/C/start.sh") != "3" {
 		t.Errorf("%v, unsaved: %v", err, snap.Dirty)
 	}
 }
@@ -168,13 +188,26 @@ func TestApplyDoesNothingWhenAPartCannotBeDone(t *testing.T) {
 	for name, change := range map[string]source.Change{
 		"a file is there":          {Files: []source.File{{Name: "a/fresh", Text: "x"}, {Name: graph, Text: "x"}}},
 		"an unsaved file is there": {Files: []source.File{{Name: "graph/unsaved.graph", Text: "x"}}},
-		"the target is there":      {Files: []source.File{{Name: "a/fresh", Text: "x"}}, Moves: []source.Move{{From: graph, To: "instances/a.instances"}}},
-		"the source is not there":  {Edits: []source.Edit{edit(graph, 0, 1, "y")}, Moves: []source.Move{{From: "graph/none", To: "graph/other"}}},
-		"outside":                  {Moves: []source.Move{{From: graph, To: "../main.graph"}}},
-		"outside, new":             {Files: []source.File{{Name: "/etc/x"}}},
-		"edit outside":             {Edits: []source.Edit{edit("../x", 0, 0, "y")}},
-		"below a file":             {Files: []source.File{{Name: "a/fresh", Text: "x"}, {Name: graph + "/below", Text: "x"}}},
-		"second move fails":        {Moves: []source.Move{{From: graph, To: "graph/b.graph"}, {From: "instances/a.instances", To: "graph/b.graph/x"}}},
+		"the target is there": {
+			Files: []source.File{{Name: "a/fresh", Text: "x"}},
+			Moves: []source.Move{{From: graph, To: "instances/a.instances"}},
+		},
+		"the source is not there": {
+			Edits: []source.Edit{edit(graph, 0, 1, "y")},
+			Moves: []source.Move{{From: "graph/none", To: "graph/other"}},
+		},
+		"outside":      {Moves: []source.Move{{From: graph, To: "../main.graph"}}},
+		"outside, new": {Files: []source.File{{Name: "/etc/x"}}},
+		"edit outside": {Edits: []source.Edit{edit("../x", 0, 0, "y")}},
+		"below a file": {
+			Files: []source.File{{Name: "a/fresh", Text: "x"}, {Name: graph + "/below", Text: "x"}},
+		},
+		"second move fails": {
+			Moves: []source.Move{
+				{From: graph, To: "graph/b.graph"},
+				{From: "instances/a.instances", To: "graph/b.graph/x"},
+			},
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := project(t, graph, "Tomcat {\n}\n", "instances/a.instances", "x")
@@ -203,14 +236,18 @@ func TestAFileThatWasChangedSinceIsNotRemoved(t *testing.T) {
 		t.Fatal(err)
 	}
 	put(t, w.path("graph/x.sh"), "somebody's work")
-	if _, err := w.Save("graph/x.sh", false); !errors.Is(err, ErrChanged) || disked(t, w, "graph/x.sh") != "somebody's work" {
+	if _, err := w.Save("graph/x.sh", false); !errors.Is(err, ErrChanged) ||
+		disked(t, w, "graph/x.sh") != "somebody's work" {
 		t.Errorf("somebody's work is gone: %v", err)
 	}
 }
 
 func TestAMoveThatAnEditFollowsKeepsTheDiskUntouched(t *testing.T) {
 	w := project(t, graph, "Tomcat {\n}\n")
-	if _, err := w.Apply(source.Change{Edits: []source.Edit{edit(graph, 0, 6, "Jetty")}, Moves: []source.Move{{From: graph, To: "graph/b.graph"}}}); err != nil {
+	if _, err := w.Apply(source.Change{
+		Edits: []source.Edit{edit(graph, 0, 6, "Jetty")},
+		Moves: []source.Move{{From: graph, To: "graph/b.graph"}},
+	}); err != nil {
 		t.Fatal(err)
 	}
 	if disked(t, w, graph) != "Tomcat {\n}\n" {

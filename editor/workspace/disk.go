@@ -43,8 +43,8 @@ type file struct {
 	when time.Time // time of the reading
 }
 
-// mtimePrecision is the minimal age of a file at the time of reading for which an equal stat proves an equal text. Some file
-// systems store times with a precision of two seconds.
+// mtimePrecision is the minimal age of a file at the time of reading for which an equal stat proves an equal text. Some
+// file systems store times with a precision of two seconds.
 const mtimePrecision = 2 * time.Second
 
 // content returns the text of the file. It is read only once.
@@ -261,7 +261,14 @@ func (d *disk) reread(name, text string, form textfile.Form) *disk {
 	if err != nil {
 		return d // deleted again: the next scan reports it
 	}
-	next := &disk{dir: d.dir, files: maps.Clone(d.files), dirs: maps.Clone(d.dirs), names: maps.Clone(d.names), lists: maps.Clone(d.lists), others: d.others}
+	next := &disk{
+		dir:    d.dir,
+		files:  maps.Clone(d.files),
+		dirs:   maps.Clone(d.dirs),
+		names:  maps.Clone(d.names),
+		lists:  maps.Clone(d.lists),
+		others: d.others,
+	}
 	link := d.files[name] != nil && d.files[name].link
 	next.files[name] = &file{path: real, info: info, link: link, read: true, text: text, form: form, when: time.Now()}
 	if IsAbove(name) {
@@ -272,7 +279,8 @@ func (d *disk) reread(name, text string, form textfile.Form) *disk {
 		if at, found := slices.BinarySearch(next.names[parent], base); !found {
 			next.names[parent] = slices.Insert(slices.Clone(next.names[parent]), at, base)
 		}
-		if info, err := os.Stat(filepath.Join(d.dir, filepath.FromSlash(parent))); err == nil && next.dirs[parent] == nil {
+		if info, err := os.Stat(filepath.Join(d.dir, filepath.FromSlash(parent))); err == nil &&
+			next.dirs[parent] == nil {
 			next.dirs[parent] = info
 		}
 	}

@@ -17,8 +17,13 @@ func (d *disk) as(moves []source.Move) *disk {
 		return d
 	}
 	next := &disk{
-		dir: d.dir, files: maps.Clone(d.files), dirs: maps.Clone(d.dirs), names: maps.Clone(d.names), lists: maps.Clone(d.lists),
-		others: maps.Clone(d.others), moves: slices.Clone(d.moves),
+		dir:    d.dir,
+		files:  maps.Clone(d.files),
+		dirs:   maps.Clone(d.dirs),
+		names:  maps.Clone(d.names),
+		lists:  maps.Clone(d.lists),
+		others: maps.Clone(d.others),
+		moves:  slices.Clone(d.moves),
 	}
 	for _, m := range moves {
 		if next.has(m.From) && (m.To == "" || !next.has(m.To)) {
@@ -41,7 +46,9 @@ func (d *disk) move(m source.Move) {
 	rekey(d.names, m)
 	rekey(d.lists, m)
 	from := path.Dir(m.From)
-	d.names[from] = slices.DeleteFunc(slices.Clone(d.names[from]), func(n string) bool { return n == path.Base(m.From) })
+	d.names[from] = slices.DeleteFunc(slices.Clone(d.names[from]), func(n string) bool {
+		return n == path.Base(m.From)
+	})
 	d.list(from)
 	if m.To != "" {
 		d.enter(m.To)

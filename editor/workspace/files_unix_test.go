@@ -80,7 +80,8 @@ func TestDeleteIsRestoredExactly(t *testing.T) {
 		hidden, _ := os.ReadFile(w.path(as + "/.env"))
 		link, _ := os.Readlink(w.path(as + "/shared"))
 		info, _ := os.Stat(w.path(as + "/start.sh"))
-		if string(script) != "#!/bin/sh\r\n\xff" || string(hidden) != "hidden" || link != outside || info.Mode() != 0o750 {
+		if string(script) != "#!/bin/sh\r\n\xff" ||
+			string(hidden) != "hidden" || link != outside || info.Mode() != 0o750 {
 			t.Errorf("restored: %q with %v, %q, %q", script, info.Mode(), hidden, link)
 		}
 	}

@@ -15,9 +15,15 @@ func TestSaveKeepsTheForm(t *testing.T) {
 		data, text, typed, saved string
 		form                     textfile.Form
 	}{
-		"Notepad":             {"\xFF\xFEa\x00\r\x00\n\x00", "a\r\n", "é\r\n", "\xFF\xFE\xE9\x00\r\x00\n\x00", textfile.Form{Encoding: textfile.UTF16LE}},
-		"a byte-order mark":   {"\uFEFFa\n", "\uFEFFa\n", "\uFEFFé\n", "\uFEFFé\n", textfile.Form{}},
-		"Windows-1252":        {"\xE9t\xE9", "été", "été à", "\xE9t\xE9 \xE0", textfile.Form{Encoding: textfile.Windows1252}},
+		"Notepad": {
+			"\xFF\xFEa\x00\r\x00\n\x00", "a\r\n", "é\r\n",
+			"\xFF\xFE\xE9\x00\r\x00\n\x00",
+			textfile.Form{Encoding: textfile.UTF16LE},
+		},
+		"a byte-order mark": {"\uFEFFa\n", "\uFEFFa\n", "\uFEFFé\n", "\uFEFFé\n", textfile.Form{}},
+		"Windows-1252": {
+			"\xE9t\xE9", "été", "été à", "\xE9t\xE9 \xE0", textfile.Form{Encoding: textfile.Windows1252},
+		},
 		"more than that has":  {"\xE9t\xE9", "été", "été 漢", "été 漢", textfile.Form{}},
 		"an old Mac":          {"a\rb\r", "a\nb\n", "a\nc\n", "a\rc\r", textfile.Form{OldMac: true}},
 		"lines of all kinds":  {"a\r\nb\n", "a\r\nb\n", "a\r\nc\n", "a\r\nc\n", textfile.Form{}},

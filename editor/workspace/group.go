@@ -115,7 +115,10 @@ func PackageAround(path string) (app, name string, found bool) {
 
 // isApplication reports whether a folder contains an application (MOD-11) or a reusable recipe (MOD-18).
 func isApplication(dir string) bool {
-	for _, sign := range []string{"descriptor/application.properties", "src/main/model/descriptor/application.properties"} {
+	for _, sign := range []string{
+		"descriptor/application.properties",
+		"src/main/model/descriptor/application.properties",
+	} {
 		if _, err := os.Stat(filepath.Join(dir, filepath.FromSlash(sign))); err == nil {
 			return true
 		}
@@ -233,8 +236,8 @@ func (g *Group) now() int {
 	return g.epoch
 }
 
-// publish stores the latest result of a workspace, which was computed in a given epoch. It returns the epoch up to which
-// the workspace is current, so that its own changes do not make it stale.
+// publish stores the latest result of a workspace, which was computed in a given epoch. It returns the epoch up to
+// which the workspace is current, so that its own changes do not make it stale.
 func (g *Group) publish(w *Workspace, r *load.Result, epoch int) int {
 	if g == nil {
 		return 0

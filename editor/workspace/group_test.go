@@ -55,7 +55,10 @@ func TestDiscoverFindsTheProjectAroundAModel(t *testing.T) {
 	if err := os.MkdirAll(filepath.Join(model, "descriptor"), 0o777); err != nil {
 		t.Fatal(err)
 	}
-	for _, name := range []string{filepath.Join(model, "descriptor", "application.properties"), filepath.Join(root, "pom.xml")} {
+	for _, name := range []string{
+		filepath.Join(model, "descriptor", "application.properties"),
+		filepath.Join(root, "pom.xml"),
+	} {
 		if got, err := Discover(model); err != nil || len(got) > 0 && got[0] != model {
 			t.Errorf("without a project: %q %v", got, err)
 		}

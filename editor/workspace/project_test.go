@@ -14,7 +14,8 @@ func inProject(t *testing.T) (w *Workspace, app string) {
 	err := errors.Join(
 		os.MkdirAll(filepath.Join(top, "shop", ModelFolder), 0o755),
 		os.WriteFile(app, []byte("one\n"), 0o644), os.WriteFile(filepath.Join(top, "other.py"), nil, 0o644),
-		os.Symlink("../other.py", filepath.Join(top, "shop", "link.py")), os.Symlink("..", filepath.Join(top, "shop", "up")),
+		os.Symlink("../other.py", filepath.Join(top, "shop", "link.py")),
+		os.Symlink("..", filepath.Join(top, "shop", "up")),
 	)
 	if err == nil {
 		w, err = Open(filepath.Join(top, "shop", ModelFolder))

@@ -25,7 +25,9 @@ func TestFilesOfEditorsAreIgnoredAndLinksAreReported(t *testing.T) {
 		}
 	}
 	reported := func() bool {
-		return slices.ContainsFunc(w.Snapshot().Problems, func(p diag.Problem) bool { return p.Code == diag.XSymbolicLink })
+		return slices.ContainsFunc(w.Snapshot().Problems, func(p diag.Problem) bool {
+			return p.Code == diag.XSymbolicLink
+		})
 	}
 	put(t, filepath.Join(dir, graph+"~"), "old")
 	link(".#main.graph")

@@ -119,7 +119,9 @@ func (w *Workspace) end(written map[string]overlay, left act) (*Snapshot, error)
 
 // put makes the moves of an action, then writes its texts. It first checks that all files can be written, and otherwise
 // changes nothing.
-func (w *Workspace) put(files []string, texts map[string]overlay, forced string) (written map[string]overlay, left act, err error) {
+func (w *Workspace) put(
+	files []string, texts map[string]overlay, forced string,
+) (written map[string]overlay, left act, err error) {
 	left, written = w.saving, map[string]overlay{}
 	back, err := w.shift(left.moves)
 	if err != nil {
@@ -186,7 +188,8 @@ func (w *Workspace) rename(m source.Move) (back func() error, err error) {
 	if err != nil {
 		return nil, err
 	}
-	if other, err := os.Lstat(to); err == nil && !os.SameFile(info, other) { // the same file, on a system that ignores letter case
+	// the same file, on a system that ignores letter case
+	if other, err := os.Lstat(to); err == nil && !os.SameFile(info, other) {
 		return nil, errTaken
 	}
 	if err := os.MkdirAll(filepath.Dir(to), 0o777); err != nil {

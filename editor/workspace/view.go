@@ -165,7 +165,9 @@ func (v view) ReadDir(name string) ([]fs.DirEntry, error) {
 		if err != nil {
 			continue
 		}
-		at, found := slices.BinarySearchFunc(entries, first, func(e fs.DirEntry, n string) int { return strings.Compare(e.Name(), n) })
+		at, found := slices.BinarySearchFunc(entries, first, func(e fs.DirEntry, n string) int {
+			return strings.Compare(e.Name(), n)
+		})
 		if !found {
 			entries = slices.Insert(entries, at, nil)
 		}

@@ -268,7 +268,8 @@ func (s *Snapshot) Packaged(file string) i18n.Text {
 		return ""
 	}
 	if p := s.Result.PackageOf(file); p != nil {
-		return i18n.Textf("The package %s is read-only. Set variables in your instances, or extend its components.", p.Name)
+		return i18n.Textf("The package %s is read-only. Set variables in your instances, or extend its components.",
+			p.Name)
 	}
 	return ""
 }
@@ -415,7 +416,9 @@ var ErrEncoding = i18n.Errorf("its encoding is not known, so saving would lose l
 
 // goal returns the path to write to, and the existing file, nil if there is none. It returns an error if unseen text
 // would be overwritten.
-func (w *Workspace) goal(file string, o overlay, force bool) (path string, info fs.FileInfo, form textfile.Form, err error) {
+func (w *Workspace) goal(
+	file string, o overlay, force bool,
+) (path string, info fs.FileInfo, form textfile.Form, err error) {
 	path, err = follow(w.path(file))
 	if err == nil && IsAbove(file) {
 		err = w.Contains(file)

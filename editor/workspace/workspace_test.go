@@ -212,7 +212,8 @@ func TestSaveOfARemovedFile(t *testing.T) {
 	if _, err := w.Save(graph, false); !errors.Is(err, ErrChanged) {
 		t.Errorf("saved over a removal: %v", err)
 	}
-	if changes := rescan(t, w); len(changes) != 1 || !changes[0].Removed || !changes[0].Dirty || changes[0].Base != "base\n" {
+	if changes := rescan(t, w); len(changes) != 1 || !changes[0].Removed ||
+		!changes[0].Dirty || changes[0].Base != "base\n" {
 		t.Errorf("changes %+v", changes)
 	}
 	if s := w.Rebase(graph, "", true); s.Result.Files[graph].Text != "mine\n" {
@@ -254,12 +255,17 @@ func TestRescan(t *testing.T) {
 	}
 	put(t, w.path("x/y/new.graph"), "new\n")
 	changes := rescan(t, w)
-	want := []Change{{File: "b.txt", Base: "b", Removed: true}, {File: graph, Text: "two\n", Base: "one\n"}, {File: "x/y/new.graph", Text: "new\n"}}
+	want := []Change{
+		{File: "b.txt", Base: "b", Removed: true},
+		{File: graph, Text: "two\n", Base: "one\n"},
+		{File: "x/y/new.graph", Text: "new\n"},
+	}
 	if !slices.Equal(changes, want) {
 		t.Errorf("changes %+v", changes)
 	}
 	s := w.Snapshot()
-	if s.Version <= before.Version || s.Result.Files[graph].Text != "two\n" || !slices.Equal(s.All, []string{"c.txt", graph, "x/y/new.graph"}) {
+	if s.Version <= before.Version || s.Result.Files[graph].Text != "two\n" ||
+		!slices.Equal(s.All, []string{"c.txt", graph, "x/y/new.graph"}) {
 		t.Errorf("snapshot %d: %q", s.Version, s.All)
 	}
 }
@@ -320,7 +326,8 @@ func TestAFolderThatGoesAwayTakesNothingAlong(t *testing.T) {
 }
 
 func TestRead(t *testing.T) {
-	w := project(t, graph, "one\n", "logo.png", "\x89PNG\x00\x01", "latin.properties", "# \xe9t\xe9\n", "mac.properties", "# \x8et\x8e\n", "big.log", strings.Repeat("0123456789abcde\n", largest/16+1))
+	w := project(t, graph, "one\n", "logo.png", "\x89PNG\x00\x01", "latin.properties", "# \xe9t\xe9\n",
+		"mac.properties", "# \x8et\x8e\n", "big.log", strings.Repeat("0123456789abcde\n", largest/16+1))
 	w.Edit(graph, "two\n")
 	for _, c := range []struct{ file, text, readOnly string }{
 		{graph, "two\n", ""},
@@ -412,7 +419,9 @@ func TestChangesDuringAScan(t *testing.T) {
 		}
 	})
 	for range 20 {
-		if _, err := w.Apply(source.Change{Edits: []source.Edit{{Place: source.Place{File: graph}, With: "x"}}}); err != nil {
+		if _, err := w.Apply(source.Change{
+			Edits: []source.Edit{{Place: source.Place{File: graph}, With: "x"}},
+		}); err != nil {
 			t.Error(err)
 		}
 	}

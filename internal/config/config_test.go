@@ -163,7 +163,12 @@ var mistakes = []struct {
 	{amazon, "ec2.ebs-size.data = 500", diag.XUnknownVolume, ""},
 	{amazon, "ec2.use-block-storage = Data\nec2.ebs-size.data = 500", diag.XUnknownVolume, "ec2.ebs-size.Data?"},
 	{amazon, "ec2.use-block-storage = data\nec2.ebs-size.data = 20 GB", diag.XPropertyValue, "without a unit"},
-	{amazon, "ec2.use-block-storage = data\nec2.ebs-sise.data = 20", diag.XPropertyKey, "did you mean ec2.ebs-size.data?"},
+	{
+		amazon,
+		"ec2.use-block-storage = data\nec2.ebs-sise.data = 20",
+		diag.XPropertyKey,
+		"did you mean ec2.ebs-size.data?",
+	},
 	{amazon, "ec2.use-block-storage = data\nec2.ebs-size = 20", diag.XPropertyKey, "ec2.ebs-size.<volume>"},
 	{amazon, "ec2.use-block-storage = data\nec2.ebs-type.data = gp4", diag.XPropertyValue, "gp3"},
 	{amazon, `userdata.extra = C:\users\extra.yaml`, diag.XPropertyEscape, ""},
@@ -237,7 +242,8 @@ func TestCheckAndPlanAgreeOnMistakes(t *testing.T) {
 			!strings.Contains(notes(p), m.note) {
 			t.Errorf("%s: got %v, %s", m.line, p, notes(p))
 		}
-		if err := plan(onDisk(t, files)); err == nil || !strings.Contains(err.Error(), fmt.Sprintf("%s:%d:", m.file, line)) {
+		if err := plan(onDisk(t, files)); err == nil ||
+			!strings.Contains(err.Error(), fmt.Sprintf("%s:%d:", m.file, line)) {
 			t.Errorf("%s: the plan gets %v", m.line, err)
 		}
 		if blocked := check.Blocked(found); blocked != (m.file == prefs || m.file == night) {
@@ -349,7 +355,8 @@ func TestValuesOfContainers(t *testing.T) {
 	} {
 		key, value, _ := strings.Cut(line, " = ")
 		files := with(vm, "id = a\nhandler = docker\n"+line+"\nname = a")
-		files[nodes] = strings.Replace(files[nodes], "name: vm;", fmt.Sprintf("name: vm;\n\tdata.%s: %s;", key, value), 1)
+		files[nodes] = strings.Replace(files[nodes], "name: vm;",
+			fmt.Sprintf("name: vm;\n\tdata.%s: %s;", key, value), 1)
 		_, found := check.Dir(inMemory(files), load.Options{})
 		found = slices.DeleteFunc(found, func(p diag.Problem) bool { return p.Code != diag.XPropertyValue })
 		reject := func(p diag.Problem) bool {
@@ -461,7 +468,11 @@ func TestFilesThatNothingReads(t *testing.T) {
 
 // Commands such as status and down find a deployment although its files have mistakes.
 func TestOpenNeedsOnlyTheManager(t *testing.T) {
-	for line, opens := range map[string]bool{"budget = much": true, "manager = far": false, "manger = ssh://far": false} {
+	for line, opens := range map[string]bool{
+		"budget = much":      true,
+		"manager = far":      false,
+		"manger = ssh://far": false,
+	} {
 		dir := onDisk(t, with(env, line))
 		e, err := environment.Open(dir, "cloud")
 		if (err == nil) != opens {

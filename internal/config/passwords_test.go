@@ -9,7 +9,11 @@ import (
 
 func TestAPlainPasswordIsAWarning(t *testing.T) {
 	for line, want := range map[string]int{
-		"password = hunter2": 1, "api_key = 12": 1, "password = ${secret:db}": 0, "tokenLife = 60": 0, "secret = true": 0,
+		"password = hunter2":      1,
+		"api_key = 12":            1,
+		"password = ${secret:db}": 0,
+		"tokenLife = 60":          0,
+		"secret = true":           0,
 	} {
 		e, err := ReadEnvironment(fstest.MapFS{
 			Path(Environments, "prod"): {Data: []byte("target = here\nexport./vm/db.Db." + line)},

@@ -53,8 +53,9 @@ func (e Environment) checkServerTarget(entry properties.Entry, target *propertie
 	hosts, _ := targetkeys.ParseHosts(target.Value("embedded.ip")) // ReadTarget reports an error
 	switch {
 	case handler.IsCluster(), strings.EqualFold(name, localHandler):
-		e.Refuse(entry, diag.Say("one server is a host with SSH or a machine of a cloud, and this target has the handler %s",
-			name))
+		e.Refuse(entry,
+			diag.Say("one server is a host with SSH or a machine of a cloud, and this target has the handler %s",
+				name))
 	case len(hosts) > 1:
 		e.Refuse(entry, diag.Say("it has several hosts; keep one in embedded.ip, or delete the line one-server"))
 	case handler.IsCloud() && strings.EqualFold(target.Value("connect"), "join"):

@@ -147,7 +147,8 @@ func checkVolumes(fsys fs.FS, v *properties.Values, h targetkeys.Handler, instan
 			continue
 		}
 		if !complete {
-			volumes, complete = slices.Concat(volumes, namedBy(instances(), list), modelVolumes(fsys, instances())), true
+			volumes, complete = slices.Concat(volumes, namedBy(instances(), list), modelVolumes(fsys, instances())),
+				true
 			if slices.Contains(volumes, volume) {
 				continue
 			}

@@ -13,8 +13,10 @@ import (
 
 func FuzzAnyValueIsReadBack(f *testing.F) {
 	for _, seed := range []string{
-		"", " ", "  a  ", `"a"`, `'a'`, `{"a": [1, "b\n"]}`, "a\r\nb\n", "a # b", "#fff", `C:\new\`, `\ `, "a;", "=a", "a // b",
-		"“é”", "a\u00a0b\u200b", "a\u2028b", "\ufeffa", "${A} $(b) {{c}}", "a\tb\x1b", `\u0041`, "a,", "b = c", "\u00a0",
+		"", " ", "  a  ", `"a"`, `'a'`, `{"a": [1, "b\n"]}`, "a\r\nb\n",
+		"a # b", "#fff", `C:\new\`, `\ `, "a;", "=a", "a // b",
+		"“é”", "a\u00a0b\u200b", "a\u2028b", "\ufeffa",
+		"${A} $(b) {{c}}", "a\tb\x1b", `\u0041`, "a,", "b = c", "\u00a0",
 	} {
 		f.Add(seed)
 	}
@@ -35,7 +37,8 @@ func FuzzAnyValueIsReadBack(f *testing.F) {
 		if got := VariablesIn(read.File); !maps.Equal(got, want) || len(read.Problems) > 0 {
 			t.Errorf("%q was read from %q as %q, with %v", value, text, got, read.Problems)
 		}
-		if !maps.Equal(VariablesIn(properties.Parse(properties.Format(text))), want) || UnsetVariable(text, v) != before {
+		if !maps.Equal(VariablesIn(properties.Parse(properties.Format(text))), want) ||
+			UnsetVariable(text, v) != before {
 			t.Errorf("fmt or unset damages %q", text)
 		}
 	})

@@ -72,6 +72,7 @@ func FuzzSession(f *testing.F) {
 func FuzzMux(f *testing.F) {
 	f.Add("(\x00\x041234=\x00\x051234x+\x00\x041234)\x00\x041234)\x00\x041234=\x00\x011")
 	f.Fuzz(func(t *testing.T, sent string) {
-		ServeMux(t.Context(), strings.NewReader(sent), io.Discard, func(_ Request, c io.ReadWriter) { _, _ = io.Copy(c, c) })
+		ServeMux(t.Context(), strings.NewReader(sent), io.Discard,
+			func(_ Request, c io.ReadWriter) { _, _ = io.Copy(c, c) })
 	})
 }

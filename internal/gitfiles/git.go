@@ -77,8 +77,8 @@ func askGit(ctx context.Context, dir string) (files []File, known bool, err erro
 	return files, true, nil
 }
 
-// hasIndex reports whether the repository of a work tree has an index. In a linked work tree and in a submodule, .git is
-// a file that names the repository (gitrepository-layout(5)).
+// hasIndex reports whether the repository of a work tree has an index. In a linked work tree and in a submodule, .git
+// is a file that names the repository (gitrepository-layout(5)).
 func hasIndex(top string) bool {
 	repository := filepath.Join(top, ".git")
 	text, _ := os.ReadFile(repository) // empty for a folder

@@ -110,7 +110,8 @@ type lister struct {
 	also  string   // see Query.Also
 	own   patterns // of IgnoreFile
 	files []File
-	// visited gets the folders of a walk, with the patterns of .gitignore for their entries; nil if they are not needed.
+	// visited gets the folders of a walk, with the patterns of .gitignore for their entries; nil if they are not
+	// needed.
 	visited map[string]patterns
 }
 
@@ -160,7 +161,9 @@ func (l *lister) excluder() func(File) bool {
 		if !ok {
 			s = lookup(path.Dir(name))
 			info, err := os.Lstat(l.path(name))
-			s = folderState{max(s.rule, l.own.last(name, true)), s.gone || err == nil && !info.IsDir(), s.stray || isStray(name)}
+			s = folderState{
+				max(s.rule, l.own.last(name, true)), s.gone || err == nil && !info.IsDir(), s.stray || isStray(name),
+			}
 			folders[name] = s
 		}
 		return s

@@ -125,7 +125,8 @@ func TestFolderOfARepository(t *testing.T) {
 
 func TestGitignoreAboveTheFolder(t *testing.T) {
 	dir := t.TempDir()
-	write(t, dir, ".gitignore=.env\n*.map\n/apps/web/key\n/top\ndist/\nout/*", "apps/.gitignore=*.log\n!a.map", "roboconf/a",
+	write(t, dir, ".gitignore=.env\n*.map\n/apps/web/key\n/top\ndist/\nout/*",
+		"apps/.gitignore=*.log\n!a.map", "roboconf/a",
 		"apps/web/.env", "apps/web/key", "apps/web/top", "apps/web/a.log", "apps/web/a.map", "apps/web/b.map",
 		"dist/b.map", "out/b.map")
 	check := func(when, also string) {

@@ -72,7 +72,9 @@ type (
 
 func TestJSONKeepsItsFieldsAndAddsTheValues(t *testing.T) {
 	text := Textf("%s waits for %s", "/vm", Join(", ", "its turn", Raw("db")))
-	sent := []answer{{step{text}, []step{{"done"}, {Raw("x")}}, map[string]Text{"/vm": text}, &answer{step: step{text}}}, {}}
+	sent := []answer{{
+		step{text}, []step{{"done"}, {Raw("x")}}, map[string]Text{"/vm": text}, &answer{step: step{text}},
+	}, {}}
 	data, err := Marshal(sent)
 	if err != nil {
 		t.Fatal(err)
@@ -85,7 +87,8 @@ func TestJSONKeepsItsFieldsAndAddsTheValues(t *testing.T) {
 	if err := json.Unmarshal(data, &older); err != nil || older[0].Reason != "/vm waits for its turn, db" {
 		t.Errorf("an older reader gets %+v, %v", older, err)
 	}
-	if !strings.Contains(string(data), `"/steps/0/reason":{"format":"done"}`) || !strings.Contains(string(data), `"/byPath/~1vm"`) {
+	if !strings.Contains(string(data), `"/steps/0/reason":{"format":"done"}`) ||
+		!strings.Contains(string(data), `"/byPath/~1vm"`) {
 		t.Errorf("other pointers: %s", data)
 	}
 	var s step
@@ -115,7 +118,8 @@ func FuzzUnpack(f *testing.F) {
 		}
 		var back step
 		data, _ := Marshal(step{Textf("a %s", packed)})
-		if err := Unmarshal(data, &back); err != nil || utf8.ValidString(packed) && back.Reason.String() != "a "+packed {
+		if err := Unmarshal(data, &back); err != nil ||
+			utf8.ValidString(packed) && back.Reason.String() != "a "+packed {
 			t.Errorf("as an argument, it became %q, %v", back.Reason, err)
 		}
 	})

@@ -9,8 +9,8 @@ import (
 	"strings"
 )
 
-// Text is a format with its arguments. The English format identifies it, as in gettext, and a constant is a Text without
-// arguments. A format may begin with a context for the translator, which users do not see: "[[recipe]]start".
+// Text is a format with its arguments. The English format identifies it, as in gettext, and a constant is a Text
+// without arguments. A format may begin with a context for the translator, which users do not see: "[[recipe]]start".
 //
 // A Text is packed into a string, so that it can be a constant, is comparable and takes one allocation. Its bytes are
 // not for users: do not add, slice or convert it, and compare it only with "". A test of package locale checks that.

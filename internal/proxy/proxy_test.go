@@ -127,7 +127,8 @@ func TestDelayedMessagesTravelTogether(t *testing.T) {
 		got := make([]byte, 1)
 		for i := range byte(10) {
 			_, err := io.ReadFull(server, got)
-			if d, want := time.Since(began), time.Second+time.Duration(i)*100*time.Millisecond; err != nil || got[0] != i || d != want {
+			if d, want := time.Since(began), time.Second+time.Duration(i)*100*time.Millisecond; err != nil ||
+				got[0] != i || d != want {
 				t.Errorf("%d arrives as %d after %s, want %s: %v", i, got[0], d, want, err)
 			}
 		}

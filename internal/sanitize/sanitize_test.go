@@ -23,7 +23,12 @@ func TestOnlyColoursSurvive(t *testing.T) {
 		{"bell, null, delete", "a\x07\x00\x7fb", "ab", "ab"},
 		{"progress bar", "progress 10%\rprogress 50%\rprogress 100%", "progress 100%", "progress 100%"},
 		{"end of line of Windows", "text\r\nmore\r", "text\nmore", "text\nmore"},
-		{"progress without a carriage return", "\x1b[2K\x1b[1Gfetching\x1b[2K\x1b[1Ginstalling", "installing", "installing"},
+		{
+			"progress without a carriage return",
+			"\x1b[2K\x1b[1Gfetching\x1b[2K\x1b[1Ginstalling",
+			"installing",
+			"installing",
+		},
 		{"progress in colour", "\x1b[32m10%\r100%", "\x1b[32m100%\x1b[m", "100%"},
 		{"spinner", "wait |\b/\b-\bdone", "wait done", "wait done"},
 	} {

@@ -108,7 +108,8 @@ func read(name string) (string, error) {
 	return strings.TrimRight(string(text), "\r\n"), nil
 }
 
-// commandTimeout is the time limit of a command that returns a secret. It is enough for a service, but not for user input.
+// commandTimeout is the time limit of a command that returns a secret. It is enough for a service, but not for user
+// input.
 const commandTimeout = 30 * time.Second
 
 // output returns the output of a command, for instance of a password manager. Errors do not contain its standard
@@ -121,7 +122,8 @@ func output(command string) (string, error) {
 	var out bytes.Buffer
 	c.Stdout = &out
 	if err := c.Run(); err != nil {
-		return "", i18n.Errorf("get a secret from %q: %w; run it manually to see why", command, errors.Join(err, ctx.Err()))
+		return "", i18n.Errorf("get a secret from %q: %w; run it manually to see why",
+			command, errors.Join(err, ctx.Err()))
 	}
 	return strings.TrimRight(out.String(), "\r\n"), nil
 }

@@ -81,7 +81,8 @@ func unseal(text string, value func(name string) (string, error)) (string, error
 	}
 	key, err := value(name)
 	if errors.Is(err, ErrNone) {
-		return "", i18n.Errorf("open a sealed value: its key %s: %w; roboconf up or push stores it again", name, ErrNone)
+		return "", i18n.Errorf("open a sealed value: its key %s: %w; roboconf up or push stores it again",
+			name, ErrNone)
 	} else if err != nil {
 		return "", i18n.Errorf("open a sealed value: %w", err)
 	}

@@ -41,7 +41,8 @@ func Own(env func(string) string) (Store, error) {
 		Key: filepath.Join(folder("XDG_STATE_HOME", ".local", "state"), "roboconf", "secrets.key"),
 	}
 	if !filepath.IsAbs(s.Dir) || !filepath.IsAbs(s.Key) {
-		return Store{}, i18n.Errorf("find the store of secrets: HOME is not set; set it, or XDG_CONFIG_HOME and XDG_STATE_HOME")
+		return Store{},
+			i18n.Errorf("find the store of secrets: HOME is not set; set it, or XDG_CONFIG_HOME and XDG_STATE_HOME")
 	}
 	return s, nil
 }
@@ -77,7 +78,8 @@ func (s Store) Set(name, value string) error {
 	}
 	if err == nil {
 		// The name is authenticated too, so a renamed file cannot be read.
-		err = atomicfile.Write(filepath.Join(s.Dir, name), box.Seal([]byte(header), nil, []byte(value), []byte(name)), 0o600)
+		err = atomicfile.Write(filepath.Join(s.Dir, name),
+			box.Seal([]byte(header), nil, []byte(value), []byte(name)), 0o600)
 	}
 	if err != nil {
 		return i18n.Errorf("store the secret %s: %w", name, err)
@@ -112,7 +114,8 @@ func (s Store) Value(name string) (string, error) {
 	}
 	value, err := box.Open(nil, nil, sealed, []byte(name))
 	if err != nil {
-		return "", i18n.Errorf("read the secret %s: it was written with another key than %s, or it is damaged; set it again", name, s.Key)
+		return "", i18n.Errorf("read the secret %s: it was written with another key than %s, or it is damaged; set it again",
+			name, s.Key)
 	}
 	return string(value), nil
 }

@@ -108,19 +108,26 @@ func TestReferences(t *testing.T) { // TG-160, TG-161
 	}
 	t.Setenv("ROBOCONF_TEST_SECRET", "env")
 	find := func(name string) (string, error) { return "<" + name + ">", nil }
-	got, found, err := Resolve("a ${env:ROBOCONF_TEST_SECRET} ${file:"+file+"} ${secret:x} ${exec:printf 'two words\n'} ${other}", find)
-	if err != nil || got != "a env s3cret <x> two words ${other}" || !slices.Equal(found, []string{"env", "s3cret", "<x>", "two words"}) {
+	got, found, err := Resolve("a ${env:ROBOCONF_TEST_SECRET} ${file:"+
+		file+"} ${secret:x} ${exec:printf 'two words\n'} ${other}", find)
+	if err != nil || got != "a env s3cret <x> two words ${other}" ||
+		!slices.Equal(found, []string{"env", "s3cret", "<x>", "two words"}) {
 		t.Errorf("%q, %v", got, err)
 	}
 	if err := os.Chmod(file, 0o644); err != nil {
 		t.Fatal(err)
 	}
-	for _, text := range []string{"${file:" + file + "}", "${env:ROBOCONF_NOT_SET}", "${file:/nowhere}", "${exec:printf %s%s hunt er2 | tee /dev/stderr; exit 3}"} {
-		if got, _, err := Resolve("${secret:x} "+text, find); err == nil || got != "" || strings.Contains(err.Error(), "hunter2") {
+	for _, text := range []string{
+		"${file:" + file + "}", "${env:ROBOCONF_NOT_SET}", "${file:/nowhere}",
+		"${exec:printf %s%s hunt er2 | tee /dev/stderr; exit 3}",
+	} {
+		if got, _, err := Resolve("${secret:x} "+text, find); err == nil ||
+			got != "" || strings.Contains(err.Error(), "hunter2") {
 			t.Errorf("%s is resolved as %q, %v", text, got, err)
 		}
 	}
-	if _, _, err := Resolve("${secret:x}", nil); err == nil || !strings.Contains(err.Error(), "are not available here") {
+	if _, _, err := Resolve("${secret:x}", nil); err == nil ||
+		!strings.Contains(err.Error(), "are not available here") {
 		t.Errorf("without a store: %v", err)
 	}
 }

@@ -49,7 +49,8 @@ func Secrets(environ []string) (secrets []string) {
 	return slices.Compact(secrets)
 }
 
-// Forms returns the texts to mask for a secret: itself, and as set -x prints it. It returns nil for one that is too short.
+// Forms returns the texts to mask for a secret: itself, and as set -x prints it. It returns nil for one that is too
+// short.
 func Forms(secret string) []string {
 	if len(secret) < shortest {
 		return nil

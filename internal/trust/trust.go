@@ -185,7 +185,9 @@ func read(name string) (Record, error) {
 	case err != nil:
 		return Record{}, i18n.Errorf("read the trusted folders: %s: %w", name, err)
 	case r.Format > format:
-		return Record{}, i18n.Errorf("read the trusted folders: %s was written by a newer version of roboconf; use that version", name)
+		return Record{},
+			i18n.Errorf("read the trusted folders: %s was written by a newer version of roboconf; use that version",
+				name)
 	}
 	return r, nil
 }

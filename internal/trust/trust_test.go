@@ -46,7 +46,8 @@ func TestLinesAreTrustedOnce(t *testing.T) {
 	if err := s.Remove("/app"); err != nil || missing("/app", other) != 1 || !errors.Is(s.Remove("/app"), ErrNone) {
 		t.Error("removed", err)
 	}
-	if list, err := (Store{}).Missing("/app", []Use{run}); err != nil || len(list) != 1 || (Store{}).Allow("/app", nil, now) == nil {
+	if list, err := (Store{}).Missing("/app", []Use{run}); err != nil ||
+		len(list) != 1 || (Store{}).Allow("/app", nil, now) == nil {
 		t.Error("a store without a place trusts something", err)
 	}
 }
@@ -68,7 +69,8 @@ func TestDamagedRecord(t *testing.T) {
 // Characters that a terminal does not show cannot hide a part of a command.
 func TestUsesShowEverything(t *testing.T) {
 	u := Use{What: "run on this host: true \x1b[2K\r\u202e\u200b\u00a0; id", Line: "key = value", Where: "file"}
-	if got, want := u.String(), `! run on this host: true \u001b[2K\u000d\u202e\u200b\u00a0; id  key, file`; got != want {
+	if got, want := u.String(),
+		`! run on this host: true \u001b[2K\u000d\u202e\u200b\u00a0; id  key, file`; got != want {
 		t.Errorf("%q, want %q", got, want)
 	}
 	n := &Needed{Folder: "/app", Uses: []Use{u, u, u}}

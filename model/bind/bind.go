@@ -90,7 +90,8 @@ func Dependencies(g *model.Graph) []Dependency {
 		}
 	}
 	slices.SortFunc(out, func(a, b Dependency) int {
-		return cmp.Or(strings.Compare(a.From.Name, b.From.Name), strings.Compare(a.To.Name, b.To.Name), strings.Compare(a.Prefix, b.Prefix))
+		return cmp.Or(strings.Compare(a.From.Name, b.From.Name),
+			strings.Compare(a.To.Name, b.To.Name), strings.Compare(a.Prefix, b.Prefix))
 	})
 	return out
 }

@@ -56,7 +56,13 @@ func names(list []*model.Component) (out []string) {
 func TestProviders(t *testing.T) {
 	g := lamp()
 	for prefix, want := range map[string][]string{
-		"db": {"db", "fast-db"}, "fast-db": {"fast-db"}, "store": {"db", "fast-db"}, "quiet": nil, "vm": nil, "lost": nil, "fast": nil,
+		"db":      {"db", "fast-db"},
+		"fast-db": {"fast-db"},
+		"store":   {"db", "fast-db"},
+		"quiet":   nil,
+		"vm":      nil,
+		"lost":    nil,
+		"fast":    nil,
 	} {
 		if got := names(bind.Providers(g, prefix)); !slices.Equal(got, want) {
 			t.Errorf("%s: got %q, want %q", prefix, got, want)

@@ -47,7 +47,12 @@ func keystrokes(b *testing.B, lines int, where string) {
 		"descriptor/application.properties": "name = a\nversion = 1.0\ndsl-id = roboconf-1.0\ngraph-entry-point = main.graph\n",
 		name:                                text,
 	}))
-	before := map[string]string{"value": "path = /srv/", "export": ", path", "import": ".ip", "type": "\nSoftware"}[where]
+	before := map[string]string{
+		"value":  "path = /srv/",
+		"export": ", path",
+		"import": ".ip",
+		"type":   "\nSoftware",
+	}[where]
 	at := strings.Index(text[len(text)/2:], before) + len(text)/2 + len(before)
 	if where == "type" {
 		at += strings.Index(text[at:], " {")

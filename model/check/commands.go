@@ -41,7 +41,8 @@ func (s *subject) withoutHoles(found []diag.Problem) []diag.Problem {
 	}
 	asksGraph := func(p diag.Problem) bool {
 		switch p.Code {
-		case diag.CmdInexistingComponent, diag.CmdCannotHaveAnyParent, diag.CmdNotAnAcceptableParent, diag.CmdMissingParentInstance,
+		case diag.CmdInexistingComponent, diag.CmdCannotHaveAnyParent,
+			diag.CmdNotAnAcceptableParent, diag.CmdMissingParentInstance,
 			diag.CmdNotAScopedInstance, diag.XCmdUnknownTarget:
 			return true
 		}
@@ -158,5 +159,7 @@ func Command(r *load.Result, fsys fs.FS, name string) []diag.Problem {
 	for _, one := range results {
 		found = append(found, one.Problems...)
 	}
-	return r.Locate(slices.DeleteFunc(found, func(p diag.Problem) bool { return bareName(p.Place.File, commandsExt) != name }))
+	return r.Locate(slices.DeleteFunc(found, func(p diag.Problem) bool {
+		return bareName(p.Place.File, commandsExt) != name
+	}))
 }

@@ -45,7 +45,8 @@ func opposites(s *subject) (found []diag.Problem) {
 			if r.adds == other.adds || at < 0 || !together(&r.Rule, &other.Rule) {
 				continue
 			}
-			p := onRule(diag.XRuleOppositeEffects, r.File, r.Rule.Events[at].Span, detail(diag.KindName, other.Rule.Name.Text))
+			p := onRule(diag.XRuleOppositeEffects, r.File, r.Rule.Events[at].Span,
+				detail(diag.KindName, other.Rule.Name.Text))
 			p.Related = related(other.Place(other.Header), diag.Say("the other rule"))
 			found = append(found, p)
 			break
@@ -66,8 +67,8 @@ func together(a, b *rule.Rule) bool {
 	return implies(a, b) || implies(b, a)
 }
 
-// closest is the greatest ratio of two thresholds at which rules add and remove instances. Twice as many instances have half of
-// the load each, which must not be below the lower threshold.
+// closest is the greatest ratio of two thresholds at which rules add and remove instances. Twice as many instances have
+// half of the load each, which must not be below the lower threshold.
 const closest = 0.6
 
 // threshold is the value at which the event of a probe starts a rule.
@@ -79,7 +80,8 @@ type threshold struct {
 	value   float64
 }
 
-// closeThresholds reports two thresholds of one measured value between which rules would add and remove instances all the time.
+// closeThresholds reports two thresholds of one measured value between which rules would add and remove instances all
+// the time.
 func closeThresholds(s *subject) (found []diag.Problem) {
 	var list []threshold
 	for _, r := range s.scalings() {
@@ -96,14 +98,16 @@ func closeThresholds(s *subject) (found []diag.Problem) {
 	}
 	for _, low := range list {
 		for _, high := range list {
-			if low.above || !high.above || low.adds == high.adds || !low.sameValue(high) || low.value <= closest*high.value {
+			if low.above || !high.above || low.adds == high.adds ||
+				!low.sameValue(high) || low.value <= closest*high.value {
 				continue
 			}
 			number := func(f float64) string { return strconv.FormatFloat(f, 'g', 4, 64) }
 			p := diag.Problem{
 				Code: diag.XProbeCloseThresholds, Place: low.probes.Place(low.section.Content[0].Span),
 				Details: []diag.Detail{
-					detail(diag.KindValue, number(low.value)), detail(diag.KindConflicting, number(high.value)), detail(diag.KindExpected, number(closest*high.value)),
+					detail(diag.KindValue, number(low.value)), detail(diag.KindConflicting, number(high.value)),
+					detail(diag.KindExpected, number(closest*high.value)),
 				},
 				Related: related(high.probes.Place(high.section.Content[0].Span), diag.Say("the other threshold")),
 			}
@@ -134,5 +138,6 @@ func thresholdOf(s *probe.Section, event string) (t threshold, ok bool) {
 		}
 	}
 	value, err := strconv.ParseFloat(c.Value, 64)
-	return threshold{section: s, above: above, value: value}, err == nil && value > 0 && strings.ContainsAny(c.Operator, "<>")
+	return threshold{section: s, above: above, value: value}, err == nil &&
+		value > 0 && strings.ContainsAny(c.Operator, "<>")
 }

@@ -83,7 +83,10 @@ func (s *subject) unserved() (found []diag.Problem) {
 			}
 			seen = append(seen, i.Prefix)
 			others := exporters[i.Prefix]
-			serves := func(e int) bool { return e != k && model.MayImport(s.graph, l.Component, s.instances[e].Instance) }
+			serves := func(e int) bool {
+				return e != k &&
+					model.MayImport(s.graph, l.Component, s.instances[e].Instance)
+			}
 			if len(others) > 0 && !slices.Equal(others, []int{k}) && !slices.ContainsFunc(others, serves) {
 				found = append(found, s.unservedImport(k, i, others))
 			}

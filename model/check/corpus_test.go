@@ -86,9 +86,15 @@ func TestCorpus(t *testing.T) {
 	passed, total := map[string]int{}, map[string]int{}
 	for _, e := range corpusEntries(t) {
 		run := map[string]func(*testing.T, corpusEntry){
-			"graph": corpusGraph, "instances": corpusInstances, "application": corpusApplication, "recipe": corpusApplication,
-			"descriptor": corpusDescriptor, "properties": corpusProperties, "puppet": corpusPuppet,
-			"rule": corpusRule, "commands": corpusCommands,
+			"graph":       corpusGraph,
+			"instances":   corpusInstances,
+			"application": corpusApplication,
+			"recipe":      corpusApplication,
+			"descriptor":  corpusDescriptor,
+			"properties":  corpusProperties,
+			"puppet":      corpusPuppet,
+			"rule":        corpusRule,
+			"commands":    corpusCommands,
 		}[e.Kind]
 		if run == nil {
 			continue // of an unknown kind
@@ -102,7 +108,9 @@ func TestCorpus(t *testing.T) {
 			passed[e.Kind]++
 		}
 	}
-	for _, kind := range []string{"graph", "instances", "application", "recipe", "descriptor", "properties", "puppet", "rule", "commands"} {
+	for _, kind := range []string{
+		"graph", "instances", "application", "recipe", "descriptor", "properties", "puppet", "rule", "commands",
+	} {
 		t.Logf("%-11s %d of %d entries", kind, passed[kind], total[kind])
 	}
 }
@@ -240,7 +248,8 @@ func corpusPuppet(t *testing.T, e corpusEntry) {
 		if c.Condition != "" {
 			continue // needs an external program
 		}
-		text := fmt.Sprintf("vm {\n\tinstaller: target;\n\tchildren: %s;\n}\n\n%s {\n\tinstaller: %s;\n", e.Setup.Component, e.Setup.Component, e.Setup.Installer)
+		text := fmt.Sprintf("vm {\n\tinstaller: target;\n\tchildren: %s;\n}\n\n%s {\n\tinstaller: %s;\n",
+			e.Setup.Component, e.Setup.Component, e.Setup.Installer)
 		if len(c.Imports) > 0 {
 			text += "\timports: " + strings.Join(c.Imports, ", ") + ";\n"
 		}

@@ -40,11 +40,24 @@ func corpusCommands(t *testing.T, e corpusEntry) {
 
 // instructionFacts returns the facts of the corpus for an instruction, without those that its kind does not have.
 func instructionFacts(in *command.Instruction, lines *source.Lines) map[string]any {
-	facts := map[string]any{"kind": string(in.Kind), "line": float64(lines.Line(in.Line.Start)), "disabled": in.Disabled}
+	facts := map[string]any{
+		"kind":     string(in.Kind),
+		"line":     float64(lines.Line(in.Line.Start)),
+		"disabled": in.Disabled,
+	}
 	for key, value := range map[string]string{
-		"path": in.Path.Text, "verb": in.Verb, "target": in.Target.Text, "status": in.Status.Text, "component": in.Component.Text,
-		"name": in.Name.Text, "variable": in.Variable.Text, "value": in.Value.Text, "file": in.File.Text, "text": in.Content.Text,
-		"command": in.Command.Text, "message": in.Message.Text,
+		"path":      in.Path.Text,
+		"verb":      in.Verb,
+		"target":    in.Target.Text,
+		"status":    in.Status.Text,
+		"component": in.Component.Text,
+		"name":      in.Name.Text,
+		"variable":  in.Variable.Text,
+		"value":     in.Value.Text,
+		"file":      in.File.Text,
+		"text":      in.Content.Text,
+		"command":   in.Command.Text,
+		"message":   in.Message.Text,
 	} {
 		if value != "" {
 			facts[key] = value

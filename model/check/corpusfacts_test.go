@@ -262,7 +262,9 @@ func sources(r *load.Result) map[string]any {
 		}
 	}
 	if r.Descriptor != nil {
-		for _, key := range []string{"name", "version", "description", "dsl-id", "graph-entry-point", "instance-entry-point"} {
+		for _, key := range []string{
+			"name", "version", "description", "dsl-id", "graph-entry-point", "instance-entry-point",
+		} {
 			if e, ok := r.Descriptor.Key(key); ok {
 				add("property:"+key, path.Join(r.Base, "descriptor/application.properties"), e.KeySpan.Start)
 			}

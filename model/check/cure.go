@@ -27,7 +27,9 @@ func (s *subject) dropLine(title diag.Phrase, at source.Place) []diag.Fix {
 	if n := strings.IndexByte(text[at.Span.End:], '\n'); n >= 0 {
 		end = at.Span.End + n + 1
 	}
-	return []diag.Fix{load.Replacement(title, source.Place{File: at.File, Span: source.Span{Start: start, End: end}}, "")}
+	return []diag.Fix{
+		load.Replacement(title, source.Place{File: at.File, Span: source.Span{Start: start, End: end}}, ""),
+	}
 }
 
 // dropEntry returns the fix that removes a name from a list, with one of the commas around it. There is no fix for the

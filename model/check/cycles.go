@@ -63,7 +63,9 @@ func facetCycles(s *subject) (found []diag.Problem) {
 
 // facetCircle collects the steps of the cycles through a facet, for all facets in them.
 func (s *subject) facetCircle(f *model.Facet, steps map[*model.Facet][]diag.Related) {
-	members := slices.DeleteFunc(slices.Clone(s.graph.SuperFacets(f)), func(up *model.Facet) bool { return !s.graph.FacetExtends(up, f) })
+	members := slices.DeleteFunc(slices.Clone(s.graph.SuperFacets(f)), func(up *model.Facet) bool {
+		return !s.graph.FacetExtends(up, f)
+	})
 	all := []diag.Related{}
 	for _, up := range members {
 		for _, ref := range up.Extends {

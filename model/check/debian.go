@@ -29,7 +29,11 @@ func unnamedDebian(s *subject) (found []diag.Problem) {
 		handler, _ := keys.Find("handler")
 		if handler.Value == "docker" && keys.Value(debian.Key)+keys.Value(model.DockerImage) == "" {
 			at := source.Place{File: file, Span: handler.ValueSpan}
-			found = append(found, diag.Problem{Code: diag.XOldDebian, Place: at, Range: source.NewLines(text).Range(at.Span)})
+			found = append(found, diag.Problem{
+				Code:  diag.XOldDebian,
+				Place: at,
+				Range: source.NewLines(text).Range(at.Span),
+			})
 		}
 	}
 	return found

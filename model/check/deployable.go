@@ -81,7 +81,9 @@ func (r *recipes) unsendable(c *model.Component, dir string, size *recipeSize) (
 func onFile(code diag.Code, name string) diag.Problem {
 	quoted := strconv.Quote(name) // it may contain control characters
 	return diag.Problem{
-		Code: code, Place: source.Place{File: name}, Details: []diag.Detail{detail(diag.KindFile, quoted[1:len(quoted)-1])},
+		Code:    code,
+		Place:   source.Place{File: name},
+		Details: []diag.Detail{detail(diag.KindFile, quoted[1:len(quoted)-1])},
 	}
 }
 
@@ -121,7 +123,8 @@ func takeInventory(project fs.FS, base string, stored func(name string, folder b
 			bytes += inv.add(base, name, d)
 		}
 		if entries > recipe.MaxApplicationEntries || bytes > recipe.MaxApplicationBytes {
-			inv.found = append(inv.found, tooLarge(path.Clean(base), recipe.MaxApplicationEntries, recipe.MaxApplicationBytes))
+			inv.found = append(inv.found,
+				tooLarge(path.Clean(base), recipe.MaxApplicationEntries, recipe.MaxApplicationBytes))
 			return fs.SkipAll
 		}
 		return nil

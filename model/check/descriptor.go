@@ -47,7 +47,10 @@ func (s *subject) missingKey(code diag.Code, key, value string) []diag.Problem {
 	p := diag.Problem{Code: code, Place: s.onKey(key)}
 	if _, there := s.result.Descriptor.Key(key); !there && !p.Place.IsZero() && value != "" {
 		at, text := s.result.Descriptor.Room(key, value)
-		p.Fixes = replace(diag.Say("Add %s", key), source.Place{File: p.Place.File, Span: source.Span{Start: at, End: at}}, text)
+		p.Fixes = replace(diag.Say("Add %s", key), source.Place{
+			File: p.Place.File,
+			Span: source.Span{Start: at, End: at},
+		}, text)
 	}
 	return []diag.Problem{p}
 }
@@ -207,12 +210,16 @@ func externalVariables(s *subject) (found []diag.Problem) {
 	var guesses load.Guesses
 	for _, e := range s.app.Descriptor.Exports {
 		prefix, local := model.SplitName(e.Variable)
-		if !model.IsID(e.Variable) || s.graph.Exported(model.Import{Prefix: prefix, Name: local}) || s.doubtfulPrefix(prefix) || s.unknown()[prefix] {
+		if !model.IsID(e.Variable) || s.graph.Exported(model.Import{Prefix: prefix, Name: local}) ||
+			s.doubtfulPrefix(prefix) || s.unknown()[prefix] {
 			continue
 		}
 		p := s.onExport(diag.RMInvalidExternalExport, e, e.Variable)
 		if !p.Place.IsZero() {
-			at := source.Place{File: p.Place.File, Span: source.Span{Start: e.Span.Start, End: e.Span.Start + len(e.Variable)}}
+			at := source.Place{
+				File: p.Place.File,
+				Span: source.Span{Start: e.Span.Start, End: e.Span.Start + len(e.Variable)},
+			}
 			var known *near.Known
 			if guesses.Left() {
 				known = guesses.Among(s.exportersLike(model.Import{Prefix: prefix, Name: local}))

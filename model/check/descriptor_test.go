@@ -30,28 +30,62 @@ func TestDescriptor(t *testing.T) {
 		{"complete", good, nil},
 		{"DEV-34 missing keys stand on line 1", "description = none\n", []string{
 			"d:1:1 CO_GRAPH_COULD_NOT_BE_BUILT",
-			"d:1:1 RM_MISSING_APPLICATION_NAME", "d:1:1 RM_MISSING_APPLICATION_DSL_ID", "d:1:1 RM_MISSING_APPLICATION_VERSION",
+			"d:1:1 RM_MISSING_APPLICATION_NAME", "d:1:1 RM_MISSING_APPLICATION_DSL_ID",
+			"d:1:1 RM_MISSING_APPLICATION_VERSION",
 			"d:1:1 RM_MISSING_APPLICATION_GEP",
 		}},
-		{"a blank name", "name =  \nversion = 1.0\ndsl-id = roboconf-1.0\n" + rest, []string{"d:1:1 RM_MISSING_APPLICATION_NAME"}},
+		{
+			"a blank name",
+			"name =  \nversion = 1.0\ndsl-id = roboconf-1.0\n" + rest,
+			[]string{"d:1:1 RM_MISSING_APPLICATION_NAME"},
+		},
 		{"MOD-24 accents", "name = L\u00e9gumes (\u00e9t\u00e9)\nversion = 1.0\ndsl-id = roboconf-1.0\n" + rest, nil},
-		{"an invalid name", "version = 1.0\ndsl-id = roboconf-1.0\nname = a/b\n" + rest, []string{"d:3:8 RM_INVALID_APPLICATION_NAME (APP-NAME)"}},
-		{"an invalid version", "name = a\ndsl-id = roboconf-1.0\nversion = v1\n" + rest, []string{"d:3:11 RM_INVALID_APPLICATION_VERSION (v1)"}},
-		{"DIA-12 the line of the key, not of a continued value", "name = a\ndsl-id = roboconf-1.0\nversion = \\\n  v1\n" + rest, []string{"d:3:1 RM_INVALID_APPLICATION_VERSION (v1)"}},
-		{"MOD-22 legacy keys", "application-name = a\napplication-version = 1.0\napplication-dsl-id = roboconf-1.0\n" + rest, nil},
+		{
+			"an invalid name",
+			"version = 1.0\ndsl-id = roboconf-1.0\nname = a/b\n" + rest,
+			[]string{"d:3:8 RM_INVALID_APPLICATION_NAME (APP-NAME)"},
+		},
+		{
+			"an invalid version",
+			"name = a\ndsl-id = roboconf-1.0\nversion = v1\n" + rest,
+			[]string{"d:3:11 RM_INVALID_APPLICATION_VERSION (v1)"},
+		},
+		{
+			"DIA-12 the line of the key, not of a continued value",
+			"name = a\ndsl-id = roboconf-1.0\nversion = \\\n  v1\n" + rest,
+			[]string{"d:3:1 RM_INVALID_APPLICATION_VERSION (v1)"},
+		},
+		{
+			"MOD-22 legacy keys",
+			"application-name = a\napplication-version = 1.0\napplication-dsl-id = roboconf-1.0\n" + rest,
+			nil,
+		},
 		{"the qualifier is the version", "name = a\napplication-qualifier = 1.0\ndsl-id = roboconf-1.0\n" + rest, nil},
-		{"exports without a prefix", good + "exports = vm.ip as x\n", []string{"d:1:1 RM_MISSING_APPLICATION_EXPORT_PREFIX"}},
+		{
+			"exports without a prefix",
+			good + "exports = vm.ip as x\n",
+			[]string{"d:1:1 RM_MISSING_APPLICATION_EXPORT_PREFIX"},
+		},
 		{"an invalid prefix", good + "exports-prefix = 1a\n", []string{"d:6:18 RM_INVALID_APPLICATION_EXPORT_PREFIX"}},
 		{"MOD-130 sound exports", good + "exports-prefix = Shop\nexports = vm.ip as x, \\\n  vm.port AS y\n", nil},
-		{"MOD-130 bad pieces, one by one", good + "exports-prefix = Shop\nexports = vm.ip, vm.port as y, a as b as c\n", []string{
-			"d:7:11 PROJ_INVALID_EXTERNAL_EXPORTS", "d:7:32 PROJ_INVALID_EXTERNAL_EXPORTS",
-		}},
+		{
+			"MOD-130 bad pieces, one by one",
+			good + "exports-prefix = Shop\nexports = vm.ip, vm.port as y, a as b as c\n",
+			[]string{
+				"d:7:11 PROJ_INVALID_EXTERNAL_EXPORTS", "d:7:32 PROJ_INVALID_EXTERNAL_EXPORTS",
+			},
+		},
 		{"MOD-132 names", good + "exports-prefix = Shop\nexports = vm.* as x, vm.ip as 1\n", []string{
 			"d:7:11 RM_INVALID_VARIABLE_NAME (vm.*)", "d:7:22 RM_INVALID_VARIABLE_NAME (1)",
 		}},
-		{"MOD-132 unknown variables", good + "exports-prefix = Shop\nexports = vm.host as x, ip as y, db.ip as z\n", []string{
-			"d:7:11 RM_INVALID_EXTERNAL_EXPORT (vm.host)", "d:7:25 RM_INVALID_EXTERNAL_EXPORT (ip)", "d:7:34 RM_INVALID_EXTERNAL_EXPORT (db.ip)",
-		}},
+		{
+			"MOD-132 unknown variables",
+			good + "exports-prefix = Shop\nexports = vm.host as x, ip as y, db.ip as z\n",
+			[]string{
+				"d:7:11 RM_INVALID_EXTERNAL_EXPORT (vm.host)",
+				"d:7:25 RM_INVALID_EXTERNAL_EXPORT (ip)", "d:7:34 RM_INVALID_EXTERNAL_EXPORT (db.ip)",
+			},
+		},
 		{"MOD-132 one alias twice", good + "exports-prefix = Shop\nexports = vm.ip as x, vm.port as x\n", []string{
 			"d:7:23 RM_ALREADY_DEFINED_EXTERNAL_EXPORT (x)",
 		}},
@@ -63,7 +97,8 @@ func TestDescriptor(t *testing.T) {
 			"d:5:24 PROJ_MISSING_INSTANCE_EP (instances/no.instances)", "i:1:1 PROJ_UNREACHABLE_FILE",
 		}},
 		{"a bad escape", good + "x = \\u12\n", []string{
-			"d:1:1 CO_GRAPH_COULD_NOT_BE_BUILT", "d:1:1 PROJ_READ_DESC_FILE (decode \\u12: four hexadecimal digits expected)",
+			"d:1:1 CO_GRAPH_COULD_NOT_BE_BUILT",
+			"d:1:1 PROJ_READ_DESC_FILE (decode \\u12: four hexadecimal digits expected)",
 			"g:1:1 PROJ_UNREACHABLE_FILE", "i:1:1 PROJ_UNREACHABLE_FILE",
 		}},
 	} {
@@ -71,7 +106,8 @@ func TestDescriptor(t *testing.T) {
 			_, found := check.Dir(described(c.text), load.Options{})
 			var listed []diag.Problem
 			for _, p := range found {
-				unread := p.Code == diag.ProjUnreachableFile && !strings.Contains(strings.Join(c.want, " "), "UNREACHABLE")
+				unread := p.Code == diag.ProjUnreachableFile &&
+					!strings.Contains(strings.Join(c.want, " "), "UNREACHABLE")
 				if !p.Code.Ours() && p.Code != diag.ProjNoResourceDirectory && !unread {
 					listed = append(listed, p)
 				}
@@ -83,7 +119,9 @@ func TestDescriptor(t *testing.T) {
 
 // MOD-23.
 func TestVersions(t *testing.T) {
-	for _, v := range []string{"3.11", "8.4-SNAPSHOT", "4.7.84.x", "71.1.0.snapshot", "1.0.simple", "1.0", "1.2.3", "1.2.3-x", "1.2.3x"} {
+	for _, v := range []string{
+		"3.11", "8.4-SNAPSHOT", "4.7.84.x", "71.1.0.snapshot", "1.0.simple", "1.0", "1.2.3", "1.2.3-x", "1.2.3x",
+	} {
 		if !check.IsVersion(v) {
 			t.Errorf("%s is a version", v)
 		}
@@ -129,7 +167,8 @@ func TestMavenProjects(t *testing.T) {
 			files["src/main/model/"+name] = f
 		}
 		r, found := check.Dir(files, load.Options{})
-		if d := r.App.Descriptor; d.Name != filepath.Base(dir) || d.Version != "1.2-SNAPSHOT" || diag.Has(found, diag.Severe) {
+		if d := r.App.Descriptor; d.Name != filepath.Base(dir) ||
+			d.Version != "1.2-SNAPSHOT" || diag.Has(found, diag.Severe) {
 			t.Errorf("%s: %q %q %v", dir, d.Name, d.Version, found)
 		}
 	}
@@ -138,7 +177,11 @@ func TestMavenProjects(t *testing.T) {
 // DIA-51: missing keys can be added.
 func TestMissingKeyFixes(t *testing.T) {
 	files := described("name = a\ninstance-entry-point = model.instances\n")
-	for _, code := range []diag.Code{diag.RMMissingApplicationVersion, diag.RMMissingApplicationDSLID, diag.RMMissingApplicationGEP} {
+	for _, code := range []diag.Code{
+		diag.RMMissingApplicationVersion,
+		diag.RMMissingApplicationDSLID,
+		diag.RMMissingApplicationGEP,
+	} {
 		_, found := check.Dir(files, load.Options{})
 		files = fixed(t, files, found, code)
 	}

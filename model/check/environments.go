@@ -155,7 +155,8 @@ func (s *subject) externalServices(e config.Environment, bindings *modelKeys) {
 				e.Refuse(entry, reason)
 			}
 		case model.Find(s.app.Instances, path) != nil:
-			e.Note(bindings.unknown(e, entry), diag.Say("%s is no binding: it needs the property for, a url, and no children", path))
+			e.Note(bindings.unknown(e, entry),
+				diag.Say("%s is no binding: it needs the property for, a url, and no children", path))
 		default:
 			bindings.unknown(e, entry)
 		}

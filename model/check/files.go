@@ -43,7 +43,11 @@ func importedFiles(s *subject) (found []diag.Problem) {
 
 // importedTwice reports a repeated import, because each file is read only once (DSL-73).
 func (s *subject) importedTwice(i load.Import) diag.Problem {
-	p := diag.Problem{Code: diag.XRedundantImport, Place: i.Place, Details: []diag.Detail{detail(diag.KindFile, i.Location)}}
+	p := diag.Problem{
+		Code:    diag.XRedundantImport,
+		Place:   i.Place,
+		Details: []diag.Detail{detail(diag.KindFile, i.Location)},
+	}
 	p.Fixes = s.dropLine(diag.Say("Remove the import"), i.Place)
 	return p
 }
@@ -79,7 +83,9 @@ func entryFiles(s *subject) (found []diag.Problem) {
 	if s.result.Descriptor == nil || s.fsys == nil {
 		return nil
 	}
-	for _, entry := range []struct{ key, dir string }{{load.KeyGraphEntry, "graph"}, {load.KeyInstanceEntry, "instances"}} {
+	for _, entry := range []struct{ key, dir string }{{
+		load.KeyGraphEntry, "graph",
+	}, {load.KeyInstanceEntry, "instances"}} {
 		e, _ := s.result.Descriptor.Key(entry.key)
 		root := path.Join(s.result.Base, entry.dir)
 		if e.Value == "" {
@@ -170,7 +176,9 @@ func recipeFolder(s *subject) (found []diag.Problem) {
 	if !hasReadme(s.fsys) {
 		p := diag.Problem{Code: diag.RecMissingReadme}
 		text := "# What this recipe is for\n\nSay here what it installs, what it imports and exports, and how to use it.\n"
-		p.Fixes = []diag.Fix{{Title: diag.Say("Add %s", "README.md"), Files: []source.File{{Name: "README.md", Text: text}}}}
+		p.Fixes = []diag.Fix{
+			{Title: diag.Say("Add %s", "README.md"), Files: []source.File{{Name: "README.md", Text: text}}},
+		}
 		found = append(found, p)
 	}
 	below := path.Join(s.result.Base, "instances") + "/"

@@ -45,7 +45,11 @@ func descriptorKeys(s *subject) (found []diag.Problem) {
 		at := source.Place{File: s.descriptorFile(), Span: e.KeySpan}
 		modern, legacy := modernForms[e.Key]
 		if winner, loses := winnerOver(last, e); loses {
-			p := diag.Problem{Code: diag.XDuplicateDescriptorKey, Place: at, Details: []diag.Detail{detail(diag.KindName, e.Key)}}
+			p := diag.Problem{
+				Code:    diag.XDuplicateDescriptorKey,
+				Place:   at,
+				Details: []diag.Detail{detail(diag.KindName, e.Key)},
+			}
 			p.Related = related(source.Place{File: at.File, Span: winner.KeySpan}, diag.Say("this one is used"))
 			p.Fixes = replace(diag.Say("Remove this line"), source.Place{File: at.File, Span: d.LineOf(e)}, "")
 			found = append(found, p)
@@ -60,7 +64,11 @@ func descriptorKeys(s *subject) (found []diag.Problem) {
 		case legacy:
 			found = append(found, s.legacyKey(e, modern, at))
 		default:
-			p := diag.Problem{Code: diag.XUnknownDescriptorKey, Place: at, Details: []diag.Detail{detail(diag.KindName, e.Key)}}
+			p := diag.Problem{
+				Code:    diag.XUnknownDescriptorKey,
+				Place:   at,
+				Details: []diag.Detail{detail(diag.KindName, e.Key)},
+			}
 			load.Suggest(&p, e.Key, nearbyKeys, at)
 			found = append(found, p)
 		}
@@ -82,7 +90,10 @@ func winnerOver(last map[string]load.Entry, e load.Entry) (load.Entry, bool) {
 func (s *subject) legacyKey(e load.Entry, modern string, at source.Place) diag.Problem {
 	p := diag.Problem{Code: diag.XLegacySyntax, Place: at}
 	if modern == "" {
-		p.Fixes = replace(diag.Say("Remove this line"), source.Place{File: at.File, Span: s.result.Descriptor.LineOf(e)}, "")
+		p.Fixes = replace(diag.Say("Remove this line"), source.Place{
+			File: at.File,
+			Span: s.result.Descriptor.LineOf(e),
+		}, "")
 	} else {
 		p.Fixes = replace(diag.Say("Replace %s by %s", e.Key, modern), at, modern)
 	}
@@ -98,7 +109,11 @@ func unknownDSL(s *subject) []diag.Problem {
 	if s.result.Descriptor == nil || d.DSL == "" || d.DSL == dsl {
 		return nil
 	}
-	p := diag.Problem{Code: diag.XUnknownDSL, Place: s.onKey(load.KeyDSL), Details: []diag.Detail{detail(diag.KindValue, d.DSL)}}
+	p := diag.Problem{
+		Code:    diag.XUnknownDSL,
+		Place:   s.onKey(load.KeyDSL),
+		Details: []diag.Detail{detail(diag.KindValue, d.DSL)},
+	}
 	if e, _ := s.result.Descriptor.Key(load.KeyDSL); p.Place.Span == e.ValueSpan {
 		p.Fixes = replace(diag.Say("Replace %s by %s", d.DSL, dsl), p.Place, dsl)
 	}

@@ -29,8 +29,12 @@ func (s *subject) mayBeImage(name string) bool {
 // withoutWrongNesting drops the findings about the parents of instances in a file that lacks a closing bracket.
 func withoutWrongNesting(found, ofLoading []diag.Problem) []diag.Problem {
 	return slices.DeleteFunc(found, func(p diag.Problem) bool {
-		unclosed := func(q diag.Problem) bool { return q.Code == diag.PCCBracketMissing && q.Place.File == p.Place.File }
-		return (p.Code == diag.XTwoImages || p.Code == diag.XDataNotReplicated) && slices.ContainsFunc(ofLoading, unclosed)
+		unclosed := func(q diag.Problem) bool {
+			return q.Code == diag.PCCBracketMissing &&
+				q.Place.File == p.Place.File
+		}
+		return (p.Code == diag.XTwoImages || p.Code == diag.XDataNotReplicated) &&
+			slices.ContainsFunc(ofLoading, unclosed)
 	})
 }
 
@@ -171,7 +175,9 @@ func (s *subject) exportedOutside(prefix, local string) bool {
 			return true
 		}
 	}
-	meant := slices.ContainsFunc(s.unreadExports(), func(word string) bool { return word == prefix+"."+local || word == prefix })
+	meant := slices.ContainsFunc(s.unreadExports(), func(word string) bool {
+		return word == prefix+"."+local || word == prefix
+	})
 	s.again = s.again || meant
 	return meant
 }

@@ -74,7 +74,8 @@ func (r *recipes) namedComponents(c *model.Component, f *recipeFile) (found []di
 				continue
 			}
 			p := diag.Problem{Code: diag.XSuspiciousValue, Place: f.place(e.ValueSpan), On: c.Name}
-			p.Details, p.Reason = []diag.Detail{detail(diag.KindName, key)}, diag.Say("%s is no other component with an image", name)
+			p.Details, p.Reason = []diag.Detail{detail(diag.KindName, key)},
+				diag.Say("%s is no other component with an image", name)
 			p.Related = related(p.Place, diag.Suggestion(near.Names(name, images), images))
 			found = append(found, p)
 		}
@@ -98,7 +99,8 @@ func twoImages(s *subject) (found []diag.Problem) {
 		if other := first[machine]; other == nil {
 			first[machine] = i
 		} else if !spec.SameImage(s.result.Images[other.Component]) {
-			found = append(found, onInstance(diag.XTwoImages, s.path(k), i, detail(diag.KindComponent, other.Component)))
+			found = append(found,
+				onInstance(diag.XTwoImages, s.path(k), i, detail(diag.KindComponent, other.Component)))
 		}
 	}
 	return found
@@ -151,5 +153,6 @@ func (s *subject) onlyGroupsImages(c *model.Component) bool {
 		return false
 	}
 	subs := s.graph.Subs(c)
-	return len(subs) > 0 && !slices.ContainsFunc(subs, func(sub *model.Component) bool { return s.result.Images[sub.Name] == nil })
+	return len(subs) > 0 &&
+		!slices.ContainsFunc(subs, func(sub *model.Component) bool { return s.result.Images[sub.Name] == nil })
 }

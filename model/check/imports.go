@@ -33,7 +33,8 @@ func unresolvableImports(s *subject) (found []diag.Problem) {
 	}
 	var guesses load.Guesses
 	for _, a := range s.graph.Unresolved() {
-		if !s.unknown()[a.Import.Prefix] && !s.doubtfulPrefix(a.Import.Prefix) && (s.graph.Facet(a.Import.Prefix) == nil || !s.meant(a.Import.Prefix)) {
+		if !s.unknown()[a.Import.Prefix] && !s.doubtfulPrefix(a.Import.Prefix) &&
+			(s.graph.Facet(a.Import.Prefix) == nil || !s.meant(a.Import.Prefix)) {
 			p := s.unresolvable(a.Component, a.Import, &guesses)
 			p.Related = append(p.Related, s.adviseAdding(a.Component, a.Import)...)
 			found = append(found, p)

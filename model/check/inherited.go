@@ -156,7 +156,8 @@ type competition struct {
 func competing(exports []model.Variable, c *model.Component) (out []competition) {
 	for k, v := range exports {
 		prefix, local := model.SplitName(v.Name)
-		if prefix == c.Name || slices.ContainsFunc(out, func(o competition) bool { return o.local == local }) || declares(c, local) {
+		if prefix == c.Name || slices.ContainsFunc(out, func(o competition) bool { return o.local == local }) ||
+			declares(c, local) {
 			continue
 		}
 		group, differ := []model.Variable{v}, false

@@ -78,7 +78,8 @@ func (s *subject) installerWithSuffix(name string) string {
 	s.again = true
 	prefix := path.Join(s.result.Base, model.InstallerFile(name)) + "."
 	for _, file := range s.result.All {
-		if suffix, is := strings.CutPrefix(file, prefix); is && slices.Contains([]string{"sh", "py", "rb", "pl"}, suffix) {
+		if suffix, is := strings.CutPrefix(file, prefix); is &&
+			slices.Contains([]string{"sh", "py", "rb", "pl"}, suffix) {
 			return file
 		}
 	}

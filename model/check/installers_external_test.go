@@ -13,7 +13,9 @@ import (
 // PL-66: what the files of installers/ must be, for a component with the installer Make.
 func TestExternalInstallers(t *testing.T) {
 	const graph = "VM {\n\tinstaller: target;\n\tchildren: Web;\n}\n\nWeb {\n\tinstaller: Make;\n}\n"
-	watched := []diag.Code{diag.XUnknownInstaller, diag.XInstallerInterpreter, diag.XInstallerBuiltIn, diag.XScriptLineEnds}
+	watched := []diag.Code{
+		diag.XUnknownInstaller, diag.XInstallerInterpreter, diag.XInstallerBuiltIn, diag.XScriptLineEnds,
+	}
 	for _, c := range []struct {
 		file, text string
 		want       []diag.Code
@@ -26,10 +28,16 @@ func TestExternalInstallers(t *testing.T) {
 		{"installers/make", "#!/bin/sh\r\n", []diag.Code{diag.XScriptLineEnds}},
 		{"installers/make.sh", "#!/bin/sh\n", []diag.Code{diag.XUnknownInstaller}},
 		{"installers/README", "text\n", []diag.Code{diag.XUnknownInstaller}},
-		{"packages/tools/installers/Script", "#!/bin/sh\n", []diag.Code{diag.XInstallerBuiltIn, diag.XUnknownInstaller}},
+		{
+			"packages/tools/installers/Script",
+			"#!/bin/sh\n",
+			[]diag.Code{diag.XInstallerBuiltIn, diag.XUnknownInstaller},
+		},
 	} {
 		_, problems := check.Dir(fstest.MapFS{
-			"descriptor/application.properties": {Data: []byte("name = a\nversion = 1\ngraph-entry-point = main.graph\n")},
+			"descriptor/application.properties": {
+				Data: []byte("name = a\nversion = 1\ngraph-entry-point = main.graph\n"),
+			},
 			"packages/tools/package.properties": {Data: []byte("name = tools\nversion = 1.0.0\n")},
 			"graph/main.graph":                  {Data: []byte(graph)},
 			c.file:                              {Data: []byte(c.text)},

@@ -49,7 +49,8 @@ func instanceParents(s *subject) (found []diag.Problem) {
 		}
 		c := s.graph.Component(root.Component)
 		if c != nil && !s.graph.IsRoot(c) {
-			found = append(found, onInstance(diag.RMMissingInstanceParent, "/"+root.Name, root, acceptable(s.graph, c)...))
+			found = append(found,
+				onInstance(diag.RMMissingInstanceParent, "/"+root.Name, root, acceptable(s.graph, c)...))
 		}
 		found = append(found, s.children("/"+root.Name, root)...)
 	}
@@ -231,7 +232,8 @@ func (v *valueCheck) missing() (found []diag.Problem) {
 			v.again = true
 			return nil
 		}
-		p := onInstance(diag.RMMissingVariableValue, v.path(v.at), v.Instance, detail(diag.KindVariable, v.exports[k].Name))
+		p := onInstance(diag.RMMissingVariableValue, v.path(v.at),
+			v.Instance, detail(diag.KindVariable, v.exports[k].Name))
 		p.Related = exact(v.variable(v.component, v.exports[k].Name), diag.Say("declared here without a value"))
 		found = append(found, p)
 	}
@@ -240,7 +242,10 @@ func (v *valueCheck) missing() (found []diag.Problem) {
 
 // sets reports whether an override of the instance changes the export at a position.
 func (v *valueCheck) sets(k int) bool {
-	return slices.ContainsFunc(v.matches, func(m model.Match) bool { return m.Full == k || slices.Contains(m.Local, k) })
+	return slices.ContainsFunc(v.matches, func(m model.Match) bool {
+		return m.Full == k ||
+			slices.Contains(m.Local, k)
+	})
 }
 
 // ambiguous reports a local name that sets several exports. The fix writes an override for each full name, because

@@ -35,7 +35,12 @@ func scheduled(s *subject) (found []diag.Problem) {
 		}
 		if names := s.commandNames(); j.Command != "" && !slices.Contains(names, j.Command) {
 			at := source.Place{File: j.file, Span: j.CommandAt}
-			p := diag.Problem{Code: diag.XJobUnknownCommand, Place: at, On: j.Name, Details: []diag.Detail{detail(diag.KindName, j.Command)}}
+			p := diag.Problem{
+				Code:    diag.XJobUnknownCommand,
+				Place:   at,
+				On:      j.Name,
+				Details: []diag.Detail{detail(diag.KindName, j.Command)},
+			}
 			if !j.Enabled { // it does not run, so its command can be written later
 				properties.Soften(&p)
 			}
@@ -56,7 +61,10 @@ func (s *subject) jobFault(j jobFile, f job.Fault) diag.Problem {
 		}
 		if f.Word == job.KeyName && f.At.Len() == 0 {
 			at, text := j.Keys.Room(f.Word, path.Base(j.ID))
-			p.Fixes = replace(diag.Say("Add %s", f.Word), source.Place{File: j.file, Span: source.Span{Start: at, End: at}}, text)
+			p.Fixes = replace(diag.Say("Add %s", f.Word), source.Place{
+				File: j.file,
+				Span: source.Span{Start: at, End: at},
+			}, text)
 		}
 	case diag.XJobTime:
 		p.Details = []diag.Detail{detail(diag.KindUnrecognized, f.Word)}

@@ -16,18 +16,54 @@ func TestJobFiles(t *testing.T) {
 		want             []string
 	}{
 		{"sound", "night.properties", nightJob, nil},
-		{"all keys", "night.properties", nightJob + "application-name = shop\ntime-zone = Europe/Paris\ncatch-up = once\nenabled = false\n", nil},
-		{"the command with its extension", "night.properties", strings.Replace(nightJob, "stop-it", "stop-it.commands", 1), nil},
+		{
+			"all keys",
+			"night.properties",
+			nightJob + "application-name = shop\ntime-zone = Europe/Paris\ncatch-up = once\nenabled = false\n",
+			nil,
+		},
+		{
+			"the command with its extension",
+			"night.properties",
+			strings.Replace(nightJob, "stop-it", "stop-it.commands", 1),
+			nil,
+		},
 		{"SCH-1 another extension", "night.txt", nightJob, []string{"scheduler/night.txt:1:1 X_JOB_INVALID_EXT"}},
 		{"SCH-3 an empty file", "night.properties", "", []string{
-			"scheduler/night.properties:1:1 X_JOB_INCOMPLETE (command-file-name)", "scheduler/night.properties:1:1 X_JOB_INCOMPLETE (cron)",
+			"scheduler/night.properties:1:1 X_JOB_INCOMPLETE (command-file-name)",
+			"scheduler/night.properties:1:1 X_JOB_INCOMPLETE (cron)",
 			"scheduler/night.properties:1:1 X_JOB_INCOMPLETE (job-name)",
 		}},
-		{"a key without value", "night.properties", "job-name = n\ncommand-file-name = stop-it\ncron =\n", []string{"scheduler/night.properties:3:1 X_JOB_INCOMPLETE (cron)"}},
-		{"an unknown command", "night.properties", strings.Replace(nightJob, "stop-it", "stopit", 1), []string{"scheduler/night.properties:2:21 X_JOB_UNKNOWN_COMMAND (stopit)"}},
-		{"the wrong field", "night.properties", strings.Replace(nightJob, "0 0 20", "0 0 25", 1), []string{"scheduler/night.properties:3:12 X_JOB_TIME (25)"}},
-		{"the wrong field on a continued line", "night.properties", strings.Replace(nightJob, "0 0 20 ", "0 0 \\\n   25 ", 1), []string{"scheduler/night.properties:4:4 X_JOB_TIME (25)"}},
-		{"an unknown zone", "night.properties", nightJob + "time-zone = Paris\n", []string{"scheduler/night.properties:4:13 X_JOB_TIME (Paris)"}},
+		{
+			"a key without value",
+			"night.properties",
+			"job-name = n\ncommand-file-name = stop-it\ncron =\n",
+			[]string{"scheduler/night.properties:3:1 X_JOB_INCOMPLETE (cron)"},
+		},
+		{
+			"an unknown command",
+			"night.properties",
+			strings.Replace(nightJob, "stop-it", "stopit", 1),
+			[]string{"scheduler/night.properties:2:21 X_JOB_UNKNOWN_COMMAND (stopit)"},
+		},
+		{
+			"the wrong field",
+			"night.properties",
+			strings.Replace(nightJob, "0 0 20", "0 0 25", 1),
+			[]string{"scheduler/night.properties:3:12 X_JOB_TIME (25)"},
+		},
+		{
+			"the wrong field on a continued line",
+			"night.properties",
+			strings.Replace(nightJob, "0 0 20 ", "0 0 \\\n   25 ", 1),
+			[]string{"scheduler/night.properties:4:4 X_JOB_TIME (25)"},
+		},
+		{
+			"an unknown zone",
+			"night.properties",
+			nightJob + "time-zone = Paris\n",
+			[]string{"scheduler/night.properties:4:13 X_JOB_TIME (Paris)"},
+		},
 		{"unknown words", "night.properties", nightJob + "catch-up = twice\nenable = true\nenabled =\n", []string{
 			"scheduler/night.properties:4:12 X_PROPERTY_VALUE (catch-up)",
 			"scheduler/night.properties:5:1 X_PROPERTY_KEY (enable)",
@@ -38,7 +74,8 @@ func TestJobFiles(t *testing.T) {
 			files := withFiles(map[string]string{"commands/stop-it.commands": stopIt, "scheduler/" + c.file: c.text})
 			r, found := check.Dir(files, load.Options{})
 			same(t, inFolders(found, "scheduler"), "", c.want)
-			if s := r.App.Scripts; c.file == "night.properties" && (len(s) != 2 || s[1].Name != "scheduler/night.properties" || s[1].Text != c.text) {
+			if s := r.App.Scripts; c.file == "night.properties" &&
+				(len(s) != 2 || s[1].Name != "scheduler/night.properties" || s[1].Text != c.text) {
 				t.Errorf("the application has the scripts %v", s)
 			}
 		})
@@ -60,7 +97,8 @@ func TestJobFixes(t *testing.T) {
 			t.Errorf("%s: got %v", name, problems)
 			continue
 		}
-		if _, found = check.Dir(fixed(t, files, found, problems[0].Code), load.Options{}); len(inFolders(found, "scheduler")) > 0 {
+		if _, found = check.Dir(fixed(t, files, found, problems[0].Code),
+			load.Options{}); len(inFolders(found, "scheduler")) > 0 {
 			t.Errorf("%s: after the fix, %v", name, found)
 		}
 	}

@@ -16,14 +16,16 @@ func TestLongCircles(t *testing.T) {
 	ring := func(format string) string {
 		var b strings.Builder
 		for k := range n {
-			b.WriteString(strings.NewReplacer("THIS", fmt.Sprint("t", k), "NEXT", fmt.Sprint("t", (k+1)%n)).Replace(format))
+			b.WriteString(strings.NewReplacer("THIS", fmt.Sprint("t", k),
+				"NEXT", fmt.Sprint("t", (k+1)%n)).Replace(format))
 		}
 		return b.String()
 	}
 	for code, graph := range map[diag.Code]string{
 		diag.RMCycleInComponents:            ring("THIS {\n\tinstaller: target;\n\tchildren: NEXT;\n}\n"),
 		diag.RMCycleInComponentsInheritance: ring("THIS {\n\tinstaller: target;\n\textends: NEXT;\n}\n"),
-		diag.RMCycleInFacetsInheritance:     ring("facet THIS {\n\textends: NEXT;\n}\n") + "vm {\n\tinstaller: target;\n\tfacets: t0;\n}\n",
+		diag.RMCycleInFacetsInheritance: ring("facet THIS {\n\textends: NEXT;\n}\n") +
+			"vm {\n\tinstaller: target;\n\tfacets: t0;\n}\n",
 	} {
 		_, found := check.Dir(project(graph, "# none\n"), load.Options{})
 		told := 0

@@ -57,9 +57,16 @@ func (s *subject) surroundings() surroundings {
 		exports.WriteString(e.Variable + "\n")
 	}
 	return surroundings{
-		recipe: s.result.Recipe, holes: s.result.Holes, loose: s.result.Loose, beside: len(s.options.Beside) > 0, files: s.fsys != nil,
-		base: s.result.Base, graph: s.result.GraphFile, exports: exports.String(),
-		installers: strings.Join(slices.Concat(s.settings.Installers, slices.Sorted(maps.Keys(s.result.Installers))), "\n"),
+		recipe:  s.result.Recipe,
+		holes:   s.result.Holes,
+		loose:   s.result.Loose,
+		beside:  len(s.options.Beside) > 0,
+		files:   s.fsys != nil,
+		base:    s.result.Base,
+		graph:   s.result.GraphFile,
+		exports: exports.String(),
+		installers: strings.Join(slices.Concat(s.settings.Installers, slices.Sorted(maps.Keys(s.result.Installers))),
+			"\n"),
 	}
 }
 
@@ -85,8 +92,8 @@ func (s *subject) keep() {
 	}
 }
 
-// unchanged reports whether the rules about dependencies and numbers of instances can have no new finding: they had none,
-// and nothing relevant changed.
+// unchanged reports whether the rules about dependencies and numbers of instances can have no new finding: they had
+// none, and nothing relevant changed.
 func (s *subject) unchanged(found func(*Memo) bool) bool {
 	m := s.options.Memo
 	return s.known && !found(m) && s.graph.Alike(m.result.App.Graph) && slices.Equal(s.counts, m.counts)

@@ -29,7 +29,8 @@ func TestMemoChangesNothing(t *testing.T) {
 					next = damage(r, now)
 				}
 				result := load.Dir(next, load.Options{}, prev)
-				got, want := texts(check.With(result, next, o)), texts(check.All(load.Dir(next, load.Options{}, nil), next))
+				got, want := texts(check.With(result, next, o)),
+					texts(check.All(load.Dir(next, load.Options{}, nil), next))
 				if !slices.Equal(got, want) {
 					t.Fatalf("step %d: with a memo\n%s\nwithout\n%s", step, onlyIn(got, want), onlyIn(want, got))
 				}
@@ -57,7 +58,9 @@ func onlyIn(a, b []string) string {
 func damage(r *rand.Rand, m *memory) *memory {
 	name := m.paths[r.IntN(len(m.paths))]
 	if r.IntN(3) > 0 {
-		name = []string{"graph/part0.graph", "graph/part0.graph", "instances/model.instances", "descriptor/application.properties"}[r.IntN(4)]
+		name = []string{
+			"graph/part0.graph", "graph/part0.graph", "instances/model.instances", "descriptor/application.properties",
+		}[r.IntN(4)]
 	}
 	text := m.files[name]
 	l := strings.SplitAfter(text, "\n")
@@ -75,7 +78,8 @@ func damage(r *rand.Rand, m *memory) *memory {
 		other := l[r.IntN(len(l))]
 		l[k], l[r.IntN(len(l))] = other, l[k]
 	case 5:
-		l[k] = strings.NewReplacer("1", "2", "path", "port", "size", "zone", "OnMachine", "Machine", "script", "scirpt", " (optional)", "").Replace(l[k])
+		l[k] = strings.NewReplacer("1", "2", "path", "port", "size", "zone",
+			"OnMachine", "Machine", "script", "scirpt", " (optional)", "").Replace(l[k])
 	case 6:
 		l[k] = strings.Replace(l[k], ": ", ": Software3, ", 1)
 	default:
@@ -88,9 +92,13 @@ func damage(r *rand.Rand, m *memory) *memory {
 func TestMemoOfInstances(t *testing.T) {
 	const graph, instances = "graph/main.graph", "instances/main.instances"
 	files := newMemory(map[string]string{
-		"descriptor/application.properties": "application-name = a\ngraph-entry-point = main.graph\ninstance-entry-point = main.instances\n",
-		graph:                               "VM {\n\tinstaller: target;\n\tchildren: Web, Db;\n}\nWeb {\n\tinstaller: logger;\n\texports: size = 1;\n}\nDb {\n\tinstaller: logger;\n\texports: port = 1;\n}\n",
-		instances:                           "instance of VM {\n\tname: vm;\n\tinstance of Web {\n\t\tname: web;\n\t\tsize: 7;\n\t}\n\tinstance of Db {\n\t\tname: db;\n\t\tport: 8;\n\t}\n\tinstance of Db {\n\t\tname: other;\n\t\tport: 8;\n\t}\n}\n",
+		"descriptor/application.properties": "" +
+			"application-name = a\ngraph-entry-point = main.graph\ninstance-entry-point = main.instances\n",
+		graph: "VM {\n\tinstaller: target;\n\tchildren: Web, Db;\n}\nWeb {\n" +
+			"\tinstaller: logger;\n\texports: size = 1;\n}\nDb {\n\tinstaller: logger;\n\texports: port = 1;\n}\n",
+		instances: "instance of VM {\n\tname: vm;\n\tinstance of Web {\n\t\tname: web;\n" +
+			"\t\tsize: 7;\n\t}\n\tinstance of Db {\n\t\tname: db;\n\t\tport: 8;\n\t}\n\tinstance of Db {\n" +
+			"\t\tname: other;\n\t\tport: 8;\n\t}\n}\n",
 	})
 	for name, change := range map[string][2]string{
 		"a value that is set anyway": {"size = 1", "size = 7"},
@@ -104,8 +112,10 @@ func TestMemoOfInstances(t *testing.T) {
 			before := texts(check.With(sound, files, o))
 			next := files.with(graph, strings.Replace(files.files[graph], change[0], change[1], 1))
 			changed := load.Dir(next, load.Options{}, sound)
-			got, want := texts(check.With(changed, next, o)), texts(check.All(load.Dir(next, load.Options{}, nil), next))
-			if !slices.Equal(got, want) || !slices.ContainsFunc(want, func(p string) bool { return !slices.Contains(before, p) && strings.Contains(p, instances) }) {
+			got, want := texts(check.With(changed, next, o)),
+				texts(check.All(load.Dir(next, load.Options{}, nil), next))
+			if !slices.Equal(got, want) || !slices.ContainsFunc(want,
+				func(p string) bool { return !slices.Contains(before, p) && strings.Contains(p, instances) }) {
 				t.Errorf("with a memo\n%s\nwithout\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))
 			}
 			back := load.Dir(files, load.Options{}, changed)

@@ -5,8 +5,8 @@ import (
 	"github.com/roboconf/workbench/model/diag"
 )
 
-// neverUsed reports commands that no rule, no job and no other command runs. The rule is off by default, because users may
-// run them manually (DIA-41).
+// neverUsed reports commands that no rule, no job and no other command runs. The rule is off by default, because users
+// may run them manually (DIA-41).
 func neverUsed(s *subject) (found []diag.Problem) {
 	files := s.scripts("commands", commandsExt)
 	used := make(map[string]bool)
@@ -26,7 +26,10 @@ func neverUsed(s *subject) (found []diag.Problem) {
 	for _, f := range files {
 		if name := bareName(f.Name, commandsExt); !used[name] {
 			found = append(found, diag.Problem{
-				Code: diag.XCmdNeverUsed, Place: s.result.FirstLine(f.Name), On: name, Details: []diag.Detail{detail(diag.KindName, name)},
+				Code:    diag.XCmdNeverUsed,
+				Place:   s.result.FirstLine(f.Name),
+				On:      name,
+				Details: []diag.Detail{detail(diag.KindName, name)},
 			})
 		}
 	}

@@ -71,7 +71,9 @@ func lockedPackages(s *subject) (found []diag.Problem) {
 	if wrong, ok := errors.AsType[*packages.LockError](err); ok {
 		lines := source.NewLines(text)
 		at := lines.Span(min(wrong.Line, lines.Count()))
-		return []diag.Problem{{Code: diag.XPackageLock, Place: source.Place{File: file, Span: at}, Range: lines.Range(at)}}
+		return []diag.Problem{
+			{Code: diag.XPackageLock, Place: source.Place{File: file, Span: at}, Range: lines.Range(at)},
+		}
 	}
 	sums := s.packageSums()
 	for _, l := range lock {

@@ -68,7 +68,8 @@ const (
 // small are the problems that each short example has, because it has no recipes and does not use all its
 // declarations. They do not concern the explained code; each has its own page, whose example is checked for it.
 var small = []diag.Code{
-	diag.ProjNoResourceDirectory, diag.XMissingTarget, diag.XMissingScript, diag.XMissingUpdateRecipe, diag.XMissingManifest,
+	diag.ProjNoResourceDirectory, diag.XMissingTarget, diag.XMissingScript,
+	diag.XMissingUpdateRecipe, diag.XMissingManifest,
 	diag.XUnusedExport, diag.XUnusedFacet, diag.XNeverInstantiated, diag.XValuelessExport, diag.XUnsatisfiedImport,
 	diag.XProbeEventWithoutRule, diag.XRuleEventWithoutProbe, diag.XRuleUnbounded,
 }

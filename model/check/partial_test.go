@@ -42,8 +42,15 @@ Api {
 // MOD-111: a name that does not reach the recipes and all importers is a warning, in instances and in environments.
 func TestPartialOverrides(t *testing.T) {
 	for names, want := range map[string]string{
-		"Pg.port": "Store.port", "Store.port": "Pg.port", "Tuned.level": "Pg.level Store.level",
-		"port": "", "level": "", "Pg.label": "", "Pg.port Store.port": "", "port Store.port": "", "Pg.level Store.level": "",
+		"Pg.port":              "Store.port",
+		"Store.port":           "Pg.port",
+		"Tuned.level":          "Pg.level Store.level",
+		"port":                 "",
+		"level":                "",
+		"Pg.label":             "",
+		"Pg.port Store.port":   "",
+		"port Store.port":      "",
+		"Pg.level Store.level": "",
 	} {
 		var instance, environment string
 		for n, name := range strings.Fields(names) {

@@ -69,7 +69,10 @@ func (s *subject) compareProcesses(f *recipeFile, runners []runner) (found []dia
 		name := r.process.Value.Text
 		if !slices.ContainsFunc(lines, func(e packages.Entry) bool { return e.Name == name }) {
 			found = append(found, diag.Problem{
-				Code: diag.XProcfileGone, Place: r.Place(r.process.ValueSpan), On: r.Name, Details: sourceDetails(name, r),
+				Code:    diag.XProcfileGone,
+				Place:   r.Place(r.process.ValueSpan),
+				On:      r.Name,
+				Details: sourceDetails(name, r),
 			})
 		}
 	}

@@ -35,7 +35,12 @@ func profileLines(s *subject) (found []diag.Problem) {
 			at.Start += n
 		}
 		place := source.Place{File: ProfileFile, Span: at}
-		found = append(found, diag.Problem{Code: diag.XProfileLine, Place: place, Range: lines.Range(at), Reason: m.Reason})
+		found = append(found, diag.Problem{
+			Code:   diag.XProfileLine,
+			Place:  place,
+			Range:  lines.Range(at),
+			Reason: m.Reason,
+		})
 	}
 	return found
 }
@@ -59,7 +64,10 @@ func profileNames(s *subject) (found []diag.Problem) {
 		}
 		place := source.Place{File: ProfileFile, Span: at}
 		p := diag.Problem{
-			Code: diag.XProfileName, Place: place, Range: lines.Range(at), Details: []diag.Detail{detail(diag.KindName, name)},
+			Code:    diag.XProfileName,
+			Place:   place,
+			Range:   lines.Range(at),
+			Details: []diag.Detail{detail(diag.KindName, name)},
 		}
 		if subjects == nil {
 			subjects = near.Among(s.profileSubjects(), nil)

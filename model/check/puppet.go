@@ -17,11 +17,13 @@ import (
 func (r *recipes) puppet(c *model.Component, dir string) (found []diag.Problem) {
 	wildcard := func(i model.Import) bool { return i.Name == "*" }
 	if slices.ContainsFunc(r.graph.Imports(c), wildcard) {
-		found = append(found, onType(diag.RecPuppetDislikesWildcardImports, c.Name, c.Origin, detail(diag.KindComponent, c.Name)))
+		found = append(found,
+			onType(diag.RecPuppetDislikesWildcardImports, c.Name, c.Origin, detail(diag.KindComponent, c.Name)))
 	}
 	switch modules := recipe.Modules(r.files[dir]); len(modules) {
 	case 0:
-		return append(found, onType(diag.RecPuppetHasNoRbcfModule, c.Name, c.Origin, detail(diag.KindComponent, c.Name)))
+		return append(found,
+			onType(diag.RecPuppetHasNoRbcfModule, c.Name, c.Origin, detail(diag.KindComponent, c.Name)))
 	case 1:
 		return append(found, r.manifests(c, dir, modules[0])...)
 	default:
@@ -81,7 +83,8 @@ func (r *recipes) manifest(c *model.Component, dir, file string, update bool) (f
 		return nil // the file was just deleted: the next load reports it
 	}
 	if v := r.verdict(f.text); !v.ok {
-		p := onType(diag.RecPuppetSyntaxError, c.Name, c.Origin, detail(diag.KindComponent, c.Name), detail(diag.KindFile, path.Base(file)))
+		p := onType(diag.RecPuppetSyntaxError, c.Name, c.Origin,
+			detail(diag.KindComponent, c.Name), detail(diag.KindFile, path.Base(file)))
 		p.Related = related(f.place(f.firstLine()), diag.Say("Puppet says: %s", v.message))
 		found = append(found, p)
 	}
@@ -92,9 +95,11 @@ func (r *recipes) manifest(c *model.Component, dir, file string, update bool) (f
 	m := manifest{recipes: r, component: c, file: f, class: class}
 	base := path.Base(file)
 	if update {
-		m.want("$importDiff", diag.RecPuppetMissingParamImportDiff, detail(diag.KindComponent, c.Name), detail(diag.KindFile, base))
+		m.want("$importDiff", diag.RecPuppetMissingParamImportDiff,
+			detail(diag.KindComponent, c.Name), detail(diag.KindFile, base))
 	}
-	m.want("$runningState", diag.RecPuppetMissingParamRunningState, detail(diag.KindComponent, c.Name), detail(diag.KindFile, base))
+	m.want("$runningState", diag.RecPuppetMissingParamRunningState,
+		detail(diag.KindComponent, c.Name), detail(diag.KindFile, base))
 	prefixes := r.prefixes(c)
 	for _, prefix := range prefixes {
 		m.want("$"+prefix, diag.RecPuppetMissingParamFromImport,
@@ -157,7 +162,10 @@ func (m *manifest) wantExport(parameter, local, file string) {
 // add returns the fix that adds a parameter to the class.
 func (m *manifest) add(parameter string) []diag.Fix {
 	at, with := m.class.Adding(m.file.text, parameter)
-	return []diag.Fix{load.Replacement(diag.Say("Add the parameter %s", parameter), m.file.place(source.Span{Start: at, End: at}), with)}
+	return []diag.Fix{
+		load.Replacement(diag.Say("Add the parameter %s", parameter),
+			m.file.place(source.Span{Start: at, End: at}), with),
+	}
 }
 
 // prefixes returns the prefixes of all imports of c, external ones included, in lower case, sorted.

@@ -18,7 +18,8 @@ func unreachable(s *subject) (found []diag.Problem) {
 		}
 		p := onType(diag.XUnreachableComponent, c.Name, c.Origin, detail(diag.KindComponent, c.Name))
 		for _, a := range s.graph.Ancestors(c) {
-			p.Related = append(p.Related, related(header(a.Origin), diag.Say("could contain it, but cannot be deployed either"))...)
+			p.Related = append(p.Related,
+				related(header(a.Origin), diag.Say("could contain it, but cannot be deployed either"))...)
 		}
 		found = append(found, p)
 	}
@@ -73,7 +74,8 @@ func unusedFacets(s *subject) (found []diag.Problem) {
 		return nil
 	}
 	for _, f := range s.graph.Facets() {
-		if len(f.Exports)+len(f.Children) > 0 || f.Installer.Name != "" || s.graph.IsOrphan(f) || s.doubtful[f.Name] || s.meant(f.Name) {
+		if len(f.Exports)+len(f.Children) > 0 || f.Installer.Name != "" ||
+			s.graph.IsOrphan(f) || s.doubtful[f.Name] || s.meant(f.Name) {
 			continue
 		}
 		if len(s.graph.FacetExports(f)) > 0 || s.shared.named(s)[f.Name] {

@@ -23,7 +23,10 @@ func (r *recipes) instructions(c *model.Component, dir string) (found []diag.Pro
 	for _, fault := range f.keys().Faults {
 		p := diag.Problem{Code: diag.XFileInstruction, Place: f.place(fault.Span), On: c.Name}
 		line, _ := f.keys().At(fault.Span.Start)
-		p.Details = []diag.Detail{detail(diag.KindInstruction, line.Entry.Key), detail(diag.KindMalformed, fault.Span.Of(f.text))}
+		p.Details = []diag.Detail{
+			detail(diag.KindInstruction, line.Entry.Key),
+			detail(diag.KindMalformed, fault.Span.Of(f.text)),
+		}
 		found = append(found, p)
 	}
 	list := recipe.ReadInstructions(f.keys())
@@ -36,7 +39,9 @@ func (r *recipes) instructions(c *model.Component, dir string) (found []diag.Pro
 }
 
 // instruction reports the mistake in an instruction, with suggestions.
-func (r *recipes) instruction(c *model.Component, f *recipeFile, i recipe.Instruction, list []recipe.Instruction) diag.Problem {
+func (r *recipes) instruction(
+	c *model.Component, f *recipeFile, i recipe.Instruction, list []recipe.Instruction,
+) diag.Problem {
 	p := diag.Problem{Code: diag.XFileInstruction, Place: f.place(i.At), On: c.Name}
 	p.Details = []diag.Detail{detail(diag.KindInstruction, i.Key)}
 	word := i.At.Of(f.text)

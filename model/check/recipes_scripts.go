@@ -182,7 +182,10 @@ func (r *recipes) unknownVariables(c *model.Component, dir string, f *recipeFile
 		p := r.unknownVariable(c, f, u, prefix, rest)
 		if r.fails(c, dir, f, u) {
 			p.Set = diag.SetTo(diag.Warning)
-			p.Related = append(p.Related, diag.Related{Place: p.Place, Message: diag.Say("with set -u, the script fails here")})
+			p.Related = append(p.Related, diag.Related{
+				Place:   p.Place,
+				Message: diag.Say("with set -u, the script fails here"),
+			})
 		} else if !imported {
 			continue // the name may only look like that of an import
 		}
@@ -246,11 +249,13 @@ func (r *recipes) given(imports []model.Import, prefix, local string) bool {
 			return true // the exporter is not known here
 		case i.Name != "*" && !r.graph.Exported(i):
 			return true // the import is misspelt, which is reported there
-		case i.Name == local && r.graph.Exported(i), i.Name == "*" && r.graph.Exported(model.Import{Prefix: prefix, Name: local}):
+		case i.Name == local && r.graph.Exported(i),
+			i.Name == "*" && r.graph.Exported(model.Import{Prefix: prefix, Name: local}):
 			return true
 		case i.Name != "*" && recipe.Mangle(i.Name) == local:
 			return true
-		case i.Name == "*" && slices.ContainsFunc(r.exported(prefix), func(name string) bool { return recipe.Mangle(name) == local }):
+		case i.Name == "*" &&
+			slices.ContainsFunc(r.exported(prefix), func(name string) bool { return recipe.Mangle(name) == local }):
 			return true
 		}
 	}

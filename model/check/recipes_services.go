@@ -35,7 +35,9 @@ func (r *recipes) serviceKeys(c *model.Component, dir string, f *recipeFile) (fo
 		reason := diag.Say("only the installer script runs services, and this one is %s", installer)
 		report(diag.XRunIgnored, run.KeySpan, run.Key, reason)
 	case !policy.Service() && !policy.Image:
-		for _, key := range []string{load.KeyReady, load.KeyReload, load.KeyUser, model.KeyStopSignal, model.KeyStopOrder} {
+		for _, key := range []string{
+			load.KeyReady, load.KeyReload, load.KeyUser, model.KeyStopSignal, model.KeyStopOrder,
+		} {
 			if e, there := f.keys().Find(key); there {
 				line, _ := f.keys().At(e.KeySpan.Start)
 				p := report(diag.XKeyWithoutRun, e.KeySpan, key, diag.Phrase{})

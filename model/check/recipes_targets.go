@@ -51,7 +51,8 @@ func (r *recipes) targets(c *model.Component, dir string) (found []diag.Problem)
 	}
 	switch {
 	case some && len(direct) == 0:
-		return append(found, onType(diag.RecTargetNoProperties, c.Name, c.Origin, detail(diag.KindDirectory, path.Join(r.root, dir))))
+		return append(found,
+			onType(diag.RecTargetNoProperties, c.Name, c.Origin, detail(diag.KindDirectory, path.Join(r.root, dir))))
 	case !some:
 		return append(found, onType(diag.XMissingTarget, c.Name, c.Origin, detail(diag.KindComponent, c.Name)))
 	}
@@ -68,7 +69,8 @@ func (r *recipes) targets(c *model.Component, dir string) (found []diag.Problem)
 // isTargetScript reports whether a file is run when a machine is created.
 func isTargetScript(name string) bool {
 	name = strings.ToLower(name)
-	return strings.Contains(name, "agent.script.") || strings.Contains(name, "dm.configure.script.") || strings.Contains(name, "dm.unconfigure.script.")
+	return strings.Contains(name, "agent.script.") || strings.Contains(name, "dm.configure.script.") ||
+		strings.Contains(name, "dm.unconfigure.script.")
 }
 
 // legacyTarget reports a target definition with the name of the first version.
@@ -95,7 +97,8 @@ func (r *recipes) target(c *model.Component, dir, file string, ids map[string]so
 	}
 	keys := f.keys()
 	if len(keys.Faults) > 0 {
-		report(diag.RecTargetInvalidFileOrContent, detail(diag.KindFile, file), keys.Faults[0].Span, diag.Say("this is not a valid escape sequence"))
+		report(diag.RecTargetInvalidFileOrContent, detail(diag.KindFile, file),
+			keys.Faults[0].Span, diag.Say("this is not a valid escape sequence"))
 		return found
 	}
 	found = slices.Concat(found, r.texts(f), config.CheckDefinition(f.name, keys))
@@ -179,7 +182,8 @@ func publishedPorts(f *recipeFile, ports load.Entry) (found []diag.Problem) {
 	whole := ports.ValueSpan
 	for _, problem := range unreadPorts(ports.Value) {
 		at := whole
-		if i := strings.Index(f.text[whole.Start:whole.End], problem); i >= 0 { // not possible if it is written with escapes
+		// not possible if it is written with escapes
+		if i := strings.Index(f.text[whole.Start:whole.End], problem); i >= 0 {
 			at = source.Span{Start: whole.Start + i, End: whole.Start + i + len(problem)}
 		}
 		found = append(found, diag.Problem{
@@ -194,7 +198,8 @@ func publishedPorts(f *recipeFile, ports load.Entry) (found []diag.Problem) {
 func unreadPorts(list string) (problems []string) {
 	for item := range strings.SplitSeq(list, ",") {
 		item = strings.TrimSpace(item)
-		if _, err := model.ParsePublishedPort(item); err != nil && item != "" && !strings.Contains(item, "${") { // the value of a reference is not known yet
+		// the value of a reference is not known yet
+		if _, err := model.ParsePublishedPort(item); err != nil && item != "" && !strings.Contains(item, "${") {
 			problems = append(problems, item)
 		}
 	}
@@ -209,7 +214,11 @@ func isHandler(name string) bool {
 // unknownHandler reports a handler that does not exist (TG-1).
 func unknownHandler(f *recipeFile, handler load.Entry) diag.Problem {
 	at := f.place(handler.ValueSpan)
-	p := diag.Problem{Code: diag.XUnknownTargetHandler, Place: at, Details: []diag.Detail{detail(diag.KindName, handler.Value)}}
+	p := diag.Problem{
+		Code:    diag.XUnknownTargetHandler,
+		Place:   at,
+		Details: []diag.Detail{detail(diag.KindName, handler.Value)},
+	}
 	load.Suggest(&p, handler.Value, knownHandlers, at)
 	return p
 }

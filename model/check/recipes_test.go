@@ -30,7 +30,8 @@ func sound() map[string]string {
 	all := map[string]string{
 		"vm/target.properties":          "id = a\nname = n\nhandler = Docker\n",
 		"pup/roboconf_p/manifests/i.pp": "# nothing\n",
-		"pup/roboconf_p/manifests/init.pp": lines("class roboconf_p(", "  $runningState,", "  $port = undef,", "  $key = undef,", "  $db = undef,",
+		"pup/roboconf_p/manifests/init.pp": lines("class roboconf_p(",
+			"  $runningState,", "  $port = undef,", "  $key = undef,", "  $db = undef,",
 			"  $importDiff = undef", ") {", "}"),
 		"site/instructions.properties": "deploy.1.copy = a -> b\n",
 	}
@@ -58,11 +59,14 @@ func recipeProject(graph string, recipes ...map[string]string) fstest.MapFS {
 
 // recipeCodes are the codes that this file tests.
 var recipeCodes = []diag.Code{
-	diag.XMissingScript, diag.XMissingUpdateRecipe, diag.XAmbiguousScript, diag.XScriptLineEnds, diag.XScriptUnknownVariable,
-	diag.XMissingManifest, diag.XPuppetMissingExportParam, diag.XFileInstruction, diag.XMissingTarget, diag.XUnknownTargetHandler,
+	diag.XMissingScript, diag.XMissingUpdateRecipe, diag.XAmbiguousScript,
+	diag.XScriptLineEnds, diag.XScriptUnknownVariable,
+	diag.XMissingManifest, diag.XPuppetMissingExportParam,
+	diag.XFileInstruction, diag.XMissingTarget, diag.XUnknownTargetHandler,
 	diag.RecPuppetSyntaxError, diag.RecPuppetMissingParamImportDiff, diag.RecPuppetMissingParamRunningState,
 	diag.RecPuppetMissingParamFromImport, diag.RecTargetNoID, diag.RecTargetNoName, diag.RecTargetNoHandler,
-	diag.RecTargetConflictingID, diag.RecTargetInvalidFileOrContent, diag.XLegacySyntax, diag.RecScriptNoScriptsDir, diag.XPublishedPort,
+	diag.RecTargetConflictingID, diag.RecTargetInvalidFileOrContent,
+	diag.XLegacySyntax, diag.RecScriptNoScriptsDir, diag.XPublishedPort,
 }
 
 func only(found []diag.Problem, codes ...diag.Code) (out []diag.Problem) {
@@ -82,61 +86,153 @@ func TestRecipes(t *testing.T) {
 		want    []string
 	}{
 		{"nothing to find", nil, nil},
-		{"PL-30 no start, no stop, told once of those who share the recipe", map[string]string{"db/scripts/start.sh": "-", "db/scripts/stop.sh": "-", "db/scripts/deploy.sh": "-"}, []string{
-			"g:9:1 X_MISSING_SCRIPT (start)", "g:9:1 X_MISSING_SCRIPT (stop)",
-		}},
-		{"PL-30 a template serves", map[string]string{"db/scripts/start.sh": "-", "db/scripts/stop.sh": "-", "db/roboconf-templates/default.template": ""}, nil},
-		{"PL-30 another extension serves", map[string]string{"db/scripts/start.sh": "-", "db/scripts/start.py": "#!/usr/bin/python3\n"}, nil},
-		{"no update for what is imported", map[string]string{"web/scripts/update.sh": "-"}, []string{"g:5:1 X_MISSING_UPDATE_RECIPE (web)"}},
-		{"no update for a job: its work is done", map[string]string{"web/scripts/update.sh": "-", "web/recipe.properties": "job = true\n"}, nil},
+		{
+			"PL-30 no start, no stop, told once of those who share the recipe", map[string]string{
+				"db/scripts/start.sh":  "-",
+				"db/scripts/stop.sh":   "-",
+				"db/scripts/deploy.sh": "-",
+			}, []string{
+				"g:9:1 X_MISSING_SCRIPT (start)", "g:9:1 X_MISSING_SCRIPT (stop)",
+			},
+		},
+		{
+			"PL-30 a template serves",
+			map[string]string{
+				"db/scripts/start.sh":                    "-",
+				"db/scripts/stop.sh":                     "-",
+				"db/roboconf-templates/default.template": "",
+			},
+			nil,
+		},
+		{
+			"PL-30 another extension serves",
+			map[string]string{"db/scripts/start.sh": "-", "db/scripts/start.py": "#!/usr/bin/python3\n"},
+			nil,
+		},
+		{
+			"no update for what is imported",
+			map[string]string{"web/scripts/update.sh": "-"},
+			[]string{"g:5:1 X_MISSING_UPDATE_RECIPE (web)"},
+		},
+		{
+			"no update for a job: its work is done",
+			map[string]string{"web/scripts/update.sh": "-", "web/recipe.properties": "job = true\n"},
+			nil,
+		},
 		{"no update needed without imports", map[string]string{"db/scripts/update.sh": "-"}, nil},
-		{"PL-30 several candidates", map[string]string{"web/scripts/start.sh": "-", "web/scripts/start.py": "", "web/scripts/start": "", "web/scripts/starter": ""}, []string{
-			"g:5:1 X_AMBIGUOUS_SCRIPT (start; scripts/start; scripts/start.py)",
-		}},
-		{"PL-30 an exact name is clear", map[string]string{"web/scripts/start.py": "", "web/scripts/start-all": ""}, nil},
-		{"carriage returns", map[string]string{"web/scripts/start.sh": "#!/bin/sh\r\necho\r\n", "web/scripts/lib/x": "#!/bin/sh\r\n", "web/scripts/stop.sh": "echo\r\n", "web/files/x.sh": "#!/bin/sh\r\n"}, []string{
-			"graph/web/scripts/lib/x:1:1 X_SCRIPT_LINE_ENDS", "graph/web/scripts/start.sh:1:1 X_SCRIPT_LINE_ENDS",
-		}},
+		{
+			"PL-30 several candidates", map[string]string{
+				"web/scripts/start.sh": "-",
+				"web/scripts/start.py": "",
+				"web/scripts/start":    "",
+				"web/scripts/starter":  "",
+			}, []string{
+				"g:5:1 X_AMBIGUOUS_SCRIPT (start; scripts/start; scripts/start.py)",
+			},
+		},
+		{
+			"PL-30 an exact name is clear",
+			map[string]string{"web/scripts/start.py": "", "web/scripts/start-all": ""},
+			nil,
+		},
+		{
+			"carriage returns", map[string]string{
+				"web/scripts/start.sh": "#!/bin/sh\r\necho\r\n",
+				"web/scripts/lib/x":    "#!/bin/sh\r\n",
+				"web/scripts/stop.sh":  "echo\r\n",
+				"web/files/x.sh":       "#!/bin/sh\r\n",
+			}, []string{
+				"graph/web/scripts/lib/x:1:1 X_SCRIPT_LINE_ENDS", "graph/web/scripts/start.sh:1:1 X_SCRIPT_LINE_ENDS",
+			},
+		},
 		{"ports that the handler of containers cannot read", map[string]string{
 			"vm/target.properties": "id = a\nname = n\nhandler = docker\n" +
 				"docker.ports = 8080:80, 81:8000-8010, 53:53/udp, ${env:PORT}:1, 80:x\n",
 		}, []string{
-			"graph/vm/target.properties:4:25 X_PUBLISHED_PORT (81:8000-8010)", "graph/vm/target.properties:4:65 X_PUBLISHED_PORT (80:x)",
+			"graph/vm/target.properties:4:25 X_PUBLISHED_PORT (81:8000-8010)",
+			"graph/vm/target.properties:4:65 X_PUBLISHED_PORT (80:x)",
 		}},
-		{"scripts of targets", map[string]string{"vm/target/agent.script.sh": "#!/bin/sh\r\n", "vm/target/other.sh": "#!/bin/sh\r\n"}, []string{
-			"graph/vm/target/agent.script.sh:1:1 X_SCRIPT_LINE_ENDS",
-		}},
-		{"PL-35 variables that nobody gives", map[string]string{"web/scripts/start.sh": lines("#!/bin/sh", "echo $db_0_ip ${db_1_web_port} $db_size $db_0_name $db_x $Lamp_0_any $PATH", "  echo \"${db_0_host}\" $db_0_port")}, []string{
-			"graph/web/scripts/start.sh:3:11 X_SCRIPT_UNKNOWN_VARIABLE (db_0_host)", "graph/web/scripts/start.sh:3:24 X_SCRIPT_UNKNOWN_VARIABLE (db_0_port)",
-		}},
-		{"PL-39 names put together", map[string]string{"web/scripts/start.sh": lines("#!/bin/bash", "for ((i=0; i < db_size; i++)); do", "  a=db_${i}_ip b=other_${i}_x c=db_${i}_log", "  echo ${!a} ${!b} > $c", "done")}, []string{
-			"graph/web/scripts/start.sh:3:18 X_SCRIPT_UNKNOWN_VARIABLE (other_*_x)",
-		}},
+		{
+			"scripts of targets", map[string]string{
+				"vm/target/agent.script.sh": "#!/bin/sh\r\n",
+				"vm/target/other.sh":        "#!/bin/sh\r\n",
+			}, []string{
+				"graph/vm/target/agent.script.sh:1:1 X_SCRIPT_LINE_ENDS",
+			},
+		},
+		{
+			"PL-35 variables that nobody gives", map[string]string{
+				"web/scripts/start.sh": lines("#!/bin/sh", "echo $db_0_ip ${db_1_web_port} $db_size $db_0_name $db_x "+
+					"$Lamp_0_any $PATH", "  echo \"${db_0_host}\" $db_0_port"),
+			}, []string{
+				"graph/web/scripts/start.sh:3:11 X_SCRIPT_UNKNOWN_VARIABLE (db_0_host)",
+				"graph/web/scripts/start.sh:3:24 X_SCRIPT_UNKNOWN_VARIABLE (db_0_port)",
+			},
+		},
+		{
+			"PL-39 names put together", map[string]string{
+				"web/scripts/start.sh": lines("#!/bin/bash", "for ((i=0; i < db_size; i++)); do",
+					"  a=db_${i}_ip b=other_${i}_x c=db_${i}_log", "  echo ${!a} ${!b} > $c", "done"),
+			}, []string{
+				"graph/web/scripts/start.sh:3:18 X_SCRIPT_UNKNOWN_VARIABLE (other_*_x)",
+			},
+		},
 		{"neither comments, nor quotes, nor what a script sets", map[string]string{
-			"web/scripts/start.sh": lines("#!/bin/sh", "# $db_0_a", "echo '$db_0_b' \\$db_0_c $db_0_d"), "web/scripts/lib.sh": "db_0_d=1\n",
+			"web/scripts/start.sh": lines("#!/bin/sh", "# $db_0_a", "echo '$db_0_b' \\$db_0_c $db_0_d"),
+			"web/scripts/lib.sh":   "db_0_d=1\n",
 		}, nil},
-		{"a script that cannot be parsed", map[string]string{"web/scripts/start.sh": lines("#!/bin/sh", "# $db_0_a", "if $db_0_b")}, []string{
-			"graph/web/scripts/start.sh:3:5 X_SCRIPT_UNKNOWN_VARIABLE (db_0_b)",
-		}},
-		{"other languages", map[string]string{"web/scripts/start.sh": "-", "web/scripts/start.py": "import os\nprint(os.environ['db_0_ipp'], os.environ['db_0_ip'])\n"}, []string{
-			"graph/web/scripts/start.py:2:19 X_SCRIPT_UNKNOWN_VARIABLE (db_0_ipp)",
-		}},
-		{"PL-45 templates", map[string]string{"web/scripts/start.sh": "-", "web/roboconf-templates/start.template": "#!/bin/sh\necho $db_0_x {{#importLists}}{{#imports}}{{vars.ip}}{{/imports}}{{/importLists}}\n"}, []string{
-			"graph/web/roboconf-templates/start.template:2:7 X_SCRIPT_UNKNOWN_VARIABLE (db_0_x)",
-		}},
-		{"no init.pp", map[string]string{"pup/roboconf_p/manifests/init.pp": "-", "pup/roboconf_p/manifests/start.pp": "#\n", "pup/roboconf_p/manifests/stop.pp": "#\n"}, []string{
-			"g:13:1 X_MISSING_MANIFEST (deploy; undeploy)", "g:13:1 X_MISSING_UPDATE_RECIPE (pup)",
-		}},
+		{
+			"a script that cannot be parsed", map[string]string{
+				"web/scripts/start.sh": lines("#!/bin/sh", "# $db_0_a", "if $db_0_b"),
+			}, []string{
+				"graph/web/scripts/start.sh:3:5 X_SCRIPT_UNKNOWN_VARIABLE (db_0_b)",
+			},
+		},
+		{
+			"other languages", map[string]string{
+				"web/scripts/start.sh": "-",
+				"web/scripts/start.py": "import os\nprint(os.environ['db_0_ipp'], os.environ['db_0_ip'])\n",
+			}, []string{
+				"graph/web/scripts/start.py:2:19 X_SCRIPT_UNKNOWN_VARIABLE (db_0_ipp)",
+			},
+		},
+		{
+			"PL-45 templates", map[string]string{
+				"web/scripts/start.sh": "-",
+				"web/roboconf-templates/start.template": "" +
+					"#!/bin/sh\necho $db_0_x {{#importLists}}{{#imports}}{{vars.ip}}{{/imports}}{{/importLists}}\n",
+			}, []string{
+				"graph/web/roboconf-templates/start.template:2:7 X_SCRIPT_UNKNOWN_VARIABLE (db_0_x)",
+			},
+		},
+		{
+			"no init.pp", map[string]string{
+				"pup/roboconf_p/manifests/init.pp":  "-",
+				"pup/roboconf_p/manifests/start.pp": "#\n",
+				"pup/roboconf_p/manifests/stop.pp":  "#\n",
+			}, []string{
+				"g:13:1 X_MISSING_MANIFEST (deploy; undeploy)", "g:13:1 X_MISSING_UPDATE_RECIPE (pup)",
+			},
+		},
 		{"a manifest for each", map[string]string{
-			"pup/roboconf_p/manifests/init.pp": "-", "pup/roboconf_p/manifests/start.pp": "#\n", "pup/roboconf_p/manifests/stop.pp": "#\n",
-			"pup/roboconf_p/manifests/deploy.pp": "#\n", "pup/roboconf_p/manifests/update.pp": "#\n", "pup/roboconf_p/manifests/undeploy.pp": "#\n",
+			"pup/roboconf_p/manifests/init.pp":     "-",
+			"pup/roboconf_p/manifests/start.pp":    "#\n",
+			"pup/roboconf_p/manifests/stop.pp":     "#\n",
+			"pup/roboconf_p/manifests/deploy.pp":   "#\n",
+			"pup/roboconf_p/manifests/update.pp":   "#\n",
+			"pup/roboconf_p/manifests/undeploy.pp": "#\n",
 		}, nil},
-		{"PL-52 parameters of exports", map[string]string{"pup/roboconf_p/manifests/init.pp": "# the class\nclass roboconf_p ($runningState, $db, $importDiff, $Key) {\n}\n"}, []string{
-			"graph/pup/roboconf_p/manifests/init.pp:2:7 X_PUPPET_MISSING_EXPORT_PARAM (init.pp; Key)",
-			"graph/pup/roboconf_p/manifests/init.pp:2:7 X_PUPPET_MISSING_EXPORT_PARAM (init.pp; port)",
-		}},
+		{
+			"PL-52 parameters of exports", map[string]string{
+				"pup/roboconf_p/manifests/init.pp": "# the class\nclass roboconf_p ($runningState, $db, $importDiff, $Key) {\n}\n",
+			}, []string{
+				"graph/pup/roboconf_p/manifests/init.pp:2:7 X_PUPPET_MISSING_EXPORT_PARAM (init.pp; Key)",
+				"graph/pup/roboconf_p/manifests/init.pp:2:7 X_PUPPET_MISSING_EXPORT_PARAM (init.pp; port)",
+			},
+		},
 		{"PL-60 instructions", map[string]string{"site/instructions.properties": lines(
-			"Deploy.2.Copy = a -> b", "deploy.02.move = a -> b", "  instal.1.copy = a -> b", "deploy.3.coppy = a -> b", "deploy.4.move = a", "deploy.x.delete = a", "deploy.delete = \\", "  a", "deploy.5.delete = \\u1",
+			"Deploy.2.Copy = a -> b", "deploy.02.move = a -> b", "  instal.1.copy = a -> b", "deploy.3.coppy = a -> b",
+			"deploy.4.move = a", "deploy.x.delete = a", "deploy.delete = \\", "  a", "deploy.5.delete = \\u1",
 		)}, []string{
 			"graph/site/instructions.properties:2:1 X_FILE_INSTRUCTION (deploy.02.move; Deploy.2.Copy)",
 			"graph/site/instructions.properties:3:3 X_FILE_INSTRUCTION (instal.1.copy; instal)",
@@ -146,32 +242,61 @@ func TestRecipes(t *testing.T) {
 			"graph/site/instructions.properties:7:1 X_FILE_INSTRUCTION (deploy.delete; deploy.delete)",
 			"graph/site/instructions.properties:9:19 X_FILE_INSTRUCTION (deploy.5.delete; \\u1)",
 		}},
-		{"PL-60 no instructions are fine", map[string]string{"site/instructions.properties": "-", "site/other.properties": "x\n"}, nil},
-		{"MOD-56 no target", map[string]string{"vm/target.properties": "-", "vm/notes": ""}, []string{"g:1:1 X_MISSING_TARGET (vm)"}},
-		{"TG-1 an unknown handler", map[string]string{"vm/target.properties": "id = a\nname = n\n handler : \\\n  dokcer\n"}, []string{
-			"graph/vm/target.properties:4:3 X_UNKNOWN_TARGET_HANDLER (dokcer)",
-		}},
-		{"the older name of a target", map[string]string{"vm/target.properties": "-", "vm/iaas.properties": "id = a\nname = n\nhandler = in-memory\n"}, []string{
-			"graph/vm/iaas.properties:1:1 X_LEGACY_SYNTAX",
-		}},
-		{"beside the modern one", map[string]string{"vm/iaas.properties": "id = b\nname = n\nhandler = in-memory\n"}, nil},
+		{
+			"PL-60 no instructions are fine",
+			map[string]string{"site/instructions.properties": "-", "site/other.properties": "x\n"},
+			nil,
+		},
+		{
+			"MOD-56 no target",
+			map[string]string{"vm/target.properties": "-", "vm/notes": ""},
+			[]string{"g:1:1 X_MISSING_TARGET (vm)"},
+		},
+		{
+			"TG-1 an unknown handler", map[string]string{
+				"vm/target.properties": "id = a\nname = n\n handler : \\\n  dokcer\n",
+			}, []string{
+				"graph/vm/target.properties:4:3 X_UNKNOWN_TARGET_HANDLER (dokcer)",
+			},
+		},
+		{
+			"the older name of a target", map[string]string{
+				"vm/target.properties": "-",
+				"vm/iaas.properties":   "id = a\nname = n\nhandler = in-memory\n",
+			}, []string{
+				"graph/vm/iaas.properties:1:1 X_LEGACY_SYNTAX",
+			},
+		},
+		{
+			"beside the modern one",
+			map[string]string{"vm/iaas.properties": "id = b\nname = n\nhandler = in-memory\n"},
+			nil,
+		},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			_, found := check.Dir(recipeProject(tiers, sound(), c.recipes), load.Options{})
 			same(t, only(found, recipeCodes...), "", c.want)
 		})
 	}
-	_, found := check.Dir(recipeProject(tiers, sound(), map[string]string{"pup/roboconf_p/manifests/init.pp": class}), load.Options{})
+	_, found := check.Dir(recipeProject(tiers, sound(), map[string]string{"pup/roboconf_p/manifests/init.pp": class}),
+		load.Options{})
 	same(t, only(found, recipeCodes...), "", nil)
 }
 
 // PL-45: variables in a template that no import has are reported.
 func TestTemplateVariables(t *testing.T) {
-	graph := lines("vm {", "\tinstaller: target;", "\tchildren: web, db;", "}", "web {", "\tinstaller: script;", "\timports: db.*;", "}", "db {", "\tinstaller: script;", "\texports: ip;", "}")
-	text := "{{#importLists}}{{prefix}}{{#imports}}{{instancePath}} {{vars.ip}} {{vars.prot}}{{#vars}}{{ip}}{{/vars}}{{/imports}}{{/importLists}}\n"
-	files := recipeProject(graph, map[string]string{"web/scripts/x": "", "web/roboconf-templates/default.template": text})
+	graph := lines("vm {", "\tinstaller: target;", "\tchildren: web, db;", "}", "web {",
+		"\tinstaller: script;", "\timports: db.*;", "}", "db {", "\tinstaller: script;", "\texports: ip;", "}")
+	text := "{{#importLists}}{{prefix}}{{#imports}}{{instancePath}} {{vars.ip}} {{vars.prot}}{{#vars}}{{ip}}{{/" +
+		"vars}}{{/imports}}{{/importLists}}\n"
+	files := recipeProject(graph, map[string]string{
+		"web/scripts/x": "",
+		"web/roboconf-templates/default.template": text,
+	})
 	_, found := check.Dir(files, load.Options{})
-	same(t, only(found, diag.XScriptUnknownVariable), "", []string{"graph/web/roboconf-templates/default.template:1:75 X_SCRIPT_UNKNOWN_VARIABLE (prot)"})
+	same(t, only(found, diag.XScriptUnknownVariable), "", []string{
+		"graph/web/roboconf-templates/default.template:1:75 X_SCRIPT_UNKNOWN_VARIABLE (prot)",
+	})
 }
 
 // If a provider extends an unknown component, it may export any variable.
@@ -181,7 +306,8 @@ func TestDoubtfulProvider(t *testing.T) {
 		"":                      {"graph/web/scripts/start.sh:1:7 X_SCRIPT_UNKNOWN_VARIABLE (db_0_ip)"},
 		"\n\textends: nothing;": nil,
 	} {
-		graph := lines("vm {", "\tinstaller: target;", "\tchildren: web, db;", "}", "web {", "\tinstaller: script;", "\timports: db.*;", "}", "db {", "\tinstaller: script;"+extends, "\texports: host;", "}")
+		graph := lines("vm {", "\tinstaller: target;", "\tchildren: web, db;", "}", "web {", "\tinstaller: script;",
+			"\timports: db.*;", "}", "db {", "\tinstaller: script;"+extends, "\texports: host;", "}")
 		_, found := check.Dir(recipeProject(graph, script), load.Options{})
 		same(t, only(found, diag.XScriptUnknownVariable), "", want)
 	}
@@ -200,7 +326,9 @@ func TestPuppetParser(t *testing.T) {
 		r := load.Dir(files, load.Options{}, prev)
 		found := only(check.With(r, files, o), diag.RecPuppetSyntaxError)
 		same(t, found, "", []string{"g:13:1 REC_PUPPET_SYNTAX_ERROR (pup; i.pp)"})
-		if got, want := beside(found[0]), []string{"graph/pup/roboconf_p/manifests/i.pp:1:1 Puppet says: bad at line 1"}; !slices.Equal(got, want) {
+		if got, want := beside(found[0]), []string{
+			"graph/pup/roboconf_p/manifests/i.pp:1:1 Puppet says: bad at line 1",
+		}; !slices.Equal(got, want) {
 			t.Errorf("beside it %q, want %q", got, want)
 		}
 		prev = r
@@ -287,24 +415,119 @@ func TestRecipeFixes(t *testing.T) {
 		holds   string // a file after the fix, with its text
 		text    string
 	}{
-		{diag.XMissingScript, map[string]string{"db/scripts/start.sh": "-", "db/scripts/stop.sh": "-"}, "graph/db/scripts/start.sh", "#!/bin/sh\n"},
-		{diag.XMissingUpdateRecipe, map[string]string{"web/scripts/update.sh": "-"}, "graph/web/scripts/update.sh", "$db_size"},
-		{diag.XScriptLineEnds, map[string]string{"web/scripts/start.sh": "#!/bin/sh\r\necho \r \r\n"}, "graph/web/scripts/start.sh", "#!/bin/sh\necho \r \n"},
-		{diag.XInvalidEncoding, map[string]string{"web/scripts/start.sh": "\xff\xfe#\x00!\x00/\x00s\x00h\x00\n\x00"}, "graph/web/scripts/start.sh", "#!/sh\n"},
-		{diag.XScriptUnknownVariable, map[string]string{"web/scripts/start.sh": "echo $db_0_web_prot\n"}, "graph/web/scripts/start.sh", "echo $db_0_web_port\n"},
-		{diag.XScriptUnknownVariable, map[string]string{"web/scripts/start.sh": "echo $db_0_port\n"}, "graph/main.graph", "imports: db.port, db.ip, db.web-port,"},
-		{diag.XMissingManifest, map[string]string{"pup/roboconf_p/manifests/init.pp": "-"}, "graph/pup/roboconf_p/manifests/init.pp", "class roboconf_p("},
-		{diag.XPuppetMissingExportParam, map[string]string{"pup/roboconf_p/manifests/init.pp": "class roboconf_p($runningState, $db, $importDiff) {\n}\n"}, "graph/pup/roboconf_p/manifests/init.pp", "($port = undef, $key = undef, $runningState"},
-		{diag.RecPuppetMissingParamImportDiff, map[string]string{"pup/roboconf_p/manifests/init.pp": "class roboconf_p() {\n}\n"}, "graph/pup/roboconf_p/manifests/init.pp", "($importDiff = undef)"},
-		{diag.RecPuppetMissingParamRunningState, map[string]string{"pup/roboconf_p/manifests/init.pp": "class roboconf_p(\n  $db,\n) {\n}\n"}, "graph/pup/roboconf_p/manifests/init.pp", "(\n  $runningState = undef,\n  $db,"},
-		{diag.RecPuppetMissingParamFromImport, map[string]string{"pup/roboconf_p/manifests/init.pp": "class roboconf_p($x) {\n}\n"}, "graph/pup/roboconf_p/manifests/init.pp", "($db = undef, $x)"},
-		{diag.XFileInstruction, map[string]string{"site/instructions.properties": "deploi.1.coppy = a -> b\n"}, "graph/site/instructions.properties", "deploy.1.copy = a -> b\n"},
-		{diag.XSetting, map[string]string{"db/recipe.properties": "restrt = no\n"}, "graph/db/recipe.properties", "restart = no\n"},
-		{diag.XUnknownTargetHandler, map[string]string{"vm/target.properties": "id = a\nname = n\nhandler = dokcer\n"}, "graph/vm/target.properties", "handler = docker\n"},
-		{diag.RecTargetNoID, map[string]string{"vm/target.properties": "name = n\nhandler = docker\n"}, "graph/vm/target.properties", "id = vm-target\n"},
-		{diag.RecTargetNoID, map[string]string{"vm/target.properties": "id\nname = n\nhandler = docker\n"}, "graph/vm/target.properties", "id = vm-target\n"},
-		{diag.RecTargetNoName, map[string]string{"vm/target.properties": "name =\nid = n\nhandler = docker\n"}, "graph/vm/target.properties", "name =vm\n"},
-		{diag.XLegacySyntax, map[string]string{"vm/target.properties": "-", "vm/iaas.properties": "id = a\nname = n\nhandler = docker\n"}, "graph/vm/target.properties", "id = a\n"},
+		{
+			diag.XMissingScript,
+			map[string]string{"db/scripts/start.sh": "-", "db/scripts/stop.sh": "-"},
+			"graph/db/scripts/start.sh",
+			"#!/bin/sh\n",
+		},
+		{
+			diag.XMissingUpdateRecipe,
+			map[string]string{"web/scripts/update.sh": "-"},
+			"graph/web/scripts/update.sh",
+			"$db_size",
+		},
+		{
+			diag.XScriptLineEnds,
+			map[string]string{"web/scripts/start.sh": "#!/bin/sh\r\necho \r \r\n"},
+			"graph/web/scripts/start.sh",
+			"#!/bin/sh\necho \r \n",
+		},
+		{
+			diag.XInvalidEncoding,
+			map[string]string{"web/scripts/start.sh": "\xff\xfe#\x00!\x00/\x00s\x00h\x00\n\x00"},
+			"graph/web/scripts/start.sh",
+			"#!/sh\n",
+		},
+		{
+			diag.XScriptUnknownVariable,
+			map[string]string{"web/scripts/start.sh": "echo $db_0_web_prot\n"},
+			"graph/web/scripts/start.sh",
+			"echo $db_0_web_port\n",
+		},
+		{
+			diag.XScriptUnknownVariable,
+			map[string]string{"web/scripts/start.sh": "echo $db_0_port\n"},
+			"graph/main.graph",
+			"imports: db.port, db.ip, db.web-port,",
+		},
+		{
+			diag.XMissingManifest,
+			map[string]string{"pup/roboconf_p/manifests/init.pp": "-"},
+			"graph/pup/roboconf_p/manifests/init.pp",
+			"class roboconf_p(",
+		},
+		{
+			diag.XPuppetMissingExportParam,
+			map[string]string{
+				"pup/roboconf_p/manifests/init.pp": "class roboconf_p($runningState, $db, $importDiff) {\n}\n",
+			},
+			"graph/pup/roboconf_p/manifests/init.pp",
+			"($port = undef, $key = undef, $runningState",
+		},
+		{
+			diag.RecPuppetMissingParamImportDiff,
+			map[string]string{"pup/roboconf_p/manifests/init.pp": "class roboconf_p() {\n}\n"},
+			"graph/pup/roboconf_p/manifests/init.pp",
+			"($importDiff = undef)",
+		},
+		{
+			diag.RecPuppetMissingParamRunningState,
+			map[string]string{"pup/roboconf_p/manifests/init.pp": "class roboconf_p(\n  $db,\n) {\n}\n"},
+			"graph/pup/roboconf_p/manifests/init.pp",
+			"(\n  $runningState = undef,\n  $db,",
+		},
+		{
+			diag.RecPuppetMissingParamFromImport,
+			map[string]string{"pup/roboconf_p/manifests/init.pp": "class roboconf_p($x) {\n}\n"},
+			"graph/pup/roboconf_p/manifests/init.pp",
+			"($db = undef, $x)",
+		},
+		{
+			diag.XFileInstruction,
+			map[string]string{"site/instructions.properties": "deploi.1.coppy = a -> b\n"},
+			"graph/site/instructions.properties",
+			"deploy.1.copy = a -> b\n",
+		},
+		{
+			diag.XSetting,
+			map[string]string{"db/recipe.properties": "restrt = no\n"},
+			"graph/db/recipe.properties",
+			"restart = no\n",
+		},
+		{
+			diag.XUnknownTargetHandler,
+			map[string]string{"vm/target.properties": "id = a\nname = n\nhandler = dokcer\n"},
+			"graph/vm/target.properties",
+			"handler = docker\n",
+		},
+		{
+			diag.RecTargetNoID,
+			map[string]string{"vm/target.properties": "name = n\nhandler = docker\n"},
+			"graph/vm/target.properties",
+			"id = vm-target\n",
+		},
+		{
+			diag.RecTargetNoID,
+			map[string]string{"vm/target.properties": "id\nname = n\nhandler = docker\n"},
+			"graph/vm/target.properties",
+			"id = vm-target\n",
+		},
+		{
+			diag.RecTargetNoName,
+			map[string]string{"vm/target.properties": "name =\nid = n\nhandler = docker\n"},
+			"graph/vm/target.properties",
+			"name =vm\n",
+		},
+		{
+			diag.XLegacySyntax,
+			map[string]string{
+				"vm/target.properties": "-",
+				"vm/iaas.properties":   "id = a\nname = n\nhandler = docker\n",
+			},
+			"graph/vm/target.properties",
+			"id = a\n",
+		},
 	} {
 		t.Run(string(c.code), func(t *testing.T) {
 			files := cure(t, recipeProject(tiers, sound(), c.recipes), c.code)
@@ -327,16 +550,31 @@ func TestRecipeMemo(t *testing.T) {
 		recipeProject("# moved\n"+tiers, sound()),
 		recipeProject(tiers, sound(), map[string]string{"web/scripts/start.sh": "echo $db_0_no\n"}),
 		recipeProject("# moved\n"+tiers, sound(), map[string]string{"web/scripts/start.sh": "echo $db_0_no\n"}),
-		recipeProject(strings.Replace(tiers, "port = 1", "port = 2", 1), sound(), map[string]string{"web/scripts/start.sh": "echo $db_0_no\n"}),
-		recipeProject(strings.Replace(tiers, "ip, port = 1", "no, port = 1", 1), sound(), map[string]string{"web/scripts/start.sh": "echo $db_0_no $db_0_ip\n"}),
+		recipeProject(strings.Replace(tiers, "port = 1", "port = 2", 1), sound(), map[string]string{
+			"web/scripts/start.sh": "echo $db_0_no\n",
+		}),
+		recipeProject(strings.Replace(tiers, "ip, port = 1", "no, port = 1", 1), sound(), map[string]string{
+			"web/scripts/start.sh": "echo $db_0_no $db_0_ip\n",
+		}),
 		recipeProject(tiers, sound(), map[string]string{"web/scripts/stop.sh": "-"}),
-		recipeProject(tiers, sound(), map[string]string{"web/scripts/stop.sh": "-", "vm/target.properties": "id = a\n"}),
+		recipeProject(tiers, sound(), map[string]string{
+			"web/scripts/stop.sh":  "-",
+			"vm/target.properties": "id = a\n",
+		}),
 		recipeProject(tiers, sound()),
 		recipeProject(wide, sound(), map[string]string{"web/scripts/start.sh": "echo $db_0_ip $other_0_name2\n"}),
-		recipeProject(strings.Replace(wide, "exports: ip,", "exports: host,", 1), sound(), map[string]string{"web/scripts/start.sh": "echo $db_0_ip $other_0_name2\n"}),
-		recipeProject(strings.Replace(wide, "exports: name2", "exports: name3", 1), sound(), map[string]string{"web/scripts/start.sh": "echo $db_0_ip $other_0_name2\n"}),
-		recipeProject(strings.Replace(wide, "facets: other", "facets: none", 1), sound(), map[string]string{"web/scripts/start.sh": "echo $db_0_ip $other_0_name2\n"}),
-		recipeProject(strings.Replace(wide, "installer: script", "installer: puppet", 1), sound(), map[string]string{"web/scripts/start.sh": "echo $db_0_ip $other_0_name2\n"}),
+		recipeProject(strings.Replace(wide, "exports: ip,", "exports: host,", 1), sound(), map[string]string{
+			"web/scripts/start.sh": "echo $db_0_ip $other_0_name2\n",
+		}),
+		recipeProject(strings.Replace(wide, "exports: name2", "exports: name3", 1), sound(), map[string]string{
+			"web/scripts/start.sh": "echo $db_0_ip $other_0_name2\n",
+		}),
+		recipeProject(strings.Replace(wide, "facets: other", "facets: none", 1), sound(), map[string]string{
+			"web/scripts/start.sh": "echo $db_0_ip $other_0_name2\n",
+		}),
+		recipeProject(strings.Replace(wide, "installer: script", "installer: puppet", 1), sound(), map[string]string{
+			"web/scripts/start.sh": "echo $db_0_ip $other_0_name2\n",
+		}),
 	}
 	for i, files := range states {
 		fsys := newMemory(textsOf(files))

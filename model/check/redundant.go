@@ -32,7 +32,8 @@ func redundantFacets(s *subject, c *model.Component) (found []diag.Problem) {
 			why := related(header(super.Origin), diag.Say("already has it"))
 			found = append(found, s.redundant(c.Name, f.Name, c.Place(ref.Span), why))
 		case by != nil:
-			found = append(found, s.redundant(c.Name, f.Name, c.Place(ref.Span), related(header(by.Origin), diag.Say("extends it"))))
+			found = append(found,
+				s.redundant(c.Name, f.Name, c.Place(ref.Span), related(header(by.Origin), diag.Say("extends it"))))
 		}
 	}
 	return onlyOne(found)
@@ -53,7 +54,8 @@ func (s *subject) super(c *model.Component) *model.Component {
 // extended returns the facet in the list that extends f, unless f also extends it.
 func (s *subject) extended(f *model.Facet, list []model.Ref) *model.Facet {
 	for _, ref := range list {
-		if g := s.graph.Facet(ref.Name); g != nil && g != f && s.graph.FacetExtends(g, f) && !s.graph.FacetExtends(f, g) {
+		if g := s.graph.Facet(ref.Name); g != nil && g != f &&
+			s.graph.FacetExtends(g, f) && !s.graph.FacetExtends(f, g) {
 			return g
 		}
 	}
@@ -68,7 +70,8 @@ func redundantSuperFacets(s *subject, f *model.Facet) (found []diag.Problem) {
 	for _, ref := range f.Extends {
 		if up := s.graph.Facet(ref.Name); up != nil {
 			if by := s.extended(up, f.Extends); by != nil {
-				found = append(found, s.redundant(f.Name, up.Name, f.Place(ref.Span), related(header(by.Origin), diag.Say("extends it"))))
+				found = append(found, s.redundant(f.Name, up.Name, f.Place(ref.Span),
+					related(header(by.Origin), diag.Say("extends it"))))
 			}
 		}
 	}
@@ -131,7 +134,8 @@ func (s *subject) allowedTwice(owner string, o *model.Origin, list []model.Ref, 
 			at, ok = s.covered(own, ref.Name)
 		}
 		if ok {
-			found = append(found, s.redundant(owner, ref.Name, o.Place(ref.Span), related(at, diag.Say("already allows it"))))
+			found = append(found,
+				s.redundant(owner, ref.Name, o.Place(ref.Span), related(at, diag.Say("already allows it"))))
 		}
 	}
 	return onlyOne(found)

@@ -93,7 +93,9 @@ func defaultReferences(s *subject, v *model.Variable, owner string, o *model.Ori
 	if !strings.Contains(v.Value.Text, "$(") {
 		return nil
 	}
-	return s.unknownReferences(v.Value.Text, owner, o.Place(v.ValueSpan), func() visible { return s.visibleInType(owner) })
+	return s.unknownReferences(v.Value.Text, owner, o.Place(v.ValueSpan), func() visible {
+		return s.visibleInType(owner)
+	})
 }
 
 // unknownReferences reports each $(...) in a value that names no variable, because it is not replaced.
@@ -201,7 +203,9 @@ func (s *subject) localVariable(c *model.Component, local string) source.Place {
 // referredTo reports whether a value refers to a variable of a family of components, by its local name.
 func (s *subject) referredTo(family []*model.Component, local string) bool {
 	s.again = true // the result depends on other types and on instances
-	return slices.ContainsFunc(family, func(c *model.Component) bool { return s.shared.referred(s)[reference{c, local}] })
+	return slices.ContainsFunc(family, func(c *model.Component) bool {
+		return s.shared.referred(s)[reference{c, local}]
+	})
 }
 
 // reference is a variable of a component, by its local name.

@@ -41,12 +41,21 @@ func TestReferences(t *testing.T) {
 	})
 	code(t, diag.XReferenceCycle, []finding{
 		{name: "none", graph: services("a = 1, url = $(a)$(a)")},
-		{name: "defaults", graph: services("^a = $(url), url = $(a)"), instances: bound("", ""), details: "(a -> url -> a)"},
+		{
+			name:      "defaults",
+			graph:     services("^a = $(url), url = $(a)"),
+			instances: bound("", ""),
+			details:   "(a -> url -> a)",
+		},
 		{name: "by an instance", graph: services("a = 1, url = $(a)"), instances: bound("^a: $(url);", "")},
 	})
 	code(t, diag.XUnusedExport, []finding{
 		{name: "used by references", graph: services("user = a, url = $(user):$(ANCESTOR_Server_port)")},
-		{name: "used in an instance", graph: services("a = 1, url"), instances: bound("url: $(a)$(ANCESTOR_Server_port);", "")},
+		{
+			name:      "used in an instance",
+			graph:     services("a = 1, url"),
+			instances: bound("url: $(a)$(ANCESTOR_Server_port);", ""),
+		},
 		{name: "not used", graph: services("^user = a, url = $(ANCESTOR_Server_port)")},
 	})
 }

@@ -40,7 +40,10 @@ func (s *subject) readRollouts() []rolloutFile {
 // readEnvironmentRollout reads a file that the loader does not know, so it also checks its bytes.
 func (s *subject) readEnvironmentRollout(name string) rolloutFile {
 	text, form, err := textfile.Read(s.fsys, name)
-	f := rolloutFile{rollout.Parse(name, text), &load.File{Name: name, Text: text, Form: form, Lines: source.NewLines(text)}}
+	f := rolloutFile{
+		rollout.Parse(name, text),
+		&load.File{Name: name, Text: text, Form: form, Lines: source.NewLines(text)},
+	}
 	f.Problems = append(f.Problems, bytesOf(f.text)...)
 	if err != nil {
 		at := source.Place{File: name}

@@ -182,7 +182,8 @@ func (c *rolloutChecker) invariant(l rollout.Statement) {
 	p := c.report(diag.XRolloutInstances, l.Place(), detail(diag.KindValue, l.String()))
 	p.Reason = diag.Say("they declare %s %s", strconv.Itoa(a), l.Subject.Type)
 	if l.Other.Type != "" {
-		p.Reason = diag.Say("they declare %s %s and %s %s", strconv.Itoa(a), l.Subject.Type, strconv.Itoa(b), l.Other.Type)
+		p.Reason = diag.Say("they declare %s %s and %s %s",
+			strconv.Itoa(a), l.Subject.Type, strconv.Itoa(b), l.Other.Type)
 	}
 	if tooFew := l.Kind == rollout.AtLeast || l.Kind == rollout.NeverWithout; tooFew && c.growsLater() {
 		p.Set = diag.SetTo(diag.Warning)

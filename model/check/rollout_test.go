@@ -99,7 +99,8 @@ func TestRolloutLines(t *testing.T) {
 }
 
 func TestCommandsMayAddTheMissingInstances(t *testing.T) {
-	got, _ := rolloutFindings(model.RolloutFile, "at least 9 Web\nat most 1 Cache", "commands/a.commands", "replicate /h1 as b")
+	got, _ := rolloutFindings(model.RolloutFile, "at least 9 Web\nat most 1 Cache",
+		"commands/a.commands", "replicate /h1 as b")
 	if got != "1 INSTANCES warning, 2 INSTANCES" {
 		t.Error(got)
 	}

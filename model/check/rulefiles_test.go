@@ -41,28 +41,54 @@ func TestRuleFiles(t *testing.T) {
 		want  []string
 	}{
 		{"sound", map[string]string{"rules.autonomic/r.drl": good}, []string{hint}},
-		{"MOD-16 another extension", map[string]string{"rules.autonomic/r.drl": good, "rules.autonomic/notes.txt": "rule"}, []string{
-			hint, "rules.autonomic/notes.txt:1:1 PROJ_INVALID_RULE_EXT",
-		}},
-		{"unknown commands, one by one", map[string]string{"rules.autonomic/r.drl": strings.Replace(good, "then stop-it", "then\nstopit; stop-it\nno", 1)}, []string{
-			hint, "rules.autonomic/r.drl:4:1 RULE_UNKNOWN_COMMAND (stopit)", "rules.autonomic/r.drl:5:1 RULE_UNKNOWN_COMMAND (no)",
-		}},
+		{
+			"MOD-16 another extension", map[string]string{
+				"rules.autonomic/r.drl":     good,
+				"rules.autonomic/notes.txt": "rule",
+			}, []string{
+				hint, "rules.autonomic/notes.txt:1:1 PROJ_INVALID_RULE_EXT",
+			},
+		},
+		{
+			"unknown commands, one by one", map[string]string{
+				"rules.autonomic/r.drl": strings.Replace(good, "then stop-it", "then\nstopit; stop-it\nno", 1),
+			}, []string{
+				hint, "rules.autonomic/r.drl:4:1 RULE_UNKNOWN_COMMAND (stopit)",
+				"rules.autonomic/r.drl:5:1 RULE_UNKNOWN_COMMAND (no)",
+			},
+		},
 		{"a name that is not that of the file", map[string]string{"rules.autonomic/s.drl": good}, []string{
 			"rules.autonomic/s.drl:1:6 X_RULE_NAME_MISMATCH (r; s)", strings.Replace(hint, "r.drl", "s.drl", 1),
 		}},
-		{"two rules of one name", map[string]string{"rules.autonomic/r.drl": good, "rules.autonomic/sub/r.drl": good}, []string{
-			hint, "rules.autonomic/sub/r.drl:1:6 X_RULE_DUPLICATE_NAME (r)", strings.Replace(hint, "r.drl", "sub/r.drl", 1),
-		}},
+		{
+			"two rules of one name", map[string]string{
+				"rules.autonomic/r.drl":     good,
+				"rules.autonomic/sub/r.drl": good,
+			}, []string{
+				hint, "rules.autonomic/sub/r.drl:1:6 X_RULE_DUPLICATE_NAME (r)",
+				strings.Replace(hint, "r.drl", "sub/r.drl", 1),
+			},
+		},
 		{"a command that needs parameters", map[string]string{
-			"rules.autonomic/r.drl": strings.Replace(good, "then", "then restart;", 1), "commands/restart.commands": "stop all $(path)\nwrite $(EVENT_NAME) into /f",
-			"commands/other.commands": "execute restart with path=/h, EVENT_NAME=x",
+			"rules.autonomic/r.drl":     strings.Replace(good, "then", "then restart;", 1),
+			"commands/restart.commands": "stop all $(path)\nwrite $(EVENT_NAME) into /f",
+			"commands/other.commands":   "execute restart with path=/h, EVENT_NAME=x",
 		}, []string{hint, "rules.autonomic/r.drl:3:20 CMD_UNRESOLVED_VARIABLE ($(path))"}},
-		{"RUL-23 a limit of no component", map[string]string{"rules.autonomic/r.drl": strings.Replace(good, "is 1", "is 1 at least 1 Nothing", 1)}, []string{
-			"rules.autonomic/r.drl:2:19 X_RULE_EXTENSION (at least 1 Nothing)", "rules.autonomic/r.drl:2:30 X_RULE_UNKNOWN_COMPONENT (Nothing)", hint,
-		}},
-		{"its own findings", map[string]string{"rules.autonomic/r.drl": "rule \"r\"\nsleep period is 1\nwhen then stop-it end"}, []string{
-			"rules.autonomic/r.drl:3:1 RULE_EMPTY_WHEN",
-		}},
+		{
+			"RUL-23 a limit of no component", map[string]string{
+				"rules.autonomic/r.drl": strings.Replace(good, "is 1", "is 1 at least 1 Nothing", 1),
+			}, []string{
+				"rules.autonomic/r.drl:2:19 X_RULE_EXTENSION (at least 1 Nothing)",
+				"rules.autonomic/r.drl:2:30 X_RULE_UNKNOWN_COMPONENT (Nothing)", hint,
+			},
+		},
+		{
+			"its own findings", map[string]string{
+				"rules.autonomic/r.drl": "rule \"r\"\nsleep period is 1\nwhen then stop-it end",
+			}, []string{
+				"rules.autonomic/r.drl:3:1 RULE_EMPTY_WHEN",
+			},
+		},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			files := withFiles(c.files)

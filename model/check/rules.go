@@ -192,7 +192,8 @@ func ruleNames(s *subject) (found []diag.Problem) {
 			first[name.Text] = f
 		}
 		if bare := bareName(f.Name, rulesExt); bare != name.Text {
-			p := onRule(diag.XRuleNameMismatch, f, f.Header, detail(diag.KindName, name.Text), detail(diag.KindExpected, bare))
+			p := onRule(diag.XRuleNameMismatch, f, f.Header,
+				detail(diag.KindName, name.Text), detail(diag.KindExpected, bare))
 			p.Fixes = []diag.Fix{load.Replacement(diag.Say("Call the rule %s", bare), f.Place(name.Span), bare)}
 			found = append(found, p)
 		}

@@ -13,7 +13,8 @@ import (
 	"github.com/roboconf/workbench/model/source"
 )
 
-const descriptor = "name = shop\nversion = 1.0\ndsl-id = roboconf-1.0\ngraph-entry-point = main.graph\ninstance-entry-point = model.instances\n"
+const descriptor = "name = shop\nversion = 1.0\ndsl-id = roboconf-1.0\ngraph-entry-point = main.graph\n" +
+	"instance-entry-point = model.instances\n"
 
 // project returns an application with one graph and one instances file.
 func project(graph, instances string) fstest.MapFS {
@@ -62,7 +63,8 @@ func same(t *testing.T, found []diag.Problem, prefix string, want []string) {
 
 // short returns a problem without its message; the main files are called g and i.
 func short(p diag.Problem) string {
-	file := strings.NewReplacer("graph/main.graph", "g", "instances/model.instances", "i", "descriptor/application.properties", "d").Replace(p.Place.File)
+	file := strings.NewReplacer("graph/main.graph", "g", "instances/model.instances",
+		"i", "descriptor/application.properties", "d").Replace(p.Place.File)
 	s := string(p.Code)
 	if file != "" {
 		s = fmt.Sprintf("%s:%d:%d %s", file, p.Range.Start.Line, p.Range.Start.Column, s)
@@ -93,7 +95,9 @@ func fixed(t *testing.T, files fstest.MapFS, found []diag.Problem, code diag.Cod
 		}
 		for _, e := range p.Fixes[0].Edits {
 			text := string(out[e.Place.File].Data)
-			out[e.Place.File] = &fstest.MapFile{Data: []byte(text[:e.Place.Span.Start] + e.With + text[e.Place.Span.End:])}
+			out[e.Place.File] = &fstest.MapFile{
+				Data: []byte(text[:e.Place.Span.Start] + e.With + text[e.Place.Span.End:]),
+			}
 		}
 		return out
 	}

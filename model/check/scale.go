@@ -55,7 +55,8 @@ func ruleQuantities(s *subject) (found []diag.Problem) {
 			p := onRule(diag.XRuleQuantity, f, r.Quantity.Span, detail(diag.KindName, name))
 			switch {
 			case f.Rule.Scale == nil && len(by[name]) > 0:
-				p.Reason = diag.Say("the probes of %s measure it, not those of %s", strings.Join(by[name], ", "), component)
+				p.Reason = diag.Say("the probes of %s measure it, not those of %s",
+					strings.Join(by[name], ", "), component)
 			case len(by[name]) > 1:
 				p.Reason = diag.Say("the probes of %s all measure it, and those of %s do not; give the values different names",
 					strings.Join(by[name], ", "), component)
@@ -166,8 +167,9 @@ func (s *subject) copiedMachine(r scaler) (found []diag.Problem) {
 	for item := range strings.SplitSeq(s.publishedPorts(machine), ",") {
 		port, err := model.ParsePublishedPort(strings.TrimSpace(item))
 		if err == nil && port.Host != 0 && port.HostLast == 0 {
-			report(machine, diag.Say("%s publishes port %s of its host, which only one container can have; write %s alone",
-				"/"+machine.Name, strconv.Itoa(int(port.Host)), strconv.Itoa(int(port.Machine))))
+			report(machine,
+				diag.Say("%s publishes port %s of its host, which only one container can have; write %s alone",
+					"/"+machine.Name, strconv.Itoa(int(port.Host)), strconv.Itoa(int(port.Machine))))
 			break
 		}
 	}
@@ -252,7 +254,8 @@ func (s *subject) invariantBounds(r scaler) (found []diag.Problem) {
 			var p diag.Problem
 			switch {
 			case l.Kind == rollout.AtMost && most+step <= r.Max:
-				p = r.bounds(diag.Say("%s allows only %s %s", l.Cite(), strconv.Itoa(most), r.Component.Text), r.Min, most)
+				p = r.bounds(diag.Say("%s allows only %s %s",
+					l.Cite(), strconv.Itoa(most), r.Component.Text), r.Min, most)
 			case l.Kind == rollout.AtLeast && room > 0 && least > r.Min:
 				p = r.bounds(diag.Say("%s needs %s %s", l.Cite(), strconv.Itoa(least), r.Component.Text), least, r.Max)
 			default:

@@ -74,7 +74,10 @@ func TestScalingAcrossFiles(t *testing.T) {
 		{"at most", "", files{lines: "at most 4 Shop"}, "allows only 4 Web", "2 and 4"},
 		{"one environment", "", files{".roboconf/environments/a.rollout": "at most 3 VM"}, "allows only 3 Web", ""},
 		{"at least", "", files{lines: "at least 3 Web"}, "needs 3 Web", "3 and 6"},
-		{name: "invariants that fit", files: files{lines: "at least 2 Web\nat most 6 VM\nat least 50% Shop\nat most 1 Db"}},
+		{
+			name:  "invariants that fit",
+			files: files{lines: "at least 2 Web\nat most 6 VM\nat least 50% Shop\nat most 1 Db"},
+		},
 
 		{name: "mean", files: files{r: when("mean sessions of Web > 1", "@repair")}},
 		{"mean of no value", "", files{r: when("max sesions of Web > 1", "@repair")}, "X_RULE_QUANTITY", "sessions"},
@@ -82,7 +85,13 @@ func TestScalingAcrossFiles(t *testing.T) {
 		{"wrong mean", "", files{r: when("mean sessions > 1", "@repair")}, `expected "of", not ">"`, ""},
 		{"all of no event", "", files{r: when("all idel", "@repair"), web: idleProbe}, "WITHOUT_PROBE", "idle"},
 		{"mean of another", "", files{r: when("mean sessions of Shop > 1", "@repair")}, "not those of Shop", ""},
-		{"all on change", "", files{r: when("all x", "@repair"), web: "[EVENT file x on change]\n/a"}, "that repeats", ""},
+		{
+			"all on change",
+			"",
+			files{r: when("all x", "@repair"), web: "[EVENT file x on change]\n/a"},
+			"that repeats",
+			"",
+		},
 
 		{name: "with in a name", files: files{
 			r:                              when("@problem", "a with b=c"),
@@ -90,10 +99,22 @@ func TestScalingAcrossFiles(t *testing.T) {
 		}},
 		{name: "parameter", files: files{r: when("@problem", "grow with at=/app1"), grow: "stop all $(at)"}},
 		{"no value", "", files{r: when("@problem", "grow with at /app1"), grow: "stop all /app1"}, "NAME=VALUE", ""},
-		{"no with", "", files{r: when("@problem", "grow at=1"), grow: "stop all /app1"}, "NAME=VALUE", "grow with at=1"},
+		{
+			"no with",
+			"",
+			files{r: when("@problem", "grow at=1"), grow: "stop all /app1"},
+			"NAME=VALUE",
+			"grow with at=1",
+		},
 
 		{"no limit", "", files{r: adding}, "X_RULE_UNBOUNDED", ""},
-		{"negative limit", "", files{r: adding, preferences: "autonomic.maximum.vm.number = -1"}, "X_RULE_UNBOUNDED", ""},
+		{
+			"negative limit",
+			"",
+			files{r: adding, preferences: "autonomic.maximum.vm.number = -1"},
+			"X_RULE_UNBOUNDED",
+			"",
+		},
 		{name: "limit of all", files: files{r: adding, preferences: "autonomic.maximum.vm.number = 5"}},
 		{name: "own limit", files: files{r: strings.Replace(adding, "when", "at most 5 VM\nwhen", 1)}},
 		{name: "no machine", files: files{r: adding, grow: "create Db as db under /app1"}},

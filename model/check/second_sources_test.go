@@ -88,7 +88,9 @@ func TestSeveralServersWithData(t *testing.T) {
 		"a data dir":   {web + plain, two, map[string]string{recipe: "run = back $ROBOCONF_DATA_DIR\n"}, "/b/b"},
 		"a backup job": {web + folder, two, map[string]string{"graph/Web/recipe.properties": "job = true\n"}, ""},
 		"volumes": {
-			graph: web + plain, instances: machineWith("a", "Back", volume) + machineWith("b", "Back", volume), want: "/b/b",
+			graph:     web + plain,
+			instances: machineWith("a", "Back", volume) + machineWith("b", "Back", volume),
+			want:      "/b/b",
 		},
 		"a name": {
 			graph:     web + plain + "MySQL { extends: Back; }\nSpareDb { extends: Back; }\n",
@@ -131,14 +133,18 @@ func TestVariableOfAPackageWithTwoSources(t *testing.T) {
 		"a standby":    {app("postgres.*"), main + standby, "X_AMBIGUOUS_SOURCE /standby/server/web DATABASE_URL"},
 		"for a script": {script("postgres.*"), main + standby, "X_AMBIGUOUS_SOURCE /standby/server/web postgres.url"},
 		"two accounts": {
-			app("postgres.*"), postgres("main", account("a")+account("b")), "X_AMBIGUOUS_SOURCE /main/server/b DATABASE_URL",
+			app("postgres.*"), postgres("main", account("a")+account("b")),
+			"X_AMBIGUOUS_SOURCE /main/server/b DATABASE_URL",
 		},
-		"two dialects":              {app("postgres.*, mysql.*"), main + maria, "X_AMBIGUOUS_SOURCE /maria/maria DATABASE_URL"},
+		"two dialects": {
+			app("postgres.*, mysql.*"), main + maria, "X_AMBIGUOUS_SOURCE /maria/maria DATABASE_URL",
+		},
 		"two dialects for a script": {script("postgres.*, mysql.*"), main + maria, ""},
 		"a value of its own":        {app("postgres.*, mysql.*; exports: DATABASE_URL = x"), main + maria, ""},
 		"two kinds of caches":       {app("memcached.*, redis.*"), cache + machineWith("redis", "Redis", ""), ""},
 		"two caches": {
-			app("memcached.* (optional)"), cache + machineWith("b", "Memcached", ""), "X_AMBIGUOUS_SOURCE /b/b CACHE_URL",
+			app("memcached.* (optional)"), cache + machineWith("b", "Memcached", ""),
+			"X_AMBIGUOUS_SOURCE /b/b CACHE_URL",
 		},
 	} {
 		if got := strings.Join(secondSourcesOf(tt.graph, tt.instances, nil), "; "); got != tt.want {

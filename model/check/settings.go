@@ -108,7 +108,10 @@ type settingsReader struct {
 func (r *settingsReader) refuse(at source.Span, word string, expected []string) {
 	place := source.Place{File: SettingsFile, Span: at}
 	p := diag.Problem{
-		Code: diag.XSetting, Place: place, Range: r.lines.Range(at), Details: []diag.Detail{detail(diag.KindUnrecognized, word)},
+		Code:    diag.XSetting,
+		Place:   place,
+		Range:   r.lines.Range(at),
+		Details: []diag.Detail{detail(diag.KindUnrecognized, word)},
 	}
 	for _, e := range expected {
 		p.Details = append(p.Details, detail(diag.KindExpected, e))
@@ -169,7 +172,9 @@ func (r *settingsReader) level(e load.Entry) {
 			}
 		}
 	default:
-		r.refuse(e.ValueSpan, e.Value, []string{valueOff, diag.Hint.String(), diag.Warning.String(), diag.Severe.String()})
+		r.refuse(e.ValueSpan, e.Value, []string{
+			valueOff, diag.Hint.String(), diag.Warning.String(), diag.Severe.String(),
+		})
 	}
 }
 
@@ -213,10 +218,23 @@ func (s Settings) apply(found []diag.Problem, strict bool) []diag.Problem {
 
 // portability are the hints about text that the historical platform reads differently, or rejects (DIA-42).
 var portability = map[diag.Code]bool{
-	diag.XByteOrderMark: true, diag.XHashInQuotes: true, diag.XLegacySyntax: true, diag.XInstanceOfSpacing: true, diag.XExtraBracket: true,
-	diag.XTrailingComma: true, diag.XTrailingBlanks: true, diag.XSuspiciousName: true, diag.XNameTrailingBlank: true,
-	diag.XMixedLineEnds: true, diag.XSimilarNames: true,
-	diag.XRandomInherited: true, diag.XEmptyDefault: true,
-	diag.XCmdGeneratorOutsideDefine: true, diag.XCmdAmbiguousSeparator: true, diag.XCmdHashEscape: true, diag.XCmdExtension: true,
-	diag.XRuleExtension: true, diag.XProbeExtension: true,
+	diag.XByteOrderMark:             true,
+	diag.XHashInQuotes:              true,
+	diag.XLegacySyntax:              true,
+	diag.XInstanceOfSpacing:         true,
+	diag.XExtraBracket:              true,
+	diag.XTrailingComma:             true,
+	diag.XTrailingBlanks:            true,
+	diag.XSuspiciousName:            true,
+	diag.XNameTrailingBlank:         true,
+	diag.XMixedLineEnds:             true,
+	diag.XSimilarNames:              true,
+	diag.XRandomInherited:           true,
+	diag.XEmptyDefault:              true,
+	diag.XCmdGeneratorOutsideDefine: true,
+	diag.XCmdAmbiguousSeparator:     true,
+	diag.XCmdHashEscape:             true,
+	diag.XCmdExtension:              true,
+	diag.XRuleExtension:             true,
+	diag.XProbeExtension:            true,
 }

@@ -13,7 +13,8 @@ import (
 // withSettings returns an application with a hint about portability, a warning of this tool, and a warning of the
 // historical platform.
 func withSettings(settings string) fstest.MapFS {
-	files := project(lines("vm {", "\tinstaller: target;", "\texports: a = \"\", b = $(X);", "}", "facet lonely {", "}"), "# none\n")
+	files := project(lines("vm {", "\tinstaller: target;",
+		"\texports: a = \"\", b = $(X);", "}", "facet lonely {", "}"), "# none\n")
 	if settings != "" {
 		files[".roboconf/check"] = &fstest.MapFile{Data: []byte(settings)}
 	}
@@ -61,7 +62,8 @@ func TestSettings(t *testing.T) {
 
 // Mistakes in the settings are reported with their positions.
 func TestWrongSettings(t *testing.T) {
-	settings := lines("# notes", "X_EMPTY_DEFALT = off", "RM_ORPHAN_FACET = off", "X_EMPTY_DEFAULT = wraning", "profile = lax", "instances.max = many", "instances.max = 12", "colour = red")
+	settings := lines("# notes", "X_EMPTY_DEFALT = off", "RM_ORPHAN_FACET = off", "X_EMPTY_DEFAULT = wraning",
+		"profile = lax", "instances.max = many", "instances.max = 12", "colour = red")
 	_, found := check.Dir(withSettings(settings), load.Options{})
 	same(t, found, "X_SETTING", []string{
 		".roboconf/check:2:1 X_SETTING (X_EMPTY_DEFALT; X_EMPTY_DEFAULT)",
@@ -79,14 +81,20 @@ func TestWrongSettings(t *testing.T) {
 	if len(p.Fixes) != 1 || p.Fixes[0].Edits[0].With != "X_EMPTY_DEFAULT" {
 		t.Errorf("fixes: %v", p.Fixes)
 	}
-	if _, found = check.Dir(withSettings("X_EMPTY_DEFAULT = \\u12"), load.Options{}); levels(found, diag.XSetting) != "warning" {
+	if _, found = check.Dir(withSettings("X_EMPTY_DEFAULT = \\u12"),
+		load.Options{}); levels(found, diag.XSetting) != "warning" {
 		t.Error("an escape that means no character is not told")
 	}
 }
 
 // DIA-41: one rule is off unless the settings enable it.
 func TestSwitchedOn(t *testing.T) {
-	for settings, want := range map[string]string{"": "off", "X_CMD_NEVER_USED = on": "hint", "X_CMD_NEVER_USED = warning": "warning", "X_CMD_NEVER_USED = off": "off"} {
+	for settings, want := range map[string]string{
+		"":                           "off",
+		"X_CMD_NEVER_USED = on":      "hint",
+		"X_CMD_NEVER_USED = warning": "warning",
+		"X_CMD_NEVER_USED = off":     "off",
+	} {
 		files := withSettings(settings)
 		files["commands/alone.commands"] = &fstest.MapFile{Data: []byte("stop all /vm\n")}
 		_, found := check.Dir(files, load.Options{})
@@ -135,7 +143,8 @@ func TestLoadingKnowsTheLimit(t *testing.T) {
 // Invalid keys and values of recipe.properties are reported once for all components with that recipe.
 func TestWrongRecipeSettings(t *testing.T) {
 	files := recipeProject(tiers, sound(), map[string]string{
-		"db/recipe.properties": "restart = maybe\nrestart.delay = soon\njob = yes\non-lost =\nrestrt = no\ntimeout.start = long\ntimeout.stop = 5\n",
+		"db/recipe.properties": "restart = maybe\nrestart.delay = soon\njob = yes\non-lost =\nrestrt = no\n" +
+			"timeout.start = long\ntimeout.stop = 5\n",
 	})
 	_, found := check.Dir(files, load.Options{})
 	same(t, found, "X_SETTING", []string{

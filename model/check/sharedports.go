@@ -69,7 +69,8 @@ func sharedPorts(s *subject) (found []diag.Problem) {
 
 // quietPorts reports whether the last check found nothing, and no component exports another port since.
 func (s *subject) quietPorts() bool {
-	return s.sameInstances(func(m *Memo) bool { return m.ports }) && !slices.ContainsFunc(s.since.Components, s.hasOtherPorts)
+	return s.sameInstances(func(m *Memo) bool { return m.ports }) &&
+		!slices.ContainsFunc(s.since.Components, s.hasOtherPorts)
 }
 
 // hasOtherPorts reports whether a component exports other ports, or other values of them, than at the last check.

@@ -85,7 +85,8 @@ func similarSiblings(s *subject) (found []diag.Problem) {
 		if len(level) <= few {
 			for n, k := range level {
 				for _, j := range level[:n] {
-					if a, b := s.instances[j].Name, s.instances[k].Name; len(a) == len(b) && a != b && strings.EqualFold(a, b) {
+					if a, b := s.instances[j].Name, s.instances[k].Name; len(a) == len(b) &&
+						a != b && strings.EqualFold(a, b) {
 						found = append(found, s.alikeInstances(j, k))
 						break
 					}

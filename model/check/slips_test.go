@@ -115,14 +115,16 @@ func slipsAreToldOnce(t *testing.T, dirs []string) {
 		t.Run(filepath.Base(dir), func(t *testing.T) {
 			for name, file := range files {
 				// Any edit of a package has a finding of its own.
-				if ext := filepath.Ext(name); ext != ".graph" && ext != ".instances" || strings.HasPrefix(name, "packages/") {
+				if ext := filepath.Ext(name); ext != ".graph" && ext != ".instances" ||
+					strings.HasPrefix(name, "packages/") {
 					continue
 				}
 				for _, s := range seed.Sample(slips(string(file.Data)), 5) {
 					files[name] = &fstest.MapFile{Data: []byte(s.text)}
 					_, found := check.Dir(files, load.Options{})
 					if more := followers(sound, found); len(more) > 0 {
-						t.Errorf("%s:%d: %s: one of these follows from another\n  %s", name, s.line, s.kind, strings.Join(more, "\n  "))
+						t.Errorf("%s:%d: %s: one of these follows from another\n  %s",
+							name, s.line, s.kind, strings.Join(more, "\n  "))
 					}
 				}
 				files[name] = file
@@ -144,7 +146,8 @@ func followers(sound, found []diag.Problem) (all []string) {
 	}
 	first, last := 9, 0
 	for _, p := range found {
-		if p.Level() > diag.Warning || known[key(p)] || p.Code == diag.ProjUnreachableFile || p.Code == diag.ProjNoResourceDirectory {
+		if p.Level() > diag.Warning || known[key(p)] ||
+			p.Code == diag.ProjUnreachableFile || p.Code == diag.ProjNoResourceDirectory {
 			continue
 		}
 		all = append(all, short(p))

@@ -114,7 +114,8 @@ func (s *subject) onSourceLine(o *load.Overlay, found []diag.Problem) []diag.Pro
 		for i := range found {
 			p := &found[i]
 			p.Place, p.Range = f.place(e.ValueSpan), f.rangeOf(e.ValueSpan)
-			if !o.Git && p.Code != diag.XSourceFolder && p.Code != diag.XRecipeFileName && s.result.Editable(f.name) == nil {
+			if !o.Git && p.Code != diag.XSourceFolder &&
+				p.Code != diag.XRecipeFileName && s.result.Editable(f.name) == nil {
 				p.Fixes = []diag.Fix{{Title: diag.Say("Send the files that git sees"), Edits: []source.Edit{add}}}
 			}
 		}

@@ -90,7 +90,13 @@ func (s *subject) list(parent int, above *model.Instance, level []*model.Instanc
 			copied = i
 		}
 		at, rank := len(s.instances), s.graph.Rank(i.Component)
-		s.instances = append(s.instances, located{Instance: i, component: s.graph.At(rank), rank: rank, parent: parent, copied: copied})
+		s.instances = append(s.instances, located{
+			Instance:  i,
+			component: s.graph.At(rank),
+			rank:      rank,
+			parent:    parent,
+			copied:    copied,
+		})
 		if rank >= 0 {
 			s.counts[rank]++
 			if copied != nil {
@@ -120,7 +126,9 @@ func (s *subject) unsure(c *model.Component) bool {
 	if !s.result.TornTypes() {
 		return false
 	}
-	return slices.ContainsFunc(s.graph.Supers(c), func(super *model.Component) bool { return s.result.Torn(super.Name) }) ||
+	return slices.ContainsFunc(s.graph.Supers(c), func(super *model.Component) bool {
+		return s.result.Torn(super.Name)
+	}) ||
 		slices.ContainsFunc(s.graph.FacetsOf(c), func(f *model.Facet) bool { return s.result.Torn(f.Name) })
 }
 

@@ -58,9 +58,12 @@ func TestTargetIDsThatTheManagerRefuses(t *testing.T) {
 		"c app-db": true, "café": true, ".a": true, "_a": true, "a.": true, "a/b": true, strings.Repeat("a", 65): true,
 		"first": true, "Shop_1.db-2": false, strings.Repeat("a", 64): false,
 	} {
-		files := project("A {\n\tinstaller: target;\n}\nB {\n\tinstaller: target;\n}\nC {\n\textends: A;\n}\n", "# none\n")
+		files := project("A {\n\tinstaller: target;\n}\nB {\n\tinstaller: target;\n}\nC {\n\textends: A;\n}\n",
+			"# none\n")
 		files["graph/A/target.properties"] = &fstest.MapFile{Data: []byte("id = first\nname = a\nhandler = docker\n")}
-		files["graph/B/target.properties"] = &fstest.MapFile{Data: []byte("id = " + id + "\nname = b\nhandler = docker\n")}
+		files["graph/B/target.properties"] = &fstest.MapFile{
+			Data: []byte("id = " + id + "\nname = b\nhandler = docker\n"),
+		}
 		var want []string
 		if refused {
 			want = []string{"graph/B/target.properties:1:6 X_TARGET_ID (" + id + ")"}

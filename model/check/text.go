@@ -36,7 +36,8 @@ func texts(s *subject) (found []diag.Problem) {
 		t := known[name]
 		switch {
 		case t.file == f:
-		case t.file != nil && t.file.Form == f.Form && len(t.found) == 0 && !t.returns && plain(difference(t.file.Text, f.Text)):
+		case t.file != nil && t.file.Form == f.Form && len(t.found) == 0 &&
+			!t.returns && plain(difference(t.file.Text, f.Text)):
 			t.file = f
 		default:
 			t = textFindings{f, bytesOf(f), strings.Contains(f.Text, cr)}
@@ -90,7 +91,11 @@ func (r *recipes) texts(f *recipeFile) []diag.Problem {
 func bytesOf(f *load.File) (found []diag.Problem) {
 	text := f.Text
 	report := func(code diag.Code, at source.Span) *diag.Problem {
-		found = append(found, diag.Problem{Code: code, Place: source.Place{File: f.Name, Span: at}, Range: f.Lines.Range(at)})
+		found = append(found, diag.Problem{
+			Code:  code,
+			Place: source.Place{File: f.Name, Span: at},
+			Range: f.Lines.Range(at),
+		})
 		return &found[len(found)-1]
 	}
 	if f.Tree == nil && strings.HasPrefix(text, mark) {

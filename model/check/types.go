@@ -65,7 +65,8 @@ func variableNames(_ *subject, c *model.Component) (found []diag.Problem) {
 		case i.Prefix == "" && i.Name == "":
 			found = append(found, onType(diag.RMEmptyVariableName, c.Name, c.Origin, detail(diag.KindVariable, "")))
 		case !model.IsImportRef(i.Full()):
-			found = append(found, onType(diag.RMInvalidVariableName, c.Name, c.Origin, detail(diag.KindVariable, i.Full())))
+			found = append(found,
+				onType(diag.RMInvalidVariableName, c.Name, c.Origin, detail(diag.KindVariable, i.Full())))
 		}
 	}
 	return found
@@ -102,7 +103,9 @@ func installer(s *subject, c *model.Component) []diag.Problem {
 			s.again = true
 			return nil
 		}
-		return []diag.Problem{onType(diag.RMEmptyComponentInstaller, c.Name, c.Origin, detail(diag.KindComponent, c.Name))}
+		return []diag.Problem{
+			onType(diag.RMEmptyComponentInstaller, c.Name, c.Origin, detail(diag.KindComponent, c.Name)),
+		}
 	case !model.IsFlexID(name):
 		return append(rootInstaller(s, c),
 			onType(diag.RMInvalidComponentInstaller, c.Name, c.Origin, detail(diag.KindComponent, c.Name)))
@@ -171,7 +174,9 @@ func facetVariables(s *subject, f *model.Facet) []diag.Problem {
 
 // declaredTwice reports variables that a type declares with its prefix and without (MOD-70). If published contains an
 // inherited variable with that local name, the short form also sets that one, so both declarations have an effect.
-func (s *subject) declaredTwice(owner string, o *model.Origin, list, published []model.Variable) (found []diag.Problem) {
+func (s *subject) declaredTwice(
+	owner string, o *model.Origin, list, published []model.Variable,
+) (found []diag.Problem) {
 	inherited := func(local string) bool {
 		return slices.ContainsFunc(published, func(v model.Variable) bool {
 			prefix, name := model.SplitName(v.Name)
@@ -180,7 +185,8 @@ func (s *subject) declaredTwice(owner string, o *model.Origin, list, published [
 	}
 	for k := range list {
 		if other := twin(owner, list, k); other >= 0 && other < k && !inherited(localName(owner, list[k].Name)) {
-			found = append(found, onWord(diag.XDuplicateExport, owner, o.Place(list[k].Span), detail(diag.KindVariable, list[k].Name)))
+			found = append(found,
+				onWord(diag.XDuplicateExport, owner, o.Place(list[k].Span), detail(diag.KindVariable, list[k].Name)))
 		}
 	}
 	return found

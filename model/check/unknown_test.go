@@ -48,14 +48,22 @@ func TestUnknownWordsListTheKnownOnes(t *testing.T) {
 		{instance("\tdepends_on: db;"), diag.RMMagicInstanceVariable, "imports: Type.*;"},
 		{instance("\treplicas: 2;"), diag.RMMagicInstanceVariable, "name, count"},
 		{instance("\tinstance-state: up;"), diag.XUnknownState, "deployed_started"},
-		{[2]string{"descriptor/application.properties", descriptor + "author = a\n"}, diag.XUnknownDescriptorKey, "version"},
+		{
+			[2]string{"descriptor/application.properties", descriptor + "author = a\n"},
+			diag.XUnknownDescriptorKey,
+			"version",
+		},
 		{[2]string{"graph/vm/target.properties", "handler = mainframe\n"}, diag.XUnknownTargetHandler, "docker"},
 		{[2]string{"probes/Web.measures", "[EVENT smell a]\nb\n"}, diag.XProbeUnknownHandler, "rest"},
 		{[2]string{"commands/a.commands", "bounce /vm\n"}, diag.CmdUnrecognizedInstruction, "deploy"},
 		{[2]string{"commands/a.commands", "create Queue as q\n"}, diag.CmdInexistingComponent, "Web"},
 		{[2]string{"commands/a.commands", "delete /elsewhere\n"}, diag.CmdNoMatchingInstance, "/vm"},
 		{[2]string{".roboconf/environments/a.properties", "colour = red\n"}, diag.XEnvironmentName, "protected"},
-		{[2]string{".roboconf/environments/a.properties", "target./elsewhere = a\n"}, diag.XEnvironmentName, "target./vm"},
+		{
+			[2]string{".roboconf/environments/a.properties", "target./elsewhere = a\n"},
+			diag.XEnvironmentName,
+			"target./vm",
+		},
 		{[2]string{".roboconf/check", "X_UNUSED_EXPORT = loud\n"}, diag.XSetting, "warning"},
 	} {
 		files := project(webAndDb, oneMachine)

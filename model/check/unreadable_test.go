@@ -47,5 +47,7 @@ func (c closed) Stat(name string) (fs.FileInfo, error) {
 // A file in a folder without permission is not called missing.
 func TestClosedFolder(t *testing.T) {
 	_, found := check.Dir(closed{withFiles(nil), "instances"}, load.Options{})
-	same(t, inFolders(found, "instances"), "", []string{"i:1:1 P_IO_ERROR (stat instances/model.instances: permission denied)"})
+	same(t, inFolders(found, "instances"), "", []string{
+		"i:1:1 P_IO_ERROR (stat instances/model.instances: permission denied)",
+	})
 }

@@ -28,7 +28,9 @@ func facetUnusedExports(s *subject, f *model.Facet) []diag.Problem {
 }
 
 // unusedVariables checks the variables of a type; f is the facet if it is one.
-func (s *subject) unusedVariables(owner string, o *model.Origin, list []model.Variable, f *model.Facet) (found []diag.Problem) {
+func (s *subject) unusedVariables(
+	owner string, o *model.Origin, list []model.Variable, f *model.Facet,
+) (found []diag.Problem) {
 	if s.fsys == nil || s.result.Recipe || s.result.Holes || len(list) == 0 {
 		return nil
 	}
@@ -37,7 +39,8 @@ func (s *subject) unusedVariables(owner string, o *model.Origin, list []model.Va
 	for k := range list {
 		v := &list[k]
 		local := localName(owner, v.Name)
-		if slices.Contains(asked, local) || slices.Contains(asked, "*") || s.imported(owner, local) || twin(owner, list, k) > k {
+		if slices.Contains(asked, local) || slices.Contains(asked, "*") ||
+			s.imported(owner, local) || twin(owner, list, k) > k {
 			continue
 		}
 		if family == nil {
@@ -48,7 +51,8 @@ func (s *subject) unusedVariables(owner string, o *model.Origin, list []model.Va
 		if s.importedFrom(family, local) || s.usedByRecipes(family, local) || s.referredTo(family, local) {
 			continue
 		}
-		found = append(found, onWord(diag.XUnusedExport, owner, o.Place(v.Span), detail(diag.KindVariable, model.FullName(owner, v.Name))))
+		found = append(found, onWord(diag.XUnusedExport, owner, o.Place(v.Span),
+			detail(diag.KindVariable, model.FullName(owner, v.Name))))
 	}
 	return found
 }
@@ -194,7 +198,8 @@ func (s *subject) usesPrefix(c *model.Component, prefix string) bool {
 	for _, member := range s.family(c.Name, nil) {
 		dir, ok := r.folderOf(member)
 		installer := s.graph.Installer(member)
-		if !ok || len(r.files[dir]) == 0 || strings.EqualFold(installer, model.MachineInstaller) || strings.EqualFold(installer, "logger") {
+		if !ok || len(r.files[dir]) == 0 || strings.EqualFold(installer, model.MachineInstaller) ||
+			strings.EqualFold(installer, "logger") {
 			continue
 		}
 		if policy := s.graph.Policy(member.Name); policy.Service() || policy.Image {
@@ -202,7 +207,8 @@ func (s *subject) usesPrefix(c *model.Component, prefix string) bool {
 		}
 		looked = true
 		if s.speaksOf(r, dir, installer, prefix, true) ||
-			s.mentions(r, dir, mention{word: "importLists"}) || s.mentions(r, dir, mention{word: "ROBOCONF_CONTEXT_FILE"}) {
+			s.mentions(r, dir, mention{word: "importLists"}) ||
+			s.mentions(r, dir, mention{word: "ROBOCONF_CONTEXT_FILE"}) {
 			return true
 		}
 	}

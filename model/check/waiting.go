@@ -30,7 +30,8 @@ func deadlocks(s *subject) (found []diag.Problem) {
 		}
 		for k, c := range d.Chain[1:min(len(d.Chain), mostSteps)] {
 			if holder := d.Chain[k]; s.graph.MayContain(c, holder) {
-				p.Related = append(p.Related, related(header(c.Origin), diag.Say("%s runs on %s", holder.Name, c.Name))...)
+				p.Related = append(p.Related,
+					related(header(c.Origin), diag.Say("%s runs on %s", holder.Name, c.Name))...)
 			}
 		}
 		found = append(found, p)
@@ -49,7 +50,8 @@ func (s *subject) strangers() bool {
 // unsatisfied reports declared instances that would wait forever, because no other instance exports a mandatory import
 // (MOD-147).
 func unsatisfied(s *subject) (found []diag.Problem) {
-	if len(s.instances) == 0 || s.result.Holes || s.result.Loose || s.strangers() || s.unchanged(func(m *Memo) bool { return m.open }) {
+	if len(s.instances) == 0 || s.result.Holes || s.result.Loose ||
+		s.strangers() || s.unchanged(func(m *Memo) bool { return m.open }) {
 		return nil
 	}
 	missing := s.graph.Unanswered(s.counts)

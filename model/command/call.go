@@ -6,7 +6,8 @@ import (
 	"github.com/roboconf/workbench/model/diag"
 )
 
-// mostNested limits how many instructions of executed commands are followed in one check, because repetitions can multiply them.
+// mostNested limits how many instructions of executed commands are followed in one check, because repetitions can
+// multiply them.
 const mostNested = 1000
 
 // calls is the chain of commands that execute each other, the first one being checked.
@@ -15,8 +16,8 @@ type calls struct {
 	nested *int // instructions of executed commands so far
 }
 
-// call makes the changes of an executed command, so that the instructions below see what it creates and deletes. If they cannot be
-// computed, paths are no longer checked.
+// call makes the changes of an executed command, so that the instructions below see what it creates and deletes. If
+// they cannot be computed, paths are no longer checked.
 func (r *runner) call(in *Instruction) {
 	f := r.Scripts[in.Command.Text]
 	if f == nil {

@@ -13,8 +13,14 @@ func TestTokens(t *testing.T) {
 		"if exists /b repeat 2 times execute other with a=1\nwait until /b is not deployed for at most 5m\n"
 	var b strings.Builder
 	marks := map[syntax.Class]string{
-		syntax.ClassKeyword: "k", syntax.ClassType: "t", syntax.ClassName: "n", syntax.ClassVariable: "v", syntax.ClassComment: "#",
-		syntax.ClassBad: "!", syntax.ClassPunct: "\\", syntax.ClassValue: "=",
+		syntax.ClassKeyword:  "k",
+		syntax.ClassType:     "t",
+		syntax.ClassName:     "n",
+		syntax.ClassVariable: "v",
+		syntax.ClassComment:  "#",
+		syntax.ClassBad:      "!",
+		syntax.ClassPunct:    "\\",
+		syntax.ClassValue:    "=",
 	}
 	for _, token := range Parse("a", "a", src).Tokens() {
 		if mark, ok := marks[token.Class]; ok {

@@ -11,8 +11,8 @@ import (
 // maxTimes limits how often an instruction is repeated.
 const maxTimes = 100
 
-// read parses an instruction with its conditions and repetitions. known reports whether its first word is valid, ok whether its
-// form is.
+// read parses an instruction with its conditions and repetitions. known reports whether its first word is valid, ok
+// whether its form is.
 func read(t text) (in *Instruction, ok, known bool) {
 	if first, _, is := t.word("repeat"); is {
 		r, is := readRepetition(t)
@@ -65,8 +65,8 @@ func readRepetition(t text) (r repetition, ok bool) {
 	return r, r.number.Text != "" && r.rest.s != ""
 }
 
-// readCondition parses the text after "if". Because a path can contain blanks, the instruction begins where the text has the form
-// of one for the first time. Because each of its words is tried, the text has a limit.
+// readCondition parses the text after "if". Because a path can contain blanks, the instruction begins where the text
+// has the form of one for the first time. Because each of its words is tried, the text has a limit.
 func readCondition(first source.Span, rest text) (in *Instruction, ok bool) {
 	exists, rest, is := rest.word("exists")
 	if !is || len(rest.s) > longest {
@@ -121,8 +121,8 @@ func (r *runner) often(in *Instruction) int {
 	return n
 }
 
-// carry checks an instruction and makes its change, as often as it says. A repetition has the same effect as several lines, but
-// each finding is reported once.
+// carry checks an instruction and makes its change, as often as it says. A repetition has the same effect as several
+// lines, but each finding is reported once.
 func (r *runner) carry(in *Instruction) {
 	times, first := r.often(in), len(r.Problems)
 	var written Instruction
@@ -141,7 +141,9 @@ func (r *runner) carry(in *Instruction) {
 		if n > 0 {
 			known := r.Problems[first:mark]
 			fresh := slices.DeleteFunc(r.Problems[mark:], func(p diag.Problem) bool {
-				return slices.ContainsFunc(known, func(k diag.Problem) bool { return k.Code == p.Code && k.Place == p.Place })
+				return slices.ContainsFunc(known, func(k diag.Problem) bool {
+					return k.Code == p.Code && k.Place == p.Place
+				})
 			})
 			r.Problems = r.Problems[:mark+len(fresh)]
 		}

@@ -15,16 +15,44 @@ func TestConditions(t *testing.T) {
 	extension := "1:1 X_CMD_EXTENSION"
 	run(t, []example{
 		{"it exists", "if exists /b delete /b\nstop all /b", []string{extension, "2:10 CMD_NO_MATCHING_INSTANCE (/b)"}},
-		{"it does not", "if exists /no delete /no\nif  EXISTS /no create Ghost as 2x", []string{extension, "2:1 X_CMD_EXTENSION"}},
-		{"at that line", "create Host as new\nif exists /new stop all /no", []string{"2:1 X_CMD_EXTENSION", "2:25 CMD_NO_MATCHING_INSTANCE (/no)"}},
-		{"a path with blanks", "if exists /h 1/srv stop all /no", []string{extension, "1:29 CMD_NO_MATCHING_INSTANCE (/no)"}},
-		{"a path with a word of the language", "create Host as my write box\nif exists /my write box delete /my write box", []string{"2:1 X_CMD_EXTENSION"}},
+		{
+			"it does not",
+			"if exists /no delete /no\nif  EXISTS /no create Ghost as 2x",
+			[]string{extension, "2:1 X_CMD_EXTENSION"},
+		},
+		{
+			"at that line",
+			"create Host as new\nif exists /new stop all /no",
+			[]string{"2:1 X_CMD_EXTENSION", "2:25 CMD_NO_MATCHING_INSTANCE (/no)"},
+		},
+		{
+			"a path with blanks",
+			"if exists /h 1/srv stop all /no",
+			[]string{extension, "1:29 CMD_NO_MATCHING_INSTANCE (/no)"},
+		},
+		{
+			"a path with a word of the language",
+			"create Host as my write box\nif exists /my write box delete /my write box",
+			[]string{"2:1 X_CMD_EXTENSION"},
+		},
 		{"two", "if exists /b if exists /no stop all /no", []string{extension}},
-		{"no path", "if exists b stop all /b", []string{"1:1 CMD_INVALID_SYNTAX (if exists b stop all /b)", "1:11 X_CMD_MISSING_SLASH"}},
-		{"no instruction", "if exists /b\nif /b stop all /b", []string{"1:1 CMD_INVALID_SYNTAX (if exists /b)", "2:1 CMD_INVALID_SYNTAX (if /b stop all /b)"}},
-		{"a value that it may change", "define v = h 1\nif exists /no define v = no\nif exists /b define v = b\nrename /$(v) as c\nstop all /c/db", []string{
-			"2:1 X_CMD_EXTENSION", "3:1 X_CMD_EXTENSION",
-		}},
+		{
+			"no path",
+			"if exists b stop all /b",
+			[]string{"1:1 CMD_INVALID_SYNTAX (if exists b stop all /b)", "1:11 X_CMD_MISSING_SLASH"},
+		},
+		{
+			"no instruction",
+			"if exists /b\nif /b stop all /b",
+			[]string{"1:1 CMD_INVALID_SYNTAX (if exists /b)", "2:1 CMD_INVALID_SYNTAX (if /b stop all /b)"},
+		},
+		{
+			"a value that it may change",
+			"define v = h 1\nif exists /no define v = no\nif exists /b define v = b\nrename /$(v) as c\nstop all /c/db",
+			[]string{
+				"2:1 X_CMD_EXTENSION", "3:1 X_CMD_EXTENSION",
+			},
+		},
 		{"a value that only it gives", "if exists /no define v = b\nstop all /$(v)x", []string{extension}},
 	})
 }
@@ -33,19 +61,39 @@ func TestRepetitions(t *testing.T) {
 	extension := "1:1 X_CMD_EXTENSION"
 	run(t, []example{
 		{"a command", "repeat 3 times execute other", []string{extension}},
-		{"as if written several times", "repeat 2 times create Host as x", []string{extension, "1:31 CMD_CONFLICTING_INSTANCE_NAME"}},
-		{"each finding once", "repeat 5 times email ops with x", []string{extension, "1:22 X_CMD_INVALID_ADDRESS (ops)"}},
+		{
+			"as if written several times",
+			"repeat 2 times create Host as x",
+			[]string{extension, "1:31 CMD_CONFLICTING_INSTANCE_NAME"},
+		},
+		{
+			"each finding once",
+			"repeat 5 times email ops with x",
+			[]string{extension, "1:22 X_CMD_INVALID_ADDRESS (ops)"},
+		},
 		{"while it exists", "repeat 2 times if exists /b delete /b", []string{extension}},
 		{"the other way round", "if exists /b repeat 2 times delete /b", []string{extension}},
 		{"too often", "repeat 101 times execute other", []string{extension, "1:8 X_CMD_INVALID_AMOUNT (101)"}},
 		{"never", "repeat 0 times execute other", []string{extension, "1:8 X_CMD_INVALID_AMOUNT (0)"}},
 		{"no number", "repeat times execute other", []string{"1:1 CMD_INVALID_SYNTAX (repeat times execute other)"}},
-		{"twice", "repeat 2 times repeat 2 times execute other", []string{"1:1 CMD_INVALID_SYNTAX (repeat 2 times repeat 2 times execute other)"}},
-		{"a definition", "repeat 2 times define a = b", []string{"1:1 CMD_INVALID_SYNTAX (repeat 2 times define a = b)"}},
+		{
+			"twice",
+			"repeat 2 times repeat 2 times execute other",
+			[]string{"1:1 CMD_INVALID_SYNTAX (repeat 2 times repeat 2 times execute other)"},
+		},
+		{
+			"a definition",
+			"repeat 2 times define a = b",
+			[]string{"1:1 CMD_INVALID_SYNTAX (repeat 2 times define a = b)"},
+		},
 		{"no instruction", "repeat 2 times\nrepeat stop all /b", []string{
 			"1:1 CMD_INVALID_SYNTAX (repeat 2 times)", "2:1 CMD_INVALID_SYNTAX (repeat stop all /b)",
 		}},
-		{"an unknown instruction", "stop all /b\nrepeat 2 times exekute other", []string{"2:1 CMD_UNRECOGNIZED_INSTRUCTION (repeat 2 times exekute other)"}},
+		{
+			"an unknown instruction",
+			"stop all /b\nrepeat 2 times exekute other",
+			[]string{"2:1 CMD_UNRECOGNIZED_INSTRUCTION (repeat 2 times exekute other)"},
+		},
 	})
 	r := Run(Parse("me", "me", "repeat 3 times execute other\nstop all /b"), shop())
 	var kinds []Kind
@@ -63,9 +111,21 @@ func TestWait(t *testing.T) {
 		{"a time", "wait 30s", []string{extension}},
 		{"a state", "wait until /h 1/srv is deployed and started for at most 1h 30m", []string{extension}},
 		{"a state that cannot be requested", "wait until /b is unresolved for at most 5m", []string{extension}},
-		{"a state that passes", "wait until /b is starting for at most 5m", []string{extension, "1:18 CMD_INSTABLE_INSTANCE_STATUS"}},
-		{"no state", "wait until /b is ready for at most 5m", []string{extension, "1:18 CMD_INVALID_INSTANCE_STATUS (ready)"}},
-		{"no instance", "wait until /no is not deployed for at most 5m", []string{extension, "1:12 CMD_NO_MATCHING_INSTANCE (/no)"}},
+		{
+			"a state that passes",
+			"wait until /b is starting for at most 5m",
+			[]string{extension, "1:18 CMD_INSTABLE_INSTANCE_STATUS"},
+		},
+		{
+			"no state",
+			"wait until /b is ready for at most 5m",
+			[]string{extension, "1:18 CMD_INVALID_INSTANCE_STATUS (ready)"},
+		},
+		{
+			"no instance",
+			"wait until /no is not deployed for at most 5m",
+			[]string{extension, "1:12 CMD_NO_MATCHING_INSTANCE (/no)"},
+		},
 		{"too long", "wait 24h1s", []string{extension, "1:6 X_CMD_INVALID_AMOUNT (24h1s)"}},
 		{"no unit", "wait 30", []string{extension, "1:6 X_CMD_INVALID_AMOUNT (30)"}},
 		{"no end", "wait until /b is not deployed", []string{"1:1 CMD_INVALID_SYNTAX (wait until /b is not deployed)"}},
@@ -90,20 +150,27 @@ func TestParameters(t *testing.T) {
 	} {
 		r := Run(Parse("me", "me", text), shop())
 		in := r.Instructions[len(r.Instructions)-1]
-		if got := fmt.Sprint(in.Command.Text, " ", in.Parameters()); got != want || r.Problems != nil && r.Problems[0].Code != "X_CMD_EXTENSION" {
+		if got := fmt.Sprint(in.Command.Text, " ", in.Parameters()); got != want ||
+			r.Problems != nil && r.Problems[0].Code != "X_CMD_EXTENSION" {
 			t.Errorf("%s: got %s, want %s; %v", text, got, want, r.Problems)
 		}
 	}
 	run(t, []example{
 		{"no value", "execute other with count", []string{"1:9 CMD_INVALID_SYNTAX (execute other with count)"}},
-		{"no command", "execute nothing with count=2", []string{"1:9 CMD_INEXISTING_COMMAND (nothing)", "1:17 X_CMD_EXTENSION"}},
+		{
+			"no command",
+			"execute nothing with count=2",
+			[]string{"1:9 CMD_INEXISTING_COMMAND (nothing)", "1:17 X_CMD_EXTENSION"},
+		},
 	})
 }
 
 // A command may use what each of its callers gives it.
 func TestUnpassed(t *testing.T) {
 	texts := map[string]string{
-		"add": "write $(count) $(EVENT_NAME) into /f", "all": "execute add with count=1, EVENT_NAME=x", "one": "\nrepeat 2 times execute add with count=1",
+		"add":  "write $(count) $(EVENT_NAME) into /f",
+		"all":  "execute add with count=1, EVENT_NAME=x",
+		"one":  "\nrepeat 2 times execute add with count=1",
 		"none": "execute add",
 	}
 	c := shop()
@@ -144,7 +211,11 @@ func TestDeclaredParameters(t *testing.T) {
 	}{
 		{declares, nil, "[X_CMD_EXTENSION] write /fake into /f"}, // a check
 		{declares, map[string]string{"path": "/a"}, "[X_CMD_EXTENSION] write /a into /f"},
-		{declares, map[string]string{}, "[X_CMD_EXTENSION CMD_UNRESOLVED_VARIABLE CMD_UNRESOLVED_VARIABLE] write $(path) into /f"},
+		{
+			declares,
+			map[string]string{},
+			"[X_CMD_EXTENSION CMD_UNRESOLVED_VARIABLE CMD_UNRESOLVED_VARIABLE] write $(path) into /f",
+		},
 		{"define PARAMETER = own\n" + declares, nil, "[] write own into /f"},
 	} {
 		f, c := Parse("me", "me", tt.text), shop()
@@ -166,8 +237,13 @@ func TestCalls(t *testing.T) {
 	c := shop()
 	c.Scripts = map[string]*File{}
 	for name, text := range map[string]string{
-		"grow": "define n = h $(SMART_INDEX)\nreplicate /h 1 as $(n)", "add": "create Host as $(name)", "shrink": "delete /b", "bad": "stop all /no",
-		"circle": "execute circle", "many": "repeat 100 times execute more", "more": "repeat 100 times execute grow",
+		"grow":   "define n = h $(SMART_INDEX)\nreplicate /h 1 as $(n)",
+		"add":    "create Host as $(name)",
+		"shrink": "delete /b",
+		"bad":    "stop all /no",
+		"circle": "execute circle",
+		"many":   "repeat 100 times execute more",
+		"more":   "repeat 100 times execute grow",
 	} {
 		c.Scripts[name] = Parse(name, name, text)
 		c.Commands = append(c.Commands, name)
@@ -202,7 +278,8 @@ func TestCalls(t *testing.T) {
 // A path that could begin an instruction at each of its words is read in a moment.
 func TestLongConditions(t *testing.T) {
 	for _, text := range []string{
-		"if exists /" + strings.Repeat(" stop", 200_000), strings.Repeat("if exists /a ", 20_000), strings.Repeat("repeat 2 times ", 20_000),
+		"if exists /" + strings.Repeat(" stop", 200_000),
+		strings.Repeat("if exists /a ", 20_000), strings.Repeat("repeat 2 times ", 20_000),
 		"if exists /" + strings.Repeat(" repeat", 200_000),
 	} {
 		if Parse("me", "me", text).Lines()[0].Formed {

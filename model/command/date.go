@@ -110,8 +110,20 @@ func number(c byte, t time.Time) int {
 	_, week := t.ISOWeek()
 	weekday := (int(t.Weekday())+6)%7 + 1 // Monday is 1
 	return map[byte]int{
-		'y': t.Year(), 'M': int(t.Month()), 'w': week, 'W': (t.Day()+5)/7 + 1, 'D': t.YearDay(), 'd': t.Day(),
-		'F': (t.Day()-1)/7 + 1, 'u': weekday, 'H': t.Hour(), 'k': (t.Hour()+23)%24 + 1, 'K': t.Hour() % 12, 'h': (t.Hour()+11)%12 + 1,
-		'm': t.Minute(), 's': t.Second(), 'S': t.Nanosecond() / int(time.Millisecond),
+		'y': t.Year(),
+		'M': int(t.Month()),
+		'w': week,
+		'W': (t.Day()+5)/7 + 1,
+		'D': t.YearDay(),
+		'd': t.Day(),
+		'F': (t.Day()-1)/7 + 1,
+		'u': weekday,
+		'H': t.Hour(),
+		'k': (t.Hour()+23)%24 + 1,
+		'K': t.Hour() % 12,
+		'h': (t.Hour()+11)%12 + 1,
+		'm': t.Minute(),
+		's': t.Second(),
+		'S': t.Nanosecond() / int(time.Millisecond),
 	}[c]
 }

@@ -73,7 +73,8 @@ func (r *runner) substitute(t text) (out text, n needs, ok bool) {
 		n.empty = n.empty || v.value.s == "" && v.place.Span.Len() == 0
 		if length += len(v.value.s); length > longest && v.value.s != "" {
 			full = true
-			r.report(diag.XCmdTooLong, Part{Span: at}, detail(diag.KindVariable, "$("+strings.ToValidUTF8(name, "?")+")"))
+			r.report(diag.XCmdTooLong, Part{Span: at},
+				detail(diag.KindVariable, "$("+strings.ToValidUTF8(name, "?")+")"))
 		}
 		return v.value, !full
 	})
@@ -150,7 +151,13 @@ func (r *runner) set(in *Instruction, value value) {
 	in.Given = value.raw
 	v := r.variables[name]
 	if v == nil {
-		r.add(&variable{name: name, value: value, disabled: in.Disabled, later: in.Later, place: r.File.place(in.Variable.Span)})
+		r.add(&variable{
+			name:     name,
+			value:    value,
+			disabled: in.Disabled,
+			later:    in.Later,
+			place:    r.File.place(in.Variable.Span),
+		})
 		return
 	}
 	if len(in.Exists) == 0 {

@@ -13,8 +13,8 @@ func (e Effect) and(other Effect) Effect {
 	return Effect{e.Adds || other.Adds, e.Removes || other.Removes, e.Machines || other.Machines}
 }
 
-// EffectOf returns the effect of a script and of the commands that it executes. It looks only at the text, so it is the same for
-// each application.
+// EffectOf returns the effect of a script and of the commands that it executes. It looks only at the text, so it is the
+// same for each application.
 func EffectOf(f *File, commands map[string]*File) (e Effect) {
 	visit(f, commands, map[*File]bool{}, func(in *Instruction) { e = e.and(in.effect()) })
 	return e

@@ -36,7 +36,8 @@ type Instruction struct {
 	Text string
 	// Disabled means that it uses a variable without a value and is skipped (CMD-43).
 	Disabled bool
-	// Later means that it uses a variable whose value is known when the command runs. Its parts are not those of that run.
+	// Later means that it uses a variable whose value is known when the command runs. Its parts are not those of that
+	// run.
 	Later bool
 
 	Path, Under                             Part

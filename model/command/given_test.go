@@ -25,15 +25,19 @@ func TestGiven(t *testing.T) {
 	}
 }
 
-// Without a run, only the form of an instruction is checked whose values are known later. What it may have changed is not held
-// against those below.
+// Without a run, only the form of an instruction is checked whose values are known later. What it may have changed is
+// not held against those below.
 func TestLater(t *testing.T) {
 	for _, e := range []example{
 		{"any path", "delete $(EVENT_INSTANCE)\nchange status of $(EVENT_SCOPE) to deployed started", nil},
 		{"any value", "create $(kind) as $(kind) under /no\nassociate /no with $(kind)", nil},
 		{"the form counts", "rename $(EVENT_INSTANCE)", []string{"1:1 CMD_INVALID_SYNTAX (rename /fake)"}},
 		{"by another variable", "define v = x$(EVENT_VALUE)\nstop all /$(v)", nil},
-		{"the others are checked", "write $(EVENT_INFO) into /f\nstop all /no", []string{"2:10 CMD_NO_MATCHING_INSTANCE (/no)"}},
+		{
+			"the others are checked",
+			"write $(EVENT_INFO) into /f\nstop all /no",
+			[]string{"2:10 CMD_NO_MATCHING_INSTANCE (/no)"},
+		},
 		{"what it may have made", "replicate $(EVENT_SCOPE) as spare\nstop all /spare/srv", nil},
 		{"what it may have removed", "delete $(EVENT_SCOPE)\ncreate Host as b", nil},
 		{"a name that nothing gives", "stop all /$(EVENT)", []string{"1:11 CMD_UNRESOLVED_VARIABLE ($(EVENT))"}},

@@ -37,8 +37,8 @@ func ParseParameters(list string) map[string]string {
 	return nil
 }
 
-// readParameters parses the text after the name of an executed command: with NAME=VALUE, NAME=VALUE. The word with belongs to the
-// name if no parameter follows it. It returns the name.
+// readParameters parses the text after the name of an executed command: with NAME=VALUE, NAME=VALUE. The word with
+// belongs to the name if no parameter follows it. It returns the name.
 func (in *Instruction) readParameters(rest text) (name text) {
 	for at := 0; ; {
 		i := rest.from(at).separator("with", false)
@@ -64,7 +64,8 @@ func (t text) equals() int {
 		i++
 	}
 	start := i
-	for i < len(t.s) && (isLetter(t.s[i]) || i > start && (t.s[i] == '-' || t.s[i] == '.' || '0' <= t.s[i] && t.s[i] <= '9')) {
+	for i < len(t.s) &&
+		(isLetter(t.s[i]) || i > start && (t.s[i] == '-' || t.s[i] == '.' || '0' <= t.s[i] && t.s[i] <= '9')) {
 		i++
 	}
 	named := i > start
@@ -116,8 +117,8 @@ func (r *runner) declare(in *Instruction) {
 	}
 }
 
-// KnownLater returns the variables that each command gets only when it runs: the parameters that it declares, those from the commands that
-// execute it, and those of the event if a rule runs it.
+// KnownLater returns the variables that each command gets only when it runs: the parameters that it declares, those
+// from the commands that execute it, and those of the event if a rule runs it.
 func KnownLater(files []*File, runByRules []string) map[string][]string {
 	later := make(map[string][]string)
 	for _, name := range runByRules {
@@ -170,7 +171,8 @@ func Unpassed(results []*Result) (found []diag.Problem) {
 	return found
 }
 
-// Lacks returns a finding for each variable that the script needs from its caller and does not get. The caller sets their places.
+// Lacks returns a finding for each variable that the script needs from its caller and does not get. The caller sets
+// their places.
 func (r *Result) Lacks(passed []string) (found []diag.Problem) {
 	for _, n := range r.needs {
 		if !slices.Contains(passed, n.name) {

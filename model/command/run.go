@@ -18,7 +18,8 @@ type Context struct {
 	Instances Instances
 	// Commands are the names of all commands of the application.
 	Commands []string
-	// Scripts are the parsed commands by name. With them, the instructions after an execute see what the command changes.
+	// Scripts are the parsed commands by name. With them, the instructions after an execute see what the command
+	// changes.
 	Scripts map[string]*File
 	// Targets are the ids of the target definitions of the project.
 	Targets []string
@@ -27,8 +28,8 @@ type Context struct {
 	UUID string
 	// Given are the variables that exist before the first line: parameters, and EventVariables for a command of a rule.
 	Given map[string]string
-	// Later are the names of variables that exist too, but have no value before the command runs. Of an instruction that
-	// uses one, only the form is checked.
+	// Later are the names of variables that exist too, but have no value before the command runs. Of an instruction
+	// that uses one, only the form is checked.
 	Later []string
 }
 
@@ -81,12 +82,17 @@ func Run(f *File, c Context) *Result {
 		if n := strings.IndexByte(f.source, '\n'); n >= 0 {
 			end = n
 		}
-		r.Problems = append(r.Problems, diag.Problem{Code: diag.CmdNoInstruction, Place: f.place(source.Span{End: end})})
+		r.Problems = append(r.Problems, diag.Problem{
+			Code:  diag.CmdNoInstruction,
+			Place: f.place(source.Span{End: end}),
+		})
 	}
 	for _, v := range r.defined {
 		if !v.used {
 			r.Problems = append(r.Problems, diag.Problem{
-				Code: diag.XCmdUnusedVariable, Place: v.place, Details: []diag.Detail{{Kind: diag.KindVariable, Text: v.name}},
+				Code:    diag.XCmdUnusedVariable,
+				Place:   v.place,
+				Details: []diag.Detail{{Kind: diag.KindVariable, Text: v.name}},
 			})
 		}
 	}
@@ -171,7 +177,10 @@ func (r *runner) propose(p *diag.Problem, word Part, names, known []string) {
 	p.Related = append(p.Related, diag.Related{Place: at, Message: diag.Suggestion(names, known), Exact: true})
 	if len(names) == 1 && word.Span.Of(r.File.source) == word.Text {
 		edit := source.Edit{Place: at, With: names[0]}
-		p.Fixes = append(p.Fixes, diag.Fix{Title: diag.Say("Replace %s by %s", word.Text, names[0]), Edits: []source.Edit{edit}})
+		p.Fixes = append(p.Fixes, diag.Fix{
+			Title: diag.Say("Replace %s by %s", word.Text, names[0]),
+			Edits: []source.Edit{edit},
+		})
 	}
 }
 
@@ -218,7 +227,8 @@ func (r *runner) step() {
 
 // firstWords are the words with which a line can begin.
 var firstWords = []string{
-	"associate", "change", "deploy", "stop", "undeploy", "delete", "email", "define", "create", "replicate", "rename", "write",
+	"associate", "change", "deploy", "stop", "undeploy", "delete",
+	"email", "define", "create", "replicate", "rename", "write",
 	"append", "execute", "wait", "webhook", "if", "repeat",
 }
 

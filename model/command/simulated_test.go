@@ -13,7 +13,9 @@ import (
 func TestPathsAreThoseOfTheInstances(t *testing.T) {
 	r := seed.Rand(t)
 	root := func() string { return fmt.Sprintf("/h %d", r.IntN(6)) }
-	s := &simulated{of: Instances{"/h 1": "Host", "/h 1/a": "Server", "/h 1/a/b": "App", "/h 2": "Host", "/h 20": "Host"}}
+	s := &simulated{
+		of: Instances{"/h 1": "Host", "/h 1/a": "Server", "/h 1/a/b": "App", "/h 2": "Host", "/h 20": "Host"},
+	}
 	for n := range 3000 {
 		switch at := root(); r.IntN(5) {
 		case 0:

@@ -29,7 +29,8 @@ func (in *Instruction) Keywords() []source.Span {
 // Parts returns the pieces of an instruction that are neither keywords nor empty, in order.
 func (in *Instruction) Parts() (parts []Part) {
 	all := []Part{
-		in.Path, in.Under, in.Target, in.Status, in.Component, in.Name, in.Variable, in.Value, in.Content, in.File, in.Message, in.Command,
+		in.Path, in.Under, in.Target, in.Status, in.Component, in.Name,
+		in.Variable, in.Value, in.Content, in.File, in.Message, in.Command,
 		in.length, in.times,
 	}
 	for _, p := range in.with {
@@ -104,7 +105,8 @@ type State struct {
 func Before(f *File, c Context, offset int) State {
 	r := newRunner(f, c)
 	end := offset
-	if i, found := slices.BinarySearchFunc(f.lines, offset, func(l line, at int) int { return l.whole.End - at }); i < len(f.lines) || found {
+	if i, found := slices.BinarySearchFunc(f.lines, offset,
+		func(l line, at int) int { return l.whole.End - at }); i < len(f.lines) || found {
 		end = f.lines[i].whole.Start - 1
 	}
 	r.follow(end)

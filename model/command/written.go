@@ -2,7 +2,8 @@ package command
 
 import "slices"
 
-// AsWritten returns the instructions of a script and of the commands that it executes, with variables as they are written.
+// AsWritten returns the instructions of a script and of the commands that it executes, with variables as they are
+// written.
 func AsWritten(f *File, commands map[string]*File) (list []*Instruction) {
 	visit(f, commands, map[*File]bool{}, func(in *Instruction) { list = append(list, in) })
 	return list

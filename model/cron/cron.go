@@ -58,7 +58,11 @@ func Parse(expression, zone string) (*Schedule, error) {
 			problem = oneDay(words[3], words[5])
 		}
 	default:
-		problem = &Error{End: len(expression), Reason: diag.Say("an expression has 6 or 7 fields, or 5 without seconds; this one has %s", strconv.Itoa(len(words)))}
+		problem = &Error{
+			End: len(expression),
+			Reason: diag.Say("an expression has 6 or 7 fields, or 5 without seconds; this one has %s",
+				strconv.Itoa(len(words))),
+		}
 	}
 	if problem != nil {
 		return nil, problem
@@ -70,7 +74,10 @@ func Parse(expression, zone string) (*Schedule, error) {
 func Zone(name string) (*time.Location, *Error) {
 	location, err := time.LoadLocation(name)
 	if err != nil || name == "Local" {
-		return nil, &Error{Reason: diag.Say("%s is not a time zone; their names look like Europe/Paris", name), Zone: true}
+		return nil, &Error{
+			Reason: diag.Say("%s is not a time zone; their names look like Europe/Paris", name),
+			Zone:   true,
+		}
 	}
 	return location, nil
 }

@@ -47,8 +47,14 @@ func TestNext(t *testing.T) {
 		{"0 0 0 ? * 1", "Sun 2027-01-03 00:00:00 UTC, Sun 2027-01-10 00:00:00 UTC"},
 		{"0 0 0 ? * 7", "Sat 2027-01-02 00:00:00 UTC, Sat 2027-01-09 00:00:00 UTC"},
 		{"0 0 0 ? * L", "Sat 2027-01-02 00:00:00 UTC, Sat 2027-01-09 00:00:00 UTC"},
-		{"0 0 0 ? * 6-2", "Sat 2027-01-02 00:00:00 UTC, Sun 2027-01-03 00:00:00 UTC, Mon 2027-01-04 00:00:00 UTC, Fri 2027-01-08 00:00:00 UTC"},
-		{"0 0 0 ? * 2/2", "Mon 2027-01-04 00:00:00 UTC, Wed 2027-01-06 00:00:00 UTC, Fri 2027-01-08 00:00:00 UTC, Mon 2027-01-11 00:00:00 UTC"},
+		{
+			"0 0 0 ? * 6-2",
+			"Sat 2027-01-02 00:00:00 UTC, Sun 2027-01-03 00:00:00 UTC, Mon 2027-01-04 00:00:00 UTC, Fri 2027-01-08 00:00:00 UTC",
+		},
+		{
+			"0 0 0 ? * 2/2",
+			"Mon 2027-01-04 00:00:00 UTC, Wed 2027-01-06 00:00:00 UTC, Fri 2027-01-08 00:00:00 UTC, Mon 2027-01-11 00:00:00 UTC",
+		},
 		{"0 0 0 ? * 6L", "Fri 2027-01-29 00:00:00 UTC, Fri 2027-02-26 00:00:00 UTC"},
 		{"0 0 0 ? * friL", "Fri 2027-01-29 00:00:00 UTC, Fri 2027-02-26 00:00:00 UTC"},
 		{"0 0 0 ? * 6#3", "Fri 2027-01-15 00:00:00 UTC, Fri 2027-02-19 00:00:00 UTC"},
@@ -72,8 +78,15 @@ func TestNext(t *testing.T) {
 		{"0 0 0 29 2 ?", "Tue 2028-02-29 00:00:00 UTC, Sun 2032-02-29 00:00:00 UTC"},
 		{"0 0 0 1 1 ? 2090", "Sun 2090-01-01 00:00:00 UTC, never"},
 		{"0 0 0 1 1 ? 2020", "never"},
-		{"*/20 59 23 31 12 ? 2027/2", "Fri 2027-12-31 23:59:00 UTC, Fri 2027-12-31 23:59:20 UTC, Fri 2027-12-31 23:59:40 UTC, Mon 2029-12-31 23:59:00 UTC"},
-		{"0 0 22-1 * * ?", "Fri 2027-01-01 22:00:00 UTC, Fri 2027-01-01 23:00:00 UTC, Sat 2027-01-02 00:00:00 UTC, Sat 2027-01-02 01:00:00 UTC, Sat 2027-01-02 22:00:00 UTC"},
+		{
+			"*/20 59 23 31 12 ? 2027/2",
+			"Fri 2027-12-31 23:59:00 UTC, Fri 2027-12-31 23:59:20 UTC, Fri 2027-12-31 23:59:40 UTC, Mon 2029-12-31 23:59:00 UTC",
+		},
+		{
+			"0 0 22-1 * * ?",
+			"Fri 2027-01-01 22:00:00 UTC, Fri 2027-01-01 23:00:00 UTC, Sat 2027-01-02 00:00:00 UTC, " +
+				"Sat 2027-01-02 01:00:00 UTC, Sat 2027-01-02 22:00:00 UTC",
+		},
 		{"30 7 * * 1-5", "Mon 2027-01-04 07:30:00 UTC, Tue 2027-01-05 07:30:00 UTC"},
 		{"0 0 * * 0", "Sun 2027-01-03 00:00:00 UTC, Sun 2027-01-10 00:00:00 UTC"},
 		{"0 0 * * 7", "Sun 2027-01-03 00:00:00 UTC, Sun 2027-01-10 00:00:00 UTC"},
@@ -87,18 +100,66 @@ func TestNext(t *testing.T) {
 	}
 }
 
-// SCH-15: in Paris, the clock goes from 2:00 to 3:00 on 28 March 2027, and from 3:00 back to 2:00 on 31 October. On Lord
-// Howe Island it moves by half an hour.
+// SCH-15: in Paris, the clock goes from 2:00 to 3:00 on 28 March 2027, and from 3:00 back to 2:00 on 31 October. On
+// Lord Howe Island it moves by half an hour.
 func TestNextWhenTheClockChanges(t *testing.T) {
 	for _, test := range []struct{ name, expression, zone, after, want string }{
-		{"skipped", "0 30 2 * * ?", "Europe/Paris", "2027-03-27 12:00:00", "Sun 2027-03-28 03:30:00 CEST, Mon 2027-03-29 02:30:00 CEST"},
-		{"skipped, every hour", "0 30 * * * ?", "Europe/Paris", "2027-03-28 01:00:00", "Sun 2027-03-28 01:30:00 CET, Sun 2027-03-28 03:30:00 CEST, Sun 2027-03-28 04:30:00 CEST"},
-		{"skipped, several", "0 0/20 2 * * ?", "Europe/Paris", "2027-03-28 01:00:00", "Sun 2027-03-28 03:00:00 CEST, Mon 2027-03-29 02:00:00 CEST"},
-		{"repeated", "0 30 2 * * ?", "Europe/Paris", "2027-10-30 12:00:00", "Sun 2027-10-31 02:30:00 CEST, Mon 2027-11-01 02:30:00 CET"},
-		{"repeated, several", "0 0/30 2 * * ?", "Europe/Paris", "2027-10-30 12:00:00", "Sun 2027-10-31 02:00:00 CEST, Sun 2027-10-31 02:30:00 CEST, Mon 2027-11-01 02:00:00 CET"},
-		{"repeated, every hour", "30 * * * *", "Europe/Paris", "2027-10-31 01:00:00", "Sun 2027-10-31 01:30:00 CEST, Sun 2027-10-31 02:30:00 CEST, Sun 2027-10-31 02:30:00 CET, Sun 2027-10-31 03:30:00 CET"},
-		{"skipped half an hour", "0 15 2 * * ?", "Australia/Lord_Howe", "2027-10-02 12:00:00", "Sun 2027-10-03 02:45:00 +11, Mon 2027-10-04 02:15:00 +11"},
-		{"repeated half an hour", "0 45 1 * * ?", "Australia/Lord_Howe", "2027-04-03 12:00:00", "Sun 2027-04-04 01:45:00 +11, Mon 2027-04-05 01:45:00 +1030"},
+		{
+			"skipped",
+			"0 30 2 * * ?",
+			"Europe/Paris",
+			"2027-03-27 12:00:00",
+			"Sun 2027-03-28 03:30:00 CEST, Mon 2027-03-29 02:30:00 CEST",
+		},
+		{
+			"skipped, every hour",
+			"0 30 * * * ?",
+			"Europe/Paris",
+			"2027-03-28 01:00:00",
+			"Sun 2027-03-28 01:30:00 CET, Sun 2027-03-28 03:30:00 CEST, Sun 2027-03-28 04:30:00 CEST",
+		},
+		{
+			"skipped, several",
+			"0 0/20 2 * * ?",
+			"Europe/Paris",
+			"2027-03-28 01:00:00",
+			"Sun 2027-03-28 03:00:00 CEST, Mon 2027-03-29 02:00:00 CEST",
+		},
+		{
+			"repeated",
+			"0 30 2 * * ?",
+			"Europe/Paris",
+			"2027-10-30 12:00:00",
+			"Sun 2027-10-31 02:30:00 CEST, Mon 2027-11-01 02:30:00 CET",
+		},
+		{
+			"repeated, several",
+			"0 0/30 2 * * ?",
+			"Europe/Paris",
+			"2027-10-30 12:00:00",
+			"Sun 2027-10-31 02:00:00 CEST, Sun 2027-10-31 02:30:00 CEST, Mon 2027-11-01 02:00:00 CET",
+		},
+		{
+			"repeated, every hour",
+			"30 * * * *",
+			"Europe/Paris",
+			"2027-10-31 01:00:00",
+			"Sun 2027-10-31 01:30:00 CEST, Sun 2027-10-31 02:30:00 CEST, Sun 2027-10-31 02:30:00 CET, Sun 2027-10-31 03:30:00 CET",
+		},
+		{
+			"skipped half an hour",
+			"0 15 2 * * ?",
+			"Australia/Lord_Howe",
+			"2027-10-02 12:00:00",
+			"Sun 2027-10-03 02:45:00 +11, Mon 2027-10-04 02:15:00 +11",
+		},
+		{
+			"repeated half an hour",
+			"0 45 1 * * ?",
+			"Australia/Lord_Howe",
+			"2027-04-03 12:00:00",
+			"Sun 2027-04-04 01:45:00 +11, Mon 2027-04-05 01:45:00 +1030",
+		},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			want := strings.Split(test.want, ", ")
@@ -111,7 +172,9 @@ func TestNextWhenTheClockChanges(t *testing.T) {
 
 // SCH-15: a daily job runs once a day in every zone, whatever its clock does.
 func TestNextRunsOnceADay(t *testing.T) {
-	for _, zone := range []string{"Europe/Paris", "America/New_York", "America/Havana", "Africa/Cairo", "Australia/Lord_Howe", "Asia/Kolkata"} {
+	for _, zone := range []string{
+		"Europe/Paris", "America/New_York", "America/Havana", "Africa/Cairo", "Australia/Lord_Howe", "Asia/Kolkata",
+	} {
 		for _, expression := range []string{"0 0 0 * * ?", "0 30 1 * * ?", "0 45 2 * * ?", "15 3 * * *"} {
 			days := map[string]bool{}
 			for _, run := range runs(t, expression, zone, "2027-01-01 12:00:00", 366) {
@@ -194,7 +257,10 @@ func TestParseErrors(t *testing.T) {
 
 // What Parse accepts has a next run after any time, or none; positions of errors are in the text.
 func FuzzParse(f *testing.F) {
-	for _, seed := range []string{"0 0 20 ? * MON-FRI", "0 0 0 LW * ?", "30 7 * * 1-5", "0 0 0 ? * 6#5 2030", "0 0 0 30 2 ?", "1,2/3-4 * * * *", "\xff * * * *"} {
+	for _, seed := range []string{
+		"0 0 20 ? * MON-FRI", "0 0 0 LW * ?", "30 7 * * 1-5", "0 0 0 ? * 6#5 2030",
+		"0 0 0 30 2 ?", "1,2/3-4 * * * *", "\xff * * * *",
+	} {
 		f.Add(seed)
 	}
 	f.Add("@daily")

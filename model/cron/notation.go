@@ -23,7 +23,9 @@ var (
 	}
 	// The rules are those of CronExpression in Quartz 2.
 	quartz = notation{
-		fields:  []gocron.ParseOption{gocron.Second, gocron.Minute, gocron.Hour, gocron.Dom, gocron.Month, gocron.Dow, gocron.Year},
+		fields: []gocron.ParseOption{
+			gocron.Second, gocron.Minute, gocron.Hour, gocron.Dom, gocron.Month, gocron.Dow, gocron.Year,
+		},
 		options: gocron.Extended | gocron.DowStepToSaturday,
 	}
 )
@@ -44,16 +46,19 @@ func (n notation) reason(field gocron.ParseOption, text string) diag.Phrase {
 	case gocron.Hour:
 		return diag.Say("%s is not an hour: they go from 0 to 23", text)
 	case gocron.Dom:
-		return diag.Say("%s is not a day of the month: they go from 1 to 31; L is the last one, 15W the working day next to the 15th", text)
+		return diag.Say("%s is not a day of the month: they go from 1 to 31; L is the last one, 15W the working day next to the 15th",
+			text)
 	case gocron.Month:
 		return diag.Say("%s is not a month: they go from 1 to 12, or from JAN to DEC", text)
 	case gocron.Year:
 		return diag.Say("%s is not a year: they go from 1970 to 2099", text)
 	}
 	if n.isQuartz() {
-		return diag.Say("%s is not a day of the week: they go from 1 (Sunday) to 7, or from SUN to SAT; 6L is the last Friday of a month, 6#3 the third one", text)
+		return diag.Say("%s is not a day of the week: they go from 1 (Sunday) to 7, or from SUN to SAT; "+
+			"6L is the last Friday of a month, 6#3 the third one", text)
 	}
-	return diag.Say("%s is not a day of the week: they go from 0 (Sunday) to 6, or from SUN to SAT; 5L is the last Friday of a month, 5#3 the third one", text)
+	return diag.Say("%s is not a day of the week: they go from 0 (Sunday) to 6, or from SUN to SAT; "+
+		"5L is the last Friday of a month, 5#3 the third one", text)
 }
 
 func (n notation) isQuartz() bool { return n.fields[0] == gocron.Second }

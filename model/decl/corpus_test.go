@@ -40,7 +40,9 @@ func corpusEntries(t *testing.T) []corpusEntry {
 	if err := json.Unmarshal(b, &all); err != nil {
 		t.Fatal(err)
 	}
-	return slices.DeleteFunc(all.Entries, func(e corpusEntry) bool { return e.Kind != "graph" && e.Kind != "instances" })
+	return slices.DeleteFunc(all.Entries, func(e corpusEntry) bool {
+		return e.Kind != "graph" && e.Kind != "instances"
+	})
 }
 
 // TestCorpusText compares the P_ and PM_ findings of every single file with those of the historical platform (DIA-60,
@@ -63,7 +65,8 @@ func TestCorpusText(t *testing.T) {
 				if d.File != "" && d.File != filepath.Base(e.Path) || !ofText(d.Code) {
 					continue
 				}
-				want = append(want, strings.TrimSpace(fmt.Sprint(d.Line, " ", d.Code, " ", strings.Join(d.Details, " "))))
+				want = append(want,
+					strings.TrimSpace(fmt.Sprint(d.Line, " ", d.Code, " ", strings.Join(d.Details, " "))))
 				if strings.HasPrefix(d.Code, "P_") {
 					first = min(first, d.Line)
 				}
@@ -113,5 +116,7 @@ func say(tree *syntax.Tree, start int, p diag.Problem) string {
 // inError reports whether the historical platform does not determine the kind of a file, because it stopped reading or
 // did not know the rest (DEV-7).
 func inError(tree *syntax.Tree) bool {
-	return slices.ContainsFunc(tree.Errors(), func(e syntax.Error) bool { return e.Code != diag.PInvalidFileType && e.Code != diag.PEmptyFile })
+	return slices.ContainsFunc(tree.Errors(), func(e syntax.Error) bool {
+		return e.Code != diag.PInvalidFileType && e.Code != diag.PEmptyFile
+	})
 }

@@ -25,7 +25,8 @@ func (r *reader) header(n syntax.Node, name source.Span, empty diag.Code) {
 	case !syntax.IsID(text):
 		r.report(diag.PMInvalidName, name)
 	case strings.Contains(text, "."):
-		r.report(diag.PMDotIsNotAllowed, name).fix(diag.Say("Replace the dots by underscores"), put(name, strings.ReplaceAll(text, ".", "_")))
+		r.report(diag.PMDotIsNotAllowed, name).fix(diag.Say("Replace the dots by underscores"),
+			put(name, strings.ReplaceAll(text, ".", "_")))
 	}
 }
 

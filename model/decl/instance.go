@@ -108,7 +108,12 @@ func (r *reader) instanceName(i *model.Instance, n syntax.Node, given bool) {
 		}
 		// The blank may be intended (DSL-11), and removing it changes the names of all copies, so there is no automatic
 		// fix.
-		f.problem.Related = []diag.Related{{Place: source.Place{Span: i.CountSpan}, Message: diag.Say(`the copies have it in the middle: "%s"`, i.Name+"1")}}
+		f.problem.Related = []diag.Related{
+			{
+				Place:   source.Place{Span: i.CountSpan},
+				Message: diag.Say(`the copies have it in the middle: "%s"`, i.Name+"1"),
+			},
+		}
 	}
 }
 

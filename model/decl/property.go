@@ -82,7 +82,12 @@ func (r *reader) properties(n syntax.Node) iter.Seq[property] {
 			if child.Kind() != syntax.Property {
 				continue
 			}
-			p := property{line: child.Head(), name: r.word(child.Name()), nameSpan: child.Name(), value: r.field(child.Value())}
+			p := property{
+				line:     child.Head(),
+				name:     r.word(child.Name()),
+				nameSpan: child.Name(),
+				value:    r.field(child.Value()),
+			}
 			p.repeated = !seen.add(p.name) && !mayRepeat(p.name)
 			r.common(p, child.Before())
 			if !yield(p) {

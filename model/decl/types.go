@@ -239,7 +239,8 @@ func (r *reader) moveToDoc(c *model.Component, p property) {
 	if strings.HasSuffix(header.Of(r.text), "\r\n") {
 		end = "\r\n"
 	}
-	r.legacy(p).fix(diag.Say("Write the label as a comment above the block"), put(above, "# "+c.Label+end), cut(r.wholeLine(p.line)))
+	r.legacy(p).fix(diag.Say("Write the label as a comment above the block"),
+		put(above, "# "+c.Label+end), cut(r.wholeLine(p.line)))
 }
 
 // wholeLine extends a span to its line, including the line end.

@@ -29,8 +29,10 @@ func declares(t *testing.T, text, want string) {
 }
 
 func TestComponentsAsDeclared(t *testing.T) {
-	declares(t, "# What it is.\nA {\ninstaller: script ;\nextends: B;\nfacets: C, D, C;\nchildren: E;\nalias: the door ;\n"+
-		"exports: a, b = 1, random[port] c;\nexports: b = \" 2 \", d = \"\";\nimports: X.y, external Z.*;\nimports: X.y (optional);\n}\n",
+	declares(t,
+		"# What it is.\nA {\ninstaller: script ;\nextends: B;\nfacets: C, D, C;\nchildren: E;\nalias: the door ;\n"+
+			"exports: a, b = 1, random[port] c;\nexports: b = \" 2 \", d = \"\";\nimports: X.y, external Z.*;\n"+
+			"imports: X.y (optional);\n}\n",
 		"component A script B [C D] [E] the door What it is.\n"+
 			"a {false } false \nc {false } true port\nb {true  2 } false \nd {true } false \n"+
 			"X.y true false\nZ.* false true\n[]\n")
@@ -56,7 +58,8 @@ func TestFacetsAsDeclared(t *testing.T) {
 }
 
 func TestInstancesAsDeclared(t *testing.T) {
-	declares(t, "instance of A {\nname: a b ;\ncount: +3;\nchannels: x, ,y z,;\ninstance-data: k = v w, ip.address=1, n;\ninstance-state: Starting ;\n"+
+	declares(t, "instance of A {\nname: a b ;\ncount: +3;\nchannels: x, ,y z,;\n"+
+		"instance-data: k = v w, ip.address=1, n;\ninstance-state: Starting ;\n"+
 		"DATA.d:  e ;\nport: 80 ;\nA.os: \" x; y # z \" ;\nempty: ;\nchannel: c;\ninstance of B {\nname: b;\n}\n}\n",
 		"instance A \"a b \" 3 [x y z] Starting map[d:e  ip.address:1 k:v w n:]\n"+
 			"port \"80 \"\nA.os \" x; y # z \"\nempty \"\"\nchannel \"c\"\n"+
@@ -64,7 +67,8 @@ func TestInstancesAsDeclared(t *testing.T) {
 }
 
 func TestSpansAreOfTheWordsMeant(t *testing.T) {
-	const text = "\n# a\nA {\n\tinstaller: x;\n\textends: Y;\n\tfacets: F;\n\texports: random[port] p, q = \"r s\";\n\timports: external G.h (optional);\n}\n"
+	const text = "\n# a\nA {\n\tinstaller: x;\n\textends: Y;\n\tfacets: F;\n\texports: random[port] p, q = \"r s\";\n" +
+		"\timports: external G.h (optional);\n}\n"
 	c := one(t, text).Component
 	for what, s := range map[string]source.Span{
 		"A {": c.Header, "A": c.Origin.Name, "x": c.Installer.Span, "Y": c.Extends.Span, "F": c.Facets[0].Span,
@@ -77,7 +81,11 @@ func TestSpansAreOfTheWordsMeant(t *testing.T) {
 	const other = "instance of A {\n\tname: b ;\n\tcount: 2 ;\n\tos:  \"c d\";\n}\n"
 	i := one(t, other).Instance
 	for what, s := range map[string]source.Span{
-		"A": i.Origin.Name, "b ": i.NameSpan, "2": i.CountSpan, "os": i.Overrides[0].Span, "c d": i.Overrides[0].ValueSpan,
+		"A":   i.Origin.Name,
+		"b ":  i.NameSpan,
+		"2":   i.CountSpan,
+		"os":  i.Overrides[0].Span,
+		"c d": i.Overrides[0].ValueSpan,
 	} {
 		if s.Of(other) != what {
 			t.Errorf("%q stands at %v: %q", what, s, s.Of(other))
@@ -87,14 +95,22 @@ func TestSpansAreOfTheWordsMeant(t *testing.T) {
 
 func TestImportsAsDeclared(t *testing.T) {
 	i := one(t, "# a\nimport  a/b.graph ; # c\n").Import
-	want := decl.Import{Location: "a/b.graph", Span: source.Span{Start: 12, End: 21}, Line: source.Span{Start: 4, End: 23}}
+	want := decl.Import{
+		Location: "a/b.graph",
+		Span:     source.Span{Start: 12, End: 21},
+		Line:     source.Span{Start: 4, End: 23},
+	}
 	if *i != want {
 		t.Errorf("%+v, want %+v", *i, want)
 	}
 }
 
 func TestLegacyChannel(t *testing.T) {
-	channels, hint := decl.LegacyChannel(model.Override{Name: "channel", Value: "a, b,", Span: source.Span{Start: 3, End: 10}})
+	channels, hint := decl.LegacyChannel(model.Override{
+		Name:  "channel",
+		Value: "a, b,",
+		Span:  source.Span{Start: 3, End: 10},
+	})
 	if len(channels) != 2 || channels[0] != "a" || channels[1] != "b" {
 		t.Errorf("channels %q", channels)
 	}

@@ -58,7 +58,15 @@ func TestCatalogue(t *testing.T) {
 		}
 	}
 	want := map[Category]int{
-		Parsing: 13, ParsingModel: 27, Conversion: 13, RuntimeModel: 42, Project: 16, Recipes: 19, Commands: 29, Rules: 6, REST: 22,
+		Parsing:      13,
+		ParsingModel: 27,
+		Conversion:   13,
+		RuntimeModel: 42,
+		Project:      16,
+		Recipes:      19,
+		Commands:     29,
+		Rules:        6,
+		REST:         22,
 	}
 	for c, n := range want {
 		if count[c] != n {

@@ -227,14 +227,17 @@ var frenchPhrases = map[string]string{
 		"ou des mois : écrivez min, ou un nombre de jours",
 	"write only the name or the address of the host": "écrivez seulement le nom " +
 		"ou l'adresse de l'hôte",
-	"write HOST:PORT, without a protocol":                                                      "écrivez HÔTE:PORT, sans protocole",
-	"a port is a number from 1 to 65535":                                                       "un port est un nombre entre 1 et 65535",
-	"write ssh://USER@HOST or ssh://USER@HOST:PORT without a password, or local for this host": "écrivez ssh://UTILISATEUR@HÔTE ou ssh://UTILISATEUR@HÔTE:PORT sans mot de passe, ou local pour cet hôte",
-	"%s is not an e-mail address such as ops@example.org":                                      "%s n'est pas une adresse e-mail comme ops@example.org",
-	"write a URL that begins with https:// or http://":                                         "écrivez une URL en https:// ou http://",
-	"name a file of .roboconf/targets, without .properties":                                    "nommez un fichier de .roboconf/targets, sans .properties",
-	"the nearest name is %s":                                                                   "le nom le plus proche est %s",
-	"there are %s":                                                                             "il existe %s",
+	"write HOST:PORT, without a protocol": "écrivez HÔTE:PORT, sans protocole",
+	"a port is a number from 1 to 65535":  "un port est un nombre entre 1 et 65535",
+	"write ssh://USER@HOST or ssh://USER@HOST:PORT without a password, or local for this host": "" +
+		"écrivez ssh://UTILISATEUR@HÔTE ou ssh://UTILISATEUR@HÔTE:PORT sans mot de passe, ou local pour cet hôte",
+	"%s is not an e-mail address such as ops@example.org": "" +
+		"%s n'est pas une adresse e-mail comme ops@example.org",
+	"write a URL that begins with https:// or http://": "écrivez une URL en https:// ou http://",
+	"name a file of .roboconf/targets, without .properties": "" +
+		"nommez un fichier de .roboconf/targets, sans .properties",
+	"the nearest name is %s": "le nom le plus proche est %s",
+	"there are %s":           "il existe %s",
 
 	"and %s more; roboconf check shows them": "et %s de plus ; roboconf check les affiche",
 
@@ -255,37 +258,59 @@ var frenchPhrases = map[string]string{
 		"elle a plusieurs hôtes ; gardez-en un dans embedded.ip, ou supprimez la ligne one-server",
 	"it has connect = join, but one server is reached by SSH; write connect = ssh": "" +
 		"elle a connect = join, mais un serveur unique est joint par SSH ; écrivez connect = ssh",
-	"its machines would be processes of the host of the manager; use hosts or a container engine": "ses machines seraient des processus de l'hôte du gestionnaire ; utilisez des hôtes ou un moteur de conteneurs",
-	"several targets are only possible with hosts or clouds, and with containers beside those":    "plusieurs cibles ne sont possibles qu'avec des hôtes ou des clouds, et avec des conteneurs à côté de ceux-ci",
-	"with this handler, it belongs in the target.properties of a component":                       "avec ce gestionnaire, sa place est dans le target.properties d'un composant",
+	"its machines would be processes of the host of the manager; use hosts or a container engine": "" +
+		"ses machines seraient des processus de l'hôte du gestionnaire ; utilisez des hôtes ou un moteur de conteneurs",
+	"several targets are only possible with hosts or clouds, and with containers beside those": "" +
+		"plusieurs cibles ne sont possibles qu'avec des hôtes ou des clouds, et avec des conteneurs à côté de ceux-ci",
+	"with this handler, it belongs in the target.properties of a component": "" +
+		"avec ce gestionnaire, sa place est dans le target.properties d'un composant",
 
 	// Values, paths and ids that are not read as they are meant.
-	"the semicolon is part of it; remove it, or write \\; if it is meant":                                            "le point-virgule en fait partie ; supprimez-le, ou placez une barre oblique inverse devant s'il est voulu",
-	"the comment is part of it; put it on a line that starts with #, or write \\/ if it is meant":                    "le commentaire en fait partie ; placez-le sur une ligne qui commence par #, ou écrivez \\/ s'il est voulu",
-	"a backslash starts an escape sequence; write \\\\ for a backslash, \\u0009 for a tab, \\u000a for a line break": "une barre oblique inverse commence une séquence d'échappement ; écrivez \\\\ pour la barre, \\u0009 pour une tabulation, \\u000a pour un saut de ligne",
-	"single quotes are part of it; use double quotes":                                                                "les apostrophes en font partie ; utilisez des guillemets doubles",
-	"the comment is part of it; start comments with #, or put the value in double quotes if it is meant":             "le commentaire en fait partie ; commencez les commentaires par #, ou mettez la valeur entre guillemets doubles s'il est voulu",
-	"it is ignored, because ip is always the address of the machine; use a variable with another name":               "elle est ignorée, car ip est toujours l'adresse de la machine ; utilisez une variable d'un autre nom",
+	"the semicolon is part of it; remove it, or write \\; if it is meant": "" +
+		"le point-virgule en fait partie ; supprimez-le, ou placez une barre oblique inverse devant s'il est voulu",
+	"the comment is part of it; put it on a line that starts with #, or write \\/ if it is meant": "" +
+		"le commentaire en fait partie ; placez-le sur une ligne qui commence par #, ou écrivez \\/ s'il est voulu",
+	"a backslash starts an escape sequence; write \\\\ for a backslash, \\u0009 for a tab, \\u000a for a line break": "" +
+		"une barre oblique inverse commence une séquence d'échappement ; écrivez \\\\ pour la barre, " +
+		"\\u0009 pour une tabulation, \\u000a pour un saut de ligne",
+	"single quotes are part of it; use double quotes": "" +
+		"les apostrophes en font partie ; utilisez des guillemets doubles",
+	"the comment is part of it; start comments with #, or put the value in double quotes if it is meant": "" +
+		"le commentaire en fait partie ; commencez les commentaires par #, ou mettez la valeur entre guillemets doubles s'il est voulu",
+	"it is ignored, because ip is always the address of the machine; use a variable with another name": "" +
+		"elle est ignorée, car ip est toujours l'adresse de la machine ; utilisez une variable d'un autre nom",
 	"Remove the semicolon":   "Supprimer le point-virgule",
 	"Double the backslashes": "Doubler les barres obliques inverses",
-	"write the path alone, or after \"Delete if exists\" or \"Notify if not exists\"": "écrivez le chemin seul, ou après « Delete if exists » ou « Notify if not exists »",
+	"write the path alone, or after \"Delete if exists\" or \"Notify if not exists\"": "" +
+		"écrivez le chemin seul, ou après « Delete if exists » ou « Notify if not exists »",
 	"remove the semicolon": "supprimez le point-virgule",
-	"wildcards, ~ and variables of a shell are not replaced":                                                    "les jokers, ~ et les variables d'un shell ne sont pas remplacés",
-	"use up to 64 letters without accents, digits, dots, dashes or underscores; start with a letter or a digit": "utilisez au plus 64 lettres sans accent, chiffres, points, tirets ou tirets bas ; commencez par une lettre ou un chiffre",
+	"wildcards, ~ and variables of a shell are not replaced": "" +
+		"les jokers, ~ et les variables d'un shell ne sont pas remplacés",
+	"use up to 64 letters without accents, digits, dots, dashes or underscores; start with a letter or a digit": "" +
+		"utilisez au plus 64 lettres sans accent, chiffres, points, tirets ou tirets bas ; commencez par une lettre ou un chiffre",
 	"remove the dot at its end":                                  "supprimez le point final",
 	"a target of another machine has it too; change one of them": "la cible d'une autre machine le porte aussi ; changez-en un",
 
 	// Lines of the profile.
-	`a line is: what, operation, duration, as in "Tomcat start 20s..30s"`:                                  "une ligne contient : sujet, opération, durée, comme dans « Tomcat start 20s..30s »",
-	"the network has only a latency":                                                                       "le réseau n'a qu'une latence (latency)",
-	"the acts of a machine are %s":                                                                         "les actions d'une machine sont %s",
-	"the longer duration comes last":                                                                       "la durée la plus longue vient en dernier",
-	"this quote is not closed":                                                                             "ce guillemet n'est pas fermé",
-	"%s is not a number from 1 to %s":                                                                      "%s n'est pas un nombre entre 1 et %s",
-	"%s is not a rate: write 0%% to 100%%, with a decimal point":                                           "%s n'est pas un taux : écrivez de 0%% à 100%%, avec un point décimal",
-	"%s is not an operation: write initialize, deploy, start, update, stop, undeploy or *":                 "%s n'est pas une opération : écrivez initialize, deploy, start, update, stop, undeploy ou *",
-	"%s is not a duration: write 300ms, 2s, 1m30s or a range like 1s..4s, up to 24h":                       "%s n'est pas une durée : écrivez 300ms, 2s, 1m30s ou un intervalle comme 1s..4s, jusqu'à 24h",
-	"after the duration, write fails 10%%, fails first 2, exit 3, or the message of the failure in quotes": "après la durée, écrivez fails 10%%, fails first 2, exit 3, ou le message de l'échec entre guillemets",
+	`a line is: what, operation, duration, as in "Tomcat start 20s..30s"`: "" +
+		"une ligne contient : sujet, opération, durée, comme dans « Tomcat start 20s..30s »",
+	"the network has only a latency": "" +
+		"le réseau n'a qu'une latence (latency)",
+	"the acts of a machine are %s": "" +
+		"les actions d'une machine sont %s",
+	"the longer duration comes last": "" +
+		"la durée la plus longue vient en dernier",
+	"this quote is not closed": "ce guillemet n'est pas fermé",
+	"%s is not a number from 1 to %s": "" +
+		"%s n'est pas un nombre entre 1 et %s",
+	"%s is not a rate: write 0%% to 100%%, with a decimal point": "" +
+		"%s n'est pas un taux : écrivez de 0%% à 100%%, avec un point décimal",
+	"%s is not an operation: write initialize, deploy, start, update, stop, undeploy or *": "" +
+		"%s n'est pas une opération : écrivez initialize, deploy, start, update, stop, undeploy ou *",
+	"%s is not a duration: write 300ms, 2s, 1m30s or a range like 1s..4s, up to 24h": "" +
+		"%s n'est pas une durée : écrivez 300ms, 2s, 1m30s ou un intervalle comme 1s..4s, jusqu'à 24h",
+	"after the duration, write fails 10%%, fails first 2, exit 3, or the message of the failure in quotes": "" +
+		"après la durée, écrivez fails 10%%, fails first 2, exit 3, ou le message de l'échec entre guillemets",
 
 	// All others.
 	"%s has no value":                              "%s n'a pas de valeur",
@@ -406,84 +431,102 @@ var frenchPhrases = map[string]string{
 	`the copies have it in the middle: "%s"`:       "les copies l'ont au milieu : « %s »",
 	"this one listens on it too":                   "celle-ci y écoute aussi",
 	"to publish a value, export it: %s":            "pour publier une valeur, exportez-la : %s",
-	"set the image of a container in the target.properties of its machine": "définissez l'image d'un conteneur dans le fichier target.properties de sa machine",
-	"the installer of a component selects what runs its recipes":           "l'installateur d'un composant détermine ce qui exécute ses recettes",
-	"to wait for another component, import its variables: %s":              "pour attendre un autre composant, importez ses variables : %s",
-	"recipes get exported and imported variables as environment variables": "les recettes reçoivent les variables exportées et importées comme variables d'environnement",
-	"a component is started by the script scripts/start of its recipe":     "un composant est démarré par le script scripts/start de sa recette",
-	"Write a semicolon instead of the comma":                               "Écrire un point-virgule au lieu de la virgule",
-	"Write the list on one line":                                           "Écrire la liste sur une ligne",
-	"Write %s":                                                             "Écrire %s",
-	"Write the full names: %s":                                             "Écrire les noms complets : %s",
-	"Write channels":                                                       "Écrire « channels »",
-	"Write instance of":                                                    "Écrire « instance of »",
-	"Write it as a property":                                               "L'écrire comme une propriété",
-	"Write one space":                                                      "Écrire un seul espace",
-	"Write random[port]":                                                   "Écrire random[port]",
-	"Write target":                                                         "Écrire « target »",
-	"Write the label as a comment above the block":                         "Mettre le libellé en commentaire au-dessus du bloc",
-	"Write the names of commands":                                          "Écrire les noms des commandes",
-	"a module":                                                             "un module",
-	"a step of the cycle":                                                  "une étape du cycle",
-	"a type of that name":                                                  "un type de ce nom",
-	"already allows it":                                                    "le permet déjà",
-	"also declared here":                                                   "également déclaré ici",
-	"also raised here":                                                     "également déclenché ici",
-	"copied by this count":                                                 "copié par ce nombre",
-	"could be used":                                                        "pourrait être utilisé",
-	"could also be the entry file":                                         "pourrait aussi être le fichier d'entrée",
-	"could contain it, but cannot be deployed either":                      "pourrait le contenir, mais ne peut pas être déployé non plus",
-	"declared here":                                                        "déclaré ici",
-	"declared here without a value":                                        "déclaré ici sans valeur",
-	"defined here":                                                         "défini ici",
-	"did you mean %s or %s?":                                               "vouliez-vous dire %s ou %s ?",
-	"did you mean %s, %s or %s?":                                           "vouliez-vous dire %s, %s ou %s ?",
-	"did you mean %s?":                                                     "vouliez-vous dire %s ?",
-	"extends it":                                                           "l'étend",
-	"first defined here":                                                   "d'abord défini ici",
-	"first used here":                                                      "d'abord utilisé ici",
-	"first set here":                                                       "d'abord défini ici",
-	"already has it":                                                       "l'a déjà",
-	"here":                                                                 "ici",
-	"already imported":                                                     "déjà importé",
-	"%s is only for %s":                                                    "%s est réservée à %s",
-	"imported here":                                                        "importé ici",
-	"already imported here":                                                "déjà importé ici",
-	"also imported here":                                                   "importé ici aussi",
-	"inside this one":                                                      "dans celle-ci",
-	"it exports %s":                                                        "il exporte %s",
-	"it has this value here":                                               "elle a cette valeur ici",
-	"it imports this":                                                      "il importe ceci",
-	"its installer":                                                        "son installateur",
-	"known names: %s":                                                      "noms connus : %s",
-	"with set -u, the script fails here":                                   "avec set -u, le script échoue ici",
-	"named here":                                                           "nommé ici",
-	"no component has this facet":                                          "aucun composant n'a cette facette",
-	"set here":                                                             "défini ici",
-	"the class":                                                            "la classe",
-	"used here":                                                            "utilisé ici",
-	"the other rule":                                                       "l'autre règle",
-	"the other threshold":                                                  "l'autre seuil",
-	"the first rule is here":                                               "la première règle est ici",
-	"the other file":                                                       "l'autre fichier",
-	"the same name is declared here":                                       "le même nom est déclaré ici",
-	"this is not a valid escape sequence":                                  "ce n'est pas une séquence d'échappement valide",
-	"this one is used":                                                     "celui-ci est utilisé",
-	"this one has the same path":                                           "celle-ci a le même chemin",
-	"this one has the same position":                                       "celle-ci a la même position",
-	"%s is not a second: they go from 0 to 59":                             "%s n'est pas une seconde : elles vont de 0 à 59",
-	"%s is not a minute: they go from 0 to 59":                             "%s n'est pas une minute : elles vont de 0 à 59",
-	"%s is not an hour: they go from 0 to 23":                              "%s n'est pas une heure : elles vont de 0 à 23",
-	"%s is not a day of the month: they go from 1 to 31; L is the last one, 15W the working day next to the 15th":                        "%s n'est pas un jour du mois : ils vont de 1 à 31 ; L est le dernier, 15W le jour ouvré le plus proche du 15",
-	"%s is not a month: they go from 1 to 12, or from JAN to DEC":                                                                        "%s n'est pas un mois : ils vont de 1 à 12, ou de JAN à DEC",
-	"%s is not a year: they go from 1970 to 2099":                                                                                        "%s n'est pas une année : elles vont de 1970 à 2099",
-	"%s is not a day of the week: they go from 1 (Sunday) to 7, or from SUN to SAT; 6L is the last Friday of a month, 6#3 the third one": "%s n'est pas un jour de la semaine : ils vont de 1 (dimanche) à 7, ou de SUN à SAT ; 6L est le dernier vendredi d'un mois, 6#3 le troisième",
-	"%s is not a day of the week: they go from 0 (Sunday) to 6, or from SUN to SAT; 5L is the last Friday of a month, 5#3 the third one": "%s n'est pas un jour de la semaine : ils vont de 0 (dimanche) à 6, ou de SUN à SAT ; 5L est le dernier vendredi d'un mois, 5#3 le troisième",
-	"%s is not a time zone; their names look like Europe/Paris":                                                                          "%s n'est pas un fuseau horaire ; leurs noms ressemblent à Europe/Paris",
-	"an expression has 6 or 7 fields, or 5 without seconds; this one has %s":                                                             "une expression a 6 ou 7 champs, ou 5 sans les secondes ; celle-ci en a %s",
-	"only one of the two days can be ?":                                                                                                  "un seul des deux jours peut être « ? »",
-	"the day of the month or the day of the week must be ?, because the other one decides":                                               "le jour du mois ou le jour de la semaine doit être « ? », car c'est l'autre qui décide",
-	"no selected month has a day %s":                                                                                                     "aucun des mois choisis n'a de jour %s",
+	"set the image of a container in the target.properties of its machine": "" +
+		"définissez l'image d'un conteneur dans le fichier target.properties de sa machine",
+	"the installer of a component selects what runs its recipes": "" +
+		"l'installateur d'un composant détermine ce qui exécute ses recettes",
+	"to wait for another component, import its variables: %s": "pour attendre un autre composant, importez ses variables : %s",
+	"recipes get exported and imported variables as environment variables": "" +
+		"les recettes reçoivent les variables exportées et importées comme variables d'environnement",
+	"a component is started by the script scripts/start of its recipe": "" +
+		"un composant est démarré par le script scripts/start de sa recette",
+	"Write a semicolon instead of the comma":          "Écrire un point-virgule au lieu de la virgule",
+	"Write the list on one line":                      "Écrire la liste sur une ligne",
+	"Write %s":                                        "Écrire %s",
+	"Write the full names: %s":                        "Écrire les noms complets : %s",
+	"Write channels":                                  "Écrire « channels »",
+	"Write instance of":                               "Écrire « instance of »",
+	"Write it as a property":                          "L'écrire comme une propriété",
+	"Write one space":                                 "Écrire un seul espace",
+	"Write random[port]":                              "Écrire random[port]",
+	"Write target":                                    "Écrire « target »",
+	"Write the label as a comment above the block":    "Mettre le libellé en commentaire au-dessus du bloc",
+	"Write the names of commands":                     "Écrire les noms des commandes",
+	"a module":                                        "un module",
+	"a step of the cycle":                             "une étape du cycle",
+	"a type of that name":                             "un type de ce nom",
+	"already allows it":                               "le permet déjà",
+	"also declared here":                              "également déclaré ici",
+	"also raised here":                                "également déclenché ici",
+	"copied by this count":                            "copié par ce nombre",
+	"could be used":                                   "pourrait être utilisé",
+	"could also be the entry file":                    "pourrait aussi être le fichier d'entrée",
+	"could contain it, but cannot be deployed either": "pourrait le contenir, mais ne peut pas être déployé non plus",
+	"declared here":                                   "déclaré ici",
+	"declared here without a value":                   "déclaré ici sans valeur",
+	"defined here":                                    "défini ici",
+	"did you mean %s or %s?":                          "vouliez-vous dire %s ou %s ?",
+	"did you mean %s, %s or %s?":                      "vouliez-vous dire %s, %s ou %s ?",
+	"did you mean %s?":                                "vouliez-vous dire %s ?",
+	"extends it":                                      "l'étend",
+	"first defined here":                              "d'abord défini ici",
+	"first used here":                                 "d'abord utilisé ici",
+	"first set here":                                  "d'abord défini ici",
+	"already has it":                                  "l'a déjà",
+	"here":                                            "ici",
+	"already imported":                                "déjà importé",
+	"%s is only for %s":                               "%s est réservée à %s",
+	"imported here":                                   "importé ici",
+	"already imported here":                           "déjà importé ici",
+	"also imported here":                              "importé ici aussi",
+	"inside this one":                                 "dans celle-ci",
+	"it exports %s":                                   "il exporte %s",
+	"it has this value here":                          "elle a cette valeur ici",
+	"it imports this":                                 "il importe ceci",
+	"its installer":                                   "son installateur",
+	"known names: %s":                                 "noms connus : %s",
+	"with set -u, the script fails here":              "avec set -u, le script échoue ici",
+	"named here":                                      "nommé ici",
+	"no component has this facet":                     "aucun composant n'a cette facette",
+	"set here":                                        "défini ici",
+	"the class":                                       "la classe",
+	"used here":                                       "utilisé ici",
+	"the other rule":                                  "l'autre règle",
+	"the other threshold":                             "l'autre seuil",
+	"the first rule is here":                          "la première règle est ici",
+	"the other file":                                  "l'autre fichier",
+	"the same name is declared here":                  "le même nom est déclaré ici",
+	"this is not a valid escape sequence":             "ce n'est pas une séquence d'échappement valide",
+	"this one is used":                                "celui-ci est utilisé",
+	"this one has the same path":                      "celle-ci a le même chemin",
+	"this one has the same position":                  "celle-ci a la même position",
+	"%s is not a second: they go from 0 to 59":        "%s n'est pas une seconde : elles vont de 0 à 59",
+	"%s is not a minute: they go from 0 to 59":        "%s n'est pas une minute : elles vont de 0 à 59",
+	"%s is not an hour: they go from 0 to 23":         "%s n'est pas une heure : elles vont de 0 à 23",
+	"%s is not a day of the month: they go from 1 to 31; L is the last one, 15W the working day next to the 15th": "" +
+		"%s n'est pas un jour du mois : ils vont de 1 à 31 ; L est le dernier, 15W le jour ouvré le plus proche du 15",
+	"%s is not a month: they go from 1 to 12, or from JAN to DEC": "" +
+		"%s n'est pas un mois : ils vont de 1 à 12, ou de JAN à DEC",
+	"%s is not a year: they go from 1970 to 2099": "" +
+		"%s n'est pas une année : elles vont de 1970 à 2099",
+	"%s is not a day of the week: they go from 1 (Sunday) to 7, or from SUN to SAT; 6L is the last Friday of a " +
+		"month, 6#3 the third one": "" +
+		"%s n'est pas un jour de la semaine : ils vont de 1 (dimanche) à 7, ou de SUN à SAT ; 6L est le dernier " +
+		"vendredi d'un mois, 6#3 le troisième",
+	"%s is not a day of the week: they go from 0 (Sunday) to 6, or from SUN to SAT; 5L is the last Friday of a " +
+		"month, 5#3 the third one": "" +
+		"%s n'est pas un jour de la semaine : ils vont de 0 (dimanche) à 6, ou de SUN à SAT ; 5L est le dernier " +
+		"vendredi d'un mois, 5#3 le troisième",
+	"%s is not a time zone; their names look like Europe/Paris": "" +
+		"%s n'est pas un fuseau horaire ; leurs noms ressemblent à Europe/Paris",
+	"an expression has 6 or 7 fields, or 5 without seconds; this one has %s": "" +
+		"une expression a 6 ou 7 champs, ou 5 sans les secondes ; celle-ci en a %s",
+	"only one of the two days can be ?": "" +
+		"un seul des deux jours peut être « ? »",
+	"the day of the month or the day of the week must be ?, because the other one decides": "" +
+		"le jour du mois ou le jour de la semaine doit être « ? », car c'est l'autre qui décide",
+	"no selected month has a day %s": "" +
+		"aucun des mois choisis n'a de jour %s",
 
 	// Rules of the handlers of targets.
 	"it is multipart, which needs a file in %s":               "multipart nécessite un fichier dans %s",

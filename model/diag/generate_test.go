@@ -42,7 +42,8 @@ func TestFreshCatalogue(t *testing.T) {
 // readHead reads the lines "key: value" before the first empty line of a page.
 func readHead(c Code, text string) (entry, error) {
 	e := entry{code: c, Info: Info{Number: -1}}
-	for e.Category = Parsing; e.Category.Prefix() == "" || !strings.HasPrefix(string(c), e.Category.Prefix()); e.Category++ {
+	for e.Category = Parsing; e.Category.Prefix() == "" ||
+		!strings.HasPrefix(string(c), e.Category.Prefix()); e.Category++ {
 		if e.Category == Extra {
 			return e, fmt.Errorf("no family has this prefix")
 		}

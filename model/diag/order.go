@@ -49,7 +49,8 @@ func SortByCode(list []Problem) {
 // the finding is compared. The list must be sorted.
 func Dedup(list []Problem) []Problem {
 	return slices.CompactFunc(list, func(a, b Problem) bool {
-		return a.Code == b.Code && a.Place == b.Place && slices.Equal(a.Details, b.Details) && (!a.Place.IsZero() || a.On == b.On)
+		return a.Code == b.Code && a.Place == b.Place &&
+			slices.Equal(a.Details, b.Details) && (!a.Place.IsZero() || a.On == b.On)
 	})
 }
 
@@ -59,7 +60,8 @@ func CompareCodes(a, b Code) int {
 		return 0
 	}
 	x, y := Lookup(a), Lookup(b)
-	return cmp.Or(cmp.Compare(x.Category, y.Category), cmp.Compare(x.Number, y.Number), strings.Compare(string(a), string(b)))
+	return cmp.Or(cmp.Compare(x.Category, y.Category),
+		cmp.Compare(x.Number, y.Number), strings.Compare(string(a), string(b)))
 }
 
 func compare(a, b *Problem) int {

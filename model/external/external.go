@@ -29,7 +29,8 @@ func Bindings(app *model.Application) (paths []string) {
 // isBinding reports whether an instance has the property "for", exports a URL as url, and has no children.
 func isBinding(app *model.Application, path string, i *model.Instance) bool {
 	g := app.Graph
-	if c := g.Component(i.Component); c == nil || g.IsMachine(c) || len(i.Children) > 0 || model.Consumers(g, i) == nil {
+	if c := g.Component(i.Component); c == nil || g.IsMachine(c) ||
+		len(i.Children) > 0 || model.Consumers(g, i) == nil {
 		return false
 	}
 	exports := model.ResolvedExports(g, path, i, "", model.FinderOf(app.Instances))
@@ -45,7 +46,9 @@ func Check(app *model.Application, path, url string) diag.Phrase {
 
 // Apply returns an application as it runs in an environment: with its values of variables, then its URLs. The text of
 // an error continues "the environment NAME".
-func Apply(app *model.Application, values, urls map[string]string) (with *model.Application, notes []string, err error) {
+func Apply(
+	app *model.Application, values, urls map[string]string,
+) (with *model.Application, notes []string, err error) {
 	with, unknown := app.WithValues(values)
 	if len(unknown) > 0 {
 		const text = "sets %s, which no instance exports; roboconf check suggests names"
@@ -76,7 +79,8 @@ func Bind(app *model.Application, urls map[string]string) (with *model.Applicati
 		}
 		addStandIns(&changed, path, binding, values)
 		changed.Instances = replaced(changed.Instances, path, nil)
-		notes = append(notes, fmt.Sprintf("= %s is the external service at %s, port %s", path, values["ip"], values["port"]))
+		notes = append(notes, fmt.Sprintf("= %s is the external service at %s, port %s",
+			path, values["ip"], values["port"]))
 	}
 	absent := slices.Clone(paths)
 	for _, path := range paths {
@@ -86,7 +90,8 @@ func Bind(app *model.Application, urls map[string]string) (with *model.Applicati
 		}
 	}
 	for _, file := range dropJobs(&changed, absent) {
-		notes = append(notes, fmt.Sprintf("= %s is left out, because its command needs an instance that is left out", file))
+		notes = append(notes,
+			fmt.Sprintf("= %s is left out, because its command needs an instance that is left out", file))
 	}
 	for _, l := range dropRolloutLines(&changed, app) {
 		notes = append(notes, fmt.Sprintf("= %s is skipped, because its instances are left out", l.Cite()))
@@ -111,7 +116,11 @@ func addStandIns(app *model.Application, path string, binding *model.Instance, v
 			return model.Find(root.Children, name) != nil
 		})
 		own := *root
-		own.Children = append(slices.Clip(root.Children), &model.Instance{Name: name, Component: c.Name, Overrides: overrides})
+		own.Children = append(slices.Clip(root.Children), &model.Instance{
+			Name:      name,
+			Component: c.Name,
+			Overrides: overrides,
+		})
 		app.Instances, hosts[root.Component] = replaced(app.Instances, "/"+root.Name, &own), true
 	}
 	components := append(slices.Clone(g.Components()), c)

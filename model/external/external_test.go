@@ -125,9 +125,12 @@ func TestServerWithoutBindingsIsLeftOut(t *testing.T) {
 	for name, c := range map[string]struct{ text, stays, leftOut string }{
 		"with its machine": {instances, "", "/db"},
 		"alone": {
-			strings.Replace(instances, "name: db;", "name: db; instance of Shop { name: s; }", 1), "/db/s", "/db/server",
+			strings.Replace(instances, "name: db;", "name: db; instance of Shop { name: s; }", 1),
+			"/db/s", "/db/server",
 		},
-		"not if it is imported": {instances + "instance of VM { name: m; instance of Monitor { name: m; } }", "/db/server", ""},
+		"not if it is imported": {
+			instances + "instance of VM { name: m; instance of Monitor { name: m; } }", "/db/server", "",
+		},
 	} {
 		app, notes := bound(t, c.text, both)
 		said := strings.Join(notes, "\n")

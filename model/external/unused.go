@@ -11,8 +11,8 @@ import (
 	"github.com/roboconf/workbench/model/rollout"
 )
 
-// unusedAbove returns the highest instance that was only there for a removed binding; "" for none. That is its server if
-// it has no binding left, or an ancestor that has nothing else.
+// unusedAbove returns the highest instance that was only there for a removed binding; "" for none. That is its server
+// if it has no binding left, or an ancestor that has nothing else.
 func unusedAbove(app *model.Application, binding string) (top string) {
 	for at := model.Parent(binding); at != ""; at = model.Parent(at) {
 		i := model.Find(app.Instances, at)
@@ -29,7 +29,8 @@ func unusedAbove(app *model.Application, binding string) (top string) {
 	return top
 }
 
-// needed reports whether a tree has an instance with the property "for", or one that an instance outside must import from.
+// needed reports whether a tree has an instance with the property "for", or one that an instance outside must import
+// from.
 func needed(app *model.Application, at string, top *model.Instance) bool {
 	g := app.Graph
 	var imports []model.Import

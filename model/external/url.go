@@ -11,8 +11,8 @@ import (
 	"github.com/roboconf/workbench/model/diag"
 )
 
-// defaultPorts are the ports of URLs without one, as the registry of service names of IANA has them. Redis uses the same
-// port with TLS.
+// defaultPorts are the ports of URLs without one, as the registry of service names of IANA has them. Redis uses the
+// same port with TLS.
 var defaultPorts = map[string]string{
 	"postgresql": "5432", "postgres": "5432", "mysql": "3306", "redis": "6379", "rediss": "6379", "memcached": "11211",
 	"amqp": "5672", "amqps": "5671", "mqtt": "1883", "mqtts": "8883", "ldap": "389", "ldaps": "636",
@@ -53,7 +53,11 @@ func parseURL(text string, schemes []string) (values map[string]string, reason d
 		return nil, diag.Say("write a port from 1 to 65535 after the host")
 	}
 	return map[string]string{
-		"url": text, "ip": u.Hostname(), "port": port, "user": restore(u.User.Username()), "password": restore(password),
+		"url":      text,
+		"ip":       u.Hostname(),
+		"port":     port,
+		"user":     restore(u.User.Username()),
+		"password": restore(password),
 		"database": restore(strings.TrimPrefix(u.Path, "/")),
 	}, diag.Phrase{}
 }

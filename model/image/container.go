@@ -29,7 +29,8 @@ const SubpathOption = "subpath="
 // Volume is an item of KeyVolumes.
 type Volume struct {
 	Kind VolumeKind
-	// Source is the name of a Named volume, or the path of a Bind, which may be relative to the project or begin with ~.
+	// Source is the name of a Named volume, or the path of a Bind, which may be relative to the project or begin with
+	// ~.
 	Source, Target string
 	// Subpath is the folder in a Named volume that is mounted; "" for the whole volume.
 	Subpath  string
@@ -132,7 +133,8 @@ var (
 	errForward  = i18n.Errorf("is not PORT:HOST:PORT, such as 5432:db:5432")
 )
 
-// ParseForward parses an item of KeyLocalhost: a port of localhost in the container, and the HOST:PORT that it leads to.
+// ParseForward parses an item of KeyLocalhost: a port of localhost in the container, and the HOST:PORT that it leads
+// to.
 func ParseForward(text string) (port uint16, to string, err error) {
 	m := forwardForm.FindStringSubmatch(text)
 	if m == nil {

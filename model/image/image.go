@@ -94,8 +94,8 @@ const (
 	// NoHealth is the value of KeyHealth that turns the check of the image off.
 	NoHealth = "none"
 
-	// The values of KeyBuildFiles: what the ignore file of the Dockerfile leaves, which is the default, or what git sees.
-	// FilesProject is the first without the files of a model in the same folder, which FilesGit leaves out too.
+	// The values of KeyBuildFiles: what the ignore file of the Dockerfile leaves, which is the default, or what git
+	// sees. FilesProject is the first without the files of a model in the same folder, which FilesGit leaves out too.
 	FilesDocker  = "dockerignore"
 	FilesGit     = "git"
 	FilesProject = "project"
@@ -189,7 +189,8 @@ func Array(value string) (list []string, is bool) {
 // SameImage reports whether two components have the same image.
 func (s *Spec) SameImage(other *Spec) bool {
 	return s.Values[KeyImage] == other.Values[KeyImage] && s.Values[KeyBuild] == other.Values[KeyBuild] &&
-		s.Values[KeyPlatform] == other.Values[KeyPlatform] && maps.Equal(s.Family(KeyBuild+"."), other.Family(KeyBuild+"."))
+		s.Values[KeyPlatform] == other.Values[KeyPlatform] &&
+		maps.Equal(s.Family(KeyBuild+"."), other.Family(KeyBuild+"."))
 }
 
 // IsInteractive reports whether a name is a usual one for a process that users start by hand.

@@ -12,10 +12,23 @@ import (
 
 func TestParsePorts(t *testing.T) {
 	for text, want := range map[string]string{
-		"80": "0:80", "8080:80": "8080:80", "53:53/udp": "53:53/udp", "0.0.0.0:8080:80": "0.0.0.0:8080:80",
-		"127.0.0.1::80": "127.0.0.1:0:80", "[::1]:8080:80": "[::1]:8080:80", "6005-6015:80": "6005-6015:80",
-		"3000-3001": "0:3000 0:3001", "9090-9091:8080-8081": "9090:8080 9091:8081",
-		"": "", "0": "", "http": "", "70000:80": "", "9090:8080-8081": "", "90-80:80": "", "1-5000": "", "80:80/icmp": "",
+		"80":                  "0:80",
+		"8080:80":             "8080:80",
+		"53:53/udp":           "53:53/udp",
+		"0.0.0.0:8080:80":     "0.0.0.0:8080:80",
+		"127.0.0.1::80":       "127.0.0.1:0:80",
+		"[::1]:8080:80":       "[::1]:8080:80",
+		"6005-6015:80":        "6005-6015:80",
+		"3000-3001":           "0:3000 0:3001",
+		"9090-9091:8080-8081": "9090:8080 9091:8081",
+		"":                    "",
+		"0":                   "",
+		"http":                "",
+		"70000:80":            "",
+		"9090:8080-8081":      "",
+		"90-80:80":            "",
+		"1-5000":              "",
+		"80:80/icmp":          "",
 	} {
 		if got, err := ParsePorts(text); strings.Join(got, " ") != want || (err == nil) != (want != "") {
 			t.Errorf("%q: %q, %v; want %q", text, got, err, want)
@@ -30,7 +43,13 @@ func TestParseVolume(t *testing.T) {
 		"data:/db:ro,nocopy":   {Kind: Named, Source: "data", Target: "/db", ReadOnly: true, NoCopy: true},
 		".:/app:cached":        {Kind: Bind, Source: ".", Target: "/app"},
 		"~/my files:/files:ro": {Kind: Bind, Source: "~/my files", Target: "/files", ReadOnly: true},
-		"data":                 {}, "a/b:/app": {}, ":/app": {}, ".:app": {}, ".:/": {}, ".:/app:readonly": {}, "a:/b:ro:rw": {},
+		"data":                 {},
+		"a/b:/app":             {},
+		":/app":                {},
+		".:app":                {},
+		".:/":                  {},
+		".:/app:readonly":      {},
+		"a:/b:ro:rw":           {},
 	} {
 		if got, err := ParseVolume(text); got != want || (err == nil) != (want != Volume{}) {
 			t.Errorf("%q: %+v, %v; want %+v", text, got, err, want)
@@ -71,7 +90,8 @@ func FuzzParse(f *testing.F) {
 				t.Errorf("%q gives %q, which %v", text, item, err)
 			}
 		}
-		if v, err := ParseVolume(text); err == nil && (!path.IsAbs(v.Target) || (v.Source == "") != (v.Kind == Anonymous)) {
+		if v, err := ParseVolume(text); err == nil &&
+			(!path.IsAbs(v.Target) || (v.Source == "") != (v.Kind == Anonymous)) {
 			t.Errorf("%q gives %s", text, fmt.Sprint(v))
 		}
 		if port, path, err := ParseWeb(text); err == nil && (port == 0 || strings.ContainsAny(path, " \r\n")) {

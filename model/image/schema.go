@@ -26,12 +26,16 @@ func Keys() []properties.Key {
 		return properties.Key{Name: name, Type: t, Command: true, Strict: true}
 	}
 	return []properties.Key{
-		key(KeyImage, word), key(KeyBuild, nil), key(KeyDockerfile, nil), key(KeyTarget, word), key(KeyBuildNetwork, word),
-		key(KeyBuildAfter, nil), key(KeyBuildPass, nil), key(KeyBuildArg, nil), key(KeyBuildSecret, source(FromFile, FromVariable)),
+		key(KeyImage, word), key(KeyBuild, nil), key(KeyDockerfile, nil),
+		key(KeyTarget, word), key(KeyBuildNetwork, word),
+		key(KeyBuildAfter, nil), key(KeyBuildPass, nil), key(KeyBuildArg, nil),
+		key(KeyBuildSecret, source(FromFile, FromVariable)),
 		key(KeyBuildContext, nil), key(KeyPlatform, word),
-		key(KeyBuildFiles, properties.Choice(FilesDocker, FilesGit, FilesProject)), key(KeyBuildMirrors, properties.Bool),
+		key(KeyBuildFiles, properties.Choice(FilesDocker, FilesGit, FilesProject)),
+		key(KeyBuildMirrors, properties.Bool),
 		key(KeyBuildBuilder, properties.Choice(BuilderDockerfile, BuilderRailpack, BuilderPack)),
-		key(KeyEntrypoint, words), key(KeyCommand, words), key(KeyWorkdir, folder), key(KeyEnv, nil), key(KeyEnvFiles, nil),
+		key(KeyEntrypoint, words), key(KeyCommand, words),
+		key(KeyWorkdir, folder), key(KeyEnv, nil), key(KeyEnvFiles, nil),
 		key(KeyEnvPass, nil), key(KeyEnvLiteral, nil),
 		key(KeyStopSignal, word), key(KeyTTY, properties.Bool), key(KeyStdin, properties.Bool),
 		key(KeyHealth, words), key(KeyHealthInterval, duration), key(KeyHealthTimeout, duration),
@@ -87,7 +91,8 @@ func word(value string) (string, *properties.Invalid) {
 	return value, nil
 }
 
-// words accepts a command: a line that is split like one of a shell, or an Array. A line may begin with the program "[".
+// words accepts a command: a line that is split like one of a shell, or an Array. A line may begin with the program
+// "[".
 func words(value string) (string, *properties.Invalid) {
 	if _, is := Array(value); !is && strings.HasPrefix(value, `["`) {
 		return invalid(diag.Say("write a JSON array of strings, such as %s", `["python", "app.py"]`))

@@ -18,7 +18,9 @@ func TestASubpathStaysInsideOfItsVolume(t *testing.T) {
 
 // A valid definition reaches the machine unchanged.
 func FuzzVolumeDefinition(f *testing.F) {
-	for _, value := range []string{"", "external", "name=a, copy-from=b", `["driver=x", "option.o=a,b=c"]`, "external, driver=x"} {
+	for _, value := range []string{
+		"", "external", "name=a, copy-from=b", `["driver=x", "option.o=a,b=c"]`, "external, driver=x",
+	} {
 		f.Add(value)
 	}
 

@@ -46,7 +46,12 @@ var schema = properties.Schema{Filled: true, Keys: []properties.Key{
 	{Name: KeyCron},
 	{Name: KeyZone},
 	{Name: KeyCatchUp, Type: properties.Choice(None, Once)},
-	{Name: KeyEnabled, Type: properties.Bool, Switch: true, Misnomers: []string{"enable", "disable", "active", "pause", "suspend"}},
+	{
+		Name:      KeyEnabled,
+		Type:      properties.Bool,
+		Switch:    true,
+		Misnomers: []string{"enable", "disable", "active", "pause", "suspend"},
+	},
 	{Name: KeyApplication, Prose: true},
 }}
 
@@ -101,8 +106,8 @@ func IDOf(file string) (string, bool) {
 	return id, below && named
 }
 
-// Parse reads the text of a job file. It returns a file for any text. The job is enabled only if the file certainly does
-// not switch it off.
+// Parse reads the text of a job file. It returns a file for any text. The job is enabled only if the file certainly
+// does not switch it off.
 func Parse(id, text string) *File { return ParseFile(Dir+"/"+id+Ext, id, text) }
 
 // ParseFile is Parse with the path that the findings name.
@@ -111,7 +116,12 @@ func ParseFile(name, id, text string) *File {
 	v := schema.Read(name, f.Keys)
 	f.Problems = v.Problems
 	for _, p := range v.Problems {
-		f.Faults = append(f.Faults, Fault{Code: p.Code, At: p.Place.Span, Word: p.Details[0].Text, Expected: p.Expected()})
+		f.Faults = append(f.Faults, Fault{
+			Code:     p.Code,
+			At:       p.Place.Span,
+			Word:     p.Details[0].Text,
+			Expected: p.Expected(),
+		})
 	}
 	f.Name, _ = f.required(v, KeyName)
 	f.Command, f.CommandAt = f.required(v, KeyCommand)

@@ -39,15 +39,19 @@ func TestOf(t *testing.T) {
 // SCH-7: a job that a user tried to switch off is not enabled, also in a file that was accepted before.
 func TestSwitchedOff(t *testing.T) {
 	for _, line := range []string{
-		"enabled = False", "enabled = 0", "enabled = no", "enabled: off", `enabled = "false"`, "enabled = false # holidays",
+		"enabled = False", "enabled = 0", "enabled = no", "enabled: off",
+		`enabled = "false"`, "enabled = false # holidays",
 		"enabled = false;", "Enabled = false", "enable = false", "enabeld = false", "disabled = true", "is-active = no",
 		"paused = true", "enabled = false\nenabled = true", "enabled = true\nenable = false",
 	} {
-		if jobs := Of([]model.Script{{Name: "scheduler/a.properties", Text: valid + line}}); len(jobs) != 1 || jobs[0].Enabled {
+		if jobs := Of([]model.Script{{Name: "scheduler/a.properties", Text: valid + line}}); len(jobs) != 1 ||
+			jobs[0].Enabled {
 			t.Errorf("%q: got %+v", line, jobs)
 		}
 	}
-	for _, line := range []string{"", "enabled = TRUE", "enabled =", "# enabled = false", "owner = team", "catch-up = twice"} {
+	for _, line := range []string{
+		"", "enabled = TRUE", "enabled =", "# enabled = false", "owner = team", "catch-up = twice",
+	} {
 		if !Parse("a", valid+line).Enabled {
 			t.Errorf("%q switches the job off", line)
 		}
@@ -56,7 +60,10 @@ func TestSwitchedOff(t *testing.T) {
 
 // The places of faults are in the text, whatever it is.
 func FuzzParse(f *testing.F) {
-	for _, seed := range []string{"", valid, "cron = 0 0 \\\n 25 \\u003f * *", "cron = \\u00e9 * * * *\ntime-zone = x", "enabled\nfoo = bar", "\uFEFFcron : \xff"} {
+	for _, seed := range []string{
+		"", valid, "cron = 0 0 \\\n 25 \\u003f * *",
+		"cron = \\u00e9 * * * *\ntime-zone = x", "enabled\nfoo = bar", "\uFEFFcron : \xff",
+	} {
 		f.Add(seed)
 	}
 	f.Fuzz(func(t *testing.T, text string) {

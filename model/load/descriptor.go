@@ -74,7 +74,10 @@ func (l *loader) describeRecipe() {
 		l.report(diag.Problem{Code: diag.RMMissingApplicationGraphs})
 	}
 	if len(entries) > 1 && d.GraphEntry != "main.graph" {
-		p := diag.Problem{Code: diag.XAmbiguousRecipeEntry, Place: source.Place{File: l.folder.path(graphDir, d.GraphEntry)}}
+		p := diag.Problem{
+			Code:  diag.XAmbiguousRecipeEntry,
+			Place: source.Place{File: l.folder.path(graphDir, d.GraphEntry)},
+		}
 		for _, other := range entries[1:] {
 			at := source.Place{File: l.folder.path(graphDir, other)}
 			p.Related = append(p.Related, diag.Related{Place: at, Message: diag.Say("could also be the entry file")})

@@ -16,14 +16,34 @@ func TestTextFixes(t *testing.T) {
 		code       diag.Code
 		want       string // "" if there is no fix
 	}{
-		{"property", "vm {\n\tinstaller: target # of it\n}\n", diag.PPropertyEndsWithSemiColon, "vm {\n\tinstaller: target; # of it\n}\n"},
+		{
+			"property",
+			"vm {\n\tinstaller: target # of it\n}\n",
+			diag.PPropertyEndsWithSemiColon,
+			"vm {\n\tinstaller: target; # of it\n}\n",
+		},
 		{"import", "import a.graph\n" + vm, diag.PImportEndsWithSemiColon, "import a.graph;\n" + vm},
-		{"opening bracket", "vm  # here\n\n\tinstaller: target;\n}\n", diag.POCBracketMissing, "vm {  # here\n\n\tinstaller: target;\n}\n"},
-		{"opening bracket on the next line", "vm\n{\n\tinstaller: target;\n}\n", diag.POCBracketMissing, "vm {\n\tinstaller: target;\n}\n"},
+		{
+			"opening bracket",
+			"vm  # here\n\n\tinstaller: target;\n}\n",
+			diag.POCBracketMissing,
+			"vm {  # here\n\n\tinstaller: target;\n}\n",
+		},
+		{
+			"opening bracket on the next line",
+			"vm\n{\n\tinstaller: target;\n}\n",
+			diag.POCBracketMissing,
+			"vm {\n\tinstaller: target;\n}\n",
+		},
 		{"a lone word", "vm\n\nother {\n}\n", diag.POCBracketMissing, "vm {\n}\n\nother {\n}\n"},
 		{"what nobody can guess", "foo bar\n", diag.PUnrecognizedBlock, ""},
 		{"closing bracket", "vm {\n\tinstaller: target;\n", diag.PCCBracketMissing, "vm {\n\tinstaller: target;\n}\n"},
-		{"closing bracket on a line of its own", "vm {\n\tinstaller: target;", diag.PCCBracketMissing, "vm {\n\tinstaller: target;\n}\n"},
+		{
+			"closing bracket on a line of its own",
+			"vm {\n\tinstaller: target;",
+			diag.PCCBracketMissing,
+			"vm {\n\tinstaller: target;\n}\n",
+		},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			files := project("graph/main.graph", c.text, "graph/a.graph", "b {\n\tinstaller: script;\n}\n")
@@ -46,7 +66,8 @@ func TestTextFixes(t *testing.T) {
 			if got != c.want {
 				t.Errorf("got %q, want %q", got, c.want)
 			}
-			after := load.Dir(project("graph/main.graph", got, "graph/a.graph", "b {\n\tinstaller: script;\n}\n"), load.Options{}, nil)
+			after := load.Dir(project("graph/main.graph", got, "graph/a.graph", "b {\n\tinstaller: script;\n}\n"),
+				load.Options{}, nil)
 			for _, p := range after.Problems {
 				if p.Category() == diag.Parsing && p.Level() == diag.Severe {
 					t.Errorf("after the cure: %s", p)

@@ -23,16 +23,20 @@ func sameResult(t *testing.T, got, want *load.Result) {
 	if g, w := listed(got), listed(want); !slices.Equal(g, w) {
 		t.Fatalf("problems\n%q\nwant\n%q", g, w)
 	}
-	if !slices.EqualFunc(got.App.Graph.Components(), want.App.Graph.Components(), equal) || !slices.EqualFunc(got.App.Graph.Facets(), want.App.Graph.Facets(), equal) {
+	if !slices.EqualFunc(got.App.Graph.Components(), want.App.Graph.Components(), equal) ||
+		!slices.EqualFunc(got.App.Graph.Facets(), want.App.Graph.Facets(), equal) {
 		t.Fatal("the types differ")
 	}
-	if !reflect.DeepEqual(got.App.Instances, want.App.Instances) || !reflect.DeepEqual(got.App.Descriptor, want.App.Descriptor) {
+	if !reflect.DeepEqual(got.App.Instances, want.App.Instances) ||
+		!reflect.DeepEqual(got.App.Descriptor, want.App.Descriptor) {
 		t.Fatal("the instances or the descriptors differ")
 	}
 	g, w := got.App.Graph, want.App.Graph
 	for _, c := range w.Components() {
-		if !reflect.DeepEqual(g.Exports(c), w.Exports(c)) || !reflect.DeepEqual(g.Imports(c), w.Imports(c)) || g.Installer(c) != w.Installer(c) ||
-			!reflect.DeepEqual(g.Children(c), w.Children(c)) || !reflect.DeepEqual(g.Ancestors(c), w.Ancestors(c)) || !reflect.DeepEqual(g.FacetsOf(c), w.FacetsOf(c)) {
+		if !reflect.DeepEqual(g.Exports(c), w.Exports(c)) ||
+			!reflect.DeepEqual(g.Imports(c), w.Imports(c)) || g.Installer(c) != w.Installer(c) ||
+			!reflect.DeepEqual(g.Children(c), w.Children(c)) || !reflect.DeepEqual(g.Ancestors(c), w.Ancestors(c)) ||
+			!reflect.DeepEqual(g.FacetsOf(c), w.FacetsOf(c)) {
 			t.Fatalf("%s differs", c.Name)
 		}
 	}
@@ -42,7 +46,8 @@ func sameResult(t *testing.T, got, want *load.Result) {
 		}
 	}
 	if !reflect.DeepEqual(g.Roots(), w.Roots()) || !reflect.DeepEqual(g.Unknown(), w.Unknown()) ||
-		!reflect.DeepEqual(g.ContainmentCycles(), w.ContainmentCycles()) || !reflect.DeepEqual(g.Unresolved(), w.Unresolved()) || !reflect.DeepEqual(g.SelfImports(), w.SelfImports()) {
+		!reflect.DeepEqual(g.ContainmentCycles(), w.ContainmentCycles()) ||
+		!reflect.DeepEqual(g.Unresolved(), w.Unresolved()) || !reflect.DeepEqual(g.SelfImports(), w.SelfImports()) {
 		t.Fatal("roots, cycles or answers differ")
 	}
 }
@@ -51,7 +56,8 @@ func sameResult(t *testing.T, got, want *load.Result) {
 func FuzzIncremental(f *testing.F) {
 	for seed, graph := range []string{
 		gen.Graph(12),
-		"facet f {\n\texports: a = 1;\n\tchildren: c;\n}\nc {\n\tinstaller: target;\n\tfacets: f;\n\timports: c.a, d.*;\n}\nd {\n\textends: c;\n\texports: a = 2;\n}\n",
+		"facet f {\n\texports: a = 1;\n\tchildren: c;\n}\nc {\n\tinstaller: target;\n\tfacets: f;\n" +
+			"\timports: c.a, d.*;\n}\nd {\n\textends: c;\n\texports: a = 2;\n}\n",
 		gen.Mess(3, 40),
 	} {
 		f.Add(graph, gen.Instances(12, 9), uint16(seed*17), uint8(3), "x")
@@ -73,7 +79,8 @@ func FuzzIncremental(f *testing.F) {
 		for _, after := range []fs.FS{
 			project("graph/main.graph", edit(graph), "instances/model.instances", instances),
 			project("graph/main.graph", graph, "instances/model.instances", edit(instances)),
-			project("graph/main.graph", edit(graph), "graph/b.graph", graph, "instances/model.instances", edit(instances)),
+			project("graph/main.graph", edit(graph), "graph/b.graph",
+				graph, "instances/model.instances", edit(instances)),
 		} {
 			second := load.Dir(after, load.Options{}, first)
 			sameResult(t, second, load.Dir(after, load.Options{}, nil))
@@ -92,7 +99,8 @@ func TestKeepsWhatDidNotChange(t *testing.T) {
 			t.Fatalf("%s was made again", c.Name)
 		}
 	}
-	if third := load.Dir(project("graph/main.graph", text), load.Options{Options: strict}, second); third.App.Graph.Components()[0] == first.App.Graph.Components()[0] {
+	if third := load.Dir(project("graph/main.graph", text), load.Options{Options: strict},
+		second); third.App.Graph.Components()[0] == first.App.Graph.Components()[0] {
 		t.Error("another reading cannot keep anything")
 	}
 }

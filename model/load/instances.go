@@ -54,7 +54,8 @@ func (l *loader) descriptorStart() source.Place {
 func (l *loader) buildInstances(r reading) {
 	for _, u := range r.units {
 		l.unparsed.addInstances(u.unparsed)
-		l.Unsettled = l.Unsettled || slices.ContainsFunc(u.problems, func(p diag.Problem) bool { return unsettles(p.Code) })
+		l.Unsettled = l.Unsettled ||
+			slices.ContainsFunc(u.problems, func(p diag.Problem) bool { return unsettles(p.Code) })
 	}
 	l.Loose = r.holes || l.Unsettled
 	if l.takeInstances(r.units) {
@@ -330,7 +331,9 @@ func (c *copier) reportConflicts(above string, list []*model.Instance) {
 			Place:   at,
 			On:      name,
 			Details: []diag.Detail{{Kind: diag.KindInstance, Text: name}},
-			Related: []diag.Related{{Place: other.Place(other.Header), Message: diag.Say("this one has the same path")}},
+			Related: []diag.Related{
+				{Place: other.Place(other.Header), Message: diag.Say("this one has the same path")},
+			},
 		})
 	}
 	// The same conflict occurs below each copy, so it is reported once.

@@ -127,7 +127,8 @@ func (l *loader) reportStrays() {
 	ofProject := l.ofProject()
 	for _, lang := range []language{graphLanguage, instancesLanguage} {
 		for _, name := range l.listing.models {
-			if !hasExt(name, lang.ext) || ofProject(name) || l.PackageOf(name) != nil { // a package has an example and tests
+			// a package has an example and tests
+			if !hasExt(name, lang.ext) || ofProject(name) || l.PackageOf(name) != nil {
 				continue
 			}
 			code := diag.ProjUnreachableFile

@@ -188,7 +188,8 @@ func (r *Result) Locate(list []diag.Problem) []diag.Problem {
 			continue
 		}
 		p.Range = r.rangeOf(p.Place)
-		p.Related = slices.Clone(p.Related) // a copy, because earlier results share the slice and have other line numbers
+		// a copy, because earlier results share the slice and have other line numbers
+		p.Related = slices.Clone(p.Related)
 		for k := range p.Related {
 			p.Related[k].Range = r.rangeOf(p.Related[k].Place)
 		}

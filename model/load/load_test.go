@@ -13,7 +13,8 @@ import (
 	"github.com/roboconf/workbench/model/load"
 )
 
-const described = "name = shop\nversion = 1.0\ndsl-id = roboconf-1.0\ngraph-entry-point = main.graph\ninstance-entry-point = model.instances\n"
+const described = "name = shop\nversion = 1.0\ndsl-id = roboconf-1.0\ngraph-entry-point = main.graph\n" +
+	"instance-entry-point = model.instances\n"
 
 const vm = "vm {\n\tinstaller: target;\n}\n"
 
@@ -31,7 +32,9 @@ func folder(pairs ...string) fstest.MapFS {
 }
 
 func project(pairs ...string) fstest.MapFS {
-	return folder(append([]string{"descriptor/application.properties", described, "graph/main.graph", vm, "instances/model.instances", "# none\n"}, pairs...)...)
+	return folder(append([]string{
+		"descriptor/application.properties", described, "graph/main.graph", vm, "instances/model.instances", "# none\n",
+	}, pairs...)...)
 }
 
 func short(p diag.Problem) string {
@@ -73,7 +76,11 @@ func TestFolders(t *testing.T) {
 		{"all there", project(), []string{"instances/model.instances:1:1 P_EMPTY_FILE"}},
 		{"nothing there", folder(), []string{"PROJ_NO_GRAPH_DIR (graph)", "PROJ_NO_DESC_DIR (descriptor)"}},
 		{"no graph", folder("descriptor/application.properties", "name = a\n"), []string{"PROJ_NO_GRAPH_DIR (graph)"}},
-		{"no graph, whose entry is named", folder("descriptor/application.properties", "name = a\ngraph-entry-point = main.graph\n"), []string{"PROJ_NO_GRAPH_DIR (graph)"}},
+		{
+			"no graph, whose entry is named",
+			folder("descriptor/application.properties", "name = a\ngraph-entry-point = main.graph\n"),
+			[]string{"PROJ_NO_GRAPH_DIR (graph)"},
+		},
 		{"no descriptor", folder("descriptor/x.txt", "", "graph/a.graph", vm, "instances/a.instances", ""), []string{
 			"graph/a.graph:1:1 PROJ_UNREACHABLE_FILE", "instances/a.instances:1:1 PROJ_UNREACHABLE_FILE",
 			"CO_GRAPH_COULD_NOT_BE_BUILT", "PROJ_NO_DESC_FILE",
@@ -86,19 +93,32 @@ func TestFolders(t *testing.T) {
 			"descriptor/application.properties", strings.Replace(described, "main.graph", "lost.graph", 1),
 			"graph/main.graph", vm, "instances/model.instances", "", "instances/b.instances", ""), []string{
 			"descriptor/application.properties:1:1 CO_GRAPH_COULD_NOT_BE_BUILT",
-			"descriptor/application.properties:4:21 PROJ_MISSING_GRAPH_EP (graph/lost.graph)", "graph/main.graph:1:1 PROJ_UNREACHABLE_FILE",
+			"descriptor/application.properties:4:21 PROJ_MISSING_GRAPH_EP (graph/lost.graph)",
+			"graph/main.graph:1:1 PROJ_UNREACHABLE_FILE",
 		}},
-		{"MOD-13 no folder of instances", folder("descriptor/application.properties", described, "graph/main.graph", vm), []string{
-			"descriptor/application.properties:5:24 X_INSTANCES_DIR_MISSING",
-		}},
-		{"MOD-14 strays", project("graph/sub/Lost.GRAPH", vm, "other.graph", vm, "graph/x.instances", "", "instances/y.instances", "x", ".hidden/z.graph", vm, "graph/.z.graph", vm), []string{
-			"graph/sub/Lost.GRAPH:1:1 PROJ_UNREACHABLE_FILE", "other.graph:1:1 PROJ_INVALID_FILE_LOCATION",
-			"graph/x.instances:1:1 PROJ_INVALID_FILE_LOCATION", "instances/model.instances:1:1 P_EMPTY_FILE",
-			"instances/y.instances:1:1 PROJ_UNREACHABLE_FILE",
-		}},
-		{"DSL-75 a directory as an entry", folder("descriptor/application.properties", described, "graph/main.graph/x", ""), []string{
-			"descriptor/application.properties:5:24 X_INSTANCES_DIR_MISSING", "graph/main.graph:1:1 P_IO_ERROR (read graph/main.graph: is a directory)",
-		}},
+		{
+			"MOD-13 no folder of instances",
+			folder("descriptor/application.properties", described, "graph/main.graph", vm),
+			[]string{
+				"descriptor/application.properties:5:24 X_INSTANCES_DIR_MISSING",
+			},
+		},
+		{
+			"MOD-14 strays", project("graph/sub/Lost.GRAPH", vm, "other.graph", vm, "graph/x.instances",
+				"", "instances/y.instances", "x", ".hidden/z.graph", vm, "graph/.z.graph", vm), []string{
+				"graph/sub/Lost.GRAPH:1:1 PROJ_UNREACHABLE_FILE", "other.graph:1:1 PROJ_INVALID_FILE_LOCATION",
+				"graph/x.instances:1:1 PROJ_INVALID_FILE_LOCATION", "instances/model.instances:1:1 P_EMPTY_FILE",
+				"instances/y.instances:1:1 PROJ_UNREACHABLE_FILE",
+			},
+		},
+		{
+			"DSL-75 a directory as an entry",
+			folder("descriptor/application.properties", described, "graph/main.graph/x", ""),
+			[]string{
+				"descriptor/application.properties:5:24 X_INSTANCES_DIR_MISSING",
+				"graph/main.graph:1:1 P_IO_ERROR (read graph/main.graph: is a directory)",
+			},
+		},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			r := load.Dir(c.files, load.Options{}, nil)
@@ -118,7 +138,8 @@ func TestBuildProject(t *testing.T) {
 	}
 	r := load.Dir(files, load.Options{}, nil)
 	want(t, r, "src/main/model/instances/model.instances:1:1 P_EMPTY_FILE")
-	if r.Base != "src/main/model" || r.GraphFile != "src/main/model/graph/main.graph" || r.App.Graph.Component("vm") == nil {
+	if r.Base != "src/main/model" || r.GraphFile != "src/main/model/graph/main.graph" ||
+		r.App.Graph.Component("vm") == nil {
 		t.Errorf("base %q, graph %q", r.Base, r.GraphFile)
 	}
 	if len(r.Resources["vm"]) != 1 {
@@ -129,7 +150,10 @@ func TestBuildProject(t *testing.T) {
 // MOD-12: files are sorted by file name, not by path.
 func TestDiscovery(t *testing.T) {
 	r := load.Dir(project("graph/z/a.txt", "", "graph/a/z.txt", "", ".git/x", "", "graph/.x", ""), load.Options{}, nil)
-	got := []string{"graph/z/a.txt", "descriptor/application.properties", "graph/main.graph", "instances/model.instances", "graph/a/z.txt"}
+	got := []string{
+		"graph/z/a.txt", "descriptor/application.properties",
+		"graph/main.graph", "instances/model.instances", "graph/a/z.txt",
+	}
 	if !slices.Equal(r.All, got) {
 		t.Errorf("got %q, want %q", r.All, got)
 	}
@@ -144,12 +168,24 @@ func TestRecipes(t *testing.T) {
 		entry string
 		want  []string
 	}{
-		{"main.graph", folder("graph/a.graph", "b {\n\tinstaller: script;\n}\n", "graph/main.graph", "import a.graph;\n"+vm), load.Options{}, "graph/main.graph", nil},
+		{
+			"main.graph",
+			folder("graph/a.graph", "b {\n\tinstaller: script;\n}\n", "graph/main.graph", "import a.graph;\n"+vm),
+			load.Options{},
+			"graph/main.graph",
+			nil,
+		},
 		{"the only one", folder("graph/b.graph", vm), load.Options{}, "graph/b.graph", nil},
 		{"the first one", folder("graph/c.graph", vm, "graph/b.graph", vm), load.Options{}, "graph/b.graph", []string{
 			"graph/b.graph:1:1 X_AMBIGUOUS_RECIPE_ENTRY", "graph/c.graph:1:1 PROJ_UNREACHABLE_FILE",
 		}},
-		{"on request", project(), load.Options{Recipe: true}, "graph/main.graph", []string{"instances/model.instances:1:1 PROJ_UNREACHABLE_FILE"}},
+		{
+			"on request",
+			project(),
+			load.Options{Recipe: true},
+			"graph/main.graph",
+			[]string{"instances/model.instances:1:1 PROJ_UNREACHABLE_FILE"},
+		},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			r := load.Dir(c.files, c.o, nil)
@@ -170,30 +206,55 @@ func TestImports(t *testing.T) {
 		want  []string
 	}{
 		{
-			"DSL-71 the root of the language", project("graph/main.graph", "import sub/a.graph;\n", "graph/sub/a.graph", "import sub/b.graph;\n", "graph/sub/b.graph", vm),
+			"DSL-71 the root of the language", project("graph/main.graph", "import sub/a.graph;\n",
+				"graph/sub/a.graph", "import sub/b.graph;\n", "graph/sub/b.graph", vm),
 			[]string{"graph/main.graph", "graph/sub/a.graph", "graph/sub/b.graph"},
 			nil,
 		},
 		{
-			"DSL-73, DEV-38 once, whatever the spelling", project("graph/main.graph", "import main.graph;\nimport x/../a.graph;\nimport ./a.graph;\n", "graph/a.graph", "import main.graph;\n"+vm),
+			"DSL-73, DEV-38 once, whatever the spelling",
+			project("graph/main.graph", "import main.graph;\nimport x/../a.graph;\nimport ./a.graph;\n",
+				"graph/a.graph", "import main.graph;\n"+vm),
 			[]string{"graph/a.graph", "graph/main.graph"},
 			nil,
 		},
-		{"DSL-74 not there", project("graph/main.graph", vm+"import  lost.graph; # here\nimport ../../x.graph;\n"), []string{"graph/main.graph"}, []string{
-			"graph/main.graph:4:9 CO_UNREACHABLE_FILE (graph/lost.graph)", "graph/main.graph:5:8 CO_UNREACHABLE_FILE (../x.graph)",
-		}},
-		{"what a missing file may declare is not missed", project("graph/main.graph", "import lost.graph;\nvm {\n\tinstaller: target;\n\tchildren: app;\n}\n"), []string{"graph/main.graph"}, []string{
-			"graph/main.graph:1:8 CO_UNREACHABLE_FILE (graph/lost.graph)",
-		}},
-		{"DSL-75 another kind", project("graph/main.graph", "import ../instances/a.instances;\n"+vm, "instances/a.instances", "instance of vm {\n\tname: a;\n}\n"), []string{"graph/main.graph", "instances/a.instances"}, []string{
-			"instances/a.instances:1:1 CO_NOT_A_GRAPH (instances)",
-		}},
-		{"DEV-7 a file that only failed to parse", project("graph/main.graph", "import a.graph;\n"+vm, "graph/a.graph", "instance of vm\n"), []string{"graph/a.graph", "graph/main.graph"}, []string{
-			"graph/a.graph:1:1 P_O_C_BRACKET_MISSING",
-		}},
-		{"an import without a file", project("graph/main.graph", "import ;\n"+vm), []string{"graph/main.graph"}, []string{
-			"graph/main.graph:1:1 PM_EMPTY_IMPORT_LOCATION",
-		}},
+		{
+			"DSL-74 not there", project("graph/main.graph", vm+"import  lost.graph; # here\nimport ../../x.graph;\n"),
+			[]string{"graph/main.graph"},
+			[]string{
+				"graph/main.graph:4:9 CO_UNREACHABLE_FILE (graph/lost.graph)",
+				"graph/main.graph:5:8 CO_UNREACHABLE_FILE (../x.graph)",
+			},
+		},
+		{
+			"what a missing file may declare is not missed",
+			project("graph/main.graph", "import lost.graph;\nvm {\n\tinstaller: target;\n\tchildren: app;\n}\n"),
+			[]string{"graph/main.graph"},
+			[]string{
+				"graph/main.graph:1:8 CO_UNREACHABLE_FILE (graph/lost.graph)",
+			},
+		},
+		{
+			"DSL-75 another kind", project("graph/main.graph", "import ../instances/a.instances;\n"+vm,
+				"instances/a.instances", "instance of vm {\n\tname: a;\n}\n"),
+			[]string{"graph/main.graph", "instances/a.instances"},
+			[]string{
+				"instances/a.instances:1:1 CO_NOT_A_GRAPH (instances)",
+			},
+		},
+		{
+			"DEV-7 a file that only failed to parse", project("graph/main.graph", "import a.graph;\n"+vm,
+				"graph/a.graph", "instance of vm\n"), []string{"graph/a.graph", "graph/main.graph"}, []string{
+				"graph/a.graph:1:1 P_O_C_BRACKET_MISSING",
+			},
+		},
+		{
+			"an import without a file", project("graph/main.graph", "import ;\n"+vm),
+			[]string{"graph/main.graph"},
+			[]string{
+				"graph/main.graph:1:1 PM_EMPTY_IMPORT_LOCATION",
+			},
+		},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			r := load.Dir(c.files, load.Options{}, nil)
@@ -206,7 +267,9 @@ func TestImports(t *testing.T) {
 			if !slices.Equal(read, c.read) {
 				t.Errorf("read %q, want %q", read, c.read)
 			}
-			r.Problems = slices.DeleteFunc(r.Problems, func(p diag.Problem) bool { return p.Code == diag.PEmptyFile || p.Code == diag.ProjUnreachableFile })
+			r.Problems = slices.DeleteFunc(r.Problems, func(p diag.Problem) bool {
+				return p.Code == diag.PEmptyFile || p.Code == diag.ProjUnreachableFile
+			})
 			want(t, r, c.want...)
 		})
 	}
@@ -214,7 +277,8 @@ func TestImports(t *testing.T) {
 
 // MOD-35 to MOD-37: duplicate names and unknown references are reported.
 func TestNames(t *testing.T) {
-	r := load.Dir(project("graph/main.graph", "import b.graph;\n"+vm+"facet both {\n\textends: lost, both;\n}\nboth {\n\textends: losst;\n\tfacets: vm;\n\tchildren: vn, a.b, 1x;\n}\n",
+	r := load.Dir(project("graph/main.graph", "import b.graph;\n"+vm+"facet both {\n\textends: lost, both;\n}\n"+
+		"both {\n\textends: losst;\n\tfacets: vm;\n\tchildren: vn, a.b, 1x;\n}\n",
 		"graph/b.graph", vm+"facet f {\n}\nfacet f {\n}\n"), load.Options{}, nil)
 	r.Problems = slices.DeleteFunc(r.Problems, func(p diag.Problem) bool { return p.Category() != diag.Conversion })
 	want(t, r,
@@ -235,8 +299,11 @@ func TestNames(t *testing.T) {
 			t.Errorf("%s: nothing stands beside", short(p))
 		}
 	}
-	child := r.Problems[slices.IndexFunc(r.Problems, func(p diag.Problem) bool { return strings.HasSuffix(short(p), "(vn)") })]
-	if at := child.Related[0]; at.Message.String() != "did you mean vm?" || at.Range.Start.Line != 11 || at.Range.Start.Column != 12 {
+	child := r.Problems[slices.IndexFunc(r.Problems, func(p diag.Problem) bool {
+		return strings.HasSuffix(short(p), "(vn)")
+	})]
+	if at := child.Related[0]; at.Message.String() != "did you mean vm?" ||
+		at.Range.Start.Line != 11 || at.Range.Start.Column != 12 {
 		t.Errorf("DIA-45: beside vn stands %q at %v", at.Message, at.Range)
 	}
 	if len(child.Fixes) != 1 || child.Fixes[0].Edits[0].With != "vm" {
@@ -246,12 +313,14 @@ func TestNames(t *testing.T) {
 
 // All keys of a descriptor are read (MOD-22, MOD-24, MOD-130).
 func TestDescribe(t *testing.T) {
-	p, err := load.ParseProperties("application-name = old\nname = \u00c9t\u00e9\u0301 \nversion: 2\ntags = b, a,,b\nexports = a.b as c\nexports-prefix = P\ndescription = one \\\n   two\n")
+	p, err := load.ParseProperties("application-name = old\nname = \u00c9t\u00e9\u0301 \nversion: 2\ntags = b, a,,b\n" +
+		"exports = a.b as c\nexports-prefix = P\ndescription = one \\\n   two\n")
 	if err != nil {
 		t.Fatal(err)
 	}
 	d := load.Describe(p)
-	if d.Name != "Ete" || d.DisplayName != "\u00c9t\u00e9\u0301" || d.Version != "2" || d.Description != "one two" || d.ExportsPrefix != "P" {
+	if d.Name != "Ete" || d.DisplayName != "\u00c9t\u00e9\u0301" ||
+		d.Version != "2" || d.Description != "one two" || d.ExportsPrefix != "P" {
 		t.Errorf("got %+v", d)
 	}
 	if !slices.Equal(d.Tags, []string{"a", "b"}) || len(d.Exports) != 1 || d.Exports[0].Alias != "c" {
@@ -268,20 +337,25 @@ func paths(r *load.Result) (out []string) {
 
 // MOD-100, MOD-101, MOD-105: an instance with a count is replaced by its copies.
 func TestCount(t *testing.T) {
-	r := load.Dir(project("instances/model.instances", "instance of vm {\n\tname: vm ;\n\tcount: 10;\n\tdata.k: v;\n\tinstance-state: problem;\n\tport: 1;\n\tinstance of app {\n\t\tname: a;\n\t\tcount: 2;\n\t\tdata.x: y;\n\t}\n}\n",
-		"graph/main.graph", "vm {\n\tinstaller: target;\n\tchildren: app;\n}\napp {\n\tinstaller: script;\n}\n"), load.Options{}, nil)
+	r := load.Dir(project("instances/model.instances", "instance of vm {\n\tname: vm ;\n\tcount: 10;\n\tdata.k: v;\n"+
+		"\tinstance-state: problem;\n\tport: 1;\n\tinstance of app {\n\t\tname: a;\n\t\tcount: 2;\n\t\tdata.x: y;\n\t}\n}\n",
+		"graph/main.graph", "vm {\n\tinstaller: target;\n\tchildren: app;\n}\napp {\n\tinstaller: script;\n}\n"),
+		load.Options{}, nil)
 	got := paths(r)
-	if len(got) != 30 || got[0] != "/vm 01" || got[1] != "/vm 01/a1" || got[2] != "/vm 01/a2" || got[29] != "/vm 10/a2" {
+	if len(got) != 30 || got[0] != "/vm 01" || got[1] != "/vm 01/a1" ||
+		got[2] != "/vm 01/a2" || got[29] != "/vm 10/a2" {
 		t.Errorf("got %q", got)
 	}
 	first, second := r.App.Instances[0], r.App.Instances[1]
 	if first.Data["k"] != "v" || first.State != "problem" || first.Data["application.name"] != "shop" {
 		t.Errorf("the first copy keeps data and state: %v", first)
 	}
-	if _, kept := second.Data["k"]; kept || second.State != "" || second.Data["application.name"] != "shop" || len(second.Overrides) != 1 {
+	if _, kept := second.Data["k"]; kept || second.State != "" ||
+		second.Data["application.name"] != "shop" || len(second.Overrides) != 1 {
 		t.Errorf("the second copy keeps overrides only: %v", second)
 	}
-	if a1, a2 := first.Children[0], first.Children[1]; a1.Data["x"] != "y" || a2.Data != nil || second.Children[0].Data != nil {
+	if a1, a2 := first.Children[0], first.Children[1]; a1.Data["x"] != "y" ||
+		a2.Data != nil || second.Children[0].Data != nil {
 		t.Errorf("below: %v %v", a1.Data, a2.Data)
 	}
 	if second.Header != first.Header || second.File != first.File {
@@ -296,16 +370,32 @@ func TestPaths(t *testing.T) {
 		name, text string
 		want       []string
 	}{
-		{"MOD-93", block("a", "\tinstance of vm {\n\t\tname: b;\n\t}\n") + block("a", "\tinstance of vm {\n\t\tname: b;\n\t}\n"), []string{
-			"i:1:1 CO_ALREADY_DEFINED_INSTANCE (/a; /a)", "i:3:2 CO_ALREADY_DEFINED_INSTANCE (/a/b; /a/b)",
-			"i:7:1 CO_ALREADY_DEFINED_INSTANCE (/a; /a)", "i:9:2 CO_ALREADY_DEFINED_INSTANCE (/a/b; /a/b)",
-		}},
+		{
+			"MOD-93", block("a", "\tinstance of vm {\n\t\tname: b;\n\t}\n") +
+				block("a", "\tinstance of vm {\n\t\tname: b;\n\t}\n"), []string{
+				"i:1:1 CO_ALREADY_DEFINED_INSTANCE (/a; /a)", "i:3:2 CO_ALREADY_DEFINED_INSTANCE (/a/b; /a/b)",
+				"i:7:1 CO_ALREADY_DEFINED_INSTANCE (/a; /a)", "i:9:2 CO_ALREADY_DEFINED_INSTANCE (/a/b; /a/b)",
+			},
+		},
 		{"MOD-93 same name elsewhere", block("a", "\tinstance of vm {\n\t\tname: a;\n\t}\n"), nil},
-		{"MOD-102 index 1, and below", block("vm1", "") + block("vm", "\tcount: 2;\n"), []string{"i:4:1 CO_CONFLICTING_INFERRED_INSTANCE (/vm1)"}},
-		{"MOD-102 the copies come first", block("vm", "\tcount: 2;\n") + block("vm2", ""), []string{"i:1:1 CO_CONFLICTING_INFERRED_INSTANCE (/vm2)"}},
-		{"MOD-102 below a copy, once", block("vm", "\tcount: 2;\n\tinstance of vm {\n\t\tname: c;\n\t\tcount: 2;\n\t}\n\tinstance of vm {\n\t\tname: c1;\n\t}\n"), []string{
-			"i:4:2 CO_CONFLICTING_INFERRED_INSTANCE (/vm1/c1)",
-		}},
+		{
+			"MOD-102 index 1, and below",
+			block("vm1", "") + block("vm", "\tcount: 2;\n"),
+			[]string{"i:4:1 CO_CONFLICTING_INFERRED_INSTANCE (/vm1)"},
+		},
+		{
+			"MOD-102 the copies come first",
+			block("vm", "\tcount: 2;\n") + block("vm2", ""),
+			[]string{"i:1:1 CO_CONFLICTING_INFERRED_INSTANCE (/vm2)"},
+		},
+		{
+			"MOD-102 below a copy, once",
+			block("vm", "\tcount: 2;\n\tinstance of vm {\n\t\tname: c;\n\t\tcount: 2;\n\t}\n\tinstance of vm {\n"+
+				"\t\tname: c1;\n\t}\n"),
+			[]string{
+				"i:4:2 CO_CONFLICTING_INFERRED_INSTANCE (/vm1/c1)",
+			},
+		},
 		{"one path twice, with copies", block("vm", "\tcount: 2;\n") + block("vm", "\tcount: 2;\n"), []string{
 			"i:1:1 CO_ALREADY_DEFINED_INSTANCE (/vm; /vm)", "i:5:1 CO_ALREADY_DEFINED_INSTANCE (/vm; /vm)",
 		}},
@@ -329,7 +419,8 @@ func TestPaths(t *testing.T) {
 // The property "channel" is read as channels, unless a variable has that name.
 func TestLegacyChannel(t *testing.T) {
 	text := "instance of vm {\n\tname: a;\n\tchannel: x, y;\n\tinstance of app {\n\t\tname: b;\n\t\tchannel: z;\n\t}\n}\n"
-	files := project("instances/model.instances", text, "graph/main.graph", "vm {\n\tinstaller: target;\n\tchildren: app;\n}\napp {\n\tinstaller: script;\n\texports: channel;\n}\n")
+	files := project("instances/model.instances", text, "graph/main.graph",
+		"vm {\n\tinstaller: target;\n\tchildren: app;\n}\napp {\n\tinstaller: script;\n\texports: channel;\n}\n")
 	r := load.Dir(files, load.Options{}, nil)
 	want(t, r, "instances/model.instances:3:2 X_LEGACY_SYNTAX")
 	a := r.App.Instances[0]
@@ -345,7 +436,8 @@ func TestLegacyChannel(t *testing.T) {
 
 // Single files can be loaded outside of a project (DSL-71).
 func TestSingleFiles(t *testing.T) {
-	files := folder("a.graph", "import sub/b.graph;\n"+vm, "sub/b.graph", "c {\n\tinstaller: script;\n}\n", "a.instances", "instance of vm {\n\tname: x;\n}\n")
+	files := folder("a.graph", "import sub/b.graph;\n"+vm, "sub/b.graph",
+		"c {\n\tinstaller: script;\n}\n", "a.instances", "instance of vm {\n\tname: x;\n}\n")
 	g := load.Graph(files, "a.graph", load.Options{})
 	want(t, g)
 	if g.App.Graph.Component("c") == nil {
@@ -362,10 +454,18 @@ func TestSingleFiles(t *testing.T) {
 // MOD-100: the number of copies is limited, whatever the count is.
 func TestCopiesAreBounded(t *testing.T) {
 	files := fstest.MapFS{
-		"descriptor/application.properties": {Data: []byte("name = a\nversion = 1.0\ngraph-entry-point = main.graph\ninstance-entry-point = model.instances\n")},
-		"graph/main.graph":                  {Data: []byte("vm {\n\tinstaller: target;\n\tchildren: app;\n}\napp {\n\tinstaller: script;\n}\n")},
-		"instances/model.instances": {Data: []byte("instance of vm {\n\tname: a;\n\tcount: 2000000000;\n\tinstance of app {\n\t\tname: b;\n\t\tcount: 2000000000;\n\t}\n}\n" +
-			"instance of vm {\n\tname: c;\n\tcount: 2000000000;\n\tinstance of app {\n\t\tname: b;\n\t\tcount: 2000000000;\n\t}\n\tinstance of app {\n\t\tname: d;\n\t\tcount: 2000000000;\n\t}\n}\n")},
+		"descriptor/application.properties": {
+			Data: []byte("name = a\nversion = 1.0\ngraph-entry-point = main.graph\ninstance-entry-point = model.instances\n"),
+		},
+		"graph/main.graph": {
+			Data: []byte("vm {\n\tinstaller: target;\n\tchildren: app;\n}\napp {\n\tinstaller: script;\n}\n"),
+		},
+		"instances/model.instances": {
+			Data: []byte("instance of vm {\n\tname: a;\n\tcount: 2000000000;\n\tinstance of app {\n\t\tname: b;\n" +
+				"\t\tcount: 2000000000;\n\t}\n}\n" +
+				"instance of vm {\n\tname: c;\n\tcount: 2000000000;\n\tinstance of app {\n\t\tname: b;\n" +
+				"\t\tcount: 2000000000;\n\t}\n\tinstance of app {\n\t\tname: d;\n\t\tcount: 2000000000;\n\t}\n}\n"),
+		},
 	}
 	for limit, options := range map[int]load.Options{load.DefaultMaxInstances: {}, 50: {MaxInstances: 50}} {
 		n := 0

@@ -33,7 +33,8 @@ func TestManyOfOneMistake(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			found, places := 0, 0
-			for _, p := range load.Dir(project("graph/main.graph", c.graph, "instances/model.instances", c.instances), load.Options{}, nil).Problems {
+			for _, p := range load.Dir(project("graph/main.graph", c.graph, "instances/model.instances", c.instances),
+				load.Options{}, nil).Problems {
 				if p.Code == c.code {
 					found, places = found+1, places+len(p.Related)
 				}
@@ -58,7 +59,8 @@ func TestMisspeltFiles(t *testing.T) {
 		{"another letter case", "graph/Mein.graph", []string{"Mein.graph"}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			r := load.Dir(project("graph/main.graph", graph, c.other, "b {\n\tinstaller: script;\n}\n"), load.Options{}, nil)
+			r := load.Dir(project("graph/main.graph", graph, c.other, "b {\n\tinstaller: script;\n}\n"),
+				load.Options{}, nil)
 			at := slices.IndexFunc(r.Problems, func(p diag.Problem) bool { return p.Code == diag.COUnreachableFile })
 			if at < 0 {
 				t.Fatalf("not told: %q", listed(r))
@@ -76,7 +78,8 @@ func TestMisspeltFiles(t *testing.T) {
 
 // DSL-75: if an imported file is of another kind, missing types are not reported, because they may belong there.
 func TestAnotherKindIsAHole(t *testing.T) {
-	r := load.Dir(project("graph/main.graph", "import a.graph;\nvm {\n\tinstaller: target;\n\tchildren: app;\n}\n", "graph/a.graph", "instance of vm {\n\tname: a;\n}\n"), load.Options{}, nil)
+	r := load.Dir(project("graph/main.graph", "import a.graph;\nvm {\n\tinstaller: target;\n\tchildren: app;\n}\n",
+		"graph/a.graph", "instance of vm {\n\tname: a;\n}\n"), load.Options{}, nil)
 	r.Problems = slices.DeleteFunc(r.Problems, func(p diag.Problem) bool { return p.Code == diag.PEmptyFile })
 	want(t, r, "graph/a.graph:1:1 CO_NOT_A_GRAPH (instances)")
 }

@@ -24,7 +24,8 @@ type mavenProject map[string]string
 func readMaven(text string) mavenProject {
 	p := mavenProject{}
 	d := xml.NewDecoder(strings.NewReader(text))
-	d.CharsetReader = func(_ string, in io.Reader) (io.Reader, error) { return in, nil } // the needed values are nearly always ASCII
+	// the needed values are nearly always ASCII
+	d.CharsetReader = func(_ string, in io.Reader) (io.Reader, error) { return in, nil }
 	var path []string
 	for {
 		token, err := d.Token()
@@ -99,7 +100,9 @@ func (l *loader) fillDescriptor(d *model.Descriptor) {
 		return // the placeholders stay, because their values are not known here
 	}
 	p := readMaven(text)
-	for _, value := range []*string{&d.DisplayName, &d.Version, &d.Description, &d.DSL, &d.GraphEntry, &d.InstanceEntry, &d.ExportsPrefix} {
+	for _, value := range []*string{
+		&d.DisplayName, &d.Version, &d.Description, &d.DSL, &d.GraphEntry, &d.InstanceEntry, &d.ExportsPrefix,
+	} {
 		*value = p.fill(*value)
 	}
 	// If only Maven knows the name, the name of the placeholder is used, so that the application has a name.

@@ -40,7 +40,8 @@ func (f folder) listPackages(all []string) (p packaged) {
 			p.addInstaller(name, name[len(own):])
 		} else if strings.HasPrefix(name, root) {
 			inside = append(inside, name)
-			if dir, file := path.Split(name[len(root):]); file == packages.ManifestFile && strings.Count(dir, "/") == 1 {
+			if dir, file := path.Split(name[len(root):]); file == packages.ManifestFile &&
+				strings.Count(dir, "/") == 1 {
 				p.dirs = append(p.dirs, path.Dir(name))
 			}
 		}
@@ -128,8 +129,12 @@ func (l *loader) readPackages() {
 			if have := l.Package(need.Name); have == nil || !have.Version.Satisfies(need.Minimum) {
 				l.missingPackage = l.missingPackage || have == nil
 				l.report(diag.Problem{
-					Code: diag.XPackageRequired, Place: source.Place{File: path.Join(p.Dir, packages.ManifestFile), Span: need.Span},
-					Details: []diag.Detail{{Kind: diag.KindName, Text: need.Name}, {Kind: diag.KindExpected, Text: need.Minimum.String()}},
+					Code:  diag.XPackageRequired,
+					Place: source.Place{File: path.Join(p.Dir, packages.ManifestFile), Span: need.Span},
+					Details: []diag.Detail{
+						{Kind: diag.KindName, Text: need.Name},
+						{Kind: diag.KindExpected, Text: need.Minimum.String()},
+					},
 				})
 			}
 		}
@@ -141,7 +146,8 @@ func (l *loader) readPackageGraphs(r reading) reading {
 	r.holes = r.holes || l.missingPackage
 	for _, p := range l.Packages {
 		if l.Has(path.Join(p.Dir, packages.GraphFile)) {
-			more := l.readLanguage(graphLanguage, path.Join(packages.Dir, p.Name, graphDir), path.Base(packages.GraphFile))
+			more := l.readLanguage(graphLanguage,
+				path.Join(packages.Dir, p.Name, graphDir), path.Base(packages.GraphFile))
 			r.units, r.holes = append(r.units, more.units...), r.holes || more.holes
 		}
 	}

@@ -285,7 +285,9 @@ func (l *loader) policies() map[string]model.Policy {
 }
 
 // applySettings gives the components that use a recipe its policy and its source folder.
-func (l *loader) applySettings(policies map[string]model.Policy, folder string, files []string, users []*model.Component) {
+func (l *loader) applySettings(
+	policies map[string]model.Policy, folder string, files []string, users []*model.Component,
+) {
 	texts := make([]string, len(files))
 	for i, file := range files {
 		// A missing file sets nothing. The check reports one that cannot be read.

@@ -17,8 +17,8 @@ const (
 	jobsDir     = "scheduler"
 )
 
-// smallLanguage is the language of commands, rules, probes or jobs. All files of its folder are read, whether a file refers
-// to them or not.
+// smallLanguage is the language of commands, rules, probes or jobs. All files of its folder are read, whether a file
+// refers to them or not.
 type smallLanguage struct {
 	dir, ext string
 	invalid  diag.Code // for a file with another extension; "" if the rules of the language report it
@@ -51,7 +51,10 @@ func (l *loader) readScripts() {
 					Details: []diag.Detail{{Kind: diag.KindException, Text: err.Error()}},
 				})
 			default:
-				l.App.Scripts = append(l.App.Scripts, model.Script{Name: lang.dir + "/" + name[len(folder):], Text: l.Files[name].Text})
+				l.App.Scripts = append(l.App.Scripts, model.Script{
+					Name: lang.dir + "/" + name[len(folder):],
+					Text: l.Files[name].Text,
+				})
 			}
 		}
 	}

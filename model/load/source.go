@@ -105,7 +105,9 @@ func (r *Result) usesInstaller(file string) bool {
 
 // WritesOutput reports whether the model has commands, which may write files to the folder output.
 func (r *Result) WritesOutput() bool {
-	return slices.ContainsFunc(r.App.Scripts, func(s model.Script) bool { return strings.HasPrefix(s.Name, commandsDir+"/") })
+	return slices.ContainsFunc(r.App.Scripts, func(s model.Script) bool {
+		return strings.HasPrefix(s.Name, commandsDir+"/")
+	})
 }
 
 // Stored returns a function that reports whether a copy of the application has a file, or something in a folder. Names
@@ -136,7 +138,9 @@ func (l *loader) ofProject() func(name string) bool {
 	git := l.projects()
 	return func(name string) bool {
 		name = l.inModel(name)
-		return slices.ContainsFunc(git, func(dir string) bool { return dir == "." && !l.Owns(name) || model.Within(name, dir) })
+		return slices.ContainsFunc(git, func(dir string) bool {
+			return dir == "." && !l.Owns(name) || model.Within(name, dir)
+		})
 	}
 }
 

@@ -43,7 +43,8 @@ func (l *loader) traitsOf(c *model.Component, folder string) (t model.Traits) {
 	if spec := l.Images[c.Name]; spec != nil {
 		t.Ports, t.Variables = strings.Join(spec.List(image.KeyPorts), ","), namedVariables(spec)
 		t.Image, t.Hosts = spec.Values[image.KeyImage], namedHosts(spec)
-		t.Aliases = strings.ToLower(strings.Join(append(spec.List(image.KeyAliases), spec.List(image.KeyHostname)...), " "))
+		t.Aliases = strings.ToLower(strings.Join(append(spec.List(image.KeyAliases), spec.List(image.KeyHostname)...),
+			" "))
 		t.Volumes = slices.ContainsFunc(spec.List(image.KeyVolumes), func(item string) bool {
 			v, _ := image.ParseVolume(item) // one with variables counts
 			return !v.ReadOnly

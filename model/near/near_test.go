@@ -14,7 +14,11 @@ func TestNames(t *testing.T) {
 		want  []string
 	}{
 		{"mysql", []string{"MySql", "Tomcat", "mysq"}, []string{"MySql", "mysq"}},
-		{"web_app", []string{"webApp", "web-app", "web.app", "webAppp", "other"}, []string{"web-app", "web.app", "webApp"}},
+		{
+			"web_app",
+			[]string{"webApp", "web-app", "web.app", "webAppp", "other"},
+			[]string{"web-app", "web.app", "webApp"},
+		},
 		{"Tomact", []string{"Tomcat", "Apache"}, []string{"Tomcat"}},
 		{"Serv", []string{"ServerFarm", "Server"}, []string{"Server", "ServerFarm"}},
 		{"Serv", []string{"Service"}, []string{"Service"}},
@@ -42,7 +46,8 @@ func TestAmong(t *testing.T) {
 	if Among([]string{"Tomcat", "Apache"}, first) != first {
 		t.Error("the same names are prepared again")
 	}
-	if got := Among([]string{"Tomcat", "Apache", "Tomact2"}, first).Names("Tomact"); !slices.Equal(got, []string{"Tomact2", "Tomcat"}) {
+	if got := Among([]string{"Tomcat", "Apache", "Tomact2"}, first).Names("Tomact"); !slices.Equal(got,
+		[]string{"Tomact2", "Tomcat"}) {
 		t.Errorf("among more names %q", got)
 	}
 }

@@ -109,7 +109,8 @@ func (lock Lock) With(l Locked) Lock {
 // String returns the text of LockFile.
 func (lock Lock) String() string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "# Written by roboconf add: name, version, source, commit and checksum of each folder of %s/.\n", Dir)
+	fmt.Fprintf(&b, "# Written by roboconf add: name, version, source, commit and checksum of each folder of %s/.\n",
+		Dir)
 	fmt.Fprintf(&b, "format %d\n", lockFormat)
 	for _, l := range lock {
 		source, commit := l.Source, l.Commit

@@ -76,7 +76,9 @@ func versionType(value string) (string, *properties.Invalid) {
 
 func requiresType(value string) (string, *properties.Invalid) {
 	if _, ok := requirements(value); !ok {
-		return "", &properties.Invalid{Reason: diag.Say("write names with their lowest versions, such as base 1.0, search 2.1")}
+		return "", &properties.Invalid{
+			Reason: diag.Say("write names with their lowest versions, such as base 1.0, search 2.1"),
+		}
 	}
 	return value, nil
 }

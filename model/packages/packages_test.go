@@ -72,7 +72,12 @@ func TestSumIgnoresWhatCheckoutsChange(t *testing.T) {
 		return sum
 	}
 	want := of(fstest.MapFS{"p/a": {Data: []byte("x\n")}})
-	if got := of(fstest.MapFS{"p/a": {Data: []byte("x\r\n"), Mode: 0o755}, "p/.DS_Store": {}, "p/a~": {}, "q": {}}); got != want {
+	if got := of(fstest.MapFS{
+		"p/a":         {Data: []byte("x\r\n"), Mode: 0o755},
+		"p/.DS_Store": {},
+		"p/a~":        {},
+		"q":           {},
+	}); got != want {
 		t.Error("line ends, permissions or stray files change the sum")
 	}
 	for _, other := range []fstest.MapFS{

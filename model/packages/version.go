@@ -35,7 +35,8 @@ func (v Version) MarshalText() ([]byte, error) { return []byte(v.String()), nil 
 
 // Compare returns a negative number if v is older than other, and a positive one if it is newer.
 func (v Version) Compare(other Version) int {
-	return cmp.Or(cmp.Compare(v.Major, other.Major), cmp.Compare(v.Minor, other.Minor), cmp.Compare(v.Patch, other.Patch))
+	return cmp.Or(cmp.Compare(v.Major, other.Major),
+		cmp.Compare(v.Minor, other.Minor), cmp.Compare(v.Patch, other.Patch))
 }
 
 // Satisfies reports whether v can be used where a minimum is required.

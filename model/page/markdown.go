@@ -10,7 +10,9 @@ import (
 // words are the labels between the parts of a page.
 var words = map[diag.Language]struct{ wrong, right, found, strict, recipe, folder string }{
 	diag.English: {"Wrong", "Right", "Found at", "with --strict", "read as a reusable recipe", "an empty folder"},
-	diag.French:  {"À éviter", "Correct", "Trouvé en", "avec --strict", "lu comme recette réutilisable", "un dossier vide"},
+	diag.French: {
+		"À éviter", "Correct", "Trouvé en", "avec --strict", "lu comme recette réutilisable", "un dossier vide",
+	},
 }
 
 // Headings returns the words above the two examples.

@@ -52,7 +52,8 @@ func TestRead(t *testing.T) {
 		t.Errorf("shown: %v", p.ShownWrong)
 	}
 	// Where the example has a graph, only the descriptor is supplied; else the whole shop is.
-	if _, ok := p.Wrong["graph/Host/target.properties"]; ok || strings.Contains(p.Wrong[descriptor], "instance-entry-point") {
+	if _, ok := p.Wrong["graph/Host/target.properties"]; ok ||
+		strings.Contains(p.Wrong[descriptor], "instance-entry-point") {
 		t.Errorf("supplied to a graph: %v", p.Wrong)
 	}
 	if p.Right["instances/model.instances"] == "" || !strings.Contains(p.Right[descriptor], "instance-entry-point") {
@@ -65,7 +66,8 @@ func TestRead(t *testing.T) {
 
 func TestReadRefuses(t *testing.T) {
 	for _, text := range []string{
-		"-- elsewhere/x --\n", "-- wrong/../x --\n", "-- wrong/ --\n", "-- expect --\nperhaps\n", "-- wrong/x (quoted) --\nplain\n",
+		"-- elsewhere/x --\n", "-- wrong/../x --\n", "-- wrong/ --\n",
+		"-- expect --\nperhaps\n", "-- wrong/x (quoted) --\nplain\n",
 	} {
 		if _, err := Read(diag.PEmptyFile, text); err == nil {
 			t.Errorf("%q was read", text)
@@ -104,19 +106,28 @@ func TestFrenchPages(t *testing.T) {
 }
 
 func TestFolder(t *testing.T) {
-	files := Folder{"a": "x", "graph/main.graph": "Host", "graph/Host/t.properties": "", "instances/": "", ".roboconf/check": "y"}
-	if err := fstest.TestFS(files, "a", "graph/main.graph", "graph/Host/t.properties", "instances", ".roboconf/check"); err != nil {
+	files := Folder{
+		"a":                       "x",
+		"graph/main.graph":        "Host",
+		"graph/Host/t.properties": "",
+		"instances/":              "",
+		".roboconf/check":         "y",
+	}
+	if err := fstest.TestFS(files, "a", "graph/main.graph",
+		"graph/Host/t.properties", "instances", ".roboconf/check"); err != nil {
 		t.Error(err)
 	}
 }
 
 func TestMarkdown(t *testing.T) {
-	p, err := Read(diag.XTrailingComma, "Why.\n-- wrong/graph/a.graph --\nA {\n-- wrong/instances/ --\n-- right/graph/a.graph (quoted) --\n\"\\uFEFFB\\r\\x01\"\n-- expect --\ngraph/a.graph:1:2\n-\nrecipe\n")
+	p, err := Read(diag.XTrailingComma, "Why.\n-- wrong/graph/a.graph --\nA {\n-- wrong/instances/ --\n"+
+		"-- right/graph/a.graph (quoted) --\n\"\\uFEFFB\\r\\x01\"\n-- expect --\ngraph/a.graph:1:2\n-\nrecipe\n")
 	if err != nil {
 		t.Fatal(err)
 	}
 	want := "### X_TRAILING_COMMA\n\n**hint** · This comma separates nothing. Remove it.\n\nWhy.\n\n" +
-		"Wrong (read as a reusable recipe):\n\n`graph/a.graph`\n\n```\nA {\n```\n\n`instances/` (an empty folder)\n\nFound at `graph/a.graph:1:2`.\n\n" +
+		"Wrong (read as a reusable recipe):\n\n`graph/a.graph`\n\n```\nA {\n```\n\n`instances/` (an empty folder)\n\n" +
+		"Found at `graph/a.graph:1:2`.\n\n" +
 		"Right:\n\n`graph/a.graph`\n\n```\n‹U+FEFF›B␍\uFFFD\n```\n"
 	if got := p.Markdown(diag.English, 3); got != want {
 		t.Errorf("got\n%s\nwant\n%s", got, want)

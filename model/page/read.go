@@ -34,8 +34,8 @@ type section struct {
 //	graph/main.graph:12:5
 //	also X_OTHER_CODE
 //
-// The head is optional here. The catalogue of package diag is generated from it: see [diag.Info]. Codes that begin with X_
-// have no number, because they are in alphabetical order.
+// The head is optional here. The catalogue of package diag is generated from it: see [diag.Info]. Codes that begin with
+// X_ have no number, because they are in alphabetical order.
 //
 // A place is that of one finding of the code in wrong, in any order; - stands for one without place. Other lines of
 // expect are strict, recipe, no descriptor, no graph (neither is then supplied), setting CODE = level (for

@@ -167,7 +167,8 @@ func isWeb(s string) bool {
 		return true
 	}
 	u, err := url.Parse(s)
-	return err == nil && !strings.ContainsAny(s, blanks) && u.Hostname() != "" && !strings.HasSuffix(u.Host, ":") && (u.Scheme == "http" || u.Scheme == "https")
+	return err == nil && !strings.ContainsAny(s, blanks) && u.Hostname() != "" &&
+		!strings.HasSuffix(u.Host, ":") && (u.Scheme == "http" || u.Scheme == "https")
 }
 
 // nagios checks the content of the handler nagios: optionally the address of the server, then a query, then optionally
@@ -264,7 +265,8 @@ func (f *File) words(s *Section) {
 		l := line{text: c.Text, span: c.Span}
 		fields := l.fields()
 		for i, w := range fields {
-			if isWord(s.Handler.Text, c.Text, i, strings.ToLower(w.Text)) || i > 0 && isOption(fields[i:min(len(fields), i+1+scalar.MaxWords)]) {
+			if isWord(s.Handler.Text, c.Text, i, strings.ToLower(w.Text)) ||
+				i > 0 && isOption(fields[i:min(len(fields), i+1+scalar.MaxWords)]) {
 				f.canvas.Paint(w.Span, syntax.ClassKeyword)
 			}
 		}

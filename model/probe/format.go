@@ -201,7 +201,8 @@ func check(text string) string {
 	l := line{text: rest, span: source.Span{End: len(rest)}}
 	for i, w := range l.fields() {
 		if i > 0 && strings.EqualFold(w.Text, "that") {
-			return "Check " + strings.TrimRight(rest[:w.Span.Start], " \t\v\f\r") + " THAT " + strings.TrimLeft(rest[w.Span.End:], " \t\v\f\r")
+			return "Check " + strings.TrimRight(rest[:w.Span.Start], " \t\v\f\r") +
+				" THAT " + strings.TrimLeft(rest[w.Span.End:], " \t\v\f\r")
 		}
 	}
 	return "Check " + rest

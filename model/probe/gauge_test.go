@@ -17,7 +17,8 @@ func TestGauges(t *testing.T) {
 			f := Parse("p", text, nil)
 			s := f.Sections[0]
 			c := s.Check()
-			if !s.Valid || c.Quantity() != "n" || c.Source+": "+c.Name != want || s.Events() != nil || len(f.Problems) != 0 {
+			if !s.Valid || c.Quantity() != "n" || c.Source+": "+c.Name != want ||
+				s.Events() != nil || len(f.Problems) != 0 {
 				t.Errorf("%q: %+v, %+v", text, c, f.Problems)
 			}
 		}

@@ -82,7 +82,9 @@ func areAttributes(words []Word) bool {
 func (f *File) extensions(r *reading) {
 	s := &r.section
 	if n := len(s.Attributes); n > 0 && !s.Gauge {
-		f.report(diag.XProbeExtension, Word{Span: source.Span{Start: s.Attributes[0].Span.Start, End: s.Attributes[n-1].Span.End}})
+		f.report(diag.XProbeExtension, Word{
+			Span: source.Span{Start: s.Attributes[0].Span.Start, End: s.Attributes[n-1].Span.End},
+		})
 	}
 	switch {
 	case slices.Contains(handlers, s.Handler.Text):
@@ -97,7 +99,9 @@ func (f *File) extensions(r *reading) {
 		names := near.Names(s.Handler.Text, known)
 		p.Related = []diag.Related{{Place: p.Place, Message: diag.Suggestion(names, known), Exact: true}}
 		if len(names) == 1 && !r.moved {
-			p.Fixes = []diag.Fix{{Title: diag.Say("Replace it by %s", names[0]), Edits: []source.Edit{{Place: p.Place, With: names[0]}}}}
+			p.Fixes = []diag.Fix{
+				{Title: diag.Say("Replace it by %s", names[0]), Edits: []source.Edit{{Place: p.Place, With: names[0]}}},
+			}
 		}
 	}
 }

@@ -33,7 +33,8 @@ var no = Comparison{Operator: "=", Value: "0"}
 
 var operators = []string{"==", "=", "!=", ">=", ">", "<=", "<"}
 
-// quantities are the names that a handler accepts in conditions. Other handlers accept those that they find at the source.
+// quantities are the names that a handler accepts in conditions. Other handlers accept those that they find at the
+// source.
 var quantities = map[string][]string{
 	"exec":    {"exit", "output"},
 	"process": {"alive", "dead", "count", "cpu", "memory"},

@@ -36,7 +36,8 @@ func (f *File) oneLine(s *Section, example string) bool {
 		return f.none(s, example)
 	}
 	return len(s.Content) == 1 ||
-		f.refuse(s.Content[1], diag.Say(`%s takes one line, and "%s" is a second one`, s.Handler.Text, s.Content[1].Text))
+		f.refuse(s.Content[1], diag.Say(`%s takes one line, and "%s" is a second one`,
+			s.Handler.Text, s.Content[1].Text))
 }
 
 // soundCondition reports whether a condition has its parts, and options that fit.

@@ -224,7 +224,10 @@ func (f *File) replace(l line, parameters map[string]string) (out []line) {
 			value = measure.OwnAddress
 		} else if !known {
 			word := l.word(start, end)
-			f.report(diag.XProbeUnknownParameter, word, diag.Detail{Kind: diag.KindVariable, Text: strings.ToValidUTF8(name, "?")})
+			f.report(diag.XProbeUnknownParameter, word, diag.Detail{
+				Kind: diag.KindVariable,
+				Text: strings.ToValidUTF8(name, "?"),
+			})
 			continue
 		}
 		b.WriteString(l.text[rest:start])

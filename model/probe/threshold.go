@@ -50,7 +50,10 @@ func (f *File) inRange(check measure.Check, c Comparison, line Word) {
 	most, reason := highest(check)
 	if n < 0 || n > most || n == 0 && c.Operator == "<" || n == most && c.Operator == ">" {
 		at := Word{c.Value, f.valueSpan(c, line)}
-		f.report(diag.XProbeRange, at, diag.Detail{Kind: diag.KindValue, Text: c.Operator + " " + c.Value}).Reason = reason
+		f.report(diag.XProbeRange, at, diag.Detail{
+			Kind: diag.KindValue,
+			Text: c.Operator + " " + c.Value,
+		}).Reason = reason
 	}
 }
 

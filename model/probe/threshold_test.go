@@ -40,7 +40,8 @@ func TestThresholds(t *testing.T) {
 						got, at = p.Code, p.Place.Span.Of(f.Text())
 					}
 				}
-				if got != want || strings.Trim(at, `"`) != strings.Trim(written, `"`) || f.Sections[0].Valid == (want == invalid) {
+				if got != want || strings.Trim(at, `"`) != strings.Trim(written, `"`) ||
+					f.Sections[0].Valid == (want == invalid) {
 					t.Errorf("%q with %q: %s at %q, want %s", f.Text(), value, got, at, want)
 				}
 			}

@@ -266,7 +266,8 @@ func codeUnit(s string) (rune, bool) {
 // fault keeps an invalid escape sequence as it is written.
 func (r *reader) fault(d *decoded, start int) {
 	end := start + 2
-	for end < len(r.text) && end < start+1+unitLen && r.text[end] > ' ' && r.text[end] != '\\' && r.text[end] < utf8.RuneSelf {
+	for end < len(r.text) && end < start+1+unitLen && r.text[end] > ' ' &&
+		r.text[end] != '\\' && r.text[end] < utf8.RuneSelf {
 		end++
 	}
 	s := source.Span{Start: start, End: end}

@@ -17,9 +17,21 @@ func TestProperties(t *testing.T) {
 		name, text string
 		want       []string // key, value, key, value
 	}{
-		{"separators", "a = 1\nb: 2\nc 3\nd=4\n e \t= \t5 \nf\n", []string{"a", "1", "b", "2", "c", "3", "d", "4", "e", "5", "f", ""}},
-		{"comments and blanks", "# a = 1\n ! b = 2\n\n  \t\nc = 3 # not a comment\n", []string{"c", "3 # not a comment"}},
-		{"continued lines", "a = one, \\\n    two\\\n\tthree\nb = \\\r\n  x\n", []string{"a", "one, twothree", "b", "x"}},
+		{
+			"separators",
+			"a = 1\nb: 2\nc 3\nd=4\n e \t= \t5 \nf\n",
+			[]string{"a", "1", "b", "2", "c", "3", "d", "4", "e", "5", "f", ""},
+		},
+		{
+			"comments and blanks",
+			"# a = 1\n ! b = 2\n\n  \t\nc = 3 # not a comment\n",
+			[]string{"c", "3 # not a comment"},
+		},
+		{
+			"continued lines",
+			"a = one, \\\n    two\\\n\tthree\nb = \\\r\n  x\n",
+			[]string{"a", "one, twothree", "b", "x"},
+		},
 		{"a backslash that is escaped", "a = x\\\\\nb = 1\n", []string{"a", "x\\", "b", "1"}},
 		{"escapes", `a\ b\:\= = \t\n\\\:\=\q\u00e9` + "\n", []string{"a b:=", "\t\n\\:=q\u00e9"}},
 		{"pairs of code units", `a = \ud83d\ude00 \ud83dx` + "\n", []string{"a", "\U0001F600 \uFFFDx"}},
@@ -111,7 +123,11 @@ func TestByteOrderMark(t *testing.T) {
 func TestFormat(t *testing.T) {
 	for _, c := range []struct{ name, text, want string }{
 		{"separators", "a=1\nb: 2\n  c\t3  \nd =\n e\n = x\n", "a = 1\nb = 2\nc = 3\nd =\ne =\n= x\n"},
-		{"comments and blank lines stay", "\n # one \n\n\n! two\na = 1 # value\n \n\n", "\n# one\n\n\n! two\na = 1 # value\n"},
+		{
+			"comments and blank lines stay",
+			"\n # one \n\n\n! two\na = 1 # value\n \n\n",
+			"\n# one\n\n\n! two\na = 1 # value\n",
+		},
 		{"continued lines", "a = one, \\\n  two\\\n\n b=\\\nx\n", "a = one, \\\n    two\nb = \\\n    x\n"},
 		{"escapes stay", `a\ b\:\= =\ x\u00e9\ ` + "  ", `a\ b\:\= = \ x\u00e9\ ` + "\n"},
 		{"a value that starts like a separator", "a : = 1\nb = : 2", "a = = 1\nb = : 2\n"},
@@ -166,7 +182,8 @@ func entries(text string) (out []string) {
 // The laws: lossless; every place lies in the text; format is done once, and keeps the meaning.
 func FuzzProperties(f *testing.F) {
 	for _, seed := range []string{
-		"name = shop\nversion: 1.0\n", "a\\ b = \\\n  x\\u00e9\\\n", "#\n!\n\r\n = : \n", "exports = a.b as c, d\nexports-prefix P\n", `\ud83d\ude00`, "a = \xff\n",
+		"name = shop\nversion: 1.0\n", "a\\ b = \\\n  x\\u00e9\\\n", "#\n!\n\r\n = : \n",
+		"exports = a.b as c, d\nexports-prefix P\n", `\ud83d\ude00`, "a = \xff\n",
 		"a = x\\\n  \\\n y\\ \n", "\\\n#k\\\n = v", "\uFEFFa=1\r b = \\\r\n 2\r\n", `a = \u12\`,
 	} {
 		f.Add(seed)
@@ -217,7 +234,8 @@ func checkPlaces(t *testing.T, text string, p *properties.File) {
 		if e.Span(0, len(e.Value)) != e.ValueSpan {
 			t.Fatalf("%q: the value of %q stands at %v and %v", text, e.Key, e.Span(0, len(e.Value)), e.ValueSpan)
 		}
-		if plain := e.ValueSpan.Of(text); !strings.Contains(plain, `\`) && strings.ToValidUTF8(plain, "") == plain && plain != e.Value {
+		if plain := e.ValueSpan.Of(text); !strings.Contains(plain, `\`) &&
+			strings.ToValidUTF8(plain, "") == plain && plain != e.Value {
 			t.Errorf("%q: value %q, text %q", text, e.Value, plain)
 		}
 	}
@@ -249,7 +267,8 @@ func TestRoom(t *testing.T) {
 	} {
 		at, line := properties.Parse(text).Room("k", "v")
 		got := text[:at] + line + text[at:]
-		if f := properties.Parse(got); got != want || f.Value("k") != "v" || f.Value("a") != properties.Parse(text).Value("a") {
+		if f := properties.Parse(got); got != want || f.Value("k") != "v" ||
+			f.Value("a") != properties.Parse(text).Value("a") {
 			t.Errorf("%q: got %q, want %q", text, got, want)
 		}
 	}

@@ -132,7 +132,10 @@ func (r *Report) Punctuation(e Entry, prose bool) (p *diag.Problem) {
 		return source.Edit{Place: source.Place{File: r.Name, Span: source.Span{Start: from, End: to}}, With: with}
 	}
 	if at := commentIn(written); at >= 0 {
-		p = r.Add(diag.XPropertyComment, source.Span{Start: start + at, End: e.ValueSpan.End}, detail(diag.KindName, e.Key))
+		p = r.Add(diag.XPropertyComment, source.Span{
+			Start: start + at,
+			End:   e.ValueSpan.End,
+		}, detail(diag.KindName, e.Key))
 		prose = prose || numberOrColour(written[at+1:])
 		if comment := written[at:]; !strings.ContainsAny(comment, "\r\n") {
 			end := start + len(strings.TrimRightFunc(written[:at], unicode.IsSpace))

@@ -241,7 +241,8 @@ func (s Schema) meant(key string, missing *near.Known) (names []string, exact bo
 		return names, !strings.Contains(names[0], "<")
 	}
 	for _, k := range s.Keys {
-		if slices.ContainsFunc(k.Misnomers, func(part string) bool { return strings.Contains(strings.ToLower(key), part) }) {
+		if slices.ContainsFunc(k.Misnomers,
+			func(part string) bool { return strings.Contains(strings.ToLower(key), part) }) {
 			return []string{k.Name}, false
 		}
 	}

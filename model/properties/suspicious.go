@@ -14,7 +14,8 @@ var (
 	foreignComment = regexp.MustCompile(`(?:^|[\s\x{a0};])(//\s.*|/\*.*\*/$)|[\s\x{a0};](//.*)`)
 	// reference matches ${...}, whose content has a syntax of its own.
 	reference = regexp.MustCompile(`\$\{[^}]*\}`)
-	// escapeSequence matches a backslash with what it escapes. A line break before a blank or a continued line is meant.
+	// escapeSequence matches a backslash with what it escapes. A line break before a blank or a continued line is
+	// meant.
 	escapeSequence = regexp.MustCompile(`(?s)\\n(?: |\\[\r\n])|\\.`)
 )
 
@@ -35,7 +36,10 @@ func ForeignComment(value string) int {
 func (r *Report) Suspicious(e Entry) {
 	written, start := e.ValueSpan.Of(r.File.text), e.ValueSpan.Start
 	warn := func(from, to int, reason diag.Phrase) *diag.Problem {
-		p := r.Add(diag.XSuspiciousValue, source.Span{Start: start + from, End: start + to}, detail(diag.KindName, e.Key))
+		p := r.Add(diag.XSuspiciousValue, source.Span{
+			Start: start + from,
+			End:   start + to,
+		}, detail(diag.KindName, e.Key))
 		p.Reason = reason
 		return p
 	}

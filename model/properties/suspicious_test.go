@@ -23,7 +23,8 @@ func TestSuspiciousValues(t *testing.T) {
 	} {
 		text := "key = " + written
 		v := anyText.Read("a", Parse(text))
-		if len(v.Problems) != 1 || v.Problems[0].Code != diag.XSuspiciousValue || v.Problems[0].Level() != diag.Warning {
+		if len(v.Problems) != 1 || v.Problems[0].Code != diag.XSuspiciousValue ||
+			v.Problems[0].Level() != diag.Warning {
 			t.Errorf("%s: got %v", written, v.Problems)
 			continue
 		}
@@ -43,7 +44,8 @@ func TestSuspiciousValues(t *testing.T) {
 
 func TestValuesThatAreNotSuspicious(t *testing.T) {
 	for _, written := range []string{
-		"http://h//a", "a, https://h/", "//host/share", "a=1;b=2;", "a;b", `a\;`, `a \// b`, `C:\\temp\\new`, `caf\u00e9`,
+		"http://h//a", "a, https://h/", "//host/share", "a=1;b=2;",
+		"a;b", `a\;`, `a \// b`, `C:\\temp\\new`, `caf\u00e9`,
 		`a\u000ab`, `a\:b\ c`, "a\\n\\\n  b", "${exec:a // b}", "0 */5 * * * ?", "ls /*", "",
 	} {
 		if found := anyText.Read("a", Parse("key = "+written)).Problems; len(found) > 0 {

@@ -67,7 +67,9 @@ func Integer(least, most int) Type {
 		case most == math.MaxInt:
 			return "", &Invalid{Reason: diag.Say("write a whole number of at least %s", strconv.Itoa(least))}
 		}
-		return "", &Invalid{Reason: diag.Say("write a whole number from %s to %s", strconv.Itoa(least), strconv.Itoa(most))}
+		return "", &Invalid{
+			Reason: diag.Say("write a whole number from %s to %s", strconv.Itoa(least), strconv.Itoa(most)),
+		}
 	}
 }
 

@@ -58,7 +58,8 @@ func IsScript(file string) bool {
 func Modules(files []string) (out []string) {
 	for _, f := range files {
 		top, _, ok := strings.Cut(f, "/")
-		if ok && len(top) >= len(ModulePrefix) && strings.EqualFold(top[:len(ModulePrefix)], ModulePrefix) && !slices.Contains(out, top) {
+		if ok && len(top) >= len(ModulePrefix) &&
+			strings.EqualFold(top[:len(ModulePrefix)], ModulePrefix) && !slices.Contains(out, top) {
 			out = append(out, top)
 		}
 	}

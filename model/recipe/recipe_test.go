@@ -27,12 +27,37 @@ func TestShell(t *testing.T) {
 	}{
 		{"plain", `echo $ip "${port}" ${x:-${y}} '$no' \$no # $no`, []string{"ip", "port", "x", "y"}, nil},
 		{"special parameters", `echo $1 $# $? "$@" ${10} ${#list}`, []string{"list"}, nil},
-		{"what it sets itself", "a=1 b=$c\nexport d=$e f\nlocal g\nfor h in $i; do read -r j; done\nprintf -v k %s\nwhile getopts ab l; do :; done", []string{"c", "e", "i"}, []string{"a", "b", "d", "h", "j", "k", "l"}},
+		{
+			"what it sets itself",
+			"a=1 b=$c\nexport d=$e f\nlocal g\nfor h in $i; do read -r j; done\nprintf -v k %s\nwhile getopts ab l; do :; done",
+			[]string{"c", "e", "i"},
+			[]string{"a", "b", "d", "h", "j", "k", "l"},
+		},
 		{"a default for itself", `Tomcat_size=${Tomcat_size:-0}`, []string{"Tomcat_size"}, nil},
-		{"arithmetic", "for ((n = 0; n < Tomcat_size; n++)); do :; done\n(( MySQL_size > 1 ))\nx=$((Tomcat_size - 1))\nlet y=Tomcat_size", []string{"n", "Tomcat_size", "n", "MySQL_size", "Tomcat_size", "Tomcat_size"}, []string{"n", "x", "y"}},
-		{"PL-39 names that it puts together", "a=Tomcat_${i}_ip\nb=\"Tomcat_$(($i))_port\"\nc=Tomcat_${i}_log\necho ${!a} ${!b}", []string{"Tomcat_*_ip", "i", "Tomcat_*_port", "i", "i", "a", "b"}, []string{"a", "b", "c"}},
-		{"eval", `eval "x=\$Tomcat_${i}_ip; y=\${Tomcat_${i}_port}"`, []string{"Tomcat_*_ip", "i", "Tomcat_*_port", "i"}, nil},
-		{"printenv", `printenv Tomcat_0_ip "Tomcat_$(i)_port" Tomcat_${i}_path; [[ -v Tomcat_1_ip ]]`, []string{"Tomcat_0_ip", "Tomcat_*_port", "Tomcat_*_path", "i", "Tomcat_1_ip"}, nil},
+		{
+			"arithmetic",
+			"for ((n = 0; n < Tomcat_size; n++)); do :; done\n(( MySQL_size > 1 ))\nx=$((Tomcat_size - 1))\nlet y=Tomcat_size",
+			[]string{"n", "Tomcat_size", "n", "MySQL_size", "Tomcat_size", "Tomcat_size"},
+			[]string{"n", "x", "y"},
+		},
+		{
+			"PL-39 names that it puts together",
+			"a=Tomcat_${i}_ip\nb=\"Tomcat_$(($i))_port\"\nc=Tomcat_${i}_log\necho ${!a} ${!b}",
+			[]string{"Tomcat_*_ip", "i", "Tomcat_*_port", "i", "i", "a", "b"},
+			[]string{"a", "b", "c"},
+		},
+		{
+			"eval",
+			`eval "x=\$Tomcat_${i}_ip; y=\${Tomcat_${i}_port}"`,
+			[]string{"Tomcat_*_ip", "i", "Tomcat_*_port", "i"},
+			nil,
+		},
+		{
+			"printenv",
+			`printenv Tomcat_0_ip "Tomcat_$(i)_port" Tomcat_${i}_path; [[ -v Tomcat_1_ip ]]`,
+			[]string{"Tomcat_0_ip", "Tomcat_*_port", "Tomcat_*_path", "i", "Tomcat_1_ip"},
+			nil,
+		},
 		{"here documents", "cat <<END\n$ip\nEND\ncat <<'END'\n$no\nEND\n", []string{"ip"}, nil},
 		{"carriage returns", "echo $ip\r\necho ${port}\r\n", []string{"ip", "port"}, nil},
 		{"prefixes of names", `echo ${!Tomcat_*} ${!name}`, []string{"name"}, nil},
@@ -70,7 +95,11 @@ func TestOtherLanguages(t *testing.T) {
 		file, text string
 		want       []string
 	}{
-		{"start.py", "import os\nos.environ['a']\nos.environ.get( \"b\", 1)\nos.getenv('c')\nx['d']\nos.environ[e]\n", []string{"a", "b", "c"}},
+		{
+			"start.py",
+			"import os\nos.environ['a']\nos.environ.get( \"b\", 1)\nos.getenv('c')\nx['d']\nos.environ[e]\n",
+			[]string{"a", "b", "c"},
+		},
 		{"start", "#!/usr/bin/env -S python3.11 -u\nos.environ['a']\n$no\n", []string{"a"}},
 		{"start.pl", "print $ENV{a}, $ENV{'b'}, $ENV{ \"c\" }, $d;\n", []string{"a", "b", "c"}},
 		{"start.rb", "puts ENV['a'], ENV.fetch(\"b\"), ENV[c]\n", []string{"a", "b"}},
@@ -81,7 +110,8 @@ func TestOtherLanguages(t *testing.T) {
 		{"start", "#!/opt/tcl\n$a", nil},
 		{"init.pp", "$a", nil},
 	} {
-		if got := names(recipe.Read(recipe.LanguageOf(c.file, c.text), c.text).Uses); !slices.Equal(got, c.want) && len(got)+len(c.want) > 0 {
+		if got := names(recipe.Read(recipe.LanguageOf(c.file, c.text), c.text).Uses); !slices.Equal(got, c.want) &&
+			len(got)+len(c.want) > 0 {
 			t.Errorf("%s %q: got %q, want %q", c.file, c.text, got, c.want)
 		}
 	}
@@ -89,7 +119,16 @@ func TestOtherLanguages(t *testing.T) {
 
 // PL-38.
 func TestMangle(t *testing.T) {
-	for name, want := range map[string]string{"ip": "ip", "my-comp": "my_comp", "a-.b": "a_b", "1st": "_1st", "-x-": "_x_", "été": "_t_", "": "", "..": "_"} {
+	for name, want := range map[string]string{
+		"ip":      "ip",
+		"my-comp": "my_comp",
+		"a-.b":    "a_b",
+		"1st":     "_1st",
+		"-x-":     "_x_",
+		"été":     "_t_",
+		"":        "",
+		"..":      "_",
+	} {
 		if got := recipe.Mangle(name); got != want {
 			t.Errorf("%q: got %q, want %q", name, got, want)
 		}
@@ -99,31 +138,70 @@ func TestMangle(t *testing.T) {
 // PL-35, PL-38 to PL-40.
 func TestDecode(t *testing.T) {
 	n := recipe.Names{
-		Own:       []string{"ip", "port-http", "Tomcat_0_ip"},
-		Imports:   map[string][]string{"Tomcat": {"ip", "portAJP", "web-port"}, "my-db": {"ip"}, "my": {"x"}, "Other": nil},
+		Own: []string{"ip", "port-http", "Tomcat_0_ip"},
+		Imports: map[string][]string{
+			"Tomcat": {"ip", "portAJP", "web-port"},
+			"my-db":  {"ip"},
+			"my":     {"x"},
+			"Other":  nil,
+		},
 		Ancestors: map[string][]string{"VM": {"ip"}, "VM_big": {"disk"}},
 	}
 	for name, want := range map[string]recipe.Meaning{
-		"ip":                                    {Role: recipe.Own, Local: "ip", Known: true},
-		"port_http":                             {Role: recipe.Own, Local: "port-http", Known: true},
-		"Tomcat_size":                           {Role: recipe.Size, Prefix: "Tomcat", Known: true},
-		"Tomcat_0_name":                         {Role: recipe.Path, Prefix: "Tomcat", Index: "0", Known: true},
-		"Tomcat_0_ip":                           {Role: recipe.Imported, Prefix: "Tomcat", Index: "0", Local: "ip", Known: true},
-		"Tomcat_12_web_port":                    {Role: recipe.Imported, Prefix: "Tomcat", Index: "12", Local: "web-port", Known: true},
-		"Tomcat_*_portAJP":                      {Role: recipe.Imported, Prefix: "Tomcat", Index: recipe.Any, Local: "portAJP", Known: true},
-		"Tomcat_0_prot":                         {Role: recipe.Imported, Prefix: "Tomcat", Index: "0", Local: "prot"},
-		"Tomcat_sizes":                          {Local: "Tomcat_sizes"},
-		"Tomcat_x_ip":                           {Local: "Tomcat_x_ip"},
-		"my_db_0_ip":                            {Role: recipe.Imported, Prefix: "my-db", Index: "0", Local: "ip", Known: true},
-		"my_0_x":                                {Role: recipe.Imported, Prefix: "my", Index: "0", Local: "x", Known: true},
-		"Other_0_x":                             {Role: recipe.Imported, Prefix: "Other", Index: "0", Local: "x"},
-		"ANCESTOR_VM_ip":                        {Role: recipe.Ancestor, Prefix: "VM", Local: "ip", Known: true},
-		"ANCESTOR_VM_big_disk":                  {Role: recipe.Ancestor, Prefix: "VM_big", Local: "disk", Known: true},
-		"ANCESTOR_X_ip":                         {Role: recipe.Ancestor, Local: "X_ip"},
-		"ROBOCONF_IMPORT_CHANGED_web_port":      {Role: recipe.Changed, Local: "web-port", Known: true},
-		"ROBOCONF_IMPORT_CHANGED_INSTANCE_PATH": {Role: recipe.Constant, Local: "ROBOCONF_IMPORT_CHANGED_INSTANCE_PATH", Known: true},
-		"ROBOCONF_FILES_DIR":                    {Role: recipe.Constant, Local: "ROBOCONF_FILES_DIR", Known: true},
-		"PATH":                                  {Local: "PATH"},
+		"ip":            {Role: recipe.Own, Local: "ip", Known: true},
+		"port_http":     {Role: recipe.Own, Local: "port-http", Known: true},
+		"Tomcat_size":   {Role: recipe.Size, Prefix: "Tomcat", Known: true},
+		"Tomcat_0_name": {Role: recipe.Path, Prefix: "Tomcat", Index: "0", Known: true},
+		"Tomcat_0_ip": {
+			Role:   recipe.Imported,
+			Prefix: "Tomcat",
+			Index:  "0",
+			Local:  "ip",
+			Known:  true,
+		},
+		"Tomcat_12_web_port": {
+			Role:   recipe.Imported,
+			Prefix: "Tomcat",
+			Index:  "12",
+			Local:  "web-port",
+			Known:  true,
+		},
+		"Tomcat_*_portAJP": {
+			Role:   recipe.Imported,
+			Prefix: "Tomcat",
+			Index:  recipe.Any,
+			Local:  "portAJP",
+			Known:  true,
+		},
+		"Tomcat_0_prot": {Role: recipe.Imported, Prefix: "Tomcat", Index: "0", Local: "prot"},
+		"Tomcat_sizes":  {Local: "Tomcat_sizes"},
+		"Tomcat_x_ip":   {Local: "Tomcat_x_ip"},
+		"my_db_0_ip": {
+			Role:   recipe.Imported,
+			Prefix: "my-db",
+			Index:  "0",
+			Local:  "ip",
+			Known:  true,
+		},
+		"my_0_x": {
+			Role:   recipe.Imported,
+			Prefix: "my",
+			Index:  "0",
+			Local:  "x",
+			Known:  true,
+		},
+		"Other_0_x":                        {Role: recipe.Imported, Prefix: "Other", Index: "0", Local: "x"},
+		"ANCESTOR_VM_ip":                   {Role: recipe.Ancestor, Prefix: "VM", Local: "ip", Known: true},
+		"ANCESTOR_VM_big_disk":             {Role: recipe.Ancestor, Prefix: "VM_big", Local: "disk", Known: true},
+		"ANCESTOR_X_ip":                    {Role: recipe.Ancestor, Local: "X_ip"},
+		"ROBOCONF_IMPORT_CHANGED_web_port": {Role: recipe.Changed, Local: "web-port", Known: true},
+		"ROBOCONF_IMPORT_CHANGED_INSTANCE_PATH": {
+			Role:  recipe.Constant,
+			Local: "ROBOCONF_IMPORT_CHANGED_INSTANCE_PATH",
+			Known: true,
+		},
+		"ROBOCONF_FILES_DIR": {Role: recipe.Constant, Local: "ROBOCONF_FILES_DIR", Known: true},
+		"PATH":               {Local: "PATH"},
 	} {
 		if got := n.Decode(name); got != want {
 			t.Errorf("%s: got %+v, want %+v", name, got, want)
@@ -133,7 +211,8 @@ func TestDecode(t *testing.T) {
 
 // PL-45.
 func TestTags(t *testing.T) {
-	text := "{{#importLists}}\n{{! note }}{{#imports}}{{vars.ip}} {{{index}}} {{& first }}{{#vars}}{{port}}{{/vars}}{{/imports}}{{/importLists}}{{>part}}{{=<% %>=}}<%x%>"
+	text := "{{#importLists}}\n{{! note }}{{#imports}}{{vars.ip}} {{{index}}} {{& first }}{{#vars}}{{port}}{{/" +
+		"vars}}{{/imports}}{{/importLists}}{{>part}}{{=<% %>=}}<%x%>"
 	tags, ok := recipe.Tags(text)
 	if !ok {
 		t.Error("sections are closed")
@@ -143,8 +222,10 @@ func TestTags(t *testing.T) {
 		got = append(got, tag.NameSpan.Of(text)+"@"+strings.Join(tag.Inside, "."))
 	}
 	want := []string{
-		"importLists@", "note@importLists", "imports@importLists", "vars.ip@importLists.imports", "index@importLists.imports", "first@importLists.imports",
-		"vars@importLists.imports", "port@importLists.imports.vars", "vars@importLists.imports", "imports@importLists", "importLists@", "part@", "<% %>=@", "x@",
+		"importLists@", "note@importLists", "imports@importLists",
+		"vars.ip@importLists.imports", "index@importLists.imports", "first@importLists.imports",
+		"vars@importLists.imports", "port@importLists.imports.vars", "vars@importLists.imports",
+		"imports@importLists", "importLists@", "part@", "<% %>=@", "x@",
 	}
 	if !slices.Equal(got, want) {
 		t.Errorf("got %q\nwant %q", got, want)
@@ -165,8 +246,16 @@ func TestReadClass(t *testing.T) {
 		text, name string
 		want       []string
 	}{
-		{"class a($runningState, $app = [1, 2], String $b = 'x, $y', $c)", "a", []string{"$runningState", "$app", "$b", "$c"}},
-		{"class empty {\n}\nclass roboconf::start (\n  $x = undef, # $no, )\n  Hash[String, Integer] $y,\n) {", "roboconf::start", []string{"$x", "$y"}},
+		{
+			"class a($runningState, $app = [1, 2], String $b = 'x, $y', $c)",
+			"a",
+			[]string{"$runningState", "$app", "$b", "$c"},
+		},
+		{
+			"class empty {\n}\nclass roboconf::start (\n  $x = undef, # $no, )\n  Hash[String, Integer] $y,\n) {",
+			"roboconf::start",
+			[]string{"$x", "$y"},
+		},
 		{"# class a($b)\nclass c ()\n", "c", nil},
 		{"subclass a($b)", "", nil},
 		{"class a($b", "", nil},
@@ -199,7 +288,12 @@ func TestAddingParameters(t *testing.T) {
 
 // The files of a skeleton are those that the checks require.
 func TestSkeleton(t *testing.T) {
-	s := recipe.Sketch{Component: "web-app", Installer: "Script", Exports: []string{"ip", "web-port"}, Imports: []string{"MySQL"}}
+	s := recipe.Sketch{
+		Component: "web-app",
+		Installer: "Script",
+		Exports:   []string{"ip", "web-port"},
+		Imports:   []string{"MySQL"},
+	}
 	if got := recipe.Skeleton(s); len(got) != 1 || got[0].Name != "recipe.properties" ||
 		!strings.Contains(got[0].Text, "\nrun = ") {
 		t.Errorf("got %+v, want a service", got)
@@ -250,17 +344,21 @@ func FuzzRead(f *testing.F) {
 		}
 	}
 	for _, seed := range []string{
-		"class a($b = [1], $c) {}", "{{#imports}}{{vars.x}}{{/imports}}", `eval "\$a_${i}_b"`, "os.environ['x'] $ENV{y} ENV[\"z\"]", "echo ${a\r\n$b", "x=a_${i}_b; ${!x}", "((a=b))",
+		"class a($b = [1], $c) {}", "{{#imports}}{{vars.x}}{{/imports}}", `eval "\$a_${i}_b"`,
+		"os.environ['x'] $ENV{y} ENV[\"z\"]", "echo ${a\r\n$b", "x=a_${i}_b; ${!x}", "((a=b))",
 		"deploy.1.copy = a -> b\nstart.x.download=http://h/#sha256=0\n",
 	} {
 		f.Add(seed)
 	}
 	f.Fuzz(func(t *testing.T, text string) {
-		for _, lang := range []recipe.Language{recipe.Other, recipe.Shell, recipe.Python, recipe.Perl, recipe.Ruby, recipe.Template, recipe.Manifest} {
+		for _, lang := range []recipe.Language{
+			recipe.Other, recipe.Shell, recipe.Python, recipe.Perl, recipe.Ruby, recipe.Template, recipe.Manifest,
+		} {
 			for _, u := range recipe.Read(lang, text).Uses {
 				first, last, built := strings.Cut(u.Name, "*")
 				written := u.Span.Of(text)
-				if !built && written != u.Name || built && (!strings.HasPrefix(written, first) || !strings.HasSuffix(written, last)) {
+				if !built && written != u.Name ||
+					built && (!strings.HasPrefix(written, first) || !strings.HasSuffix(written, last)) {
 					t.Fatalf("%q: %s stands at %q", text, u.Name, written)
 				}
 				recipe.Names{Own: []string{"a"}, Imports: map[string][]string{"a": {"b"}}}.Decode(u.Name)
@@ -318,14 +416,39 @@ func TestChoose(t *testing.T) {
 		rivals []string
 	}{
 		{"start", []string{"scripts/start.py", "scripts/start.sh"}, "scripts/start.sh", nil},
-		{"start", []string{"scripts/start-all.sh", "scripts/start.py", "scripts/start"}, "scripts/start", []string{"scripts/start", "scripts/start.py"}},
-		{"start", []string{"scripts/start2.sh", "scripts/start1.sh"}, "scripts/start1.sh", []string{"scripts/start1.sh", "scripts/start2.sh"}},
+		{
+			"start",
+			[]string{"scripts/start-all.sh", "scripts/start.py", "scripts/start"},
+			"scripts/start",
+			[]string{"scripts/start", "scripts/start.py"},
+		},
+		{
+			"start",
+			[]string{"scripts/start2.sh", "scripts/start1.sh"},
+			"scripts/start1.sh",
+			[]string{"scripts/start1.sh", "scripts/start2.sh"},
+		},
 		{"start", []string{"scripts/start-it"}, "scripts/start-it", nil},
 		{"start", []string{"scripts/start/x.sh", "start.sh", "scripts/Start.sh"}, "", nil},
 		{"deploy", []string{"scripts/undeploy.sh"}, "", nil},
-		{"start", []string{"roboconf-templates/default.template", "roboconf-templates/start.template"}, "roboconf-templates/start.template", nil},
-		{"start", []string{"roboconf-templates/start.template", "roboconf-templates/default.template"}, "roboconf-templates/start.template", nil},
-		{"start", []string{"roboconf-templates/default.template", "scripts/stop.sh"}, "roboconf-templates/default.template", nil},
+		{
+			"start",
+			[]string{"roboconf-templates/default.template", "roboconf-templates/start.template"},
+			"roboconf-templates/start.template",
+			nil,
+		},
+		{
+			"start",
+			[]string{"roboconf-templates/start.template", "roboconf-templates/default.template"},
+			"roboconf-templates/start.template",
+			nil,
+		},
+		{
+			"start",
+			[]string{"roboconf-templates/default.template", "scripts/stop.sh"},
+			"roboconf-templates/default.template",
+			nil,
+		},
 		{"start", []string{"roboconf-templates/start.template", "scripts/start.pl"}, "scripts/start.pl", nil},
 	} {
 		got := recipe.Choose(c.files, c.action)
@@ -337,7 +460,10 @@ func TestChoose(t *testing.T) {
 
 // PL-50, PL-51.
 func TestModules(t *testing.T) {
-	files := []string{"Roboconf_b/manifests/init.pp", "roboconf_a/x", "roboconf_a/manifests/Start.PP", "roboconf_c", "other/manifests/init.pp", "roboconf_a/manifests/deep/x.pp"}
+	files := []string{
+		"Roboconf_b/manifests/init.pp", "roboconf_a/x", "roboconf_a/manifests/Start.PP",
+		"roboconf_c", "other/manifests/init.pp", "roboconf_a/manifests/deep/x.pp",
+	}
 	if got := recipe.Modules(files); !slices.Equal(got, []string{"Roboconf_b", "roboconf_a"}) {
 		t.Errorf("got %q", got)
 	}

@@ -95,7 +95,8 @@ func scanEnvironment(lang Language, text string) (uses []Use) {
 
 func sortUses(uses []Use) {
 	slices.SortFunc(uses, func(a, b Use) int {
-		return cmp.Or(cmp.Compare(a.Span.Start, b.Span.Start), cmp.Compare(a.Span.End, b.Span.End), strings.Compare(a.Name, b.Name))
+		return cmp.Or(cmp.Compare(a.Span.Start, b.Span.Start),
+			cmp.Compare(a.Span.End, b.Span.End), strings.Compare(a.Name, b.Name))
 	})
 }
 

@@ -30,7 +30,8 @@ func readShell(text string) *Script {
 func guess(text string) *Script {
 	uses := slices.DeleteFunc(slices.Collect(dollars(text)), func(u Use) bool {
 		line := text[strings.LastIndexByte(text[:u.Span.Start], '\n')+1 : u.Span.Start]
-		return strings.HasPrefix(strings.TrimLeft(line, " \t"), "#") || strings.HasSuffix(strings.TrimRight(line, "${"), `\`)
+		return strings.HasPrefix(strings.TrimLeft(line, " \t"), "#") ||
+			strings.HasSuffix(strings.TrimRight(line, "${"), `\`)
 	})
 	return &Script{Uses: uses, Guessed: true}
 }

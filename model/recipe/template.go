@@ -105,7 +105,14 @@ func ParseTemplate(text string) (tags []Tag, fault *TemplateFault) {
 }
 
 var sigils = map[byte]TagKind{
-	'#': TagSection, '^': TagInverted, '/': TagClose, '!': TagComment, '>': TagPartial, '=': TagDelimiters, '&': TagVariable, '{': TagVariable,
+	'#': TagSection,
+	'^': TagInverted,
+	'/': TagClose,
+	'!': TagComment,
+	'>': TagPartial,
+	'=': TagDelimiters,
+	'&': TagVariable,
+	'{': TagVariable,
 }
 
 // tagOf parses the text between the braces; open and shut are their lengths.

@@ -70,7 +70,8 @@ func (p *parser) guesses() [][]string {
 	}
 	switch {
 	case slices.Equal(keywords, []string{","}):
-		stages := strings.NewReplacer(" %", "%", ",", "", "then", "", "and", "").Replace(strings.Join(words[p.at:], " "))
+		stages := strings.NewReplacer(" %",
+			"%", ",", "", "then", "", "and", "").Replace(strings.Join(words[p.at:], " "))
 		replace(len(words)-p.at, ",", strings.Join(strings.Fields(stages), ","))
 	case len(keywords) == 1:
 		replace(0, keywords[0])

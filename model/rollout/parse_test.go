@@ -102,7 +102,8 @@ func TestMistakes(t *testing.T) {
 		if p.Fixes != nil {
 			fixed = source.Apply(c.text, p.Fixes[0].Edits)
 		}
-		if at := p.Place.Span.Of(c.text); at != c.at || !strings.Contains(p.Reason.String(), c.reason) || fixed != c.fixed {
+		if at := p.Place.Span.Of(c.text); at != c.at ||
+			!strings.Contains(p.Reason.String(), c.reason) || fixed != c.fixed {
 			t.Errorf("%s: at %q: %s; fixed: %q", c.text, at, p.Reason, fixed)
 		}
 	}
@@ -167,7 +168,8 @@ func FuzzParse(f *testing.F) {
 			}
 			for _, fix := range p.Fixes {
 				fixed := source.Apply(text, fix.Edits)
-				if f := rollout.Parse("f", fixed); len(f.Problems) >= len(found) && len(f.Statements) < rollout.MaxLines {
+				if f := rollout.Parse("f", fixed); len(f.Problems) >= len(found) &&
+					len(f.Statements) < rollout.MaxLines {
 					t.Errorf("the fix gives %q", fixed)
 				}
 			}

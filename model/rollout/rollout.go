@@ -112,7 +112,8 @@ func (l Line) String() string {
 		}
 		return fmt.Sprintf("canary %s at %s", l.Subject, strings.Join(stages, ", "))
 	case Watch:
-		return strings.TrimSuffix(fmt.Sprintf("watch %s for %s unless %s", l.Subject, Duration(l.For), l.Event), " unless ")
+		return strings.TrimSuffix(fmt.Sprintf("watch %s for %s unless %s",
+			l.Subject, Duration(l.For), l.Event), " unless ")
 	}
 	return "blue-green " + l.Subject.Type
 }

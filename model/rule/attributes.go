@@ -68,7 +68,10 @@ func (p *parser) attributes(from, to int, unfinished bool) {
 func (p *parser) given(a *attribute, n int, span source.Span, given map[string]source.Span) {
 	key, _, _ := strings.Cut(a.name, ":")
 	if first, again := given[key]; again {
-		found := p.report(diag.XRuleUnknownAttribute, span, diag.Detail{Kind: diag.KindUnrecognized, Text: p.plain(span)})
+		found := p.report(diag.XRuleUnknownAttribute, span, diag.Detail{
+			Kind: diag.KindUnrecognized,
+			Text: p.plain(span),
+		})
 		found.Related = []diag.Related{{Place: p.Place(first), Message: diag.Say("this one is used")}}
 		return
 	}

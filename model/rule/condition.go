@@ -44,7 +44,8 @@ func ConditionOf(event string) (c Condition, ok bool) {
 			return c, false
 		}
 		threshold, err := strconv.ParseFloat(words[n-1], 64)
-		c.Quantity, c.Component, c.Operator, c.Threshold = words[1], strings.Join(words[3:n-2], " "), words[n-2], threshold
+		c.Quantity, c.Component, c.Operator, c.Threshold = words[1],
+			strings.Join(words[3:n-2], " "), words[n-2], threshold
 		return c, err == nil && !math.IsNaN(threshold) && slices.Contains([]string{"<", "<=", ">", ">="}, c.Operator)
 	}
 	return c, false

@@ -31,7 +31,8 @@ func (p *parser) event(e Word) {
 	if !other {
 		meant = first
 	}
-	compares := meant == Mean || strings.ContainsAny(e.Text, "<>") || (meant == Max || meant == Min) && l.until("of") > 0
+	compares := meant == Mean || strings.ContainsAny(e.Text, "<>") ||
+		(meant == Max || meant == Min) && l.until("of") > 0
 	if len(l.left) < 2 || strings.Contains(l.peek(0), "(") && isOurs(e.Text) || meant != All && !compares {
 		p.paint(e.Span, syntax.ClassVariable)
 		p.part(Event, e.Span, "")

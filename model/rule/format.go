@@ -116,7 +116,8 @@ func (p *printer) gap(x *Part) {
 		return
 	}
 	p.out.WriteString(p.eol)
-	if lines > 1 && p.last.Kind != KeywordWhen && p.last.Kind != KeywordThen && x.Kind != KeywordThen && x.Kind != KeywordEnd {
+	if lines > 1 && p.last.Kind != KeywordWhen && p.last.Kind != KeywordThen &&
+		x.Kind != KeywordThen && x.Kind != KeywordEnd {
 		p.out.WriteString(p.eol)
 	}
 	p.out.WriteString(p.depth)

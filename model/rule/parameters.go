@@ -118,7 +118,8 @@ func (p *parser) checkParameters(name string, list source.Span) {
 			}); k >= 0 {
 				correction = variables[k]
 			}
-			l.fail(w, diag.Say("%s has no value here; a rule knows %s", w.Text, strings.Join(variables, ", ")), correction)
+			l.fail(w, diag.Say("%s has no value here; a rule knows %s",
+				w.Text, strings.Join(variables, ", ")), correction)
 		}
 	}
 }

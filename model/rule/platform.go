@@ -20,7 +20,8 @@ const (
 	ProbeFailed   = "@probe-failed"
 	CommandFailed = "@command-failed"
 	Alarm         = "@alarm"
-	// UnresolvedFor is the event of an instance that has waited for its imports for a time, with an example of the time.
+	// UnresolvedFor is the event of an instance that has waited for its imports for a time, with an example of the
+	// time.
 	UnresolvedFor = unresolvedFor + "60s)"
 	// MachineDeadFor is the event of a machine that has been silent or gone for a time, with an example of the time.
 	MachineDeadFor = machineDeadFor + "5m)"

@@ -123,7 +123,12 @@ func parse(name, text string, commands []string) *parser {
 func (p *parser) paint(s source.Span, class syntax.Class) { p.canvas.Paint(s, class) }
 
 func (p *parser) report(code diag.Code, at source.Span, details ...diag.Detail) *diag.Problem {
-	p.Problems = append(p.Problems, diag.Problem{Code: code, Place: p.Place(at), On: p.Rule.Name.Text, Details: details})
+	p.Problems = append(p.Problems, diag.Problem{
+		Code:    code,
+		Place:   p.Place(at),
+		On:      p.Rule.Name.Text,
+		Details: details,
+	})
 	return &p.Problems[len(p.Problems)-1]
 }
 

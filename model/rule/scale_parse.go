@@ -159,7 +159,8 @@ func (l *line) scaleLine() {
 	l.Readings = append(l.Readings, Reading{s.Quantity, s.Component})
 	l.expect("at", "to", "near", "around", "below", "under", "<", "<=", "=", "==")
 	if s.Target = l.number(); s.Target <= 0 {
-		l.fail(l.last, diag.Say("the target must be above 0, not %s, because the load is divided by it", l.last.Text), "")
+		l.fail(l.last,
+			diag.Say("the target must be above 0, not %s, because the load is divided by it", l.last.Text), "")
 	}
 }
 

@@ -72,7 +72,8 @@ func (c slip) test(t *testing.T, valid string) {
 			t.Errorf("%q: the fix leaves %v", c.wrong, left)
 		}
 	}
-	if marked := p.Place.Span.Of(text); marked != c.marked || fix != c.fix || !strings.Contains(p.Reason.String(), c.reason) {
+	if marked := p.Place.Span.Of(text); marked != c.marked ||
+		fix != c.fix || !strings.Contains(p.Reason.String(), c.reason) {
 		t.Errorf("%q: marks %q, says %q, proposes %q", c.wrong, marked, p.Reason, fix)
 	}
 }
@@ -134,8 +135,8 @@ func TestScaleSlips(t *testing.T) {
 	}
 }
 
-// In Paris, the clock goes from 2:00 to 3:00 on 28 March 2027, and from 3:00 back to 2:00 on 31 October. In New York, it
-// goes forward on 14 March and back, from 2:00 to 1:00, on 7 November. All times of the table are in UTC.
+// In Paris, the clock goes from 2:00 to 3:00 on 28 March 2027, and from 3:00 back to 2:00 on 31 October. In New York,
+// it goes forward on 14 March and back, from 2:00 to 1:00, on 7 November. All times of the table are in UTC.
 func TestMinimumsByTimeOfDay(t *testing.T) {
 	const paris, newYork = " in Europe/Paris", " in America/New_York"
 	for _, c := range []struct{ lines, start, want string }{

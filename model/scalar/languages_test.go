@@ -76,7 +76,9 @@ var readers = map[string]func(text string) time.Duration{
 
 func TestAllLanguagesReadOneForm(t *testing.T) {
 	for name, read := range readers {
-		for _, text := range []string{"12h", "12 h", "12H", "12h0m0s", "720 min", "0.5d", "11 Hours 60min", "12\u00a0h"} {
+		for _, text := range []string{
+			"12h", "12 h", "12H", "12h0m0s", "720 min", "0.5d", "11 Hours 60min", "12\u00a0h",
+		} {
 			if got := read(text); got != 12*time.Hour {
 				t.Errorf("%s: %q is %v", name, text, got)
 			}

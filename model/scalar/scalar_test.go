@@ -26,7 +26,11 @@ func TestDuration(t *testing.T) {
 }
 
 func TestSecondsNeedNoUnit(t *testing.T) {
-	for text, want := range map[string]time.Duration{"90": 90 * time.Second, "1.5": 1500 * time.Millisecond, "1 D": day} {
+	for text, want := range map[string]time.Duration{
+		"90":  90 * time.Second,
+		"1.5": 1500 * time.Millisecond,
+		"1 D": day,
+	} {
 		if got, err := Seconds(text); got != want || err != nil {
 			t.Errorf("Seconds(%q) = %v, %v; want %v", text, got, err, want)
 		}

@@ -104,7 +104,8 @@ func outermost(app *model.Application) map[string]bool {
 	isCalled := func(v model.Variable) bool { prefix, _ := model.SplitName(v.Name); return called[prefix] }
 	behind := map[string]bool{}
 	for path, i := range model.Walk(app.Instances) {
-		if !found[path] || !behind[model.Parent(path)] && !slices.ContainsFunc(g.Exports(g.Component(i.Component)), isCalled) {
+		if !found[path] ||
+			!behind[model.Parent(path)] && !slices.ContainsFunc(g.Exports(g.Component(i.Component)), isCalled) {
 			continue
 		}
 		for behind[path] = true; path != ""; path = model.Parent(path) {

@@ -52,7 +52,8 @@ func summary(m *services.Map) string {
 func TestFolding(t *testing.T) {
 	for _, c := range []struct{ name, instances, want string }{
 		{
-			"usual", "VM f { FrontEnd front-end {} } VM w { count: 3; ShopWeb web {} } VM d { DB server { Account a {} } }",
+			"usual",
+			"VM f { FrontEnd front-end {} } VM w { count: 3; ShopWeb web {} } VM d { DB server { Account a {} } }",
 			"front-end web*3 db front-end~web web>db",
 		},
 		{"two programs", "VM a { ShopWeb web {} } VM b { BlogWeb web {} }", "shopweb?Account blogweb?Account"},

@@ -55,7 +55,9 @@ func (e *Exporters) Splits() []Split {
 				continue
 			}
 
-			sources := slices.DeleteFunc(e.Sources(consumer, i.Prefix), func(s *Source) bool { return !stores.hasData(s) })
+			sources := slices.DeleteFunc(e.Sources(consumer, i.Prefix), func(s *Source) bool {
+				return !stores.hasData(s)
+			})
 			if stores.onSeveralServers(sources) && !stores.replicate(sources) {
 				splits = append(splits, Split{Consumer: consumer.Name, Prefix: i.Prefix, Sources: sources})
 			}

@@ -22,7 +22,16 @@ func TestPositions(t *testing.T) {
 		t.Fatalf("%d lines", lines.Count())
 	}
 	for offset, want := range map[int]Position{
-		0: {1, 1}, 2: {1, 2}, 3: {1, 3}, 5: {2, 1}, 6: {3, 1}, 8: {3, 3}, 11: {3, 4}, 13: {4, 1}, 16: {4, 4}, 17: {5, 1},
+		0:  {1, 1},
+		2:  {1, 2},
+		3:  {1, 3},
+		5:  {2, 1},
+		6:  {3, 1},
+		8:  {3, 3},
+		11: {3, 4},
+		13: {4, 1},
+		16: {4, 4},
+		17: {5, 1},
 	} {
 		if got := lines.Position(offset); got != want {
 			t.Errorf("offset %d is %v, want %v", offset, got, want)

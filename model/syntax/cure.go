@@ -77,7 +77,9 @@ func (t *Tree) endLine(line source.Span) (diag.Phrase, []source.Edit) {
 		}
 		next = Trim(next)
 		if next == "" || strings.ContainsAny(next, ":{}#") {
-			return diag.Say("Write a semicolon instead of the comma"), []source.Edit{replace(source.Span{Start: line.End - 1, End: line.End}, ";")}
+			return diag.Say("Write a semicolon instead of the comma"), []source.Edit{
+				replace(source.Span{Start: line.End - 1, End: line.End}, ";"),
+			}
 		}
 		joints = append(joints, replace(source.Span{Start: end, End: start}, " "))
 		if end = start + len(next); strings.HasSuffix(next, ";") {
@@ -98,7 +100,8 @@ func (t *Tree) addBracket(c *Chunk, at int, header source.Span) (diag.Phrase, []
 	}
 	n := Node{c, i}
 	if n.Kind() == Bad {
-		return diag.Say("Add the brackets"), insert(header.End, " {"+LineEnd(t.text[header.End:])+t.indent(header.Start)+"}")
+		return diag.Say("Add the brackets"), insert(header.End,
+			" {"+LineEnd(t.text[header.End:])+t.indent(header.Start)+"}")
 	}
 	for child := range n.Children() {
 		switch child.Kind() {
@@ -136,7 +139,9 @@ func (t *Tree) openAlone(header source.Span) (diag.Phrase, []source.Edit) {
 func (t *Tree) closeAlone(line source.Span) (diag.Phrase, []source.Edit) {
 	after := source.Span{Start: line.Start + 1, End: line.End}
 	if rest := Trim(after.Of(t.text)); strings.Trim(rest, ";,") != "" {
-		return diag.Say("Move the text to the next line"), []source.Edit{replace(after, LineEnd(t.text[line.End:])+t.indent(line.Start)+rest)}
+		return diag.Say("Move the text to the next line"), []source.Edit{
+			replace(after, LineEnd(t.text[line.End:])+t.indent(line.Start)+rest),
+		}
 	}
 	return diag.Say("Remove the text"), []source.Edit{replace(after, "")}
 }

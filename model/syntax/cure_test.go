@@ -37,12 +37,24 @@ func TestDIA51Fixes(t *testing.T) {
 		{"an empty block on one line", "VM {}\n", "VM {\n}\n"},
 		{"semicolon behind a closing bracket", "VM {\n};\n", "VM {\n}\n"},
 		{"header behind a closing bracket", "VM {\n} facet x {\n}\n", "VM {\n}\nfacet x {\n}\n"},
-		{"closing brackets at the end", "instance of A {\n\tinstance of B {", "instance of A {\n\tinstance of B {\n\t}\n}\n"},
-		{"closing bracket before a header", "VM {\n\ta: b;\n\n# of A\nA {\n}\n", "VM {\n\ta: b;\n}\n\n# of A\nA {\n}\n"},
+		{
+			"closing brackets at the end",
+			"instance of A {\n\tinstance of B {",
+			"instance of A {\n\tinstance of B {\n\t}\n}\n",
+		},
+		{
+			"closing bracket before a header",
+			"VM {\n\ta: b;\n\n# of A\nA {\n}\n",
+			"VM {\n\ta: b;\n}\n\n# of A\nA {\n}\n",
+		},
 		{"what nobody can guess", "VM {\n\tfoo bar\n}\n", ""},
 		{"an unknown line", "foo bar\n", ""},
 		{"two imports on a line", "import a; import b; # c\n", "import a;\nimport b; # c\n"},
-		{"two properties on a line", "VM {\r\n\ta: b; c: \"x;y\"; d: e;\r\n}\r\n", "VM {\r\n\ta: b;\r\n\tc: \"x;y\";\r\n\td: e;\r\n}\r\n"},
+		{
+			"two properties on a line",
+			"VM {\r\n\ta: b; c: \"x;y\"; d: e;\r\n}\r\n",
+			"VM {\r\n\ta: b;\r\n\tc: \"x;y\";\r\n\td: e;\r\n}\r\n",
+		},
 		{"a semicolon too much", "VM {\n\ta: b; ;\n}\n", "VM {\n\ta: b;\n}\n"},
 		{"two constructs, one of them unknown", "import a; b\n", ""},
 	} {

@@ -30,23 +30,51 @@ func TestFormat(t *testing.T) {
 		{"no line end", "VM {\n}", "VM {\n}\n"},
 		{"line ends as found", "VM {\r\na:b;\r\n}\r\n", "VM {\r\n\ta: b;\r\n}\r\n"},
 		{"a byte-order mark goes", "\uFEFFVM {\n}\n", "VM {\n}\n"},
-		{"DSL-22 a keyword glued to its bracket", "facet{\n}\nimport{\n}\nInstance Of{\n}\n", "facet{\n}\n\nimport{\n}\n\nInstance Of{\n}\n"},
-		{"DSL-92 legacy words", "instanceof A {\ninstanceof B {\nname: b;\n}\n}\n", "instance of A {\n\tinstance of B {\n\t\tname: b;\n\t}\n}\n"},
+		{
+			"DSL-22 a keyword glued to its bracket",
+			"facet{\n}\nimport{\n}\nInstance Of{\n}\n",
+			"facet{\n}\n\nimport{\n}\n\nInstance Of{\n}\n",
+		},
+		{
+			"DSL-92 legacy words",
+			"instanceof A {\ninstanceof B {\nname: b;\n}\n}\n",
+			"instance of A {\n\tinstance of B {\n\t\tname: b;\n\t}\n}\n",
+		},
 		{"DSL-92 the legacy installer", "A {\ninstaller: IaaS;\n}\n", "A {\n\tinstaller: target;\n}\n"},
-		{"DSL-103 random marks, quoted empty values", "A {\nexports:RANDOM[port]p,q=\"\";\n}\n", "A {\n\texports: random[port] p, q = \"\";\n}\n"},
-		{"DSL-63 right blanks", "instance of A {\nname:a ;\nb:c ;\ndata.d:e ;\n}\n", "instance of A {\n\tname: a ;\n\tb: c ;\n\tdata.d: e ;\n}\n"},
+		{
+			"DSL-103 random marks, quoted empty values",
+			"A {\nexports:RANDOM[port]p,q=\"\";\n}\n",
+			"A {\n\texports: random[port] p, q = \"\";\n}\n",
+		},
+		{
+			"DSL-63 right blanks",
+			"instance of A {\nname:a ;\nb:c ;\ndata.d:e ;\n}\n",
+			"instance of A {\n\tname: a ;\n\tb: c ;\n\tdata.d: e ;\n}\n",
+		},
 		{
 			"MOD-117, MOD-118 consumers and references",
 			"instance of A {\nfor:B, C;\nurl:x://$(ip):$(ANCESTOR_D_port);\n}\n",
 			"instance of A {\n\tfor: B, C;\n\turl: x://$(ip):$(ANCESTOR_D_port);\n}\n",
 		},
-		{"lists with faults", "A {\nchildren:B,,C ;\nimports:x,A.b;\n}\n", "A {\n\tchildren: B,,C ;\n\timports: x,A.b;\n}\n"},
+		{
+			"lists with faults",
+			"A {\nchildren:B,,C ;\nimports:x,A.b;\n}\n",
+			"A {\n\tchildren: B,,C ;\n\timports: x,A.b;\n}\n",
+		},
 		{"words before a property", "A {\nfoo  installer:b;\n}\n", "A {\n\tfoo installer: b;\n}\n"},
-		{"data in two spellings", "instance of A {\nname: a;\nDATA.k:1;\ndata.k:2;\n}\n", "instance of A {\n\tname: a;\n\tDATA.k: 1;\n\tdata.k: 2;\n}\n"},
+		{
+			"data in two spellings",
+			"instance of A {\nname: a;\nDATA.k:1;\ndata.k:2;\n}\n",
+			"instance of A {\n\tname: a;\n\tDATA.k: 1;\n\tdata.k: 2;\n}\n",
+		},
 		{"a bad line keeps its bytes", "A {\n  foo bar \nb:c;\n}\n", "A {\n  foo bar \n\tb: c;\n}\n"},
 		{"so does a line without semicolon", "A {\n  b:c\nd:e;\n}\n", "A {\n  b:c\n\td: e;\n}\n"},
 		{"and an unknown one", "A {\nb:c;\n}\n } \nB {\n}\n", "A {\n\tb: c;\n}\n } \n\nB {\n}\n"},
-		{"brackets in doubt", "A {\n b:c;\nB {\n c:d;\n}\nE {\n f:g;\n}\n", "A {\n b:c;\nB {\n c:d;\n}\n\nE {\n\tf: g;\n}\n"},
+		{
+			"brackets in doubt",
+			"A {\n b:c;\nB {\n c:d;\n}\nE {\n f:g;\n}\n",
+			"A {\n b:c;\nB {\n c:d;\n}\n\nE {\n\tf: g;\n}\n",
+		},
 		{"nothing moves in a file with an error", "A {\n}\nimport x ;\nimport y\n", "A {\n}\n\nimport x;\nimport y\n"},
 		{"a comment after a block is of the next one", "A {\n}\n# b\nB {\n}\n", "A {\n}\n\n# b\nB {\n}\n"},
 	} {
@@ -95,7 +123,9 @@ punct:}`
 
 // painted returns the tokens of a text, line by line.
 func painted(text string) string {
-	names := [...]string{"plain", "comment", "keyword", "property", "type", "variable", "value", "string", "name", "punct", "bad"}
+	names := [...]string{
+		"plain", "comment", "keyword", "property", "type", "variable", "value", "string", "name", "punct", "bad",
+	}
 	tree := Parse(text)
 	var lines []string
 	for line := range strings.Count(text, "\n") {

@@ -46,7 +46,9 @@ func TestReparseEqualsParseForMesses(t *testing.T) {
 func edited(r *rand.Rand, text string) string {
 	start := r.IntN(len(text) + 1)
 	end := start + r.IntN(min(len(text)-start, 1+r.IntN(40))+1)
-	put := [...]string{"", "", "{", "}", "\n", "\n\n", "#", ";", "a", "\"", "\r", "VM {\n", "facet x {\n}\n", "\uFEFF", "instance of "}[r.IntN(15)]
+	put := [...]string{
+		"", "", "{", "}", "\n", "\n\n", "#", ";", "a", "\"", "\r", "VM {\n", "facet x {\n}\n", "\uFEFF", "instance of ",
+	}[r.IntN(15)]
 	if r.IntN(4) == 0 {
 		put = gen.Mess(r.Uint64(), r.IntN(4))
 	}
@@ -207,7 +209,10 @@ func tokensCover(t *testing.T, tree *Tree, text string) {
 	if !blank(text[at:]) {
 		t.Fatalf("no token for %q", text[at:])
 	}
-	for _, w := range []source.Span{{Start: len(text) / 3, End: len(text) / 2}, {Start: len(text) / 2, End: len(text) / 2}} {
+	for _, w := range []source.Span{
+		{Start: len(text) / 3, End: len(text) / 2},
+		{Start: len(text) / 2, End: len(text) / 2},
+	} {
 		var want, got []Token
 		for _, tok := range all {
 			if tok.Span.End >= w.Start && tok.Span.Start <= w.End {

@@ -48,7 +48,8 @@ func faults(text string) string {
 	tree := Parse(text)
 	var found []string
 	for _, e := range tree.Errors() {
-		found = append(found, fmt.Sprintf("%d %s", tree.Lines().Line(e.Span.Start), strings.TrimPrefix(string(e.Code), "P_")))
+		found = append(found, fmt.Sprintf("%d %s",
+			tree.Lines().Line(e.Span.Start), strings.TrimPrefix(string(e.Code), "P_")))
 	}
 	return strings.Join(found, ", ")
 }
@@ -102,7 +103,12 @@ func TestDSL4EndOfFileInABlock(t *testing.T) {
 		{"no line end", "VM {", "component:VM{", "2 C_C_BRACKET_MISSING"},
 		{"text in the last line", "VM {\n\n\ta: b;", `component:VM{ _ a="b"`, "4 C_C_BRACKET_MISSING"},
 		{"blanks in the last line", "VM {\n\t", "component:VM{ _", "3 C_C_BRACKET_MISSING"},
-		{"once, for the innermost", "instance of A {\ninstance of B {\n", "instance:A{ instance:B{", "3 C_C_BRACKET_MISSING"},
+		{
+			"once, for the innermost",
+			"instance of A {\ninstance of B {\n",
+			"instance:A{ instance:B{",
+			"3 C_C_BRACKET_MISSING",
+		},
 	})
 }
 
@@ -117,9 +123,24 @@ func TestDSL5Blanks(t *testing.T) {
 // Typographic blanks and quotes of word processors and web pages have the same meaning as the plain ones.
 func TestTypography(t *testing.T) {
 	read(t, []reading{
-		{"blanks", "\u00a0facet\u202fx {\n\u00a0\u00a0exports\u00a0: a\u00a0;\n}\u00a0\n", `facet:x{ exports="a" }`, ""},
-		{"nothing to see", "\u200bV\u00adM {\n\tinst\u200baller: target;\n}\n\uFEFF", `component:VM{ installer="target" } _`, ""},
-		{"quotes", "instance of A {\n\tport: “80,\u00a0 #1”; # “x”\n}\n", "instance:A{ port=\"\\\"80,\\u00a0 #1\\\"\" }", ""},
+		{
+			"blanks",
+			"\u00a0facet\u202fx {\n\u00a0\u00a0exports\u00a0: a\u00a0;\n}\u00a0\n",
+			`facet:x{ exports="a" }`,
+			"",
+		},
+		{
+			"nothing to see",
+			"\u200bV\u00adM {\n\tinst\u200baller: target;\n}\n\uFEFF",
+			`component:VM{ installer="target" } _`,
+			"",
+		},
+		{
+			"quotes",
+			"instance of A {\n\tport: “80,\u00a0 #1”; # “x”\n}\n",
+			"instance:A{ port=\"\\\"80,\\u00a0 #1\\\"\" }",
+			"",
+		},
 	})
 }
 

@@ -31,7 +31,8 @@ func TestNamePatterns(t *testing.T) {
 		{"aé", false, false, false},
 	} {
 		if IsID(test.text) != test.id || IsFlexID(test.text) != test.flex || IsImportRef(test.text) != test.ref {
-			t.Errorf("%q: ID %t, FLEX-ID %t, IMPORT-REF %t", test.text, IsID(test.text), IsFlexID(test.text), IsImportRef(test.text))
+			t.Errorf("%q: ID %t, FLEX-ID %t, IMPORT-REF %t",
+				test.text, IsID(test.text), IsFlexID(test.text), IsImportRef(test.text))
 		}
 	}
 }
@@ -103,7 +104,11 @@ func TestExports(t *testing.T) {
 		{"random[port] a b", "", invalid + " a b"},
 		{"Other.v = 1", "Other.v=1", ""},
 		{"external a", "", invalid + " external a, EXTERNAL_IS_KEYWORD_FOR_IMPORTS external a"},
-		{"External\ta = 3, externals", "externals", invalid + " External\ta, EXTERNAL_IS_KEYWORD_FOR_IMPORTS External\ta"},
+		{
+			"External\ta = 3, externals",
+			"externals",
+			invalid + " External\ta, EXTERNAL_IS_KEYWORD_FOR_IMPORTS External\ta",
+		},
 		{"é = 1", "", invalid + " é"},
 		{`a = "x", b`, `a="x"|b`, ""},
 		{`a = "x" , b`, `a="x"|b`, ""},
@@ -168,7 +173,14 @@ func TestImportEntries(t *testing.T) {
 		{"A.b.*", "A/b.*", ""},
 		{"port", "", incomplete + " port"},
 		{"A.", "", incomplete + " A."},
-		{"*, A*, A.b*, -a.b, .a, a.b!", "", strings.Join([]string{invalid + " *", invalid + " A*", invalid + " A.b*", invalid + " -a.b", invalid + " .a", invalid + " a.b!"}, ", ")},
+		{
+			"*, A*, A.b*, -a.b, .a, a.b!",
+			"",
+			strings.Join([]string{
+				invalid + " *", invalid + " A*", invalid + " A.b*",
+				invalid + " -a.b", invalid + " .a", invalid + " a.b!",
+			}, ", "),
+		},
 		{"A.b, , C.d", "A/b|C/d", empty},
 		{"external, (optional)", "", empty + ", " + empty},
 		{"A.b, A.c ,,", "A/b|A/c", ""},
@@ -198,7 +210,9 @@ func TestImportEntries(t *testing.T) {
 }
 
 func FuzzValues(f *testing.F) {
-	for _, value := range []string{`a = "x; y, z", b = ""`, "RANDOM[PORT]p = 3", "external A.ip (optional), B.*", "A, ,B,,"} {
+	for _, value := range []string{
+		`a = "x; y, z", b = ""`, "RANDOM[PORT]p = 3", "external A.ip (optional), B.*", "A, ,B,,",
+	} {
 		f.Add(value)
 	}
 	f.Fuzz(func(t *testing.T, value string) {

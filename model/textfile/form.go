@@ -156,7 +156,8 @@ func decodeUTF16(data []byte) (string, Form, bool) {
 	runes := utf16.Decode(units)
 	text := string(runes)
 	// An unpaired surrogate would be lost when the text is written again.
-	if strings.ContainsRune(text, utf8.RuneError) && len(utf16.Encode(runes)) == len(units) && !equalUnits(utf16.Encode(runes), units) {
+	if strings.ContainsRune(text, utf8.RuneError) &&
+		len(utf16.Encode(runes)) == len(units) && !equalUnits(utf16.Encode(runes), units) {
 		return "", Form{}, false
 	}
 	return text, form, true

@@ -18,12 +18,24 @@ type Odd struct {
 
 // names are the Unicode names of the most frequent ones.
 var names = map[rune]string{
-	'\u00A0': "no-break space", '\u202F': "narrow no-break space", '\u3000': "ideographic space", '\u00AD': "soft hyphen",
-	'\u200B': "zero width space", '\uFEFF': "byte-order mark", '\u200E': "left-to-right mark", '\u202A': "left-to-right embedding",
-	'\u2028': "line separator", '\u2029': "paragraph separator", '\u0085': "next line",
-	'\v': "vertical tab", '\f': "form feed",
-	'“': "left double quotation mark", '”': "right double quotation mark", '„': "double low quotation mark",
-	'«': "left-pointing double angle quotation mark", '»': "right-pointing double angle quotation mark",
+	'\u00A0': "no-break space",
+	'\u202F': "narrow no-break space",
+	'\u3000': "ideographic space",
+	'\u00AD': "soft hyphen",
+	'\u200B': "zero width space",
+	'\uFEFF': "byte-order mark",
+	'\u200E': "left-to-right mark",
+	'\u202A': "left-to-right embedding",
+	'\u2028': "line separator",
+	'\u2029': "paragraph separator",
+	'\u0085': "next line",
+	'\v':     "vertical tab",
+	'\f':     "form feed",
+	'“':      "left double quotation mark",
+	'”':      "right double quotation mark",
+	'„':      "double low quotation mark",
+	'«':      "left-pointing double angle quotation mark",
+	'»':      "right-pointing double angle quotation mark",
 }
 
 // Name returns the code point with its name, such as "U+00A0 (no-break space)".
@@ -297,15 +309,18 @@ func closesValue(after string) bool {
 
 // isBlank reports whether a character is a typographic space.
 func isBlank(r rune) bool {
-	return r == '\u00A0' || r == '\u202F' || r >= '\u2000' && r <= '\u200A' || r == '\u205F' || r == '\u3000' || r == '\u1680'
+	return r == '\u00A0' || r == '\u202F' || r >= '\u2000' && r <= '\u200A' ||
+		r == '\u205F' || r == '\u3000' || r == '\u1680'
 }
 
 // isInvisible reports whether a character is invisible: zero-width characters, soft hyphens, direction marks.
 func isInvisible(r rune) bool {
-	return r == '\u00AD' || r >= '\u200B' && r <= '\u200F' || r >= '\u202A' && r <= '\u202E' || r >= '\u2060' && r <= '\u2069' || r == '\uFEFF'
+	return r == '\u00AD' || r >= '\u200B' && r <= '\u200F' ||
+		r >= '\u202A' && r <= '\u202E' || r >= '\u2060' && r <= '\u2069' || r == '\uFEFF'
 }
 
 // joins reports whether an invisible character is needed between two others, as in Persian words and in emoji.
 func joins(r rune, before, after string) bool {
-	return (r == '\u200C' || r == '\u200D') && before != "" && after != "" && before[len(before)-1] >= utf8.RuneSelf && after[0] >= utf8.RuneSelf
+	return (r == '\u200C' || r == '\u200D') && before != "" && after != "" &&
+		before[len(before)-1] >= utf8.RuneSelf && after[0] >= utf8.RuneSelf
 }

@@ -45,8 +45,15 @@ func TestOdds(t *testing.T) {
 
 func TestTrim(t *testing.T) {
 	for text, want := range map[string]string{
-		"a": "a", "": "", "\u00a0": "", "\u00a0a b\u202f ": "a b", "ser\u200bver\u00ad": "server", "Prix\u00a0: 5": "Prix\u00a0: 5", "👨\u200d👩": "👨\u200d👩",
-		"\u200b\u200b": "", "é\u00a0": "é",
+		"a":                  "a",
+		"":                   "",
+		"\u00a0":             "",
+		"\u00a0a b\u202f ":   "a b",
+		"ser\u200bver\u00ad": "server",
+		"Prix\u00a0: 5":      "Prix\u00a0: 5",
+		"👨\u200d👩":           "👨\u200d👩",
+		"\u200b\u200b":       "",
+		"é\u00a0":            "é",
 	} {
 		if got := textfile.Trim(text); got != want {
 			t.Errorf("%q: %q, want %q", text, got, want)
@@ -55,7 +62,8 @@ func TestTrim(t *testing.T) {
 }
 
 func TestPlain(t *testing.T) {
-	if got, want := textfile.Plain("\uFEFF“/vm/my\u00a0server”\u202fstart\u200b 5m\n"), "\"/vm/my server\" start 5m\n"; got != want {
+	if got, want := textfile.Plain("\uFEFF“/vm/my\u00a0server”\u202fstart\u200b 5m\n"),
+		"\"/vm/my server\" start 5m\n"; got != want {
 		t.Errorf("%q, want %q", got, want)
 	}
 }
@@ -64,7 +72,8 @@ func TestPlain(t *testing.T) {
 func FuzzLevel(f *testing.F) {
 	for _, s := range []string{
 		"x: « a », «»;", "x: “a, «b»;",
-		"a\u00a0: “b”;\n", "# \u00a0\n\uFEFFx", "x: \"a” “b\";", "x: “a\"b”;", "\xe2\x80", "a: “", "\u200b\"", "# a\rb;\r\r\u00a0;",
+		"a\u00a0: “b”;\n", "# \u00a0\n\uFEFFx", "x: \"a” “b\";",
+		"x: “a\"b”;", "\xe2\x80", "a: “", "\u200b\"", "# a\rb;\r\r\u00a0;",
 	} {
 		f.Add(s)
 	}

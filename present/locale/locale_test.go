@@ -25,7 +25,9 @@ func TestFrenchIsSound(t *testing.T) {
 }
 
 func checkEntries(t *testing.T, entries iter.Seq2[string, string]) {
-	arguments := func(format string) []int { return slices.Compact(slices.Sorted(slices.Values(i18n.Arguments(format)))) }
+	arguments := func(format string) []int {
+		return slices.Compact(slices.Sorted(slices.Values(i18n.Arguments(format))))
+	}
 	seen := map[string]bool{}
 	for english, french := range entries {
 		switch {

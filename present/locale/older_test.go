@@ -61,7 +61,8 @@ func sources(t *testing.T, folders ...string) string {
 	root := os.DirFS("../..")
 	for _, folder := range folders {
 		err := fs.WalkDir(root, folder, func(name string, d fs.DirEntry, err error) error {
-			if err != nil || !d.Type().IsRegular() || strings.Contains(name, "_test.") || strings.Contains(name, "testdata") {
+			if err != nil || !d.Type().IsRegular() ||
+				strings.Contains(name, "_test.") || strings.Contains(name, "testdata") {
 				return err
 			}
 			text, err := fs.ReadFile(root, name)

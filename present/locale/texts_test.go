@@ -38,7 +38,8 @@ const i18nPackage = "github.com/roboconf/workbench/internal/i18n"
 func TestEveryTextHasItsFrench(t *testing.T) {
 	used := constantTexts(t)
 	checkScreens(t, used)
-	for _, format := range slices.Concat(operation.Table().Formats(), fault.Table().Formats(), scenario.Formats(), i18n.Formats()) {
+	for _, format := range slices.Concat(operation.Table().Formats(),
+		fault.Table().Formats(), scenario.Formats(), i18n.Formats()) {
 		used[format.Pack()] = "a table of phrases"
 	}
 	var missing strings.Builder

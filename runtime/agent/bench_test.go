@@ -14,7 +14,12 @@ import (
 // ten is a machine with ten instances in pairs: a server, and a page on it that imports from another machine.
 func ten() *message.ModelSet {
 	g := model.NewGraph([]*model.Component{
-		{Name: "VM", Installer: model.Ref{Name: "target"}, Children: []model.Ref{{Name: "Server"}}, Exports: []model.Variable{{Name: "ip"}}},
+		{
+			Name:      "VM",
+			Installer: model.Ref{Name: "target"},
+			Children:  []model.Ref{{Name: "Server"}},
+			Exports:   []model.Variable{{Name: "ip"}},
+		},
 		{
 			Name: "Server", Installer: model.Ref{Name: "script"}, Children: []model.Ref{{Name: "Page"}},
 			Exports: []model.Variable{{Name: "ip"}, {Name: "port", Value: model.Text("8009")}},
@@ -24,7 +29,9 @@ func ten() *message.ModelSet {
 	root := &model.Instance{Name: "vm", Component: "VM"}
 	for k := range 5 {
 		root.Children = append(root.Children, &model.Instance{
-			Name: fmt.Sprintf("s%d", k), Component: "Server", Children: []*model.Instance{{Name: "page", Component: "Page"}},
+			Name:      fmt.Sprintf("s%d", k),
+			Component: "Server",
+			Children:  []*model.Instance{{Name: "page", Component: "Page"}},
 		})
 	}
 	return &message.ModelSet{Revision: 1, Gen: 1, Graph: g, Root: root}
@@ -65,7 +72,14 @@ func (b *bench) all(s lifecycle.State) int {
 
 func BenchmarkDeployStartUndeploy(b *testing.B) {
 	x := newBench()
-	x.send(&message.ImportAdd{App: "app", Prefix: "Db", Path: "/db", Gen: 1, Seq: 1, Vars: []model.Variable{{Name: "Db.ip"}}})
+	x.send(&message.ImportAdd{
+		App:    "app",
+		Prefix: "Db",
+		Path:   "/db",
+		Gen:    1,
+		Seq:    1,
+		Vars:   []model.Variable{{Name: "Db.ip"}},
+	})
 	events := 0
 	b.ReportAllocs()
 	for b.Loop() {
@@ -76,14 +90,28 @@ func BenchmarkDeployStartUndeploy(b *testing.B) {
 
 func BenchmarkImportChanges(b *testing.B) {
 	x := newBench()
-	x.send(&message.ImportAdd{App: "app", Prefix: "Db", Path: "/db", Gen: 1, Seq: 1, Vars: []model.Variable{{Name: "Db.ip"}}})
+	x.send(&message.ImportAdd{
+		App:    "app",
+		Prefix: "Db",
+		Path:   "/db",
+		Gen:    1,
+		Seq:    1,
+		Vars:   []model.Variable{{Name: "Db.ip"}},
+	})
 	x.all(lifecycle.DeployedStarted)
 	seq, events := uint64(1), 0
 	b.ReportAllocs()
 	for b.Loop() {
 		seq++
 		value := model.Text([]string{"a", "b"}[seq%2])
-		events += x.send(&message.ImportAdd{App: "app", Prefix: "Db", Path: "/db", Gen: 1, Seq: seq, Vars: []model.Variable{{Name: "Db.ip", Value: value}}})
+		events += x.send(&message.ImportAdd{
+			App:    "app",
+			Prefix: "Db",
+			Path:   "/db",
+			Gen:    1,
+			Seq:    seq,
+			Vars:   []model.Variable{{Name: "Db.ip", Value: value}},
+		})
 	}
 	b.ReportMetric(float64(events)/b.Elapsed().Seconds(), "events/s")
 }

@@ -138,7 +138,8 @@ func fromForm[T any](data []byte) (v T, err error) {
 // confirms it, by a later process if necessary (MS-72). Other messages only describe the present moment.
 func Lasting(b message.Body) bool {
 	switch b.(type) {
-	case *message.InstanceChanged, *message.InstanceRemoved, *message.ImportAdd, *message.ImportRemove, *message.RequestResult,
+	case *message.InstanceChanged, *message.InstanceRemoved,
+		*message.ImportAdd, *message.ImportRemove, *message.RequestResult,
 		*message.ProbeEvent, *message.ImportsSynced:
 		return true
 	}

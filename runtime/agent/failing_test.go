@@ -16,7 +16,12 @@ func newBackend(t *testing.T) *carrier {
 	port := []model.Variable{{Name: "port", Value: model.Text("80")}}
 	m.Graph = model.NewGraph([]*model.Component{
 		{Name: "VM", Installer: model.Ref{Name: "target"}, Children: []model.Ref{{Name: "Server"}}},
-		{Name: "Server", Installer: model.Ref{Name: "script"}, Exports: port, Facets: []model.Ref{{Name: BackendPrefix}}},
+		{
+			Name:      "Server",
+			Installer: model.Ref{Name: "script"},
+			Exports:   port,
+			Facets:    []model.Ref{{Name: BackendPrefix}},
+		},
 	}, []*model.Facet{{Name: BackendPrefix, Exports: port}}).WithPolicies(m.Graph.Policies())
 	return newSite(t, m)
 }

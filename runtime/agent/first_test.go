@@ -34,7 +34,9 @@ func TestFirstWords(t *testing.T) {
 		t.Errorf("it listens at %d, speaks at %d: %v", listener, beat, hello)
 	}
 	set := ten()
-	begun := a.Step(time.Unix(2, 0), fsm.Delivered{Msg: &message.Envelope{ID: "m", Type: set.Type(), Domain: "default", Body: set}})
+	begun := a.Step(time.Unix(2, 0), fsm.Delivered{
+		Msg: &message.Envelope{ID: "m", Type: set.Type(), Domain: "default", Body: set},
+	})
 	listener = at(begun, func(e fsm.Effect) bool {
 		return e == fsm.Effect(fsm.Bind{To: message.Importers("app", "Db", false)})
 	})

@@ -26,6 +26,7 @@ func TestFirstJournalIsRead(t *testing.T) {
 	a.Start(now)
 	a.Step(now, fsm.Connected{})
 	if a.InState(lifecycle.DeployedStarted) != 1 || a.InState(lifecycle.DeployedStopped) != 1 {
-		t.Errorf("%d are started, %d stopped", a.InState(lifecycle.DeployedStarted), a.InState(lifecycle.DeployedStopped))
+		t.Errorf("%d are started, %d stopped",
+			a.InState(lifecycle.DeployedStarted), a.InState(lifecycle.DeployedStopped))
 	}
 }

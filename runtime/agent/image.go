@@ -121,7 +121,9 @@ func (m *memory) walk(c *jsoncodec.Coder) {
 	m.walkModel(c)
 	jsoncodec.Int(c, "Revision", &m.revision, omitempty)
 	jsoncodec.Int(c, "Gen", &m.gen, omitempty)
-	jsoncodec.Map(c, "Bindings", &m.bindings, omitempty, func(prefix string, apps *[]string) { c.Texts(prefix, apps, omitempty) })
+	jsoncodec.Map(c, "Bindings", &m.bindings, omitempty, func(prefix string, apps *[]string) {
+		c.Texts(prefix, apps, omitempty)
+	})
 	c.Opt("BootID", &m.bootID)
 	c.Flag("Replaced", &m.replaced, omitempty)
 	m.walkInstances(c)
@@ -140,7 +142,9 @@ func (m *memory) walk(c *jsoncodec.Coder) {
 	c.Any("Again", &m.again)
 	c.Any("Awaited", &m.awaited)
 	c.Flag("Restarts", &m.restarts, omitempty)
-	jsoncodec.List(c, "Jobs", &m.jobs, omitempty, func(i *message.Import) { walkImport(c, &i.Prefix, &i.App, &i.Path, &i.Vars) })
+	jsoncodec.List(c, "Jobs", &m.jobs, omitempty, func(i *message.Import) {
+		walkImport(c, &i.Prefix, &i.App, &i.Path, &i.Vars)
+	})
 }
 
 func (m *memory) walkModel(c *jsoncodec.Coder) {
@@ -421,7 +425,9 @@ func walkDeclaration(c *jsoncodec.Coder, d *model.Instance) {
 			d.Overrides = append(d.Overrides, model.Override{Name: o[0], Value: o[1]})
 		}
 	}
-	jsoncodec.Map(c, "Data", &d.Data, omitempty, func(key string, value *string) { c.String(key, value, jsoncodec.Optional) })
+	jsoncodec.Map(c, "Data", &d.Data, omitempty, func(key string, value *string) {
+		c.String(key, value, jsoncodec.Optional)
+	})
 }
 
 func walkState(c *jsoncodec.Coder, name string, s *lifecycle.State) {
@@ -431,7 +437,9 @@ func walkState(c *jsoncodec.Coder, name string, s *lifecycle.State) {
 // walkImports codes the imports of all prefixes as one list.
 func (in *instance) walkImports(c *jsoncodec.Coder) {
 	list := in.flat()
-	jsoncodec.List(c, "Imports", &list, omitempty, func(i *message.Import) { walkImport(c, &i.Prefix, &i.App, &i.Path, &i.Vars) })
+	jsoncodec.List(c, "Imports", &list, omitempty, func(i *message.Import) {
+		walkImport(c, &i.Prefix, &i.App, &i.Path, &i.Vars)
+	})
 	if !c.Reading {
 		return
 	}

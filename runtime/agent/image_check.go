@@ -7,8 +7,8 @@ import (
 
 var errTree = errors.New("the instances do not form a tree")
 
-// coherent checks that the instances form a tree: one root, every other instance a child of its parent. It computes what
-// is not stored.
+// coherent checks that the instances form a tree: one root, every other instance a child of its parent. It computes
+// what is not stored.
 func (m *memory) coherent() error {
 	used, root := 0, int32(-1)
 	m.paths = map[string]int32{}
@@ -66,7 +66,8 @@ func (m *memory) sortTree(root int32, used int) error {
 	for k := 0; k < len(m.order); k++ {
 		p := m.order[k]
 		for _, c := range m.insts[p].children {
-			if c < 0 || int(c) >= len(m.insts) || m.insts[c].kind == nil || m.insts[c].parent != p || len(m.order) == used {
+			if c < 0 || int(c) >= len(m.insts) || m.insts[c].kind == nil ||
+				m.insts[c].parent != p || len(m.order) == used {
 				return errTree
 			}
 			m.insts[c].depth = m.insts[p].depth + 1

@@ -195,7 +195,8 @@ func TestJournalRefused(t *testing.T) {
 		t.Errorf("a newer journal: %v", err)
 	}
 	for _, form := range []string{
-		``, `[]`, `{"Format":1,"Fetching":true}`, `{"Format":1,"Free":[0]}`, `{"Format":1,"Insts":[{"Path":"/a","Parent":-1}]}`,
+		``, `[]`, `{"Format":1,"Fetching":true}`, `{"Format":1,"Free":[0]}`,
+		`{"Format":1,"Insts":[{"Path":"/a","Parent":-1}]}`,
 		`{"Format":1,"Again":[3]}`, `{"Format":1,"Model":{"v":1}}`, `{"Format":1,"Mid":{"Work":[{"What":200}]}}`,
 	} {
 		if _, err := DecodeJournal([]byte(form)); err == nil {
@@ -219,7 +220,9 @@ func sampleJournals(t testing.TB) [][]byte {
 	add(x.a.Journal())
 	x.all(lifecycle.DeployedStarted)
 	x.a.Step(x.now, fsm.Delivered{Msg: &message.Envelope{
-		ID: x.ids.Next(), Domain: "default", Body: &message.InstanceRequest{Path: "/vm/s0", Status: lifecycle.NotDeployed},
+		ID:     x.ids.Next(),
+		Domain: "default",
+		Body:   &message.InstanceRequest{Path: "/vm/s0", Status: lifecycle.NotDeployed},
 	}})
 	add(x.a.Image())
 	return list
@@ -237,7 +240,9 @@ func FuzzDecodeJournal(f *testing.F) {
 		}
 		for _, a := range []*Agent{New(c, j), Resume(c, j)} {
 			a.Step(time.Time{}, fsm.Connected{})
-			a.Step(time.Time{}, fsm.Delivered{Msg: &message.Envelope{ID: noID, Domain: "default", Body: &message.InstancesSend{}}})
+			a.Step(time.Time{}, fsm.Delivered{
+				Msg: &message.Envelope{ID: noID, Domain: "default", Body: &message.InstancesSend{}},
+			})
 		}
 		if _, err := EncodeJournal(j); err != nil {
 			t.Fatalf("what was read cannot be written: %v", err)
@@ -345,7 +350,8 @@ func dump(a *Agent) string {
 		}
 	}
 	fmt.Fprintln(&b, c.ids.Given(), len(c.seen), len(c.past), slices.Sorted(maps.Keys(c.kinds)), c.byPref)
-	c.ids, c.model, c.kinds, c.insts, c.queue, c.current, c.seen, c.past, c.byPref, c.digest = message.IDs{}, nil, nil, nil, nil, nil, nil, nil, nil, ""
+	c.ids, c.model, c.kinds, c.insts, c.queue, c.current, c.seen, c.past, c.byPref, c.digest = message.IDs{},
+		nil, nil, nil, nil, nil, nil, nil, nil, ""
 	fmt.Fprintf(&b, "%+v", c.sync)
 	c.sync = nil
 	c.out, c.beat, c.now, c.dirty, c.followUps = nil, nil, time.Time{}, false, false
@@ -358,12 +364,15 @@ func TestImageKeepsTheRare(t *testing.T) {
 	x := newBench()
 	x.all(lifecycle.DeployedStopped)
 	x.a.Step(x.now, fsm.Delivered{Msg: &message.Envelope{
-		ID: x.ids.Next(), Domain: "default", Body: &message.InstanceRequest{Path: "/vm/s0", Status: lifecycle.DeployedStarted},
+		ID:     x.ids.Next(),
+		Domain: "default",
+		Body:   &message.InstanceRequest{Path: "/vm/s0", Status: lifecycle.DeployedStarted},
 	}})
 	if x.a.running.id == 0 {
 		t.Fatal("no recipe runs")
 	}
-	x.a.insts[1].tried, x.a.pubSeqs, x.a.running.outputBytes, x.a.running.cancelled, x.a.resetting = true, 7, 3, true, true
+	x.a.insts[1].tried, x.a.pubSeqs, x.a.running.outputBytes, x.a.running.cancelled, x.a.resetting = true,
+		7, 3, true, true
 	x.a.queue = append(x.a.queue, item{forget: &source{"a", "p", "/x"}})
 	x.a.heard = map[source]heard{{"a", "p", "/x"}: {gen: 2, seq: 9, gone: true, final: true}}
 	if one, two := dump(x.a), dump(Resume(x.a.cfg, through(t, x.a.Image()))); one != two {

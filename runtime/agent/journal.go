@@ -62,8 +62,8 @@ func (a *Agent) restore(j *Journal) {
 	}
 }
 
-// stopsAgain reports whether the interrupted stop script of an instance is repeated, as for a service. That is so for an
-// instance that is drained or upgraded in place, because its former program would keep running beside the next one.
+// stopsAgain reports whether the interrupted stop script of an instance is repeated, as for a service. That is so for
+// an instance that is drained or upgraded in place, because its former program would keep running beside the next one.
 func (a *Agent) stopsAgain(i int32) bool {
 	return a.insts[i].drained || a.model.KeepVersions
 }
@@ -118,7 +118,8 @@ func (a *Agent) normalise(i int32, reboot bool) {
 		}
 		return
 	}
-	job := a.done(i) && a.insts[in.parent].state == lifecycle.DeployedStarted // a job that has succeeded is not run again
+	// a job that has succeeded is not run again
+	job := a.done(i) && a.insts[in.parent].state == lifecycle.DeployedStarted
 	if reboot && !job && (in.active() || in.state.Waits()) {
 		in.state = lifecycle.DeployedStopped
 		a.again = append(a.again, i)
@@ -201,7 +202,8 @@ func (a *Agent) unfinished() []step {
 	}
 	a.again = nil
 	for _, i := range a.order {
-		if in := &a.insts[i]; in.state == lifecycle.Unresolved && !in.failedIn(lifecycle.Start.String()) && !in.pausing() {
+		if in := &a.insts[i]; in.state == lifecycle.Unresolved &&
+			!in.failedIn(lifecycle.Start.String()) && !in.pausing() {
 			steps = append(steps, step{what: stepArmed, inst: i})
 		}
 	}
@@ -245,7 +247,8 @@ func (a *Agent) restoreOne(i int32) {
 func (a *Agent) whyReturned(i int32) message.Why {
 	in := &a.insts[i]
 	switch p := in.problem; {
-	case p != nil && p.Kind == lifecycle.Interrupted && p.Time.Equal(a.now): // interrupted now, not by an earlier restart
+	case p != nil && p.Kind == lifecycle.Interrupted && p.Time.Equal(a.now):
+		// interrupted now, not by an earlier restart
 		return message.Why{Kind: message.WhyInterrupted, Detail: p.Operation}
 	case in.owed != nil:
 		return message.Why{Kind: message.WhyInterrupted, Detail: lifecycle.Update.String()}

@@ -167,7 +167,8 @@ func (m *memory) clone() memory {
 		in := &c.insts[i]
 		in.imports = slices.Clone(in.imports)
 		for k := range in.imports {
-			in.imports[k] = slices.Clip(in.imports[k]) // so that an append does not write into the array of the original
+			// so that an append does not write into the array of the original
+			in.imports[k] = slices.Clip(in.imports[k])
 		}
 	}
 	return c

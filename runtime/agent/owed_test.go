@@ -11,7 +11,12 @@ import (
 
 func database(ip string, seq uint64) *message.ImportAdd {
 	return &message.ImportAdd{
-		App: "app", Prefix: "Db", Path: "/db", Gen: 1, Seq: seq, Vars: []model.Variable{{Name: "Db.ip", Value: model.Text(ip)}},
+		App:    "app",
+		Prefix: "Db",
+		Path:   "/db",
+		Gen:    1,
+		Seq:    seq,
+		Vars:   []model.Variable{{Name: "Db.ip", Value: model.Text(ip)}},
 	}
 }
 
@@ -48,7 +53,8 @@ func TestUpdateInterrupted(t *testing.T) {
 			return []fsm.Event{Stopping{}, Ended{ID: r.ID, Error: "the agent is shutting down"}}
 		}, "", true},
 		{"ended in a shutdown", func(r Run) []fsm.Event { return []fsm.Event{Stopping{}, Ended{ID: r.ID}} }, "", false},
-		{"the machine was restarted", func(Run) []fsm.Event { return nil }, "another boot", false}, // it starts with the current imports
+		// it starts with the current imports
+		{"the machine was restarted", func(Run) []fsm.Event { return nil }, "another boot", false},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			x, run := updating(t)
@@ -69,7 +75,8 @@ func TestUpdateInterrupted(t *testing.T) {
 					}
 				}
 				for _, change := range sent[*message.InstanceChanged](x) {
-					notified = notified || change.Path == run.View.Path && change.Why == message.Why{Kind: message.WhyInterrupted, Detail: "update"}
+					notified = notified || change.Path == run.View.Path &&
+						change.Why == message.Why{Kind: message.WhyInterrupted, Detail: "update"}
 				}
 				if !test.again {
 					if len(updates) != 0 || notified {
@@ -81,7 +88,8 @@ func TestUpdateInterrupted(t *testing.T) {
 					t.Fatalf("%d updates run, notified: %t", len(updates), notified)
 				}
 				got := updates[0]
-				if got.Change == nil || got.Change.Path != "/db" || got.Change.Vars[0].Value.Text != "10.0.0.2" || got.View.Path != run.View.Path {
+				if got.Change == nil || got.Change.Path != "/db" ||
+					got.Change.Vars[0].Value.Text != "10.0.0.2" || got.View.Path != run.View.Path {
 					t.Errorf("the update gets the change %+v of %s", got.Change, got.View.Path)
 				}
 			}

@@ -105,7 +105,13 @@ func (a *Agent) probed(ev Probed) {
 		}
 		a.offline[key] = true
 	}
-	a.reply(nil, &message.ProbeEvent{Path: ev.Path, Event: ev.Event, Handler: ev.Handler, Info: ev.Info, Value: ev.Value})
+	a.reply(nil, &message.ProbeEvent{
+		Path:    ev.Path,
+		Event:   ev.Event,
+		Handler: ev.Handler,
+		Info:    ev.Info,
+		Value:   ev.Value,
+	})
 }
 
 // Checked is an event: a check has run.

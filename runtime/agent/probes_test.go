@@ -45,7 +45,8 @@ func TestProbeNote(t *testing.T) {
 	x.do(ProbeNote{Path: "/vm", Text: "load is 3"})
 	x.do(ProbeNote{Path: "/gone", Text: "load is 3"})
 	got := sent[*message.RecipeOutput](x)
-	if len(got) != 2 || got[0].Run == got[1].Run || got[0].Stream != "err" || got[1].Text != "load is 3\n" || !got[1].Probe {
+	if len(got) != 2 || got[0].Run == got[1].Run || got[0].Stream != "err" ||
+		got[1].Text != "load is 3\n" || !got[1].Probe {
 		t.Errorf("sent %+v", got)
 	}
 }
@@ -59,7 +60,13 @@ func TestProbed(t *testing.T) {
 		x.do(ev)
 		n := len(sent[*message.ProbeEvent](x))
 		for _, b := range sent[*message.ProbeEvent](x) {
-			if *b != (message.ProbeEvent{Path: ev.Path, Event: ev.Event, Handler: ev.Handler, Info: ev.Info, Value: ev.Value}) {
+			if *b != (message.ProbeEvent{
+				Path:    ev.Path,
+				Event:   ev.Event,
+				Handler: ev.Handler,
+				Info:    ev.Info,
+				Value:   ev.Value,
+			}) {
 				t.Errorf("sent %+v for %+v", b, ev)
 			}
 		}
@@ -72,7 +79,8 @@ func TestProbed(t *testing.T) {
 		t.Fatal("the machine is not started")
 	}
 	got := []int{
-		count(busy), count(busy), count(Probed{Path: "/vm/s0", Event: "busy"}), count(Probed{Path: "/gone", Event: "busy"}),
+		count(busy), count(busy), count(Probed{Path: "/vm/s0", Event: "busy"}),
+		count(Probed{Path: "/gone", Event: "busy"}),
 	}
 	x.do(fsm.Lost{})
 	got = append(got, count(busy), count(busy), count(changed), count(changed))

@@ -341,7 +341,8 @@ func (a *Agent) stopped(i int32, why message.Why) {
 	lost := why.Kind == message.WhyImportLost
 	changed := a.rewrite(i, func(d int32, s lifecycle.State) lifecycle.State {
 		switch {
-		case s == lifecycle.WaitingForAncestor && lost, s != lifecycle.WaitingForAncestor && s != lifecycle.Stopping && s != lifecycle.Unresolved:
+		case s == lifecycle.WaitingForAncestor && lost,
+			s != lifecycle.WaitingForAncestor && s != lifecycle.Stopping && s != lifecycle.Unresolved:
 			return s
 		case !lost:
 			return lifecycle.DeployedStopped

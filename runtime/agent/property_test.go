@@ -56,8 +56,13 @@ func TestRandomStories(t *testing.T) {
 
 func newTeller(t *testing.T, seed uint64) *storyGenerator {
 	p := &storyGenerator{
-		t: t, seed: seed, chance: rand.New(rand.NewPCG(seed, 7)), ids: message.NewIDs("story", 0),
-		now: time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC), states: map[string]lifecycle.State{}, seqs: map[string]uint64{},
+		t:      t,
+		seed:   seed,
+		chance: rand.New(rand.NewPCG(seed, 7)),
+		ids:    message.NewIDs("story", 0),
+		now:    time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC),
+		states: map[string]lifecycle.State{},
+		seqs:   map[string]uint64{},
 	}
 	p.cfg = Config{App: "app", Scope: "/vm", Address: "10.0.0.1", Epoch: "e0", BootID: "b0", Heartbeat: time.Second}
 	if p.chance.IntN(3) == 0 {
@@ -100,7 +105,12 @@ func (p *storyGenerator) world() *message.ModelSet {
 		}
 		components = append(components, c)
 	}
-	vm := &model.Component{Name: "VM", Installer: model.Ref{Name: "target"}, Children: all, Exports: []model.Variable{{Name: "ip"}}}
+	vm := &model.Component{
+		Name:      "VM",
+		Installer: model.Ref{Name: "target"},
+		Children:  all,
+		Exports:   []model.Variable{{Name: "ip"}},
+	}
 	root := &model.Instance{Name: "vm", Component: "VM"}
 	places := []*model.Instance{root}
 	for k := range 2 + p.chance.IntN(7) {
@@ -139,7 +149,9 @@ func (p *storyGenerator) move() {
 		}
 		p.step(e)
 	case n < 13:
-		states := []lifecycle.State{lifecycle.NotDeployed, lifecycle.DeployedStopped, lifecycle.DeployedStarted, lifecycle.DeployedStarted}
+		states := []lifecycle.State{
+			lifecycle.NotDeployed, lifecycle.DeployedStopped, lifecycle.DeployedStarted, lifecycle.DeployedStarted,
+		}
 		p.send(&message.InstanceRequest{Path: p.path(), Status: states[p.chance.IntN(len(states))], Files: p.files()})
 	case n < 17:
 		p.gossip()
@@ -165,11 +177,25 @@ func (p *storyGenerator) gossip() {
 	}
 	p.seqs[key] = max(p.seqs[key], seq)
 	if p.chance.IntN(2) == 0 {
-		p.send(&message.ImportRemove{App: "app", Prefix: prefix, Path: path, Gen: 1, Seq: seq, Origin: message.FromAgent})
+		p.send(&message.ImportRemove{
+			App:    "app",
+			Prefix: prefix,
+			Path:   path,
+			Gen:    1,
+			Seq:    seq,
+			Origin: message.FromAgent,
+		})
 		return
 	}
 	value := model.Text(fmt.Sprint(seq % 3))
-	p.send(&message.ImportAdd{App: "app", Prefix: prefix, Path: path, Gen: 1, Seq: seq, Vars: []model.Variable{{Name: prefix + ".v", Value: value}}})
+	p.send(&message.ImportAdd{
+		App:    "app",
+		Prefix: prefix,
+		Path:   path,
+		Gen:    1,
+		Seq:    seq,
+		Vars:   []model.Variable{{Name: prefix + ".v", Value: value}},
+	})
 }
 
 func (p *storyGenerator) rare() {
@@ -184,7 +210,11 @@ func (p *storyGenerator) rare() {
 		p.step(fsm.Connected{})
 	case 0:
 		p.added++
-		p.send(&message.InstanceAdd{Parent: p.path(), Node: &model.Instance{Name: fmt.Sprintf("n%d", p.added), Component: "C1"}, Revision: 1 + p.added})
+		p.send(&message.InstanceAdd{
+			Parent:   p.path(),
+			Node:     &model.Instance{Name: fmt.Sprintf("n%d", p.added), Component: "C1"},
+			Revision: 1 + p.added,
+		})
 	case 1:
 		p.send(&message.InstanceRemove{Path: p.path()})
 	case 2:
@@ -340,7 +370,8 @@ func (p *storyGenerator) watch(e fsm.Effect) {
 		if without := p.needs(e.View); (e.Op == lifecycle.Start || e.Op == lifecycle.Update) && without != "" {
 			p.t.Errorf("LC-50, LC-25: %s of %s without %s", e.Op, e.View.Path, without)
 		}
-		if e.Op == lifecycle.Update && (e.Change == nil || p.a.insts[p.a.paths[e.View.Path]].state != lifecycle.DeployedStarted) {
+		if e.Op == lifecycle.Update &&
+			(e.Change == nil || p.a.insts[p.a.paths[e.View.Path]].state != lifecycle.DeployedStarted) {
 			p.t.Errorf("LC-25: update of %s", e.View.Path)
 		}
 	}
@@ -350,7 +381,9 @@ func (p *storyGenerator) watch(e fsm.Effect) {
 func (p *storyGenerator) needs(v View) string {
 	g := p.a.model.Graph
 	for _, imp := range g.Imports(g.Component(v.Component)) {
-		seen := slices.ContainsFunc(v.Imports, func(i Imports) bool { return i.Prefix == imp.Prefix && len(i.From) > 0 })
+		seen := slices.ContainsFunc(v.Imports, func(i Imports) bool {
+			return i.Prefix == imp.Prefix && len(i.From) > 0
+		})
 		if !imp.Optional && !seen {
 			return imp.Prefix
 		}

@@ -187,7 +187,12 @@ func (a *Agent) withdrawAll(i int32, published []publication) {
 	in.pubSeq++
 	for _, p := range published {
 		a.broadcast(message.Importers(a.cfg.App, p.add.Prefix, p.external), &message.ImportRemove{
-			App: p.add.App, Prefix: p.add.Prefix, Path: p.add.Path, Gen: a.gen, Seq: in.pubSeq, Origin: message.FromAgent,
+			App:    p.add.App,
+			Prefix: p.add.Prefix,
+			Path:   p.add.Path,
+			Gen:    a.gen,
+			Seq:    in.pubSeq,
+			Origin: message.FromAgent,
 		})
 	}
 }

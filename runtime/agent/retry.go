@@ -145,5 +145,6 @@ func (a *Agent) resetTries(i int32) {
 
 // failedToRun reports whether an instance is down because of a failure, and was not stopped on request since.
 func (in *instance) failedToRun() bool {
-	return in.failedIn(lifecycle.Start.String(), lifecycle.Crashed) && (in.fails > 0 || in.state.Waits()) && !in.active()
+	return in.failedIn(lifecycle.Start.String(), lifecycle.Crashed) &&
+		(in.fails > 0 || in.state.Waits()) && !in.active()
 }

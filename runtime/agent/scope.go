@@ -118,7 +118,14 @@ func (a *Agent) addNode(added *[]int32, node *model.Instance, parent int32, path
 	i, there := a.paths[path]
 	if !there {
 		i = a.slot()
-		a.insts[i] = instance{path: path, decl: node, kind: k, parent: parent, imports: make([][]message.Import, len(k.prefixes)), pubSeq: a.pubSeqs}
+		a.insts[i] = instance{
+			path:    path,
+			decl:    node,
+			kind:    k,
+			parent:  parent,
+			imports: make([][]message.Import, len(k.prefixes)),
+			pubSeq:  a.pubSeqs,
+		}
 		if parent >= 0 {
 			p := &a.insts[parent]
 			a.insts[i].depth = p.depth + 1
@@ -274,7 +281,8 @@ func (a *Agent) reconcile(m *message.ModelSet) {
 	a.requestAll(a.order)
 	a.reportUnknown(m)
 	for _, i := range a.order {
-		if in := &a.insts[i]; in.state == lifecycle.Unresolved && a.missing(i) == "" && !in.pausing() && !a.failedJob(i) {
+		if in := &a.insts[i]; in.state == lifecycle.Unresolved &&
+			a.missing(i) == "" && !in.pausing() && !a.failedJob(i) {
 			a.push(step{what: stepStart, inst: i, why: message.Why{Kind: message.WhyModel}})
 		}
 	}

@@ -75,7 +75,11 @@ func (a *Agent) serviceChanged(e ServiceChanged) {
 		} else {
 			a.stopServing(i)
 		}
-		a.move(i, lifecycle.Starting, message.Why{Kind: message.WhyUnready, Detail: in.problem.Message, DetailText: in.problem.Text})
+		a.move(i, lifecycle.Starting, message.Why{
+			Kind:       message.WhyUnready,
+			Detail:     in.problem.Message,
+			DetailText: in.problem.Text,
+		})
 	}
 	a.current = inHand
 }

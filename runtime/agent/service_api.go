@@ -6,7 +6,8 @@ import (
 )
 
 // A service is the process of an instance whose policy has a command to run. The effect handler starts, reloads and
-// stops it as a part of the recipes, and reports what the process does by itself. The state machine decides what follows.
+// stops it as a part of the recipes, and reports what the process does by itself. The state machine decides what
+// follows.
 //
 //   - Start: end a process that is left, render the templates, run the start script, start the process. Ended comes as
 //     soon as the process exists. ServiceChanged follows, never before Ended.
@@ -50,6 +51,6 @@ type ServiceOutput struct {
 // present state. That is ServiceExited if there is no such process.
 type Adopt struct{ View View }
 
-// Respawn is an effect: do what Start does for a service that has crashed, beside the recipe of another instance. No Ended
-// follows, only a ServiceChanged. A later recipe of that service waits for it.
+// Respawn is an effect: do what Start does for a service that has crashed, beside the recipe of another instance. No
+// Ended follows, only a ServiceChanged. A later recipe of that service waits for it.
 type Respawn struct{ View View }

@@ -48,7 +48,9 @@ func (p *storyGenerator) serviceMove() {
 	paths := slices.Sorted(maps.Keys(p.services.processes))
 	switch n := p.chance.IntN(19); {
 	case n < 9 && len(paths) > 0:
-		state := []ServiceState{ServiceReady, ServiceReady, ServiceReady, ServiceUnready, ServiceExited}[p.chance.IntN(5)]
+		state := []ServiceState{
+			ServiceReady, ServiceReady, ServiceReady, ServiceUnready, ServiceExited,
+		}[p.chance.IntN(5)]
 		p.step(ServiceChanged{Path: paths[p.chance.IntN(len(paths))], State: state, Error: "why"})
 	case n < 12:
 		part := func() uint32 { return 2 + uint32(p.chance.IntN(4)/3) }
@@ -71,7 +73,9 @@ func (p *storyGenerator) serviceMove() {
 		steps := []message.RestartStep{message.RestartWait, message.RestartWithdraw, message.RestartNow}
 		p.send(&message.InstanceRestart{Path: p.path(), Step: steps[p.chance.IntN(len(steps))]})
 	case n == 17:
-		p.send(&message.ImportsSync{Versions: []message.ExportVersion{{App: "app", Prefix: "P1", Path: "/other/0", Gen: 1, Seq: 2}}})
+		p.send(&message.ImportsSync{
+			Versions: []message.ExportVersion{{App: "app", Prefix: "P1", Path: "/other/0", Gen: 1, Seq: 2}},
+		})
 	case n == 18 && p.a.runsRecipe(p.a.running.inst, lifecycle.Update) && p.a.running.upgrade == message.UpToDate:
 		p.step(Ended{ID: p.a.running.id, NeedsRestart: p.a.defersRestart(p.a.running.inst)})
 	default:
@@ -159,7 +163,8 @@ func (p *storyGenerator) serviceInvariants() {
 	for _, i := range p.a.order {
 		in := &p.a.insts[i]
 		ready, exists := p.services.processes[in.path]
-		if exists != (in.active() && p.a.policy(i).Service()) || exists && ready != (in.state == lifecycle.DeployedStarted) {
+		if exists != (in.active() && p.a.policy(i).Service()) ||
+			exists && ready != (in.state == lifecycle.DeployedStarted) {
 			p.t.Errorf("%s is %s; its process exists: %v, is ready: %v", in.path, in.state, exists, ready)
 		}
 		if in.state == lifecycle.NotDeployed && !in.version.IsZero() {

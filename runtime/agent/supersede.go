@@ -204,7 +204,9 @@ func (a *Agent) requeue(i int32) bool {
 		}
 		first = append(first, next)
 		for _, f := range set.Files {
-			request.Files = append(slices.DeleteFunc(request.Files, func(o message.File) bool { return o.Name == f.Name }), f)
+			request.Files = append(slices.DeleteFunc(request.Files, func(o message.File) bool {
+				return o.Name == f.Name
+			}), f)
 		}
 		if !set.Version.IsZero() {
 			request.Version = set.Version

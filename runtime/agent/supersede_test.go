@@ -30,7 +30,8 @@ func (x *carrier) cancelled() bool {
 // LC-133: a later message ends a recipe that hangs. No try follows but the one that the message asks for.
 func TestRecipeIsEnded(t *testing.T) {
 	stop := &message.InstanceRequest{Path: server, Status: lifecycle.DeployedStopped}
-	start, drain, undeploy := lifecycle.Start, &message.InstanceDrain{Path: server}, &message.InstanceRequest{Path: server}
+	start, drain, undeploy := lifecycle.Start,
+		&message.InstanceDrain{Path: server}, &message.InstanceRequest{Path: server}
 	files := &message.ProbesSet{Path: server, Files: recipe("scripts/a.sh")}
 	upgrade := &message.InstanceRequest{
 		Path: server, Status: lifecycle.DeployedStarted, Upgrade: true, Version: after(message.Restart),
@@ -45,13 +46,18 @@ func TestRecipeIsEnded(t *testing.T) {
 		"stop":     {start, stop, "stop /vm/s", lifecycle.DeployedStopped, message.Cancelled},
 		"drain":    {start, drain, "stop /vm/s", lifecycle.DeployedStopped, message.Cancelled},
 		"undeploy": {start, undeploy, "stop /vm/s, undeploy /vm/s", lifecycle.NotDeployed, message.Cancelled},
-		"reset":    {start, &message.AgentReset{}, "stop /vm/s, undeploy /vm/s", lifecycle.NotDeployed, message.Cancelled},
-		"files":    {start, files, "stop /vm/s, start /vm/s", lifecycle.DeployedStarted, message.Done},
-		"upgrade":  {start, upgrade, "stop /vm/s, deploy /vm/s, start /vm/s", lifecycle.DeployedStarted, message.Cancelled},
+		"reset": {
+			start, &message.AgentReset{}, "stop /vm/s, undeploy /vm/s", lifecycle.NotDeployed, message.Cancelled,
+		},
+		"files": {start, files, "stop /vm/s, start /vm/s", lifecycle.DeployedStarted, message.Done},
+		"upgrade": {
+			start, upgrade, "stop /vm/s, deploy /vm/s, start /vm/s", lifecycle.DeployedStarted, message.Cancelled,
+		},
 
 		"stop of deploy": {lifecycle.Deploy, stop, "", lifecycle.NotDeployed, message.Cancelled},
 		"files of deploy": {
-			lifecycle.Deploy, files, "initialize /vm/s, deploy /vm/s, start /vm/s", lifecycle.DeployedStarted, message.Done,
+			lifecycle.Deploy, files, "initialize /vm/s, deploy /vm/s, start /vm/s",
+			lifecycle.DeployedStarted, message.Done,
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -155,7 +161,12 @@ func TestFirstLogIsReplayed(t *testing.T) {
 	x.a = Resume(Config{App: "app", Scope: "/tc-vm-1", Epoch: "old", BootID: "boot-1"}, j)
 	x.wantRuns("stop " + tomcat)
 	startThenStop := func(upgrade bool) {
-		x.ask(&message.InstanceRequest{Path: tomcat, Status: lifecycle.DeployedStarted, Upgrade: upgrade, Version: version1})
+		x.ask(&message.InstanceRequest{
+			Path:    tomcat,
+			Status:  lifecycle.DeployedStarted,
+			Upgrade: upgrade,
+			Version: version1,
+		})
 		x.wait(time.Minute)
 		x.request(tomcat, lifecycle.DeployedStopped)
 	}

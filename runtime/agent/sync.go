@@ -62,11 +62,14 @@ func (a *Agent) holds(v message.ExportVersion) bool {
 	for _, i := range a.byPref[v.Prefix] {
 		in := &a.insts[i]
 		k := in.kind.index(v.Prefix)
-		if k < 0 || in.kind.prefixes[k].external != v.External || !a.concerns(in, &in.kind.prefixes[k], &news{source: from}) {
+		if k < 0 || in.kind.prefixes[k].external != v.External ||
+			!a.concerns(in, &in.kind.prefixes[k], &news{source: from}) {
 			continue
 		}
 		wants := !v.Withdrawn && a.admits(v.For, v.Path, in)
-		has := slices.ContainsFunc(in.imports[k], func(held message.Import) bool { return held.Path == v.Path && held.App == v.App })
+		has := slices.ContainsFunc(in.imports[k], func(held message.Import) bool {
+			return held.Path == v.Path && held.App == v.App
+		})
 		if wants && !has || has && age < 0 {
 			return false
 		}

@@ -312,8 +312,14 @@ func (a *Agent) printed(e Output) {
 	}
 	r.outputBytes += len(e.Text)
 	out := &message.RecipeOutput{
-		Run:  fmt.Sprintf("%d-%d", r.id, r.since.UnixMilli()), // start time included, because a new machine at this path counts from 1 again
-		Path: a.insts[r.inst].path, Operation: r.op, Stream: e.Stream, Offset: e.Offset, Text: e.Text, Truncated: e.Truncated,
+		// start time included, because a new machine at this path counts from 1 again
+		Run:       fmt.Sprintf("%d-%d", r.id, r.since.UnixMilli()),
+		Path:      a.insts[r.inst].path,
+		Operation: r.op,
+		Stream:    e.Stream,
+		Offset:    e.Offset,
+		Text:      e.Text,
+		Truncated: e.Truncated,
 	}
 	if a.current != nil {
 		if _, asked := a.current.Body.(*message.InstanceRequest); asked {

@@ -46,7 +46,8 @@ func TestPiecesThatNobodyAskedFor(t *testing.T) {
 	if n := x.keeps(); n > 0 {
 		t.Errorf("%d pieces of other files are kept", n)
 	}
-	for _, at := range []int64{2, 0, 2, 0} { // out of order, overlapping: the store answers with a gap, or that it has them
+	// out of order, overlapping: the store answers with a gap, or that it has them
+	for _, at := range []int64{2, 0, 2, 0} {
 		x.ask(piece(0, at))
 		x.do(ChunkStored{SHA256: digest(0)})
 	}
@@ -67,7 +68,10 @@ func TestPiecesThatNobodyAskedFor(t *testing.T) {
 // MS-65: a piece that the store rejects, for instance because of a wrong digest, ends the request with the reason.
 // The next request is handled.
 func TestPiecesThatTheStoreRefuses(t *testing.T) {
-	for _, reason := range []string{"the content does not have the expected digest", "files refused: a piece of 2 bytes at 9 of 4"} {
+	for _, reason := range []string{
+		"the content does not have the expected digest",
+		"files refused: a piece of 2 bytes at 9 of 4",
+	} {
 		x := newCarrier(t, Config{})
 		id := x.ask(deploy(recipe("a")))
 		x.do(FilesChecked{ID: effect[CheckFiles](x).ID, Missing: []string{digest(0)}})
@@ -86,7 +90,8 @@ func TestPiecesThatTheStoreRefuses(t *testing.T) {
 // MS-65, PL-22: the same names are rejected in every message with files, before any check, write or run.
 func TestBadNamesInEveryMessage(t *testing.T) {
 	names := []string{
-		"../../etc/x", "a/../../b", "..", "/etc/x", "//x", `a\..\..\b`, `C:\x`, "c:x", "a\x00b", "a\nb", "a\x1b[2Jb", "a\x7fb", "", ".", "a//b", "a/./b", "a/",
+		"../../etc/x", "a/../../b", "..", "/etc/x", "//x", `a\..\..\b`, `C:\x`, "c:x",
+		"a\x00b", "a\nb", "a\x1b[2Jb", "a\x7fb", "", ".", "a//b", "a/./b", "a/",
 		strings.Repeat("x", 513), strings.Repeat("d/", 256) + "x",
 	}
 	for _, name := range names {

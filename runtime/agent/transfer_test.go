@@ -21,7 +21,10 @@ type carrier struct {
 
 func newCarrier(t *testing.T, c Config) *carrier {
 	c.App, c.Scope, c.Epoch, c.Transfer = "app", "/vm", "e", true
-	x := &carrier{t: t, bench: &bench{ids: message.NewIDs("carrier", 0), now: time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)}}
+	x := &carrier{
+		t:     t,
+		bench: &bench{ids: message.NewIDs("carrier", 0), now: time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)},
+	}
 	x.a = New(c, nil)
 	x.do(fsm.Connected{})
 	x.ask(ten())
@@ -34,7 +37,14 @@ func (x *carrier) do(ev fsm.Event) {
 }
 
 func (x *carrier) ask(b message.Body) string {
-	e := &message.Envelope{ID: x.ids.Next(), Type: b.Type(), Domain: "default", Time: x.now, Body: b, Trace: "00-1-2-01"}
+	e := &message.Envelope{
+		ID:     x.ids.Next(),
+		Type:   b.Type(),
+		Domain: "default",
+		Time:   x.now,
+		Body:   b,
+		Trace:  "00-1-2-01",
+	}
 	x.do(fsm.Delivered{Msg: e})
 	return e.ID
 }
@@ -91,7 +101,12 @@ func recipe(names ...string) (list []message.File) {
 }
 
 func deploy(files []message.File) *message.InstanceRequest {
-	return &message.InstanceRequest{Path: "/vm/s0", Status: lifecycle.DeployedStopped, Files: files, Timeout: time.Minute}
+	return &message.InstanceRequest{
+		Path:    "/vm/s0",
+		Status:  lifecycle.DeployedStopped,
+		Files:   files,
+		Timeout: time.Minute,
+	}
 }
 
 // MS-65: missing files are requested once, and their pieces bypass the queue. Later messages wait, then the recipe
@@ -103,7 +118,8 @@ func TestFilesArrive(t *testing.T) {
 	later := x.ask(&message.InstanceRequest{Path: "/vm/s1", Status: lifecycle.NotDeployed})
 	look := effect[CheckFiles](x)
 	x.do(FilesChecked{ID: look.ID, Missing: []string{digest(0), digest(2)}})
-	if want := sent[*message.BlobWant](x); len(want) != 1 || !slices.Equal(want[0].Items, []string{digest(0), digest(2)}) {
+	if want := sent[*message.BlobWant](x); len(want) != 1 ||
+		!slices.Equal(want[0].Items, []string{digest(0), digest(2)}) {
 		t.Fatalf("asked for %v", want)
 	}
 	for _, k := range []int{0, 2} {
@@ -116,8 +132,10 @@ func TestFilesArrive(t *testing.T) {
 		x.do(ChunkStored{SHA256: digest(k), Complete: true}) // a repetition is ignored
 	}
 	run := effect[Run](x)
-	if run.Op != lifecycle.Initialize || run.Request() != id || run.Trace() != "00-1-2-01" || run.Timeout() != time.Minute || len(run.Files()) != 3 {
-		t.Errorf("the recipe gets %v, %q, %q, %v, %d files", run.Op, run.Request(), run.Trace(), run.Timeout(), len(run.Files()))
+	if run.Op != lifecycle.Initialize || run.Request() != id ||
+		run.Trace() != "00-1-2-01" || run.Timeout() != time.Minute || len(run.Files()) != 3 {
+		t.Errorf("the recipe gets %v, %q, %q, %v, %d files",
+			run.Op, run.Request(), run.Trace(), run.Timeout(), len(run.Files()))
 	}
 	x.do(Ended{ID: run.ID})
 	run = effect[Run](x)
@@ -132,7 +150,8 @@ func TestFilesArrive(t *testing.T) {
 		t.Errorf("the later one ended %+v", r)
 	}
 	x.taken()
-	if x.ask(deploy(files)); slices.ContainsFunc(x.effects, func(e fsm.Effect) bool { _, looks := e.(CheckFiles); return looks }) {
+	if x.ask(deploy(files)); slices.ContainsFunc(x.effects,
+		func(e fsm.Effect) bool { _, looks := e.(CheckFiles); return looks }) {
 		t.Error("PL-13: files are looked for though nothing is deployed")
 	}
 }
@@ -155,8 +174,18 @@ func TestFilesDoNotArrive(t *testing.T) {
 		}},
 		{"the manager lost it", "no longer has", message.Failed, func(x *carrier, _ string) { x.ask(chunk(4, true)) }},
 		{"another size", "5 bytes instead of 4", message.Failed, func(x *carrier, _ string) { x.ask(chunk(5, false)) }},
-		{"disk full", "disk full", message.Failed, func(x *carrier, _ string) { x.do(ChunkStored{SHA256: digest(0), Error: "disk full"}) }},
-		{"cancelled", "cancelled", message.Cancelled, func(x *carrier, id string) { x.ask(&message.OperationCancel{Request: id}) }},
+		{
+			"disk full",
+			"disk full",
+			message.Failed,
+			func(x *carrier, _ string) { x.do(ChunkStored{SHA256: digest(0), Error: "disk full"}) },
+		},
+		{
+			"cancelled",
+			"cancelled",
+			message.Cancelled,
+			func(x *carrier, id string) { x.ask(&message.OperationCancel{Request: id}) },
+		},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
@@ -224,9 +253,16 @@ func TestFilesRefused(t *testing.T) {
 	setuid := recipe("a")
 	setuid[0].Mode = "4755"
 	tests := map[string][]message.File{
-		"contains an empty part": recipe("../../etc/x"), "is absolute": recipe("/etc/x"), "backslash": recipe(`a\b`), "drive": recipe("c:x"),
-		"control character": recipe("a\nb"), "longer than 512": recipe(strings.Repeat("x", 513)), "twice": recipe("a", "a"),
-		"too many": many, "too large": big, "mode": setuid,
+		"contains an empty part": recipe("../../etc/x"),
+		"is absolute":            recipe("/etc/x"),
+		"backslash":              recipe(`a\b`),
+		"drive":                  recipe("c:x"),
+		"control character":      recipe("a\nb"),
+		"longer than 512":        recipe(strings.Repeat("x", 513)),
+		"twice":                  recipe("a", "a"),
+		"too many":               many,
+		"too large":              big,
+		"mode":                   setuid,
 	}
 	for reason, files := range tests {
 		x := newCarrier(t, Config{})
@@ -291,13 +327,15 @@ func TestScriptsOfTheTarget(t *testing.T) {
 			t.Fatalf("notified %+v", changed)
 		}
 		if fails {
-			if r := x.result(id); r.Outcome != message.Failed || r.ExitCode != 3 || changed[0].Problem.Message != e.Error.String() {
+			if r := x.result(id); r.Outcome != message.Failed ||
+				r.ExitCode != 3 || changed[0].Problem.Message != e.Error.String() {
 				t.Errorf("result %+v, problem %+v", r, changed[0].Problem)
 			}
 		}
 		x.taken()
 		x.a = New(x.a.cfg, through(t, x.a.Journal()))
-		if x.do(fsm.Connected{}); slices.ContainsFunc(x.effects, func(e fsm.Effect) bool { _, runs := e.(RunScripts); return runs }) {
+		if x.do(fsm.Connected{}); slices.ContainsFunc(x.effects,
+			func(e fsm.Effect) bool { _, runs := e.(RunScripts); return runs }) {
 			t.Error("scripts run again after a restart")
 		}
 		c := x.a.cfg
@@ -322,7 +360,8 @@ func TestScriptsInterrupted(t *testing.T) {
 	x.a = New(x.a.cfg, through(t, x.a.Journal()))
 	x.do(fsm.Connected{})
 	changed := sent[*message.InstanceChanged](x)
-	if len(changed) == 0 || changed[0].Path != "/vm" || changed[0].Status != lifecycle.DeployedStarted || changed[0].Problem == nil {
+	if len(changed) == 0 || changed[0].Path != "/vm" ||
+		changed[0].Status != lifecycle.DeployedStarted || changed[0].Problem == nil {
 		t.Errorf("notified %+v", changed)
 	}
 	if x.a.pause.id != 0 {
@@ -362,7 +401,16 @@ func TestOutput(t *testing.T) {
 	run := effect[Run](x)
 	x.do(Output{ID: run.ID, Stream: "err", Offset: 5, Text: "oh", Truncated: true})
 	name := fmt.Sprintf("%d-%d", run.ID, x.a.running.since.UnixMilli())
-	want := message.RecipeOutput{Request: id, Run: name, Path: "/vm/s0", Operation: lifecycle.Initialize, Stream: "err", Offset: 5, Text: "oh", Truncated: true}
+	want := message.RecipeOutput{
+		Request:   id,
+		Run:       name,
+		Path:      "/vm/s0",
+		Operation: lifecycle.Initialize,
+		Stream:    "err",
+		Offset:    5,
+		Text:      "oh",
+		Truncated: true,
+	}
 	if out := sent[*message.RecipeOutput](x); len(out) != 1 || *out[0] != want {
 		t.Errorf("sent %+v", out)
 	}
@@ -437,7 +485,8 @@ func TestRareRequests(t *testing.T) {
 	}
 	dry := deploy(recipe("a"))
 	dry.DryRun = true
-	if r := x.result(x.ask(dry)); r.Outcome != message.Noop || !strings.Contains(r.Reason, "would deploy") || x.a.pause.id != 0 {
+	if r := x.result(x.ask(dry)); r.Outcome != message.Noop ||
+		!strings.Contains(r.Reason, "would deploy") || x.a.pause.id != 0 {
 		t.Errorf("a dry run: %+v", r)
 	}
 	x.taken()

@@ -90,10 +90,14 @@ func TestUpgradeFails(t *testing.T) {
 			x.wantOutcome(id, message.Failed)
 			x.wait(time.Hour)
 			x.wantRuns("")
-			if s := x.status(server, lifecycle.DeployedStopped); s.Problem == nil || s.Version.To(version1) != message.Redeploy {
+			if s := x.status(server, lifecycle.DeployedStopped); s.Problem == nil ||
+				s.Version.To(version1) != message.Redeploy {
 				t.Errorf("it has the failure %v and the version %v", s.Problem, s.Version)
 			}
-			x.wantOutcome(x.ask(&message.InstanceRequest{Path: server, Status: lifecycle.DeployedStarted}), message.Rejected)
+			x.wantOutcome(x.ask(&message.InstanceRequest{
+				Path:   server,
+				Status: lifecycle.DeployedStarted,
+			}), message.Rejected)
 			x.upgrade(version1)
 			x.wantRuns("initialize /vm/s, deploy /vm/s, start /vm/s")
 		})
@@ -136,7 +140,8 @@ func TestVersionIsKept(t *testing.T) {
 		t.Helper()
 		outdated := x.status(server, lifecycle.Starting).Outdated != ""
 		v := effect[Run](x).View
-		if v.Policy.Run != run || v.Exports[0].Value.Text != port || len(v.Imports) != imports || outdated != (run == "old") {
+		if v.Policy.Run != run || v.Exports[0].Value.Text != port ||
+			len(v.Imports) != imports || outdated != (run == "old") {
 			t.Fatalf("it starts with %+v, outdated: %v", v, outdated)
 		}
 		x.finish()

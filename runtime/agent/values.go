@@ -146,7 +146,10 @@ func (a *Agent) useFormerValues(in *instance) {
 		in.vars = model.WithAddress(in.former.Own, a.address())
 	}
 	in.groups = slices.DeleteFunc(a.groupsOf(in, in.vars), func(g group) bool {
-		return !slices.ContainsFunc(current, func(c group) bool { return c.prefix == g.prefix && c.external == g.external })
+		return !slices.ContainsFunc(current, func(c group) bool {
+			return c.prefix == g.prefix &&
+				c.external == g.external
+		})
 	})
 }
 

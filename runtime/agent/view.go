@@ -53,7 +53,8 @@ type Run struct {
 	// Replace means that Files replaces the files of the recipe before the operation. The directory is not emptied:
 	// only files of the former version are deleted. If CopyOnly is set too, nothing else is done.
 	Replace, CopyOnly bool
-	// Drained is set for a stop or a restart whose importers have dropped the instance. It first waits for open connections.
+	// Drained is set for a stop or a restart whose importers have dropped the instance. It first waits for open
+	// connections.
 	Drained bool
 	// NoRestart forbids an update to replace the process of a service. It ends with Ended.NeedsRestart instead.
 	NoRestart bool

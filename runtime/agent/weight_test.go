@@ -66,7 +66,11 @@ func TestWeight(t *testing.T) {
 	next := version1
 	next.Start++
 	x.ask(&message.InstanceRequest{
-		Path: server, Status: lifecycle.DeployedStarted, Upgrade: true, Version: next, Files: recipe("scripts/start.sh"),
+		Path:    server,
+		Status:  lifecycle.DeployedStarted,
+		Upgrade: true,
+		Version: next,
+		Files:   recipe("scripts/start.sh"),
 	})
 	x.finish()
 	x.report(server, ServiceReady)

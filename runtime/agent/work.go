@@ -426,7 +426,12 @@ func (a *Agent) updateFailure(r running, e Ended) (cleared bool) {
 		}
 		return false
 	}
-	f := lifecycle.Failure{Time: a.now, Operation: r.op.String(), ExitCode: e.ExitCode, Cause: e.Cause}.Because(words(r, e))
+	f := lifecycle.Failure{
+		Time:      a.now,
+		Operation: r.op.String(),
+		ExitCode:  e.ExitCode,
+		Cause:     e.Cause,
+	}.Because(words(r, e))
 	if r.cancelled && r.superseded == notSuperseded {
 		f.Kind = lifecycle.Cancelled
 	}
@@ -441,8 +446,8 @@ func (a *Agent) updateFailure(r running, e Ended) (cleared bool) {
 	return false
 }
 
-// reportFailure adds a failure to the result of the current request. After a failed stop the request still succeeds, because
-// the instance counts as stopped.
+// reportFailure adds a failure to the result of the current request. After a failed stop the request still succeeds,
+// because the instance counts as stopped.
 func (a *Agent) reportFailure(r running, f *lifecycle.Failure) {
 	if a.result.Outcome != message.Done {
 		return

@@ -69,7 +69,8 @@ type Config struct {
 	Drain time.Duration
 	// EndsWithMachine makes a shutdown stop the instances, because the whole machine ends.
 	EndsWithMachine bool
-	// Probes runs the probes of started instances, every ProbeEvery if they do not say it; probe.Every when zero (AU-4).
+	// Probes runs the probes of started instances, every ProbeEvery if they do not say it; probe.Every when zero
+	// (AU-4).
 	Probes     bool
 	ProbeEvery time.Duration
 	// DeleteAnywhere allows probes to delete files outside of the directory of their instance and of temporary folders
@@ -180,10 +181,22 @@ func (c *Config) group() string           { return c.path("running") }
 // agentConfig returns the configuration of the state machine.
 func (c *Config) agentConfig() agent.Config {
 	m := agent.Config{
-		Domain: c.Domain, App: c.App, Scope: c.Scope, Address: c.Address, Epoch: rand.Text(), BootID: c.BootID, Version: c.Version,
-		Heartbeat: c.Heartbeat, ResyncGrace: c.ResyncGrace, Cascade: c.Cascade, OnReboot: c.OnReboot, Transfer: true,
-		MaxRecipeBytes: c.MaxRecipeBytes, ScriptsOnRestart: c.ScriptsOnRestart, Probes: c.Probes,
-		EndsWithMachine: c.EndsWithMachine,
+		Domain:           c.Domain,
+		App:              c.App,
+		Scope:            c.Scope,
+		Address:          c.Address,
+		Epoch:            rand.Text(),
+		BootID:           c.BootID,
+		Version:          c.Version,
+		Heartbeat:        c.Heartbeat,
+		ResyncGrace:      c.ResyncGrace,
+		Cascade:          c.Cascade,
+		OnReboot:         c.OnReboot,
+		Transfer:         true,
+		MaxRecipeBytes:   c.MaxRecipeBytes,
+		ScriptsOnRestart: c.ScriptsOnRestart,
+		Probes:           c.Probes,
+		EndsWithMachine:  c.EndsWithMachine,
 	}
 	if c.Any == nil {
 		for name := range c.Plugins {
@@ -212,7 +225,8 @@ func open(c Config) (*effectHandler, journal.Recovered, error) {
 		return nil, left, err
 	}
 	if o := left.Config; left.Memory != nil && (o.App != c.App || o.Scope != c.Scope || o.Domain != c.Domain) {
-		err := fmt.Errorf("%s belongs to the agent of %s in %s, domain %s: use another folder", c.Dir, o.Scope, o.App, o.Domain)
+		err := fmt.Errorf("%s belongs to the agent of %s in %s, domain %s: use another folder",
+			c.Dir, o.Scope, o.App, o.Domain)
 		return nil, left, errors.Join(err, j.Close())
 	}
 	blobs, err := files.OpenBlobs(c.path("blobs"), 0)
@@ -226,7 +240,8 @@ func open(c Config) (*effectHandler, journal.Recovered, error) {
 		return nil, left, errors.Join(err, j.Close())
 	}
 	if left.Torn > 0 {
-		c.Log.Warn("ignored an incomplete record at the end of the journal: its messages were not acknowledged", "bytes", left.Torn)
+		c.Log.Warn("ignored an incomplete record at the end of the journal: its messages were not acknowledged",
+			"bytes", left.Torn)
 	}
 	h := &effectHandler{
 		c: c, journal: j, blobs: blobs, watched: &journaledAgent{a: a}, deliveries: map[*messageEnvelope]bus.Delivery{},
@@ -359,7 +374,8 @@ func (h *effectHandler) shutDown() error {
 		return h.journal.Close()
 	}
 	err = h.journal.Wipe()
-	for name := range strings.FieldsSeq("blobs instances services config data logs running journal patch user-data " + secretsFile) {
+	for name := range strings.FieldsSeq("blobs instances services config data logs running journal patch user-data " +
+		secretsFile) {
 		err = errors.Join(err, os.RemoveAll(h.c.path(name)))
 	}
 	return err

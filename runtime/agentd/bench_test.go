@@ -31,8 +31,15 @@ func BenchmarkManyAgents(b *testing.B) {
 		done := make(chan error, n)
 		for k := range n {
 			c := agentd.Config{
-				App: "app", Scope: fmt.Sprintf("/vm%d", k), Address: "10.0.0.7", Dir: filepath.Join(root, fmt.Sprint(k)), NoSync: true, Bus: open,
-				Any: mock.New("any", mock.Options{}), Heartbeat: time.Hour, Environ: []string{},
+				App:       "app",
+				Scope:     fmt.Sprintf("/vm%d", k),
+				Address:   "10.0.0.7",
+				Dir:       filepath.Join(root, fmt.Sprint(k)),
+				NoSync:    true,
+				Bus:       open,
+				Any:       mock.New("any", mock.Options{}),
+				Heartbeat: time.Hour,
+				Environ:   []string{},
 			}
 			go func() { done <- agentd.Run(ctx, c) }()
 		}

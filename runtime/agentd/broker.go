@@ -49,7 +49,8 @@ func (h *effectHandler) change(ctx context.Context, e agent.SwitchBus) {
 		h.c.Log.Error("cannot use the other broker", "error", err)
 	}
 	if s != nil && h.c.Switched != nil {
-		h.c.Switched(e.To.Kind, e.To.Settings) // before the manager is notified, because the old broker may end afterwards
+		// before the manager is notified, because the old broker may end afterwards
+		h.c.Switched(e.To.Kind, e.To.Settings)
 	}
 	h.loop.Post(answer)
 	if s == nil {

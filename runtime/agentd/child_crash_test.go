@@ -92,9 +92,15 @@ func runChild(text string) error {
 	}()
 	opener := amqp.Opener(wired(r.Broker))
 	c := Config{
-		App: "app", Scope: "/vm", Address: "10.0.0.7", Dir: r.Dir, BootID: "b", Heartbeat: time.Hour, Environ: []string{},
-		Plugins: plugin.NewRegistry(mock.New("script", mock.Options{Ran: r.ran})),
-		Log:     slog.New(slog.NewTextHandler(os.Stderr, nil)),
+		App:       "app",
+		Scope:     "/vm",
+		Address:   "10.0.0.7",
+		Dir:       r.Dir,
+		BootID:    "b",
+		Heartbeat: time.Hour,
+		Environ:   []string{},
+		Plugins:   plugin.NewRegistry(mock.New("script", mock.Options{Ran: r.ran})),
+		Log:       slog.New(slog.NewTextHandler(os.Stderr, nil)),
 		Bus: func(id bus.Identity, l bus.Listener) (bus.Bus, error) {
 			return opener(id, crashListener{l, r})
 		},
@@ -130,7 +136,11 @@ func (r *reaper) ran(c *plugin.Call) {
 func wired(address string) amqp.Config {
 	return amqp.Config{
 		Settings: bus.Settings{Addresses: []string{address}, User: "u", Password: "p"}, Retry: 50 * time.Millisecond,
-		Pace: reconnect.Backoff{First: 5 * time.Millisecond, Longest: 50 * time.Millisecond, Failing: 100 * time.Millisecond},
+		Pace: reconnect.Backoff{
+			First:   5 * time.Millisecond,
+			Longest: 50 * time.Millisecond,
+			Failing: 100 * time.Millisecond,
+		},
 	}
 }
 

@@ -111,7 +111,13 @@ func (h *effectHandler) Record(steps []eventloop.Step) error {
 		if s.Event == nil {
 			continue // the initial effects: no event was applied
 		}
-		step := journal.Step{At: s.At.Round(0), Event: s.Event, Saves: s.Saves, Counts: h.watched.counts[len(h.steps)], Effects: s.Effects}
+		step := journal.Step{
+			At:      s.At.Round(0),
+			Event:   s.Event,
+			Saves:   s.Saves,
+			Counts:  h.watched.counts[len(h.steps)],
+			Effects: s.Effects,
+		}
 		if d, ok := s.Event.(fsm.Delivered); ok {
 			step.Raw = h.raw(d.Msg)
 			acks++
@@ -143,7 +149,8 @@ func (h *effectHandler) early(steps []eventloop.Step) func() {
 			if r, ok := e.(agent.Run); ok && r.Op == lifecycle.Update {
 				return func() {
 					h.begin(r)
-					runtime.Gosched() // otherwise the goroutine of the recipe waits for this processor, which the sync blocks
+					// otherwise the goroutine of the recipe waits for this processor, which the sync blocks
+					runtime.Gosched()
 				}
 			}
 		}

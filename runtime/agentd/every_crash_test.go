@@ -75,7 +75,12 @@ func (c *fakeManager) Delivered(d bus.Delivery) {
 		for _, digest := range body.Items {
 			data := c.blobs[digest]
 			for at := 0; at < len(data); at += 1000 {
-				c.send(&message.BlobChunk{SHA256: digest, Offset: int64(at), Total: int64(len(data)), Data: data[at:min(at+1000, len(data))]})
+				c.send(&message.BlobChunk{
+					SHA256: digest,
+					Offset: int64(at),
+					Total:  int64(len(data)),
+					Data:   data[at:min(at+1000, len(data))],
+				})
 			}
 		}
 	}
@@ -85,11 +90,17 @@ func (c *fakeManager) Delivered(d bus.Delivery) {
 func machine() *message.ModelSet {
 	g := model.NewGraph([]*model.Component{
 		{Name: "VM", Installer: model.Ref{Name: "target"}, Children: []model.Ref{{Name: "Server"}, {Name: "Page"}}},
-		{Name: "Server", Installer: model.Ref{Name: "script"}, Exports: []model.Variable{{Name: "ip"}, {Name: "port", Value: model.Text("80")}}},
+		{
+			Name:      "Server",
+			Installer: model.Ref{Name: "script"},
+			Exports:   []model.Variable{{Name: "ip"}, {Name: "port", Value: model.Text("80")}},
+		},
 		{Name: "Page", Installer: model.Ref{Name: "script"}, Imports: []model.Import{{Prefix: "Db", Name: "*"}}},
 	}, nil)
 	return &message.ModelSet{Revision: 1, Gen: 1, Graph: g, Root: &model.Instance{
-		Name: "vm", Component: "VM", Children: []*model.Instance{{Name: "server", Component: "Server"}, {Name: "page", Component: "Page"}},
+		Name:      "vm",
+		Component: "VM",
+		Children:  []*model.Instance{{Name: "server", Component: "Server"}, {Name: "page", Component: "Page"}},
 	}}
 }
 
@@ -148,7 +159,14 @@ func (c *fakeManager) reached(path string, states ...lifecycle.State) lifecycle.
 // story runs two instances through all operations: deploy, start, update, stop, undeploy.
 func (c *fakeManager) story() {
 	add := func(path, ip string) {
-		c.send(&message.ImportAdd{App: "app", Prefix: "Db", Path: path, Gen: 1, Seq: 1, Vars: []model.Variable{{Name: "Db.ip", Value: model.Text(ip)}}})
+		c.send(&message.ImportAdd{
+			App:    "app",
+			Prefix: "Db",
+			Path:   path,
+			Gen:    1,
+			Seq:    1,
+			Vars:   []model.Variable{{Name: "Db.ip", Value: model.Text(ip)}},
+		})
 	}
 	c.reached("/vm", lifecycle.DeployedStarted)
 	recipe := []message.File{c.file("start.sh", 2500), c.file("update.sh", 300)}
@@ -236,7 +254,9 @@ func onePass(o orders, life <-chan struct{}) (out string, err error) {
 
 // live runs one story. It returns how many processes were killed.
 func live(t *testing.T, plan []death) (deaths int) {
-	b, err := broker.Open(broker.Config{Users: []broker.User{{Name: "u", Password: "p", Configure: ".*", Write: ".*", Read: ".*"}}})
+	b, err := broker.Open(broker.Config{
+		Users: []broker.User{{Name: "u", Password: "p", Configure: ".*", Write: ".*", Read: ".*"}},
+	})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -266,7 +286,11 @@ func live(t *testing.T, plan []death) (deaths int) {
 	c.bus = line
 	c.mu.Unlock()
 	line.Bind(message.Manager("app"))
-	o := orders{Dir: filepath.Join(t.TempDir(), "agent"), Broker: listener.Addr().String(), Marks: filepath.Join(t.TempDir(), "marks")}
+	o := orders{
+		Dir:    filepath.Join(t.TempDir(), "agent"),
+		Broker: listener.Addr().String(),
+		Marks:  filepath.Join(t.TempDir(), "marks"),
+	}
 	defer testenv.KeepLogs(t, o.Dir)
 	life := make(chan struct{})
 	var running sync.WaitGroup
@@ -297,7 +321,8 @@ func (c *fakeManager) judge(marks string, plan []death, deaths int) {
 	lines, recipes := map[string]int{}, map[string]int{}
 	for line := range strings.Lines(string(text)) {
 		line = strings.TrimSpace(line)
-		if lines[line]++; lines[line] > 1 && !strings.HasPrefix(line, "update") { // only updates run again by themselves
+		// only updates run again by themselves
+		if lines[line]++; lines[line] > 1 && !strings.HasPrefix(line, "update") {
 			c.t.Errorf("%s: a recipe ran twice for one request: %s", c.about, line)
 		}
 		recipe := strings.Join(strings.Fields(line)[:2], " ")
@@ -305,7 +330,8 @@ func (c *fakeManager) judge(marks string, plan []death, deaths int) {
 	}
 	for _, of := range []string{
 		"initialize /vm/server", "deploy /vm/server", "start /vm/server", "stop /vm/server", "undeploy /vm/server",
-		"initialize /vm/page", "deploy /vm/page", "start /vm/page", "update /vm/page", "stop /vm/page", "undeploy /vm/page",
+		"initialize /vm/page", "deploy /vm/page", "start /vm/page",
+		"update /vm/page", "stop /vm/page", "undeploy /vm/page",
 	} {
 		switch n := recipes[of]; {
 		case n == 0 && deaths > 0 && strings.HasPrefix(of, "stop"): // it is not requested again
@@ -341,7 +367,9 @@ func (c *fakeManager) judgeUpdates(recipes []string, deaths []death) {
 // with the folder. Acknowledged requests are answered. An interrupted recipe is reported and runs again only on
 // request. Updates are the exception, because they are never requested (LC-25, LC-104, LC-131, MS-65, MS-72, MS-74).
 func TestTheAgentIsKilledAtEveryMoment(t *testing.T) {
-	for _, kind := range []string{beforeRecord, afterRecord, beforeEffect, afterEffect, beforeAck, afterAck, beforeRecipe, inRecipe} {
+	for _, kind := range []string{
+		beforeRecord, afterRecord, beforeEffect, afterEffect, beforeAck, afterAck, beforeRecipe, inRecipe,
+	} {
 		t.Run(kind, func(t *testing.T) {
 			t.Parallel()
 			stride := 1

@@ -151,7 +151,8 @@ func (c *Config) injectOne(root fs.FS, name string, values *strings.Replacer) er
 	if err != nil {
 		return err
 	}
-	to := filepath.Join(filepath.Dir(filepath.Dir(filepath.Clean(c.Inject))), filepath.FromSlash(strings.TrimSuffix(name, ".tpl")))
+	to := filepath.Join(filepath.Dir(filepath.Dir(filepath.Clean(c.Inject))),
+		filepath.FromSlash(strings.TrimSuffix(name, ".tpl")))
 	if err := os.MkdirAll(filepath.Dir(to), 0o755); err != nil {
 		return err
 	}

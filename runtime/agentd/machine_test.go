@@ -19,7 +19,10 @@ func TestInject(t *testing.T) {
 	conf := t.TempDir()
 	from := filepath.Join(conf, "roboconf", "cfg-injection")
 	for name, text := range map[string]string{
-		"a.cfg.tpl": "<domain>|<application-name>|<scoped-instance-path>|<ip-address>", "sub/b.cfg.tpl": "b", "plain.cfg": "<domain>", "agent.cfg.tpl": "no",
+		"a.cfg.tpl":      "<domain>|<application-name>|<scoped-instance-path>|<ip-address>",
+		"sub/b.cfg.tpl":  "b",
+		"plain.cfg":      "<domain>",
+		"agent.cfg.tpl":  "no",
 		"folder.cfg.tpl": "no",
 	} {
 		if err := os.MkdirAll(filepath.Dir(filepath.Join(from, name)), 0o700); err != nil {
@@ -32,12 +35,24 @@ func TestInject(t *testing.T) {
 	if err := os.MkdirAll(filepath.Join(conf, "folder.cfg", "x"), 0o700); err != nil {
 		t.Fatal(err)
 	}
-	c := Config{Domain: "d", App: "a", Scope: "/vm", Address: "1.2.3.4", Inject: from, Own: filepath.Join(conf, "agent.cfg")}
+	c := Config{
+		Domain:  "d",
+		App:     "a",
+		Scope:   "/vm",
+		Address: "1.2.3.4",
+		Inject:  from,
+		Own:     filepath.Join(conf, "agent.cfg"),
+	}
 	err := c.inject()
 	if err == nil || !strings.Contains(err.Error(), "agent's own") || !strings.Contains(err.Error(), "folder.cfg") {
 		t.Errorf("it says %v", err)
 	}
-	for name, want := range map[string]string{"a.cfg": "d|a|/vm|1.2.3.4", "sub/b.cfg": "b", "plain.cfg": "", "agent.cfg": ""} {
+	for name, want := range map[string]string{
+		"a.cfg":     "d|a|/vm|1.2.3.4",
+		"sub/b.cfg": "b",
+		"plain.cfg": "",
+		"agent.cfg": "",
+	} {
 		if got, _ := os.ReadFile(filepath.Join(conf, name)); string(got) != want {
 			t.Errorf("%s holds %q, want %q", name, got, want)
 		}

@@ -97,7 +97,13 @@ func (t *outputSender) flush(s *stream) {
 	if s == &t.streams[1] {
 		name = "err"
 	}
-	t.post(agent.Output{ID: t.id, Stream: name, Offset: s.offset, Text: strings.ReplaceAll(s.text.String(), "\x00", "\ufffd"), Truncated: s.truncated})
+	t.post(agent.Output{
+		ID:        t.id,
+		Stream:    name,
+		Offset:    s.offset,
+		Text:      strings.ReplaceAll(s.text.String(), "\x00", "\ufffd"),
+		Truncated: s.truncated,
+	})
 	s.offset += int64(s.text.Len())
 	s.text.Reset()
 	s.truncated = false

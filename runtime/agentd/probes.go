@@ -112,7 +112,11 @@ func (p *probes) begin(ctx context.Context) {
 func (p *probes) instance(path string) handler.Instance {
 	c, e := &p.h.c, p.places[path]
 	on := handler.Instance{
-		Path: path, Component: e.Component, Dir: files.Dir(c.Dir, e.Place.Installer, path), Environ: c.Environ, RunAs: c.RunAs[e.Place.Installer],
+		Path:      path,
+		Component: e.Component,
+		Dir:       files.Dir(c.Dir, e.Place.Installer, path),
+		Environ:   c.Environ,
+		RunAs:     c.RunAs[e.Place.Installer],
 		Deletable: []string{os.TempDir(), "/tmp", "/var/tmp"},
 	}
 	if c.DeleteAnywhere {

@@ -27,7 +27,9 @@ func probeFile(t *testing.T, b *agentdtest.Manager, component, text string) mess
 
 func raised(t *testing.T, b *agentdtest.Manager, event string) *message.ProbeEvent {
 	t.Helper()
-	return agentdtest.Message(b, "the event "+event, func(_ *message.Envelope, e *message.ProbeEvent) bool { return e.Event == event })
+	return agentdtest.Message(b, "the event "+event, func(_ *message.Envelope, e *message.ProbeEvent) bool {
+		return e.Event == event
+	})
 }
 
 func probing(t *testing.T) (*agentdtest.Manager, agentd.Config, string) {
@@ -45,17 +47,34 @@ func probing(t *testing.T) (*agentdtest.Manager, agentd.Config, string) {
 func TestProbes(t *testing.T) {
 	b, c, flag := probing(t)
 	r := started(t, b, c)
-	b.Send("/vm", &message.ProbesSet{Path: "/vm", Files: []message.File{probeFile(t, b, "VM", "[EVENT file machine]\n"+flag)}})
-	if e := raised(t, b, "machine"); *e != (message.ProbeEvent{Path: "/vm", Event: "machine", Handler: "file", Info: flag + " exists", Value: "1"}) {
+	b.Send("/vm", &message.ProbesSet{
+		Path:  "/vm",
+		Files: []message.File{probeFile(t, b, "VM", "[EVENT file machine]\n"+flag)},
+	})
+	if e := raised(t, b, "machine"); *e != (message.ProbeEvent{
+		Path:    "/vm",
+		Event:   "machine",
+		Handler: "file",
+		Info:    flag + " exists",
+		Value:   "1",
+	}) {
 		t.Errorf("%+v", e)
 	}
-	b.Result(b.Send("/vm", &message.InstanceRequest{Path: "/vm/server", Status: lifecycle.DeployedStarted, Files: []message.File{
-		probeFile(t, b, "Server", "[EVENT file first]\n"+flag), probeFile(t, b, "Page", "[EVENT file other]\n"+flag),
-	}}))
+	b.Result(b.Send("/vm", &message.InstanceRequest{
+		Path:   "/vm/server",
+		Status: lifecycle.DeployedStarted,
+		Files: []message.File{
+			probeFile(t, b, "Server", "[EVENT file first]\n"+flag),
+			probeFile(t, b, "Page", "[EVENT file other]\n"+flag),
+		},
+	}))
 	if e := raised(t, b, "first"); e.Path != "/vm/server" {
 		t.Errorf("%+v", e)
 	}
-	b.Send("/vm", &message.ProbesSet{Path: "/vm/server", Files: []message.File{probeFile(t, b, "Server", "[EVENT file second]\n"+flag)}})
+	b.Send("/vm", &message.ProbesSet{
+		Path:  "/vm/server",
+		Files: []message.File{probeFile(t, b, "Server", "[EVENT file second]\n"+flag)},
+	})
 	raised(t, b, "second")
 	if exists(c, "instances/script/vm+server/Page.measures.json") {
 		t.Error("the checks of a deleted probe file are still there")
@@ -77,7 +96,8 @@ func TestHangingProbe(t *testing.T) {
 	started(t, b, c)
 	pipe := filepath.Join(t.TempDir(), "pipe")
 	b.Send("/vm", &message.ProbesSet{Path: "/vm", Files: []message.File{probeFile(t, b, "VM",
-		"[EVENT exec hangs timeout 20ms]\nCheck : > "+pipe+" && sleep 3600 THAT exit = 0\n[EVENT file e on change]\n"+flag+"\n[EVENT file reached]\n"+pipe)}})
+		"[EVENT exec hangs timeout 20ms]\nCheck : > "+pipe+
+			" && sleep 3600 THAT exit = 0\n[EVENT file e on change]\n"+flag+"\n[EVENT file reached]\n"+pipe)}})
 	raised(t, b, "reached")
 	raised(t, b, "e")
 }
@@ -89,7 +109,11 @@ func TestProbeQuery(t *testing.T) {
 	await := func(want message.Outcome) {
 		t.Helper()
 		wait.True(t, "the outcome "+string(want), func() bool {
-			return b.Result(b.Send("/vm", &message.ProbeQuery{Path: "/vm", Event: "e", Within: time.Hour})).Outcome == want
+			return b.Result(b.Send("/vm", &message.ProbeQuery{
+				Path:   "/vm",
+				Event:  "e",
+				Within: time.Hour,
+			})).Outcome == want
 		})
 	}
 	await(message.Rejected)

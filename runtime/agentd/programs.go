@@ -149,7 +149,9 @@ func (p *programs) outcome(ctx context.Context, one agent.Program, checked bool)
 		o.State = patch.Finished
 	case agent.ProgramFailed:
 		o = patch.Outcome{
-			State: patch.Ended, Cause: one.Failure.Reason(), Lines: slices.Collect(strings.Lines(one.Failure.Cause.Output)),
+			State: patch.Ended,
+			Cause: one.Failure.Reason(),
+			Lines: slices.Collect(strings.Lines(one.Failure.Cause.Output)),
 		}
 	}
 	return o

@@ -173,10 +173,19 @@ func (h *effectHandler) newCall(r agent.Run) *plugin.Call {
 		dataOf = cmp.Or(r.View.Data[model.SurgeOf], path)
 	}
 	return &plugin.Call{
-		Op: r.Op, View: r.View, Change: r.Change, Dir: files.Dir(c.Dir, r.View.Installer, path),
-		DataDir: files.DataDir(c.Dir, dataOf), ConfigDir: files.ConfigDir(c.Dir, path), NoRestart: r.NoRestart, Drained: r.Drained,
-		Environ: c.Environ, Secrets: h.masked(), RunAs: c.RunAs[strings.ToLower(r.View.Installer)], Group: c.group(),
-		Who: plugin.Who{Domain: c.Domain, App: c.App, Scope: c.Scope, Request: r.Request(), Trace: r.Trace()},
+		Op:        r.Op,
+		View:      r.View,
+		Change:    r.Change,
+		Dir:       files.Dir(c.Dir, r.View.Installer, path),
+		DataDir:   files.DataDir(c.Dir, dataOf),
+		ConfigDir: files.ConfigDir(c.Dir, path),
+		NoRestart: r.NoRestart,
+		Drained:   r.Drained,
+		Environ:   c.Environ,
+		Secrets:   h.masked(),
+		RunAs:     c.RunAs[strings.ToLower(r.View.Installer)],
+		Group:     c.group(),
+		Who:       plugin.Who{Domain: c.Domain, App: c.App, Scope: c.Scope, Request: r.Request(), Trace: r.Trace()},
 	}
 }
 

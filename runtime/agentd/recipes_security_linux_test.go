@@ -62,14 +62,44 @@ func more() (list []*patient) {
 	stubborn := "#!/bin/bash\ntrap '' TERM INT HUP\necho up\nsleep 600\n"
 	value := "#!/bin/bash\nprintf %s \"$port\" | cmp - ../files/expected && [ ! -e pwned ] && echo same\n"
 	return []*patient{
-		{Recipe: plugintest.Recipe{Name: "is not executable", Script: "#!/bin/bash\necho ran\n", Prints: "ran"}, mode: "0644"},
+		{
+			Recipe: plugintest.Recipe{Name: "is not executable", Script: "#!/bin/bash\necho ran\n", Prints: "ran"},
+			mode:   "0644",
+		},
 		{Recipe: plugintest.Recipe{
 			Name: "gets $(rm) in a value", Script: value, Prints: "same", Values: map[string]string{"port": commands},
 		}},
-		{Recipe: plugintest.Recipe{Name: "is cancelled", Script: trap, Error: "cancelled", Prints: "up"}, outer: "cancel"},
-		{Recipe: plugintest.Recipe{Name: "is cancelled, ignores SIGTERM", Script: stubborn, Error: "cancelled", Prints: "up"}, outer: "cancel"},
-		{Recipe: plugintest.Recipe{Name: "is running when the agent is stopped", Script: trap, Error: "the agent is shutting down", Prints: "up"}, outer: "stop"},
-		{Recipe: plugintest.Recipe{Name: "is running when the agent is stopped, with children", Script: "#!/bin/bash\n(sleep 600) & sleep 600 & echo up\nwait\n", Error: "the agent is shutting down", Prints: "up"}, outer: "stop"},
+		{
+			Recipe: plugintest.Recipe{Name: "is cancelled", Script: trap, Error: "cancelled", Prints: "up"},
+			outer:  "cancel",
+		},
+		{
+			Recipe: plugintest.Recipe{
+				Name:   "is cancelled, ignores SIGTERM",
+				Script: stubborn,
+				Error:  "cancelled",
+				Prints: "up",
+			},
+			outer: "cancel",
+		},
+		{
+			Recipe: plugintest.Recipe{
+				Name:   "is running when the agent is stopped",
+				Script: trap,
+				Error:  "the agent is shutting down",
+				Prints: "up",
+			},
+			outer: "stop",
+		},
+		{
+			Recipe: plugintest.Recipe{
+				Name:   "is running when the agent is stopped, with children",
+				Script: "#!/bin/bash\n(sleep 600) & sleep 600 & echo up\nwait\n",
+				Error:  "the agent is shutting down",
+				Prints: "up",
+			},
+			outer: "stop",
+		},
 	}
 }
 
@@ -88,7 +118,9 @@ func TestBadRecipes(t *testing.T) {
 	}
 	for _, p := range list {
 		if p.outer != "" {
-			agentdtest.Message(b, p.Name+": its output", func(_ *message.Envelope, o *message.RecipeOutput) bool { return o.Request == p.request })
+			agentdtest.Message(b, p.Name+": its output", func(_ *message.Envelope, o *message.RecipeOutput) bool {
+				return o.Request == p.request
+			})
 		}
 		switch p.outer {
 		case "cancel":
@@ -134,7 +166,8 @@ func (p *patient) begin(t *testing.T, b *agentdtest.Manager, c agentd.Config, nu
 	set := agentdtest.Model(p.scope)
 	set.Graph = set.Graph.WithPolicies(map[string]model.Policy{"Server": {}}) // no retries
 	for name, value := range p.Values {
-		set.Root.Children[0].Overrides = append(set.Root.Children[0].Overrides, model.Override{Name: name, Value: value})
+		set.Root.Children[0].Overrides = append(set.Root.Children[0].Overrides,
+			model.Override{Name: name, Value: value})
 	}
 	b.Send(p.scope, set)
 	b.State(p.scope, lifecycle.DeployedStarted)
@@ -164,7 +197,8 @@ func (p *patient) judge(t *testing.T, b *agentdtest.Manager) {
 	case p.Error != "":
 		want = message.Failed
 	}
-	if r.Outcome != want || r.ExitCode != p.Code && p.outer == "" || want == message.Failed && !strings.Contains(r.Reason, p.Error) {
+	if r.Outcome != want || r.ExitCode != p.Code && p.outer == "" ||
+		want == message.Failed && !strings.Contains(r.Reason, p.Error) {
 		t.Errorf("%s: ended %+v, want %v, code %d, %q", p.Name, r, want, p.Code, p.Error)
 	}
 	state := lifecycle.DeployedStopped
@@ -219,7 +253,8 @@ func marked(mark string) (pids []int) {
 		if err != nil {
 			continue
 		}
-		if env, err := os.ReadFile(filepath.Join("/proc", e.Name(), "environ")); err == nil && bytes.Contains(env, []byte("BAD_RECIPE="+mark)) {
+		if env, err := os.ReadFile(filepath.Join("/proc", e.Name(), "environ")); err == nil &&
+			bytes.Contains(env, []byte("BAD_RECIPE="+mark)) {
 			pids = append(pids, pid)
 		}
 	}

@@ -138,7 +138,13 @@ func (h *effectHandler) askForSecrets(
 	for gap := keptAfter; ; gap = min(2*gap, maxAskGap) {
 		from.Seq++
 		err := h.bus.Publish(message.Manager(h.c.App), &message.Envelope{
-			ID: ids.Next(), Type: want.Type(), Time: time.Now(), Domain: h.c.Domain, From: from, Corr: request.corr, Body: want,
+			ID:     ids.Next(),
+			Type:   want.Type(),
+			Time:   time.Now(),
+			Domain: h.c.Domain,
+			From:   from,
+			Corr:   request.corr,
+			Body:   want,
 		})
 		if err != nil {
 			h.c.Log.Warn("ask the manager for secrets", "error", err)

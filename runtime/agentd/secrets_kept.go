@@ -162,7 +162,8 @@ func (k *keptSecrets) forms() (texts []string) {
 		for _, value := range append([][]byte{s.Value}, s.Former...) {
 			if plain := secretenv.Forms(string(value)); plain != nil {
 				quoted, _ := json.Marshal(string(value)) // every string has a JSON form
-				texts = append(append(texts, plain...), model.PercentEncode(string(value)), string(quoted[1:len(quoted)-1]))
+				texts = append(append(texts, plain...),
+					model.PercentEncode(string(value)), string(quoted[1:len(quoted)-1]))
 			}
 		}
 	}

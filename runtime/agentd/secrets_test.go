@@ -34,13 +34,16 @@ func TestRecipeWaitsForItsSecret(t *testing.T) {
 		c.Timeout = 2 * time.Minute
 		request := deployWithSecret(t, b, c)
 		time.Sleep(c.Timeout)
-		if r := b.Result(request); !strings.Contains(r.Reason, "wait for secrets from the manager: timeout after 2m0s") {
+		if r := b.Result(request); !strings.Contains(r.Reason,
+			"wait for secrets from the manager: timeout after 2m0s") {
 			t.Errorf("the result is %+v", r)
 		}
 		agentdtest.Message(b, "the note", func(_ *message.Envelope, o *message.RecipeOutput) bool {
 			return strings.Contains(o.Text, "waiting for the manager to send ${secret:db}")
 		})
-		agentdtest.Message(b, "a repeated request", func(m *message.Envelope, _ *message.SecretWant) bool { return m.From.Seq > 4 })
+		agentdtest.Message(b, "a repeated request", func(m *message.Envelope, _ *message.SecretWant) bool {
+			return m.From.Seq > 4
+		})
 	})
 }
 
@@ -51,7 +54,10 @@ func TestSecretsReplaceADamagedFileAndAreMaskedInGatheredLogs(t *testing.T) {
 		if err := os.MkdirAll(filepath.Join(c.Dir, "services/other"), 0o700); err != nil {
 			t.Fatal(err)
 		}
-		for name, text := range map[string]string{"secrets.json": `{"format":1,"sec`, "services/other/output.log": "is hunter2"} {
+		for name, text := range map[string]string{
+			"secrets.json":              `{"format":1,"sec`,
+			"services/other/output.log": "is hunter2",
+		} {
 			if err := os.WriteFile(filepath.Join(c.Dir, name), []byte(text), 0o600); err != nil {
 				t.Fatal(err)
 			}
@@ -59,13 +65,18 @@ func TestSecretsReplaceADamagedFileAndAreMaskedInGatheredLogs(t *testing.T) {
 		request := deployWithSecret(t, b, c)
 		for range 2 { // initialize, deploy
 			var asked *message.Envelope
-			want := agentdtest.Message(b, "a request", func(m *message.Envelope, _ *message.SecretWant) bool { asked = m; return true })
+			want := agentdtest.Message(b, "a request", func(m *message.Envelope, _ *message.SecretWant) bool {
+				asked = m
+				return true
+			})
 			sealed, err := want.Seal(want.Secrets[0], "hunter2")
 			if err != nil {
 				t.Fatal(err)
 			}
 			b.Forget()
-			b.Reply(asked, &message.SecretGive{Secrets: []message.SealedSecret{{SecretID: want.Secrets[0], Sealed: sealed}}})
+			b.Reply(asked, &message.SecretGive{
+				Secrets: []message.SealedSecret{{SecretID: want.Secrets[0], Sealed: sealed}},
+			})
 		}
 		if r := b.Result(request); r.Outcome != message.Done {
 			t.Fatalf("the result is %+v", r)

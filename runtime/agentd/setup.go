@@ -30,8 +30,8 @@ type setupState struct {
 	deadline           time.Time // for devices
 }
 
-// setUp does what is left of the Setup before a recipe. What fails is tried again before the next one. Packages are only
-// installed for a deployment, so that a machine starts again without a mirror.
+// setUp does what is left of the Setup before a recipe. What fails is tried again before the next one. Packages are
+// only installed for a deployment, so that a machine starts again without a mirror.
 func (h *effectHandler) setUp(ctx context.Context, r agent.Run, out *outputSender) plugin.Result {
 	s, want := &h.setup, h.c.Setup
 	install := !s.installed && len(want.Packages) > 0 && (r.Op == lifecycle.Initialize || r.Op == lifecycle.Deploy)
@@ -73,7 +73,8 @@ func (h *effectHandler) setUp(ctx context.Context, r agent.Run, out *outputSende
 	return result
 }
 
-// makeFolders creates the folders of volumes. The account of a host may lack the right, and its recipes may not need it.
+// makeFolders creates the folders of volumes. The account of a host may lack the right, and its recipes may not need
+// it.
 func makeFolders(c *plugin.Call, folders []string) {
 	for _, folder := range folders {
 		if err := os.MkdirAll(folder, 0o755); err != nil {

@@ -21,9 +21,17 @@ func site(t *testing.T) (*agentdtest.Manager, agentd.Config) {
 	broker := local.New()
 	b := agentdtest.NewManager(t, broker.Opener(local.Config{}))
 	return b, agentd.Config{
-		App: "app", Scope: "/vm", Address: "10.0.0.7", Dir: filepath.Join(t.TempDir(), "agent"), Version: "test", NoSync: true,
-		Bus: broker.Opener(local.Config{}), Plugins: plugin.NewRegistry(script.New()), Heartbeat: time.Hour,
-		Log: slog.New(slog.NewTextHandler(t.Output(), nil)), Environ: []string{"PATH=/usr/bin:/bin"},
+		App:       "app",
+		Scope:     "/vm",
+		Address:   "10.0.0.7",
+		Dir:       filepath.Join(t.TempDir(), "agent"),
+		Version:   "test",
+		NoSync:    true,
+		Bus:       broker.Opener(local.Config{}),
+		Plugins:   plugin.NewRegistry(script.New()),
+		Heartbeat: time.Hour,
+		Log:       slog.New(slog.NewTextHandler(t.Output(), nil)),
+		Environ:   []string{"PATH=/usr/bin:/bin"},
 	}
 }
 
@@ -31,7 +39,9 @@ func site(t *testing.T) (*agentdtest.Manager, agentd.Config) {
 func started(t *testing.T, b *agentdtest.Manager, c agentd.Config) *agentdtest.Agent {
 	t.Helper()
 	r := agentdtest.Run(t, c)
-	agentdtest.Message(b, "the first heartbeat", func(_ *message.Envelope, h *message.AgentHeartbeat) bool { return h.ModelRequired })
+	agentdtest.Message(b, "the first heartbeat", func(_ *message.Envelope, h *message.AgentHeartbeat) bool {
+		return h.ModelRequired
+	})
 	b.Send(c.Scope, agentdtest.Model(c.Scope))
 	b.State(c.Scope, lifecycle.DeployedStarted)
 	return r

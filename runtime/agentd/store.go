@@ -32,8 +32,8 @@ func (h *effectHandler) checkFiles(e agent.CheckFiles) {
 	h.loop.Post(answer)
 }
 
-// storeChunk adds a piece of a file to the store. It ignores a piece after a gap: it belongs to an interrupted transfer,
-// and the next transfer sends the whole file.
+// storeChunk adds a piece of a file to the store. It ignores a piece after a gap: it belongs to an interrupted
+// transfer, and the next transfer sends the whole file.
 func (h *effectHandler) storeChunk(e agent.StoreChunk) {
 	whole, err := h.blobs.Put(e.Chunk)
 	if errors.Is(err, files.ErrGap) {

@@ -21,12 +21,13 @@ type App struct {
 	Recipes   []operation.Recipe
 	// Requested has the properties that each machine was requested with, by path. Events lack them, see GetRequested.
 	Requested map[string]map[string]string `json:"-"`
-	// OutdatedContainers are the paths of the machines that were requested with other settings than the last rollout has.
-	// Only the manager knows them, and only once the application has settled.
+	// OutdatedContainers are the paths of the machines that were requested with other settings than the last rollout
+	// has. Only the manager knows them, and only once the application has settled.
 	OutdatedContainers []string `json:"-"`
 	// Barrier says whether it has settled. A manager of an earlier release does not tell.
 	Barrier barrier.Result `json:",omitzero"`
-	// Recovering means that started instances may fail requests until they have applied their imports. Only the manager knows it.
+	// Recovering means that started instances may fail requests until they have applied their imports. Only the manager
+	// knows it.
 	Recovering bool `json:"-"`
 	// Automation are the commands, rules and probes. Measured values change without the Version.
 	Automation status.Automation

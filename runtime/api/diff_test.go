@@ -13,7 +13,8 @@ func FuzzParseOrigin(f *testing.F) {
 		if again := ParseOrigin(ReadCaller(Caller{Origin: o.Encode()}.Header()).Origin); again != o {
 			t.Errorf("%+v became %+v", o, again)
 		}
-		if strings.ContainsAny(o.Commit+o.Snapshot, "-/.") || strings.ContainsAny(o.Subject, "\x1b\n") || o.Folder == ".." {
+		if strings.ContainsAny(o.Commit+o.Snapshot, "-/.") ||
+			strings.ContainsAny(o.Subject, "\x1b\n") || o.Folder == ".." {
 			t.Errorf("%+v", o)
 		}
 	})

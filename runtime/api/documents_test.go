@@ -75,7 +75,9 @@ func document(s *schemas) *openapi3.T {
 	for path, item := range doc.Paths.Map() {
 		for _, name := range slices.Sorted(maps.Keys(doc.Components.Parameters)) {
 			if name != "ApplicationName" || strings.HasPrefix(path, ApplicationPrefix) {
-				item.Parameters = append(item.Parameters, &openapi3.ParameterRef{Ref: "#/components/parameters/" + name})
+				item.Parameters = append(item.Parameters, &openapi3.ParameterRef{
+					Ref: "#/components/parameters/" + name,
+				})
 			}
 		}
 	}
@@ -92,8 +94,14 @@ func document(s *schemas) *openapi3.T {
 // describeTexts adds the schemas of the member that i18n.Marshal writes.
 func describeTexts(s *schemas, all openapi3.Schemas) {
 	text, fields := &jsonschema.Schema{Ref: "#/$defs/Text"}, jsonschema.NewProperties()
-	fields.Set("format", &jsonschema.Schema{Type: "string", Description: "An English format, whose verbs stand for `args`."})
-	fields.Set("raw", &jsonschema.Schema{Type: "string", Description: "A name, a number or output. It is not translated."})
+	fields.Set("format", &jsonschema.Schema{
+		Type:        "string",
+		Description: "An English format, whose verbs stand for `args`.",
+	})
+	fields.Set("raw", &jsonschema.Schema{
+		Type:        "string",
+		Description: "A name, a number or output. It is not translated.",
+	})
 	fields.Set("join", text)
 	fields.Set("args", &jsonschema.Schema{Type: "array", Items: text})
 	all["Text"] = s.inDocument(&jsonschema.Schema{
@@ -191,7 +199,8 @@ func describe(s *schemas, e Endpoint, named bool) *openapi3.Operation {
 	op := &openapi3.Operation{
 		OperationID: strings.ToLower(e.Method), Summary: e.Summary, Tags: answeredBy(e),
 		Extensions: map[string]any{"x-role": e.Role},
-		Responses:  openapi3.NewResponses(openapi3.WithStatus(http.StatusOK, &openapi3.ResponseRef{Value: success(s, e)})),
+		Responses: openapi3.NewResponses(openapi3.WithStatus(http.StatusOK,
+			&openapi3.ResponseRef{Value: success(s, e)})),
 	}
 	op.Responses.Set("default", &openapi3.ResponseRef{Ref: "#/components/responses/Error"})
 	for _, word := range regexp.MustCompile(`\w+`).FindAllString(strings.TrimPrefix(e.Path, Prefix), -1) {

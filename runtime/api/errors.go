@@ -24,24 +24,28 @@ type Error struct {
 // The errors. Callers ask for them with errors.Is.
 var (
 	ErrBadRequest = define("bad_request", http.StatusBadRequest, "the parameters are wrong")
-	ErrUntrusted  = define("untrusted", http.StatusForbidden, "the application may not use this host", "folder", "environment")
+	ErrUntrusted  = define("untrusted", http.StatusForbidden,
+		"the application may not use this host", "folder", "environment")
 
 	ErrUnauthorized = define("unauthorized", http.StatusUnauthorized, "the token is missing or not known")
 	ErrExpired      = define("expired", http.StatusUnauthorized, "the token has expired")
 	ErrForbidden    = define("forbidden", http.StatusForbidden, "the token does not allow this", "role")
-	ErrForeign      = define("foreign_origin", http.StatusForbidden, "pages of other addresses may not use this manager")
-	ErrTooMany      = define("too_many_requests", http.StatusTooManyRequests, "too many logins or requests")
+	ErrForeign      = define("foreign_origin", http.StatusForbidden,
+		"pages of other addresses may not use this manager")
+	ErrTooMany = define("too_many_requests", http.StatusTooManyRequests, "too many logins or requests")
 
 	ErrNoRoute       = define("no_route", http.StatusNotFound, "there is no such request")
 	ErrNoDeployment  = define("no_deployment", http.StatusNotFound, "no such deployment")
 	ErrNoApplication = define("no_application", http.StatusNotFound, "no such application", "name")
 	ErrNoInstance    = define("no_instance", http.StatusNotFound, "no such instance", "path")
 	ErrNoOperation   = define("no_operation", http.StatusNotFound, "the history has no such operation")
-	ErrNoVersion     = define("no_version", http.StatusNotFound, "there are no other files with which everything was started")
-	ErrNoRelease     = define("no_release", http.StatusNotFound, "no such release is kept")
-	ErrNoFiles       = define("no_files", http.StatusNotFound, "the host does not have these files; send them again", "digest")
-	ErrMistaken      = define("mistaken", http.StatusNotFound, "nothing was removed")
-	ErrMethod        = define("wrong_method", http.StatusMethodNotAllowed, "the request has another method")
+	ErrNoVersion     = define("no_version", http.StatusNotFound,
+		"there are no other files with which everything was started")
+	ErrNoRelease = define("no_release", http.StatusNotFound, "no such release is kept")
+	ErrNoFiles   = define("no_files", http.StatusNotFound,
+		"the host does not have these files; send them again", "digest")
+	ErrMistaken = define("mistaken", http.StatusNotFound, "nothing was removed")
+	ErrMethod   = define("wrong_method", http.StatusMethodNotAllowed, "the request has another method")
 
 	ErrRefused   = define("refused", http.StatusConflict, "the deployment refuses")
 	ErrOtherPlan = define("other_plan", http.StatusConflict,
@@ -156,6 +160,6 @@ func ArgText(err error, name string) i18n.Text {
 // ArgUnbuilt is an argument of ErrRefused: the components whose images must be built before there is a plan.
 const ArgUnbuilt = "unbuilt"
 
-// ArgInstalls is an argument of ErrRestart: the host of the manager is created once the plan is approved. That plan does
-// not know which secrets and permissions it has.
+// ArgInstalls is an argument of ErrRestart: the host of the manager is created once the plan is approved. That plan
+// does not know which secrets and permissions it has.
 const ArgInstalls = "installs"

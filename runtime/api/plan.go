@@ -77,8 +77,8 @@ type Plan struct {
 	Unused    []string    `json:"unused,omitempty"`    // images that its files name, although recipes run on this host
 	Version   *AppVersion `json:"version,omitempty"`   // the version that it returns to, if any
 
-	// MissingImages are the images that its machines run, and that the engine no longer has. They block the plan until a
-	// client has sent them again.
+	// MissingImages are the images that its machines run, and that the engine no longer has. They block the plan until
+	// a client has sent them again.
 	MissingImages []PlanImage `json:"missingImages,omitempty"`
 
 	Same bool `json:"same,omitempty"` // the files are those of the current release
@@ -178,10 +178,11 @@ type ApplyRequest struct {
 
 // ApplyPart is a part of the response to an ApplyRequest.
 type ApplyPart struct {
-	Plan      *Plan      `json:"plan,omitempty"`      // the plan, in the first value
-	Release   int        `json:"release,omitempty"`   // the number of the release, once its rollout is stored
-	Text      i18n.Text  `json:"text,omitempty"`      // a text about the progress
-	Kind      PartKind   `json:"kind,omitempty"`      // what the text reports: upgraded, gate, waiting, failure or rolledBack
+	Plan    *Plan     `json:"plan,omitempty"`    // the plan, in the first value
+	Release int       `json:"release,omitempty"` // the number of the release, once its rollout is stored
+	Text    i18n.Text `json:"text,omitempty"`    // a text about the progress
+	// what the text reports: upgraded, gate, waiting, failure or rolledBack
+	Kind      PartKind   `json:"kind,omitempty"`
 	Other     i18n.Text  `json:"other,omitempty"`     // a text before the error for another digest
 	Waiting   *Waiting   `json:"waiting,omitempty"`   // what the machines of an environment wait for, each second
 	Stuck     bool       `json:"stuck,omitempty"`     // the rollout cannot go on, or not everything is started

@@ -90,7 +90,8 @@ type RehearsedStep struct {
 	Number int  `json:"number"`
 	Begins Span `json:"begins"`
 	Lasts  Span `json:"lasts"`
-	// Healthy is how many of the Kept instances are started at the worst moment: those that are started before and after the plan.
+	// Healthy is how many of the Kept instances are started at the worst moment: those that are started before and
+	// after the plan.
 	Healthy int      `json:"healthy"`
 	Kept    int      `json:"kept"`
 	Waiting []string `json:"waiting,omitempty"` // the kept instances that wait for an import meanwhile
@@ -110,7 +111,8 @@ type TrialFault string
 const (
 	NetworkFault TrialFault = "network" // it is cut when the step begins
 	AgentFault   TrialFault = "agent"   // those of the step are killed while a recipe runs
-	ManagerFault TrialFault = "manager" // it is killed while a recipe runs, with the broker, which is a part of its process
+	// it is killed while a recipe runs, with the broker, which is a part of its process
+	ManagerFault TrialFault = "manager"
 	MachineFault TrialFault = "machine" // one that serves dies, and does not return
 	StartFault   TrialFault = "start"   // the next start recipe fails
 	LinkFault    TrialFault = "link"    // the messages of the machines of the step are delayed

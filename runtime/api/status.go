@@ -148,8 +148,8 @@ type Unreachable struct {
 // NotKnown is what users read instead of a state that is only stored.
 const NotKnown i18n.Text = "[[state]]not known"
 
-// Now returns the state as users know it, and since when. The state of an instance on an unreachable machine is unknown, and
-// a started job is done.
+// Now returns the state as users know it, and since when. The state of an instance on an unreachable machine is
+// unknown, and a started job is done.
 func (i Instance) Now() (word i18n.Text, since time.Time) {
 	switch {
 	case i.Unknown:
@@ -204,8 +204,8 @@ type Explanation struct {
 	Advice   []i18n.Text `json:"advice"`  // commands that give it what it waits for
 }
 
-// Settled reports whether every instance is started and has applied its imports. Former values do not count. For a manager
-// of an earlier release, which has no barrier, the states decide.
+// Settled reports whether every instance is started and has applied its imports. Former values do not count. For a
+// manager of an earlier release, which has no barrier, the states decide.
 func (s Status) Settled() bool {
 	if s.Barrier.State != "" {
 		return s.Barrier.Serves()

@@ -61,7 +61,8 @@ func (b *Barrier) Clone() Barrier {
 	return c
 }
 
-// Changed records that an agent has reported a change. The answer to an open question follows that report, so it counts.
+// Changed records that an agent has reported a change. The answer to an open question follows that report, so it
+// counts.
 func (b *Barrier) Changed(a Agent) {
 	if m := b.members[a]; m.match != 0 {
 		m.match, m.misses = 0, 0
@@ -69,7 +70,8 @@ func (b *Barrier) Changed(a Agent) {
 	}
 }
 
-// Reset forgets what an agent has confirmed, and its open question: that may be lost, or a later message changes the agent.
+// Reset forgets what an agent has confirmed, and its open question: that may be lost, or a later message changes the
+// agent.
 func (b *Barrier) Reset(a Agent) {
 	if m, known := b.members[a]; known {
 		delete(b.open, m.question)

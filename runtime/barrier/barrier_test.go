@@ -89,13 +89,21 @@ func TestJudge(t *testing.T) {
 	}{
 		"all started":           {[]Instance{started}, Settled, ""},
 		"files are transferred": {[]Instance{{Requested: true}}, Waiting, Working},
-		"imports on their way":  {[]Instance{waits, {State: lifecycle.DeployedStarted, Updating: true}}, Waiting, Updating},
-		"no exporter":           {[]Instance{waits, started}, Failed, NotStarted},
-		"a silent recipe":       {[]Instance{waits, {State: lifecycle.Starting, Link: Unreachable}}, Waiting, Unreachable},
-		"endless tries":         {[]Instance{waits, {State: lifecycle.Starting, Image: true, Failure: endless}}, Failed, StartFailed},
-		"a try after a start":   {[]Instance{{State: lifecycle.Unresolved, Failure: earlier}}, Waiting, Working},
+		"imports on their way": {
+			[]Instance{waits, {State: lifecycle.DeployedStarted, Updating: true}}, Waiting, Updating,
+		},
+		"no exporter": {[]Instance{waits, started}, Failed, NotStarted},
+		"a silent recipe": {
+			[]Instance{waits, {State: lifecycle.Starting, Link: Unreachable}}, Waiting, Unreachable,
+		},
+		"endless tries": {
+			[]Instance{waits, {State: lifecycle.Starting, Image: true, Failure: endless}}, Failed, StartFailed,
+		},
+		"a try after a start": {[]Instance{{State: lifecycle.Unresolved, Failure: earlier}}, Waiting, Working},
 		"a failed update": {
-			[]Instance{{State: lifecycle.DeployedStarted, Failure: &lifecycle.Failure{Operation: "update"}}}, Failed, UpdateFailed,
+			[]Instance{
+				{State: lifecycle.DeployedStarted, Failure: &lifecycle.Failure{Operation: "update"}},
+			}, Failed, UpdateFailed,
 		},
 	} {
 		got := Judge(slices.Values(c.list), func() time.Time { return now.Add(-time.Minute) })

@@ -38,7 +38,8 @@ const (
 
 // precedence lists the causes. The first one that an instance has is that of the application.
 var precedence = []Cause{
-	Working, Updating, Unheard, Unreachable, Unready, UpdateFailed, StartFailed, NotStarted, ImportMissing, Outdated, "",
+	Working, Updating, Unheard, Unreachable, Unready, UpdateFailed,
+	StartFailed, NotStarted, ImportMissing, Outdated, "",
 }
 
 func (c Cause) before(other Cause) bool {

@@ -84,7 +84,10 @@ func (l *line) publish(b *testing.B, n int) {
 	sent, confirmed := 0, 0
 	for confirmed < n {
 		for sent < n && sent-confirmed < 256 {
-			if err := l.out.PublishWithContext(b.Context(), "", l.queue, false, false, amqp.Publishing{Body: body, DeliveryMode: l.mode}); err != nil {
+			if err := l.out.PublishWithContext(b.Context(), "", l.queue, false, false, amqp.Publishing{
+				Body:         body,
+				DeliveryMode: l.mode,
+			}); err != nil {
 				b.Error(err)
 				return
 			}

@@ -67,8 +67,9 @@ type Status struct {
 	Queues                []QueueStatus // by name
 	Messages              int           // in queues, waiting or unacknowledged
 	Bytes                 int64         // of bodies, headers and overhead, once for each message
-	Blocked               bool          // publishers are blocked, because Bytes exceeds the memory limit or the disk cannot be written
-	Reason                string        // why publishers are blocked
+	// publishers are blocked, because Bytes exceeds the memory limit or the disk cannot be written
+	Blocked bool
+	Reason  string // why publishers are blocked
 }
 
 // QueueStatus describes the current content of one queue.
@@ -216,7 +217,8 @@ func (b *Broker) serveConn(nc net.Conn) {
 	}
 	b.mu.Unlock()
 	if !ok {
-		b.log.Warn("a connection is refused: there are too many", "from", nc.RemoteAddr(), "limit", b.cfg.MaxConnections)
+		b.log.Warn("a connection is refused: there are too many",
+			"from", nc.RemoteAddr(), "limit", b.cfg.MaxConnections)
 		_ = nc.Close() // nothing was sent, so an error does not matter
 		return
 	}

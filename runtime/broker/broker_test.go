@@ -117,7 +117,11 @@ func TestMessageGoesThrough(t *testing.T) {
 	}
 	got := must(ch.Consume(q.Name, "", false, false, false, false, nil))(t)
 	for i := range 100 {
-		c := must(ch.PublishWithDeferredConfirmWithContext(t.Context(), "", q.Name, true, false, amqp.Publishing{Body: fmt.Append(nil, i), DeliveryMode: 2, Headers: amqp.Table{"n": int32(i)}}))(t)
+		c := must(ch.PublishWithDeferredConfirmWithContext(t.Context(), "", q.Name, true, false, amqp.Publishing{
+			Body:         fmt.Append(nil, i),
+			DeliveryMode: 2,
+			Headers:      amqp.Table{"n": int32(i)},
+		}))(t)
 		if ok := must(c.WaitContext(t.Context()))(t); !ok {
 			t.Fatal("refused")
 		}

@@ -202,7 +202,8 @@ func (c *conn) onChannel(f wire.Frame) error {
 		return ch.awaitCloseOk(m)
 	}
 	if ch.method != nil {
-		return wire.Errorf(wire.UnexpectedFrame, "expected content for class 60, got method %d of class %d", m.ID().Number(), m.ID().Class())
+		return wire.Errorf(wire.UnexpectedFrame, "expected content for class 60, got method %d of class %d",
+			m.ID().Number(), m.ID().Class())
 	}
 	return ch.finish(m.ID(), ch.handle(m))
 }
@@ -227,7 +228,12 @@ func (ch *channel) finish(id wire.ID, err error) error {
 		ch.sendConfirms()
 		ch.end(now)
 	})
-	c.send(ch.number, &wire.ChannelClose{ReplyCode: e.Code, ReplyText: short(e.Text), ClassID: e.Method.Class(), MethodID: e.Method.Number()})
+	c.send(ch.number, &wire.ChannelClose{
+		ReplyCode: e.Code,
+		ReplyText: short(e.Text),
+		ClassID:   e.Method.Class(),
+		MethodID:  e.Method.Number(),
+	})
 	return nil
 }
 
@@ -339,7 +345,8 @@ func (ch *channel) handleTopology(m wire.Method) error {
 	case *wire.TxSelect, *wire.TxCommit, *wire.TxRollback:
 		return wire.Errorf(wire.NotImplemented, "transactions; confirms do what most need of them")
 	}
-	return wire.Errorf(wire.CommandInvalid, "method %d of class %d does not belong on a channel", m.ID().Number(), m.ID().Class())
+	return wire.Errorf(wire.CommandInvalid, "method %d of class %d does not belong on a channel",
+		m.ID().Number(), m.ID().Class())
 }
 
 func (ch *channel) close() error {

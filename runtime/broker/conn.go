@@ -247,7 +247,8 @@ func (c *conn) control(f wire.Frame) error {
 		breach.Method = m.ID()
 		return breach
 	}
-	breach := wire.Errorf(wire.CommandInvalid, "method %d of class %d does not belong here", m.ID().Number(), m.ID().Class())
+	breach := wire.Errorf(wire.CommandInvalid, "method %d of class %d does not belong here",
+		m.ID().Number(), m.ID().Class())
 	if m.ID().Class() != 10 {
 		breach = wire.Errorf(wire.ChannelError, "method %d of class %d on channel 0", m.ID().Number(), m.ID().Class())
 	}
@@ -281,7 +282,12 @@ func (c *conn) bye(e *wire.Error) {
 	if c.closing.Swap(true) {
 		return
 	}
-	c.send(0, &wire.ConnectionClose{ReplyCode: e.Code, ReplyText: short(e.Text), ClassID: e.Method.Class(), MethodID: e.Method.Number()})
+	c.send(0, &wire.ConnectionClose{
+		ReplyCode: e.Code,
+		ReplyText: short(e.Text),
+		ClassID:   e.Method.Class(),
+		MethodID:  e.Method.Number(),
+	})
 	c.hurry()
 }
 
@@ -371,7 +377,8 @@ func (c *conn) mayPublish() {
 
 // awaitDisk waits while too much data waits for the disk.
 func (c *conn) awaitDisk() {
-	for behind, flushed := c.b.disk.log.Pending(); behind > journalBehind && c.ctx.Err() == nil; behind, flushed = c.b.disk.log.Pending() {
+	for behind, flushed := c.b.disk.log.Pending(); behind > journalBehind &&
+		c.ctx.Err() == nil; behind, flushed = c.b.disk.log.Pending() {
 		select {
 		case <-flushed:
 		case <-c.ctx.Done():
@@ -393,7 +400,8 @@ func (c *conn) may(p permission, what, name string) error {
 		c.allowed[key] = ok
 	}
 	if !ok {
-		return wire.Errorf(wire.AccessRefused, "%s access to %s '%s' in vhost '/' refused for user '%s'", permissionNames[p], what, name, c.userName)
+		return wire.Errorf(wire.AccessRefused, "%s access to %s '%s' in vhost '/' refused for user '%s'",
+			permissionNames[p], what, name, c.userName)
 	}
 	return nil
 }

@@ -117,7 +117,13 @@ func (ch *channel) get(m *wire.BasicGet) (err error) {
 		}
 		ch.lastTag++
 		ch.conn.out.push(item{
-			kind: itemGet, channel: ch.number, tag: ch.lastTag, again: e.Delivered, msg: e.Msg, props: q.counted(e), count: uint32(q.ready.Len()),
+			kind:    itemGet,
+			channel: ch.number,
+			tag:     ch.lastTag,
+			again:   e.Delivered,
+			msg:     e.Msg,
+			props:   q.counted(e),
+			count:   uint32(q.ready.Len()),
 		})
 		if m.NoAck {
 			b.release(q, e)
@@ -168,7 +174,8 @@ func (ch *channel) newConsumer(m *wire.BasicConsume, q *mailbox) (*consumer, err
 	for _, f := range m.Arguments {
 		n, ok := wire.Int(f.Value)
 		if f.Name != "x-priority" || !ok {
-			return nil, wire.Errorf(wire.PreconditionFailed, "invalid arg '%s' for consumer: %v: this broker knows x-priority, a number", f.Name, f.Value)
+			return nil, wire.Errorf(wire.PreconditionFailed,
+				"invalid arg '%s' for consumer: %v: this broker knows x-priority, a number", f.Name, f.Value)
 		}
 		c.priority = int(n)
 	}
@@ -225,7 +232,9 @@ func (ch *channel) mayUse(q *mailbox) error {
 	if q.owner == nil || q.owner == ch.conn {
 		return nil
 	}
-	return wire.Errorf(wire.ResourceLocked, "cannot obtain exclusive access to locked queue '%s' in vhost '/'. It could be originally declared on another connection or the exclusive property value does not match that of the original declaration.", q.name)
+	return wire.Errorf(wire.ResourceLocked, "cannot obtain exclusive access to locked queue '%s' in vhost '/'. "+
+		"It could be originally declared on another connection or the exclusive property value does not match that "+
+		"of the original declaration.", q.name)
 }
 
 // tellGone informs the consumers of a queue that it was deleted.

@@ -37,7 +37,14 @@ func (b *Broker) deadLetter(q *mailbox, e *entry, reason string, now int64) {
 		key = *q.decl.deadKey
 	}
 	props = died(props, q.name, e.Msg, reason, now)
-	m := &message{exchange: x.Name, key: key, props: props.Append(nil), body: e.Msg.body, persistent: e.Msg.persistent, ttl: -1}
+	m := &message{
+		exchange:   x.Name,
+		key:        key,
+		props:      props.Append(nil),
+		body:       e.Msg.body,
+		persistent: e.Msg.persistent,
+		ttl:        -1,
+	}
 	deaths, _ := props.Headers.Find("x-death")
 	var to []*mailbox
 	for _, name := range b.router.Route(x, key, func() wire.Table { return props.Headers }) {
@@ -81,7 +88,11 @@ func died(p wire.Properties, queue string, m *message, reason string, now int64)
 	rest[0] = death
 	p.Headers = p.Headers.With("x-death", rest)
 	if len(list) == 0 {
-		for _, f := range []wire.Field{{Name: "x-first-death-exchange", Value: m.exchange}, {Name: "x-first-death-queue", Value: queue}, {Name: "x-first-death-reason", Value: reason}} {
+		for _, f := range []wire.Field{
+			{Name: "x-first-death-exchange", Value: m.exchange},
+			{Name: "x-first-death-queue", Value: queue},
+			{Name: "x-first-death-reason", Value: reason},
+		} {
 			if _, there := p.Headers.Find(f.Name); !there {
 				p.Headers = append(p.Headers, f)
 			}

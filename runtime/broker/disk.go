@@ -86,7 +86,13 @@ func (d *disk) define(rec any) uint64 {
 
 // message stores a message with its queue positions. It returns the batch to wait for.
 func (d *disk) message(m *message, refs []record.Ref) uint64 {
-	d.buf = record.Append(d.buf[:0], &record.Message{Exchange: m.exchange, Key: m.key, Properties: m.props, Body: m.body, Refs: refs})
+	d.buf = record.Append(d.buf[:0], &record.Message{
+		Exchange:   m.exchange,
+		Key:        m.key,
+		Properties: m.props,
+		Body:       m.body,
+		Refs:       refs,
+	})
 	size := len(d.buf)
 	at := d.append(true)
 	d.add(m, at.Segment, size)
@@ -191,7 +197,13 @@ func sortedMap[V any](m map[string]V) []V {
 
 func exchangeRecord(x *route.Exchange) record.Exchange {
 	s := x.Settings
-	return record.Exchange{Name: x.Name, Kind: s.Kind, AutoDelete: s.AutoDelete, Internal: s.Internal, Alternate: s.Alternate}
+	return record.Exchange{
+		Name:       x.Name,
+		Kind:       s.Kind,
+		AutoDelete: s.AutoDelete,
+		Internal:   s.Internal,
+		Alternate:  s.Alternate,
+	}
 }
 
 func bindingRecord(to route.Binding, gone bool) record.Binding {

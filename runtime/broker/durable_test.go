@@ -122,7 +122,10 @@ func publishUntil(t *testing.T, c child, ch *amqp.Channel, from, kill int, confi
 	go func() {
 		n := from
 		for ; n < from+9000; n++ {
-			err := ch.PublishWithContext(context.Background(), "events", "log.x", false, false, amqp.Publishing{Body: []byte(strconv.Itoa(n)), DeliveryMode: amqp.Persistent})
+			err := ch.PublishWithContext(context.Background(), "events", "log.x", false, false, amqp.Publishing{
+				Body:         []byte(strconv.Itoa(n)),
+				DeliveryMode: amqp.Persistent,
+			})
 			if err != nil {
 				break
 			}
@@ -163,7 +166,8 @@ func want(t *testing.T, c child, confirmed map[int]bool, sent int) {
 		last = n
 	}
 	if len(missing) > 0 {
-		t.Errorf("%d of %d confirmed messages are lost, such as %d", len(missing), len(confirmed), slices.Sorted(maps.Keys(missing))[0])
+		t.Errorf("%d of %d confirmed messages are lost, such as %d",
+			len(missing), len(confirmed), slices.Sorted(maps.Keys(missing))[0])
 	}
 	if _, err := ch.QueueDeclarePassive("passing", false, false, false, false, nil); err == nil {
 		t.Error("a transient queue is there again")
@@ -182,9 +186,16 @@ func TestRestartKeepsEverythingDurable(t *testing.T) {
 	}
 	conn := dial(t, s)
 	ch := channel(t, conn)
-	args := amqp.Table{"x-queue-type": "quorum", "x-delivery-limit": int32(5), "x-dead-letter-exchange": "dead", "x-single-active-consumer": true}
+	args := amqp.Table{
+		"x-queue-type":             "quorum",
+		"x-delivery-limit":         int32(5),
+		"x-dead-letter-exchange":   "dead",
+		"x-single-active-consumer": true,
+	}
 	must(ch.QueueDeclare("q", true, false, false, false, args))(t)
-	if err := ch.ExchangeDeclare("x", "headers", true, false, false, false, amqp.Table{"alternate-exchange": "amq.fanout"}); err != nil {
+	if err := ch.ExchangeDeclare("x", "headers", true, false, false, false, amqp.Table{
+		"alternate-exchange": "amq.fanout",
+	}); err != nil {
 		t.Fatal(err)
 	}
 	if err := ch.QueueBind("q", "", "x", false, amqp.Table{"x-match": "any", "a": "b"}); err != nil {
@@ -225,7 +236,11 @@ func publishAll(t *testing.T, ch *amqp.Channel, exchange string, headers amqp.Ta
 		t.Fatal(err)
 	}
 	for _, body := range bodies {
-		c := must(ch.PublishWithDeferredConfirmWithContext(t.Context(), exchange, "", true, false, amqp.Publishing{Body: []byte(body), Headers: headers, DeliveryMode: amqp.Persistent}))(t)
+		c := must(ch.PublishWithDeferredConfirmWithContext(t.Context(), exchange, "", true, false, amqp.Publishing{
+			Body:         []byte(body),
+			Headers:      headers,
+			DeliveryMode: amqp.Persistent,
+		}))(t)
 		if !must(c.WaitContext(t.Context()))(t) {
 			t.Fatal("refused")
 		}
@@ -249,7 +264,10 @@ func TestDiskHoldsWhatIsThereNotWhatWas(t *testing.T) {
 	confirms := ch.NotifyPublish(make(chan amqp.Confirmation, 64))
 	body := make([]byte, 256<<10)
 	for range 400 { // 100 MiB
-		if err := ch.PublishWithContext(t.Context(), "", "new", false, false, amqp.Publishing{Body: body, DeliveryMode: amqp.Persistent}); err != nil {
+		if err := ch.PublishWithContext(t.Context(), "", "new", false, false, amqp.Publishing{
+			Body:         body,
+			DeliveryMode: amqp.Persistent,
+		}); err != nil {
 			t.Fatal(err)
 		}
 		next(t, got)

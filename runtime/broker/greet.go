@@ -74,7 +74,12 @@ func (c *conn) turnAway(err error) error {
 		return err
 	}
 	c.closing.Store(true)
-	if c.say(&wire.ConnectionClose{ReplyCode: e.Code, ReplyText: short(e.Text), ClassID: e.Method.Class(), MethodID: e.Method.Number()}) != nil {
+	if c.say(&wire.ConnectionClose{
+		ReplyCode: e.Code,
+		ReplyText: short(e.Text),
+		ClassID:   e.Method.Class(),
+		MethodID:  e.Method.Number(),
+	}) != nil {
 		return err
 	}
 	c.hurry()
@@ -108,7 +113,8 @@ func hear[M wire.Method](c *conn) (M, error) {
 			continue
 		}
 		if f.Type != wire.FrameMethod || f.Channel != 0 {
-			return want, wire.Errorf(wire.UnexpectedFrame, "a frame of type %d on channel %d during the negotiation", f.Type, f.Channel)
+			return want, wire.Errorf(wire.UnexpectedFrame, "a frame of type %d on channel %d during the negotiation",
+				f.Type, f.Channel)
 		}
 		m, err := c.decode.Method(f.Payload)
 		if err != nil {
@@ -118,9 +124,11 @@ func hear[M wire.Method](c *conn) (M, error) {
 			return got, nil
 		}
 		if _, ok := m.(*wire.ConnectionClose); ok {
-			return want, errors.Join(errors.New("it closed the connection during the negotiation"), c.say(&wire.ConnectionCloseOk{}))
+			return want, errors.Join(errors.New("it closed the connection during the negotiation"),
+				c.say(&wire.ConnectionCloseOk{}))
 		}
-		return want, wire.Errorf(wire.CommandInvalid, "method %d of class %d during the negotiation", m.ID().Number(), m.ID().Class())
+		return want, wire.Errorf(wire.CommandInvalid, "method %d of class %d during the negotiation",
+			m.ID().Number(), m.ID().Class())
 	}
 }
 
@@ -219,7 +227,8 @@ func (c *conn) refuseLogin(name string, m *wire.ConnectionStartOk) error {
 	if !c.able.refusals {
 		return errors.New("wrong credentials")
 	}
-	breach := wire.Errorf(wire.AccessRefused, "Login was refused using authentication mechanism %s. For details see the broker logfile.", m.Mechanism)
+	breach := wire.Errorf(wire.AccessRefused,
+		"Login was refused using authentication mechanism %s. For details see the broker logfile.", m.Mechanism)
 	breach.Method = m.ID()
 	return breach
 }
@@ -236,11 +245,14 @@ func (c *conn) tune() error {
 	}
 	switch {
 	case m.FrameMax == 0 || m.FrameMax > frameMax:
-		return wire.Errorf(wire.NotAllowed, "negotiated frame_max = %d is higher than the maximum allowed value (%d)", m.FrameMax, frameMax)
+		return wire.Errorf(wire.NotAllowed, "negotiated frame_max = %d is higher than the maximum allowed value (%d)",
+			m.FrameMax, frameMax)
 	case m.FrameMax < wire.MinFrame:
-		return wire.Errorf(wire.NotAllowed, "negotiated frame_max = %d is lower than the minimum allowed value (%d)", m.FrameMax, wire.MinFrame)
+		return wire.Errorf(wire.NotAllowed, "negotiated frame_max = %d is lower than the minimum allowed value (%d)",
+			m.FrameMax, wire.MinFrame)
 	case m.ChannelMax == 0 || m.ChannelMax > channelMax:
-		return wire.Errorf(wire.NotAllowed, "negotiated channel_max = %d is higher than the maximum allowed value (%d)", m.ChannelMax, channelMax)
+		return wire.Errorf(wire.NotAllowed, "negotiated channel_max = %d is higher than the maximum allowed value (%d)",
+			m.ChannelMax, channelMax)
 	}
 	c.maxFrame, c.maxChannel = int(m.FrameMax), m.ChannelMax
 	c.beat = time.Duration(m.Heartbeat) * time.Second

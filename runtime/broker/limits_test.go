@@ -35,7 +35,8 @@ func TestRightsOfConnectedUsersChange(t *testing.T) {
 		must(channel(t, conn).QueueDeclare("q", false, false, false, false, nil))(t)
 		// The pattern is anchored: it does not match a longer name.
 		for _, name := range []string{"q2", "aq"} {
-			if _, err := channel(t, conn).QueueDeclare(name, false, false, false, false, nil); code(err) != amqp.AccessRefused {
+			if _, err := channel(t, conn).QueueDeclare(name, false,
+				false, false, false, nil); code(err) != amqp.AccessRefused {
 				t.Errorf("%s: %v", name, err)
 			}
 		}
@@ -94,7 +95,8 @@ func TestLimitsOfSizeAndNumber(t *testing.T) {
 	conn, other := dial(t, s), dial(t, s)
 	ch := channel(t, conn)
 	closed := ch.NotifyClose(make(chan *amqp.Error, 1))
-	if err := ch.PublishWithContext(t.Context(), "", "q", false, false, amqp.Publishing{Body: make([]byte, 300_000)}); err != nil {
+	if err := ch.PublishWithContext(t.Context(), "", "q", false,
+		false, amqp.Publishing{Body: make([]byte, 300_000)}); err != nil {
 		t.Fatal(err)
 	}
 	if e := next(t, closed); e.Code != amqp.PreconditionFailed {
@@ -123,7 +125,8 @@ func TestPublisherThatConsumesFreesItself(t *testing.T) {
 	got := must(ch.Consume("q", "", false, false, false, false, nil))(t)
 	var out []amqp.Delivery
 	for !s.Status().Blocked {
-		if err := ch.PublishWithContext(t.Context(), "", "q", false, false, amqp.Publishing{Body: make([]byte, 10_000)}); err != nil {
+		if err := ch.PublishWithContext(t.Context(), "", "q", false,
+			false, amqp.Publishing{Body: make([]byte, 10_000)}); err != nil {
 			t.Fatal(err)
 		}
 		out = append(out, next(t, got))
@@ -142,7 +145,8 @@ func TestPublisherThatConsumesFreesItself(t *testing.T) {
 	if b := next(t, blocked); b.Active {
 		t.Errorf("%+v", b)
 	}
-	if err := ch.PublishWithContext(t.Context(), "", "q", false, false, amqp.Publishing{Body: []byte("again")}); err != nil {
+	if err := ch.PublishWithContext(t.Context(), "", "q", false,
+		false, amqp.Publishing{Body: []byte("again")}); err != nil {
 		t.Fatal(err)
 	}
 	if d := next(t, got); string(d.Body) != "again" {

@@ -155,7 +155,8 @@ func text(f wire.Field) (*string, error) {
 // sameAs returns an error if a queue exists with other properties.
 func (q *mailbox) sameAs(d declaration) error {
 	differs := func(what string, want, have any) error {
-		return wire.Errorf(wire.PreconditionFailed, "inequivalent arg '%s' for queue '%s' in vhost '/': received %v but current is %v", what, q.name, shown(want), shown(have))
+		return wire.Errorf(wire.PreconditionFailed, "inequivalent arg '%s' for queue '%s' in vhost '/': "+
+			"received %v but current is %v", what, q.name, shown(want), shown(have))
 	}
 	flags := []struct {
 		name       string

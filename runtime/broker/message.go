@@ -51,7 +51,8 @@ func newMessage(exchange, key string, props, body []byte) (*message, error) {
 	if digest.HasExpiration {
 		ms, err := strconv.ParseUint(string(digest.Expiration), 10, 32)
 		if err != nil {
-			return nil, wire.Errorf(wire.PreconditionFailed, "invalid expiration '%s': it is a number of milliseconds, below 2^32", digest.Expiration)
+			return nil, wire.Errorf(wire.PreconditionFailed,
+				"invalid expiration '%s': it is a number of milliseconds, below 2^32", digest.Expiration)
 		}
 		m.ttl = int64(ms) * int64(time.Millisecond)
 	}

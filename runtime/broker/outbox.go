@@ -255,13 +255,30 @@ func (w *writer) encode(it *item) error {
 	var err error
 	switch m := it.msg; it.kind {
 	case itemDeliver:
-		w.deliver = wire.BasicDeliver{ConsumerTag: it.consumer, DeliveryTag: it.tag, Redelivered: it.again, Exchange: m.exchange, RoutingKey: m.key}
+		w.deliver = wire.BasicDeliver{
+			ConsumerTag: it.consumer,
+			DeliveryTag: it.tag,
+			Redelivered: it.again,
+			Exchange:    m.exchange,
+			RoutingKey:  m.key,
+		}
 		err = w.method(it.channel, &w.deliver)
 	case itemGet:
-		w.get = wire.BasicGetOk{DeliveryTag: it.tag, Redelivered: it.again, Exchange: m.exchange, RoutingKey: m.key, MessageCount: it.count}
+		w.get = wire.BasicGetOk{
+			DeliveryTag:  it.tag,
+			Redelivered:  it.again,
+			Exchange:     m.exchange,
+			RoutingKey:   m.key,
+			MessageCount: it.count,
+		}
 		err = w.method(it.channel, &w.get)
 	case itemReturn:
-		w.returned = wire.BasicReturn{ReplyCode: wire.NoRoute, ReplyText: "NO_ROUTE", Exchange: m.exchange, RoutingKey: m.key}
+		w.returned = wire.BasicReturn{
+			ReplyCode:  wire.NoRoute,
+			ReplyText:  "NO_ROUTE",
+			Exchange:   m.exchange,
+			RoutingKey: m.key,
+		}
 		err = w.method(it.channel, &w.returned)
 	}
 	if err != nil {

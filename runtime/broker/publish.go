@@ -52,10 +52,12 @@ func (ch *channel) header(payload []byte) error {
 		return err
 	}
 	if class != wire.ClassBasic {
-		return wire.Errorf(wire.UnexpectedFrame, "expected content header for class 60, got one for class %d instead", class)
+		return wire.Errorf(wire.UnexpectedFrame, "expected content header for class 60, got one for class %d instead",
+			class)
 	}
 	if limit := ch.conn.b.cfg.MaxBody; size > uint64(limit) {
-		return wire.Errorf(wire.PreconditionFailed, "message size %d is larger than configured max size %d", size, limit)
+		return wire.Errorf(wire.PreconditionFailed, "message size %d is larger than configured max size %d",
+			size, limit)
 	}
 	// A small message needs only one allocation.
 	room := make([]byte, len(props)+int(min(size, atFirst)))
@@ -127,7 +129,8 @@ func (ch *channel) route(msg *message, mandatory bool, now int64) error {
 func (c *conn) isUser(props []byte) error {
 	d, err := wire.Scan(props)
 	if err != nil || d.HasUserID && string(d.UserID) != c.userName {
-		return wire.Errorf(wire.PreconditionFailed, "user_id property set to '%s' but authenticated user was '%s'", d.UserID, c.userName)
+		return wire.Errorf(wire.PreconditionFailed, "user_id property set to '%s' but authenticated user was '%s'",
+			d.UserID, c.userName)
 	}
 	return nil
 }

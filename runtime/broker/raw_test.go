@@ -117,12 +117,24 @@ func (r *raw) greet(t testing.TB, beat uint16) {
 	r.hear(t)
 	r.say(t, 0, &wire.ConnectionStartOk{
 		Mechanism: "PLAIN", Response: []byte("\x00" + owner.Name + "\x00" + owner.Password), Locale: "en_US",
-		ClientProperties: wire.Table{{Name: "capabilities", Value: wire.Table{{Name: "connection.blocked", Value: true}, {Name: "authentication_failure_close", Value: true}}}},
+		ClientProperties: wire.Table{
+			{
+				Name: "capabilities",
+				Value: wire.Table{
+					{Name: "connection.blocked", Value: true},
+					{Name: "authentication_failure_close", Value: true},
+				},
+			},
+		},
 	})
 	if tune, ok := r.hear(t).(*wire.ConnectionTune); !ok || tune.Heartbeat != 10 {
 		t.Fatalf("%+v", tune)
 	}
-	r.say(t, 0, &wire.ConnectionTuneOk{ChannelMax: 100, FrameMax: 4096, Heartbeat: beat}, &wire.ConnectionOpen{VirtualHost: "/"})
+	r.say(t, 0, &wire.ConnectionTuneOk{
+		ChannelMax: 100,
+		FrameMax:   4096,
+		Heartbeat:  beat,
+	}, &wire.ConnectionOpen{VirtualHost: "/"})
 	if _, ok := r.hear(t).(*wire.ConnectionOpenOk); !ok {
 		t.Fatal("it is not open")
 	}
@@ -196,7 +208,13 @@ func TestSlowGreetingsEnd(t *testing.T) {
 			t.Fatal(err)
 		}
 		r.hear(t)
-		r.say(t, 0, &wire.ConnectionStartOk{Mechanism: "PLAIN", Response: []byte("\x00owner\x00wrong"), ClientProperties: wire.Table{{Name: "capabilities", Value: wire.Table{{Name: "authentication_failure_close", Value: true}}}}})
+		r.say(t, 0, &wire.ConnectionStartOk{
+			Mechanism: "PLAIN",
+			Response:  []byte("\x00owner\x00wrong"),
+			ClientProperties: wire.Table{
+				{Name: "capabilities", Value: wire.Table{{Name: "authentication_failure_close", Value: true}}},
+			},
+		})
 		if m, ok := r.hear(t).(*wire.ConnectionClose); !ok || m.ReplyCode != wire.AccessRefused {
 			t.Errorf("%+v", m)
 		}
@@ -219,7 +237,11 @@ func TestConsumerThatDoesNotReadBlocksNoOtherClient(t *testing.T) {
 		stuck.hear(t)
 		stuck.say(t, 1, &wire.BasicConsume{Queue: "q", NoAck: true})
 		stuck.hear(t)
-		conn, err := amqp.Open(p.dial(), amqp.Config{Vhost: "/", SASL: []amqp.Authentication{&amqp.PlainAuth{Username: owner.Name, Password: owner.Password}}, Heartbeat: 10 * time.Second})
+		conn, err := amqp.Open(p.dial(), amqp.Config{
+			Vhost:     "/",
+			SASL:      []amqp.Authentication{&amqp.PlainAuth{Username: owner.Name, Password: owner.Password}},
+			Heartbeat: 10 * time.Second,
+		})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -229,11 +251,13 @@ func TestConsumerThatDoesNotReadBlocksNoOtherClient(t *testing.T) {
 		}
 		body := make([]byte, 10_000)
 		for range 200 { // 2 MB
-			c := must(ch.PublishWithDeferredConfirmWithContext(t.Context(), "", "q", false, false, amqp.Publishing{Body: body}))(t)
+			c := must(ch.PublishWithDeferredConfirmWithContext(t.Context(),
+				"", "q", false, false, amqp.Publishing{Body: body}))(t)
 			must(c.WaitContext(t.Context()))(t)
 		}
 		if ready := b.Status().Queues[0].Ready; ready < 160 {
-			t.Errorf("%d of 200 messages wait in the queue; the others are in memory for a client that does not read", ready)
+			t.Errorf("%d of 200 messages wait in the queue; the others are in memory for a client that does not read",
+				ready)
 		}
 		time.Sleep(time.Minute)
 		if s := b.Status(); s.Connections != 1 {
@@ -265,17 +289,33 @@ func FuzzConnection(f *testing.F) {
 		return raw
 	}
 	open := method(1, &wire.ChannelOpen{})
-	declare := method(1, &wire.QueueDeclare{Queue: "q", AutoDelete: true, Arguments: wire.Table{{Name: "x-max-length", Value: int32(2)}, {Name: "x-dead-letter-exchange", Value: ""}}})
+	declare := method(1, &wire.QueueDeclare{
+		Queue:      "q",
+		AutoDelete: true,
+		Arguments:  wire.Table{{Name: "x-max-length", Value: int32(2)}, {Name: "x-dead-letter-exchange", Value: ""}},
+	})
 	publish := bytes.Join([][]byte{
 		method(1, &wire.BasicPublish{RoutingKey: "q", Mandatory: true}),
-		wire.AppendHeader(nil, 1, 4, wire.Properties{Expiration: "10", Headers: wire.Table{{Name: "a", Value: nil}}}.Append(nil)),
+		wire.AppendHeader(nil, 1, 4, wire.Properties{
+			Expiration: "10",
+			Headers:    wire.Table{{Name: "a", Value: nil}},
+		}.Append(nil)),
 		wire.AppendFrame(nil, wire.FrameBody, 1, []byte("body")),
 	}, nil)
-	add(false, []byte(wire.ProtocolHeader), method(0, &wire.ConnectionStartOk{Mechanism: "PLAIN", Response: []byte("\x00a\x00b")}))
+	add(false, []byte(wire.ProtocolHeader),
+		method(0, &wire.ConnectionStartOk{Mechanism: "PLAIN", Response: []byte("\x00a\x00b")}))
 	add(false, []byte("GET / HTTP/1.1\r\n\r\n"))
 	add(true, open, declare, publish, method(1, &wire.BasicGet{Queue: "q"}), method(1, &wire.BasicNack{DeliveryTag: 1}))
-	add(true, open, declare, method(1, &wire.ConfirmSelect{}), method(1, &wire.BasicConsume{Queue: "q"}), publish, publish, publish, method(1, &wire.BasicRecover{Requeue: true}), method(1, &wire.QueueDelete{}))
-	add(true, open, method(1, &wire.ExchangeDeclare{Exchange: "x", Type: "headers", AutoDelete: true}), declare, method(1, &wire.QueueBind{Exchange: "x", Arguments: wire.Table{{Name: "x-match", Value: "any"}}}), method(1, &wire.QueueUnbind{Exchange: "x"}))
+	add(true, open, declare, method(1, &wire.ConfirmSelect{}), method(1, &wire.BasicConsume{Queue: "q"}),
+		publish, publish, publish, method(1, &wire.BasicRecover{Requeue: true}), method(1, &wire.QueueDelete{}))
+	add(true, open, method(1, &wire.ExchangeDeclare{
+		Exchange:   "x",
+		Type:       "headers",
+		AutoDelete: true,
+	}), declare, method(1, &wire.QueueBind{
+		Exchange:  "x",
+		Arguments: wire.Table{{Name: "x-match", Value: "any"}},
+	}), method(1, &wire.QueueUnbind{Exchange: "x"}))
 	add(true, open, method(1, &wire.TxSelect{}))
 	add(true, open, method(1, &wire.BasicPublish{Exchange: "none"}), publish, method(0, &wire.ConnectionClose{}))
 	s := serve(f, broker.Config{Dir: f.TempDir()})
@@ -318,7 +358,8 @@ func TestNoiseDoesNotDisturbOthers(t *testing.T) {
 		r.greet(t, 0)
 		garbage := bytes.Repeat([]byte{byte(i), 0, 1, 0, 0, 0, 4, byte(i * 7)}, 100)
 		_, _ = r.Write(garbage)
-		if err := ch.PublishWithContext(ctx, "", "q", false, false, amqp.Publishing{Body: []byte{byte(i)}}); err != nil {
+		if err := ch.PublishWithContext(ctx, "", "q", false, false,
+			amqp.Publishing{Body: []byte{byte(i)}}); err != nil {
 			t.Fatal(err)
 		}
 		if d := next(t, got); d.Body[0] != byte(i) {

@@ -23,7 +23,13 @@ func (r *restoring) apply(segment uint64, rec any, size int) {
 	case record.UserGone:
 		delete(r.b.users, rec.Name)
 	case record.Exchange:
-		r.b.router.Declare(rec.Name, route.Settings{Kind: rec.Kind, Durable: true, AutoDelete: rec.AutoDelete, Internal: rec.Internal, Alternate: rec.Alternate})
+		r.b.router.Declare(rec.Name, route.Settings{
+			Kind:       rec.Kind,
+			Durable:    true,
+			AutoDelete: rec.AutoDelete,
+			Internal:   rec.Internal,
+			Alternate:  rec.Alternate,
+		})
 	case record.ExchangeGone:
 		r.b.router.Delete(rec.Name)
 	case record.Queue:
@@ -48,7 +54,15 @@ func (r *restoring) apply(segment uint64, rec any, size int) {
 }
 
 func (r *restoring) user(rec record.User) {
-	a := &account{name: rec.Name, salt: rec.Salt, hash: rec.Hash, text: [3]string{rec.Configure, rec.Write, rec.Read}, topic: rec.Topic, keysText: rec.Keys, kept: true}
+	a := &account{
+		name:     rec.Name,
+		salt:     rec.Salt,
+		hash:     rec.Hash,
+		text:     [3]string{rec.Configure, rec.Write, rec.Read},
+		topic:    rec.Topic,
+		keysText: rec.Keys,
+		kept:     true,
+	}
 	if err := a.compile(); err != nil {
 		r.b.log.Error("ignoring a stored user", "err", err)
 		return
@@ -91,7 +105,13 @@ func (r *restoring) queueGone(number uint64) {
 }
 
 func (r *restoring) binding(rec record.Binding) {
-	to := route.Binding{Source: rec.Source, Destination: rec.Destination, Key: rec.Key, ToExchange: rec.ToExchange, Arguments: rec.Arguments}
+	to := route.Binding{
+		Source:      rec.Source,
+		Destination: rec.Destination,
+		Key:         rec.Key,
+		ToExchange:  rec.ToExchange,
+		Arguments:   rec.Arguments,
+	}
 	if rec.Gone {
 		r.b.router.Unbind(to)
 	} else {
@@ -117,7 +137,14 @@ func (r *restoring) message(segment uint64, rec *record.Message, size int) {
 			r.move(old.Msg, segment, size)
 			continue
 		}
-		e := &entry{Msg: m, Pos: f.Pos, Size: int64(len(m.body)), Expires: f.Expires, Returns: f.Returns, Delivered: f.Delivered}
+		e := &entry{
+			Msg:       m,
+			Pos:       f.Pos,
+			Size:      int64(len(m.body)),
+			Expires:   f.Expires,
+			Returns:   f.Returns,
+			Delivered: f.Delivered,
+		}
 		places[f.Pos] = e
 		q.ready.Reserve(f.Pos)
 		r.b.hold(m)

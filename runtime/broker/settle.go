@@ -66,7 +66,15 @@ func (b *Broker) pump(q *mailbox, now int64) {
 func (b *Broker) deliver(q *mailbox, e *entry, c *consumer) {
 	ch := c.channel
 	ch.lastTag++
-	it := item{kind: itemDeliver, channel: ch.number, consumer: c.tag, tag: ch.lastTag, again: e.Delivered, msg: e.Msg, props: q.counted(e)}
+	it := item{
+		kind:     itemDeliver,
+		channel:  ch.number,
+		consumer: c.tag,
+		tag:      ch.lastTag,
+		again:    e.Delivered,
+		msg:      e.Msg,
+		props:    q.counted(e),
+	}
 	if ch.conn.out.push(it) {
 		ch.conn.paused = true
 	}

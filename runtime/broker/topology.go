@@ -94,7 +94,8 @@ func (ch *channel) exchangeSettings(m *wire.ExchangeDeclare) (route.Settings, er
 	for _, f := range m.Arguments {
 		alternate, ok := f.Value.(string)
 		if f.Name != "alternate-exchange" || !ok {
-			return s, wire.Errorf(wire.PreconditionFailed, "invalid arg '%s' for exchange '%s' in vhost '/': %v: this broker knows alternate-exchange, a name", f.Name, m.Exchange, f.Value)
+			return s, wire.Errorf(wire.PreconditionFailed, "invalid arg '%s' for exchange '%s' in vhost '/': %v: "+
+				"this broker knows alternate-exchange, a name", f.Name, m.Exchange, f.Value)
 		}
 		if err := ch.conn.may(read, "exchange", m.Exchange); err != nil {
 			return s, err
@@ -121,7 +122,8 @@ func sameExchange(x *route.Exchange, s route.Settings) error {
 		{"alternate-exchange", s.Alternate, have.Alternate},
 	} {
 		if d.want != d.have {
-			return wire.Errorf(wire.PreconditionFailed, "inequivalent arg '%s' for exchange '%s' in vhost '/': received '%v' but current is '%v'", d.name, x.Name, d.want, d.have)
+			return wire.Errorf(wire.PreconditionFailed, "inequivalent arg '%s' for exchange '%s' in vhost '/': "+
+				"received '%v' but current is '%v'", d.name, x.Name, d.want, d.have)
 		}
 	}
 	return nil
@@ -187,7 +189,8 @@ func (ch *channel) ends(to *binding, needed bool) (found bool, err error) {
 		return false, err
 	}
 	if !ch.conn.user.binds(to.source, to.key) { // the user exists, because it has the read permission
-		return false, wire.Errorf(wire.AccessRefused, "read access to topic '%s' in exchange '%s' in vhost '/' refused for user '%s'", to.key, to.source, ch.conn.userName)
+		return false, wire.Errorf(wire.AccessRefused, "read access to topic '%s' in exchange '%s' in vhost '/' "+
+			"refused for user '%s'", to.key, to.source, ch.conn.userName)
 	}
 	if there && !to.toExchange {
 		if err := ch.mayUse(b.queues[to.destination]); err != nil {
@@ -210,7 +213,13 @@ func (ch *channel) ends(to *binding, needed bool) (found bool, err error) {
 }
 
 func (to binding) routed() route.Binding {
-	return route.Binding{Source: to.source, Destination: to.destination, ToExchange: to.toExchange, Key: to.key, Arguments: to.arguments}
+	return route.Binding{
+		Source:      to.source,
+		Destination: to.destination,
+		ToExchange:  to.toExchange,
+		Key:         to.key,
+		Arguments:   to.arguments,
+	}
 }
 
 func (ch *channel) bind(to binding, noWait bool, answer wire.Method) error {
@@ -263,7 +272,11 @@ func (ch *channel) queueDeclare(m *wire.QueueDeclare) error {
 		}
 		b.useNow(q)
 		ch.queue = q.name
-		*answer = wire.QueueDeclareOk{Queue: q.name, MessageCount: uint32(q.ready.Len()), ConsumerCount: uint32(len(q.ready.Consumers()))}
+		*answer = wire.QueueDeclareOk{
+			Queue:         q.name,
+			MessageCount:  uint32(q.ready.Len()),
+			ConsumerCount: uint32(len(q.ready.Consumers())),
+		}
 		return batch, nil
 	})
 }
@@ -284,7 +297,9 @@ func (ch *channel) declare(m *wire.QueueDeclare, q *mailbox) (*mailbox, uint64, 
 			return nil, 0, err
 		}
 		if d.exclusive != q.decl.exclusive {
-			return nil, 0, wire.Errorf(wire.PreconditionFailed, "inequivalent arg 'exclusive' for queue '%s' in vhost '/': received '%t' but current is '%t'", q.name, d.exclusive, q.decl.exclusive)
+			return nil, 0, wire.Errorf(wire.PreconditionFailed,
+				"inequivalent arg 'exclusive' for queue '%s' in vhost '/': received '%t' but current is '%t'",
+				q.name, d.exclusive, q.decl.exclusive)
 		}
 		return q, 0, q.sameAs(d)
 	}
@@ -309,7 +324,8 @@ func (ch *channel) mayDeclare(m *wire.QueueDeclare, d declaration) error {
 		return wire.Errorf(wire.AccessRefused, "queue name '%s' contains reserved prefix 'amq.*'", m.Queue)
 	}
 	if d.quorum && (!d.durable || d.exclusive || d.autoDelete) {
-		return wire.Errorf(wire.PreconditionFailed, "invalid property for queue '%s' in vhost '/': a queue of the type quorum is durable, neither exclusive nor auto-delete", m.Queue)
+		return wire.Errorf(wire.PreconditionFailed, "invalid property for queue '%s' in vhost '/': "+
+			"a queue of the type quorum is durable, neither exclusive nor auto-delete", m.Queue)
 	}
 	if d.deadTo == nil {
 		return nil

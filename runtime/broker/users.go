@@ -36,7 +36,13 @@ const (
 var permissionNames = [...]string{"configure", "write", "read"}
 
 func newAccount(u User) (*account, error) {
-	a := &account{name: u.Name, salt: make([]byte, 16), text: [3]string{u.Configure, u.Write, u.Read}, topic: u.Topic, keysText: u.Keys}
+	a := &account{
+		name:     u.Name,
+		salt:     make([]byte, 16),
+		text:     [3]string{u.Configure, u.Write, u.Read},
+		topic:    u.Topic,
+		keysText: u.Keys,
+	}
 	if u.Name == "" {
 		return nil, errors.New("make a user: it has no name")
 	}
@@ -138,7 +144,16 @@ func (b *Broker) Ensure(ctx context.Context, u User) error {
 }
 
 func (a *account) record() record.User {
-	return record.User{Name: a.name, Salt: a.salt, Hash: a.hash, Configure: a.text[configure], Write: a.text[write], Read: a.text[read], Topic: a.topic, Keys: a.keysText}
+	return record.User{
+		Name:      a.name,
+		Salt:      a.salt,
+		Hash:      a.hash,
+		Configure: a.text[configure],
+		Write:     a.text[write],
+		Read:      a.text[read],
+		Topic:     a.topic,
+		Keys:      a.keysText,
+	}
 }
 
 // Remove deletes a user and closes its connections. It succeeds if the user does not exist.

@@ -91,7 +91,11 @@ func (j *job) pullBase(ctx context.Context, b dockerfile.Base) (there bool, err 
 		return err == nil, err
 	} else if docker.RegistryRefused(err) {
 		const reason = "the registry does not have the base image %s, or refuses it; check its version, and docker login"
-		return false, &docker.BuildError{Line: b.Line, Reason: i18n.Textf(reason, b.Image), Output: []string{err.Error()}}
+		return false, &docker.BuildError{
+			Line:   b.Line,
+			Reason: i18n.Textf(reason, b.Image),
+			Output: []string{err.Error()},
+		}
 	}
 	j.progress(i18n.FromError(err))
 	if err := os.MkdirAll(filepath.Dir(mark), 0o700); err != nil {

@@ -116,7 +116,11 @@ func Run(ctx context.Context, e Engine, q Request) (template.Lock, error) {
 	for _, name := range q.Template.UsedImages() {
 		c := p.components[name]
 		p.notes = append(p.notes, c.buildNotes...)
-		locked := template.Locked{Recipe: template.SpecDigest(c.spec), Properties: c.properties(), Debug: c.debugSettings()}
+		locked := template.Locked{
+			Recipe:     template.SpecDigest(c.spec),
+			Properties: c.properties(),
+			Debug:      c.debugSettings(),
+		}
 		c.lockMountedFiles(ctx, &locked)
 		lock.Components[name] = locked
 	}
@@ -233,16 +237,19 @@ func (p *project) uses() (list []trust.Use) {
 	for _, name := range p.Template.UsedImages() {
 		if c := p.components[name]; len(c.buildReads) > 0 {
 			list = append(list, trust.Use{
-				What: i18n.Textf("build %s with more of this host than the project: %s", name, joinSorted(c.buildReads, ", ")),
+				What: i18n.Textf("build %s with more of this host than the project: %s",
+					name, joinSorted(c.buildReads, ", ")),
 				Line: model.DockerReads + " = " + c.allReads(), Where: c.spec.File,
 			})
 		}
 	}
 	for _, c := range p.sources {
 		source := realPath(c.sourceDir) // it has a permission of its own
-		if reads := slices.DeleteFunc(c.reads, func(file string) bool { return isBelow(source, file) }); len(reads) > 0 {
+		if reads := slices.DeleteFunc(c.reads,
+			func(file string) bool { return isBelow(source, file) }); len(reads) > 0 {
 			list = append(list, trust.Use{
-				What: i18n.Textf("give %s the variables of %s, outside of the project", c.name, joinSorted(reads, ", ")),
+				What: i18n.Textf("give %s the variables of %s, outside of the project",
+					c.name, joinSorted(reads, ", ")),
 				Line: image.KeyEnvFiles + " = " + joinSorted(reads, ", "), Where: c.spec.File,
 			})
 		}

@@ -78,7 +78,9 @@ func TestVariablesComeFromAllSourcesAndAreSealed(t *testing.T) {
 
 func TestFilesOfVariablesAsEditorsSaveThem(t *testing.T) {
 	for form, text := range map[string]string{
-		"CR": "A=1\rB=é\r", "Windows-1252": "A=1\r\nB=\xe9\r\n", "UTF-16": "\xff\xfeA\x00=\x001\x00\n\x00B\x00=\x00\xe9\x00",
+		"CR":           "A=1\rB=é\r",
+		"Windows-1252": "A=1\r\nB=\xe9\r\n",
+		"UTF-16":       "\xff\xfeA\x00=\x001\x00\n\x00B\x00=\x00\xe9\x00",
 	} {
 		f := newFixture(t, texts{"web": "image = web\nenv.L = $A$B\nenv-files = .env"}, texts{".env": text})
 		p, err := load(f.Request)
@@ -137,16 +139,22 @@ func TestThePropertiesOfAMachine(t *testing.T) {
 func TestBuildsAreSharedAndOrdered(t *testing.T) {
 	const keys = "build = .\nbuild.context.base = component:unused-base\n"
 	f := newFixture(t, texts{
-		"web": keys + "image = shop", "worker": keys, "cron": "image = docker.io/library/shop:latest", "db": "image = db",
-		"unused-base": "build = .\nbuild.target = base", "unused-tool": "build = .\nbuild.target = ${A:?}",
+		"web":         keys + "image = shop",
+		"worker":      keys,
+		"cron":        "image = docker.io/library/shop:latest",
+		"db":          "image = db",
+		"unused-base": "build = .\nbuild.target = base",
+		"unused-tool": "build = .\nbuild.target = ${A:?}",
 	}, nil)
 	lock, e := f.lock(), f.engine
-	if len(e.builds) != 2 || e.builds[0].Target != "base" || e.builds[1].Contexts["base"] != "docker-image://"+e.tags[0] {
+	if len(e.builds) != 2 || e.builds[0].Target != "base" ||
+		e.builds[1].Contexts["base"] != "docker-image://"+e.tags[0] {
 		t.Fatalf("builds: %+v", e.builds)
 	}
 	same(t, "pulls", e.pulls, []string{"db"})
 	same(t, "components", len(lock.Components), 4)
-	same(t, "image of cron", lock.Components["cron"].Properties[model.DockerImage], "roboconf/shop.web:lab-e3b0c44298fc")
+	same(t, "image of cron", lock.Components["cron"].Properties[model.DockerImage],
+		"roboconf/shop.web:lab-e3b0c44298fc")
 	own := strings.TrimPrefix(e.tags[3], "roboconf/shop.web")
 	same(t, "tags", e.tags[2:], []string{
 		"roboconf/shop.web:lab-e3b0c44298fc", "roboconf/shop.web" + own, "shop",
@@ -191,7 +199,8 @@ func TestFailuresAreSaidInWords(t *testing.T) {
 		t.Errorf("s6: %v", err)
 	}
 	f.engine.during = func(context.Context) error { return &docker.BuildError{Line: 2, Reason: "it failed"} }
-	if _, err := Run(t.Context(), f.engine, f.Request); err == nil || err.Error() != "Dockerfile:2: build web: it failed" {
+	if _, err := Run(t.Context(), f.engine, f.Request); err == nil ||
+		err.Error() != "Dockerfile:2: build web: it failed" {
 		t.Errorf("a failed step: %v", err)
 	}
 	ctx, cancel := context.WithCancel(t.Context())
@@ -232,7 +241,12 @@ func TestABuildInTheNetworkOfTheHostNeedsTrust(t *testing.T) {
 }
 
 func TestIgnoredFilesThatAnImageTakes(t *testing.T) {
-	f := newFixture(t, texts{"web": "build = ."}, texts{".dockerignore": "logs/*", ".env": "", "logs/a": "", "dist/a": ""})
+	f := newFixture(t, texts{"web": "build = ."}, texts{
+		".dockerignore": "logs/*",
+		".env":          "",
+		"logs/a":        "",
+		"dist/a":        "",
+	})
 	files, err := dockerfile.Open(f.Project, filepath.Join(f.Project, "Dockerfile"), f.Source)
 	if err != nil {
 		t.Fatal(err)

@@ -62,8 +62,10 @@ func TestAPrivateDotenvStaysOutOfAnOwnImage(t *testing.T) {
 		files           texts
 		tracked, hidden bool
 	}{
-		"private":           {recipe: lab, hidden: true},
-		"similar words":     {lab, texts{"Dockerfile": copyAll + "# .env\nRUN a process.env .env.example\n"}, false, true},
+		"private": {recipe: lab, hidden: true},
+		"similar words": {
+			lab, texts{"Dockerfile": copyAll + "# .env\nRUN a process.env .env.example\n"}, false, true,
+		},
 		"an earlier recipe": {recipe: "env-files = optional:.env"},
 		"not passed":        {},
 		"tracked":           {recipe: lab, tracked: true},

@@ -34,7 +34,9 @@ func (c *component) readContainer() {
 		}
 	}
 	c.container = map[string]string{
-		model.DockerPlatform: c.platform, model.DockerHostname: hostname, model.DockerAliases: joinSorted(aliases, ", "),
+		model.DockerPlatform: c.platform,
+		model.DockerHostname: hostname,
+		model.DockerAliases:  joinSorted(aliases, ", "),
 	}
 	c.readPorts()
 	c.readVolumes()

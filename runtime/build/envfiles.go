@@ -76,7 +76,8 @@ func (c *component) noteCopiedDotenv() {
 	}
 	file, ignore := filepath.Join(c.build.Context, dotenvFile), gitfiles.IgnoreFile
 	values := peek(file)
-	if maps.DeleteFunc(values, func(name, value string) bool { return !secret.IsLikely(name, value) }); len(values) == 0 {
+	if maps.DeleteFunc(values,
+		func(name, value string) bool { return !secret.IsLikely(name, value) }); len(values) == 0 {
 		return
 	}
 	_, copied := c.withDotenv.Load(c.build.Context)

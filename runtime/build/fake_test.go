@@ -89,7 +89,9 @@ func (e *fakeEngine) Tag(_ context.Context, _ string, tags []string) error {
 	return nil
 }
 
-func (e *fakeEngine) PrepareFallback(_ context.Context, f docker.Fallback, progress docker.Progress) (string, string, error) {
+func (e *fakeEngine) PrepareFallback(
+	_ context.Context, f docker.Fallback, progress docker.Progress,
+) (string, string, error) {
 	if e.fallbackFailure != "" {
 		_, replace, err := f.Files("/files")
 		output := strings.NewReplacer(replace...).Replace(e.fallbackFailure)
@@ -131,9 +133,11 @@ func newFixture(t testing.TB, recipes, files texts) *fixture {
 	all := texts{"Dockerfile": "FROM scratch\nCOPY . .\n"}
 	maps.Copy(all, files)
 	for _, name := range slices.Sorted(maps.Keys(recipes)) {
-		graph += fmt.Sprintf("%[1]s-vm {\n installer: target;\n children: %[1]s;\n}\n%[1]s {\n installer: script;\n}\n", name)
+		graph += fmt.Sprintf("%[1]s-vm {\n installer: target;\n children: %[1]s;\n}\n%[1]s {\n installer: script;\n}\n",
+			name)
 		if !strings.HasPrefix(name, "unused") {
-			instances += fmt.Sprintf("instance of %[1]s-vm {\n name: %[1]s;\n instance of %[1]s {\n name: it;\n }\n}\n", name)
+			instances += fmt.Sprintf("instance of %[1]s-vm {\n name: %[1]s;\n instance of %[1]s {\n name: it;\n }\n}\n",
+				name)
 		}
 		all["roboconf/graph/"+name+"/recipe.properties"] = recipes[name]
 	}

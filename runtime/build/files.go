@@ -149,7 +149,8 @@ func (p *project) noteIgnoredFiles(ctx context.Context) {
 
 var sourceFile = regexp.MustCompile(`\.(py|[cm]?[jt]s|go|java|rb|php)$`)
 
-// noteHiddenSource names source files below a named volume. The volume keeps their first version, so old code would run.
+// noteHiddenSource names source files below a named volume. The volume keeps their first version, so old code would
+// run.
 func (p *project) noteHiddenSource(ctx context.Context) {
 	for _, c := range p.sorted() {
 		for _, folder := range c.named {

@@ -36,7 +36,8 @@ func (c *component) isJob() bool { return c.Template.App.Graph.Policy(c.name).Jo
 func (c *component) useOf(v image.Volume, hasWorkDir bool) route.Use {
 	dir := realPath(v.Source)
 	mountsIt := func(other *component) bool {
-		return !other.isJob() && slices.ContainsFunc(other.binds, func(b image.Volume) bool { return realPath(b.Source) == dir })
+		return !other.isJob() &&
+			slices.ContainsFunc(other.binds, func(b image.Volume) bool { return realPath(b.Source) == dir })
 	}
 
 	hasProject := isBelow(dir, realPath(c.Project))

@@ -65,7 +65,8 @@ func TestWhichMountedFilesRunAJobAgain(t *testing.T) {
 		byUp := mountsOf(before, "migrate") != mountsOf(after, "migrate")
 		effect := Routes(f.Request)[0].Of(file)
 		if bySave := effect.Migrate || effect.Rebuild; byUp != c.byUp || bySave != c.bySave {
-			t.Errorf("with %q, a change of %s runs the job with up: %t, with a save: %t", c.recipe, c.file, byUp, bySave)
+			t.Errorf("with %q, a change of %s runs the job with up: %t, with a save: %t",
+				c.recipe, c.file, byUp, bySave)
 		}
 
 		same(t, "the service", after.Components["web"], before.Components["web"])

@@ -38,7 +38,11 @@ func (f *fixture) failure(want ...string) {
 func TestTheBuilderGetsWhatGitSees(t *testing.T) {
 	for _, recipe := range []string{generated, generated + "build.builder = pack"} {
 		f := newFixture(t, texts{"web": recipe}, texts{
-			"roboconf/Dockerfile": "FROM scratch\n", ".gitignore": ".env\n", ".env": "", ".dockerignore": "*\n", "src/a": "",
+			"roboconf/Dockerfile": "FROM scratch\n",
+			".gitignore":          ".env\n",
+			".env":                "",
+			".dockerignore":       "*\n",
+			"src/a":               "",
 		})
 		var names []string
 		f.engine.inspect = func(b docker.Build) {
@@ -62,7 +66,10 @@ func TestTheIgnoreFileOfTheApplicationCounts(t *testing.T) {
 }
 
 func TestTheBuilderRunsOnlyAfterAChange(t *testing.T) {
-	f := newFixture(t, texts{"web": generated + "build.arg.A = $A"}, texts{"roboconf/Dockerfile": "FROM base\n", ".gitignore": "log"})
+	f := newFixture(t, texts{"web": generated + "build.arg.A = $A"}, texts{
+		"roboconf/Dockerfile": "FROM base\n",
+		".gitignore":          "log",
+	})
 	f.engine.images["base"] = "1"
 	for _, c := range []struct {
 		what   string
@@ -95,7 +102,9 @@ const twoStages = "# fallback: python3 gcc\nFROM python:3 AS b\n# fallback: pyth
 
 func TestThePlanNamesTheBase(t *testing.T) {
 	f := newFixture(t, texts{"web": "build = ."}, texts{"Dockerfile": twoStages})
-	same(t, "notes", f.lock().Notes, []string{"web is built on debian", "web is built on python:3", "web is built on python:3-slim"})
+	same(t, "notes", f.lock().Notes, []string{
+		"web is built on debian", "web is built on python:3", "web is built on python:3-slim",
+	})
 	same(t, "the Dockerfile", f.engine.builds[0].Text, twoStages)
 }
 
@@ -104,7 +113,8 @@ func TestDebianReplacesTheBaseWhereNoRegistryAnswers(t *testing.T) {
 	f.engine.pullErr, f.engine.images = errors.New("no such host"), texts{"python:3-slim": "1", "debian": "2"}
 	same(t, "notes", f.lock().Notes, []string{
 		"web is built on Debian python3 gcc in place of python:3, because no registry answers",
-		"web is built on Debian python3 in place of python:3-slim, because no registry answers", "web is built on debian",
+		"web is built on Debian python3 in place of python:3-slim, because no registry answers",
+		"web is built on debian",
 	})
 	same(t, "the Dockerfile", f.engine.builds[0].Text,
 		strings.NewReplacer("python:3-slim", "fallback:python3", "python:3", "fallback:python3").Replace(twoStages))
@@ -122,8 +132,11 @@ func TestAVersionThatDoesNotExistHasNoFallback(t *testing.T) {
 
 func TestTheFallbackOfGoHasItsVersion(t *testing.T) {
 	for image, want := range (texts{
-		"golang:1.24-bookworm": `go1\.24\.[0-9]+\.linux`, "a.b:5/golang:1.24.3": `go1\.24\.3\.linux`, "golang:1.25rc1": `go1\.25rc1\.linux`,
-		"golang:1.16.2": `go1\.21\.[0-9]+\.linux`, "golang": `go1\.[0-9]+\.[0-9]+\.linux`,
+		"golang:1.24-bookworm": `go1\.24\.[0-9]+\.linux`,
+		"a.b:5/golang:1.24.3":  `go1\.24\.3\.linux`,
+		"golang:1.25rc1":       `go1\.25rc1\.linux`,
+		"golang:1.16.2":        `go1\.21\.[0-9]+\.linux`,
+		"golang":               `go1\.[0-9]+\.[0-9]+\.linux`,
 	}) {
 		f := newFixture(t, texts{"web": "build = ."}, texts{"Dockerfile": "# fallback: git\nFROM " + image})
 		f.engine.pullErr = errors.New("no such host")
@@ -142,7 +155,8 @@ func TestMirrorsAreOnlyInSecrets(t *testing.T) {
 		if script, _ := os.ReadFile(file); !strings.Contains(string(script), "password") || len(b.Args) > 0 {
 			t.Errorf("the script is %q, the arguments are %q", script, b.Args)
 		}
-		same(t, "what the user reads", strings.NewReplacer(b.Replace...).Replace(b.Text+"password"), "FROM a\nRUN make\n***")
+		same(t, "what the user reads",
+			strings.NewReplacer(b.Replace...).Replace(b.Text+"password"), "FROM a\nRUN make\n***")
 	}
 	f.lock()
 	if _, err := os.Stat(file); !errors.Is(err, fs.ErrNotExist) {
@@ -165,7 +179,9 @@ func TestAFallbackShowsNoCredentials(t *testing.T) {
 }
 
 func TestTheClassicBuilderGetsTheProxy(t *testing.T) {
-	f := newFixture(t, texts{"web": generated}, texts{"roboconf/Dockerfile": "FROM a\nRUN --mount=type=cache,target=/c make\n"})
+	f := newFixture(t, texts{"web": generated}, texts{
+		"roboconf/Dockerfile": "FROM a\nRUN --mount=type=cache,target=/c make\n",
+	})
 	f.engine.classic, f.Mirrors.Env = true, []string{"https_proxy=http://proxy:1"}
 	f.lock()
 	b := f.engine.builds[0]

@@ -65,7 +65,11 @@ func TestACopyOfTheModelHasNoFilesOfTheProject(t *testing.T) {
 		if err := template.Copy(t.Context(), f.Source, stored); err != nil {
 			t.Fatal(err)
 		}
-		for name, want := range map[string]bool{".env": false, "packages/web/.env": false, "graph/web/recipe.properties": true} {
+		for name, want := range map[string]bool{
+			".env":                        false,
+			"packages/web/.env":           false,
+			"graph/web/recipe.properties": true,
+		} {
 			if _, err := os.Stat(filepath.Join(stored, name)); (err == nil) != want {
 				t.Errorf("with %q, the copy has %s: %t", recipe, name, !want)
 			}

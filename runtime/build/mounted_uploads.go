@@ -64,7 +64,10 @@ func uploadFolders(tree string, files []gitfiles.File) []string {
 	}
 
 	folders = slices.DeleteFunc(folders, func(folder string) bool {
-		isCommitted := func(f gitfiles.File) bool { return f.Tracked && hasContent(f) && strings.HasPrefix(f.Name, folder+"/") }
+		isCommitted := func(f gitfiles.File) bool {
+			return f.Tracked &&
+				hasContent(f) && strings.HasPrefix(f.Name, folder+"/")
+		}
 		return !uploadFolder.MatchString(folder) || slices.ContainsFunc(files, isCommitted)
 	})
 

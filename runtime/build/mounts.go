@@ -122,7 +122,8 @@ func (c *component) planLayer(ctx context.Context, all []gitfiles.File) mountLay
 				layer.files[f.Name] = f
 			}
 			// What a build installs there stays, because the project's own dependencies are not copied.
-			if !isFile && !c.built && !slices.ContainsFunc(c.folders, func(f string) bool { return isBelow(v.Target, f) }) {
+			if !isFile && !c.built &&
+				!slices.ContainsFunc(c.folders, func(f string) bool { return isBelow(v.Target, f) }) {
 				layer.hidden = append(layer.hidden, v.Target)
 			}
 			if ownData {
@@ -212,7 +213,8 @@ func (c *component) addLayer(ctx context.Context, e Engine, l mountLayer) error 
 	ownName := func(tag string) string { return strings.Replace(tag, ":", ".files:", 1) }
 	j := &job{project: c.project, engine: e, label: c.name, progress: func(i18n.Text) {}}
 	j.tags = func(id string) []string { return []string{ownName(c.tagFor(id)), ownName(withID(c.ownPrefix(), id))} }
-	inputs := l.dockerfile(c.config.ID, c.config.User) + s.Digest() + c.platform // an id may stand for several platforms
+	// an id may stand for several platforms
+	inputs := l.dockerfile(c.config.ID, c.config.User) + s.Digest() + c.platform
 	fingerprint := fmt.Sprintf("%x", sha256.Sum256([]byte(inputs)))
 	id, err := j.reuse(ctx, s.Image(fingerprint))
 	if id == "" && err == nil {

@@ -173,7 +173,8 @@ func (to Collection) addBases(ctx context.Context, j *job, steps *dockerfile.Ste
 			return err
 		}
 		if config, err := j.engine.ConfigFor(ctx, b.Image, j.Platform); err != nil || config.OnBuild {
-			return cmp.Or(err, i18n.Errorf("a kit cannot hold builds on %s, because it has ONBUILD instructions", b.Image))
+			return cmp.Or(err,
+				i18n.Errorf("a kit cannot hold builds on %s, because it has ONBUILD instructions", b.Image))
 		}
 		from := dockerfile.WithBases(j.Text, map[int]string{b.Line: "-"}) != j.Text
 		if from {

@@ -175,7 +175,8 @@ func (j *job) resume(ctx context.Context) {
 // noteFallbacksOfKit names the bases that the maker of a kit could not pull.
 func (j *job) noteFallbacksOfKit(ctx context.Context, steps *dockerfile.Steps) {
 	for _, b := range j.pulls(steps) {
-		ofKit, _ := j.engine.ConfigFor(ctx, StepPrefix+dockerfile.BaseKey(b.Image, j.Platform), "") // the kit may lack it
+		// the kit may lack it
+		ofKit, _ := j.engine.ConfigFor(ctx, StepPrefix+dockerfile.BaseKey(b.Image, j.Platform), "")
 		if b.Fallback != nil && ofKit.Fallback != "" {
 			j.noteFallback(ofKit.Fallback, b)
 		}

@@ -97,7 +97,8 @@ func TestAKitHasTheFrontend(t *testing.T) {
 	f.loadKit(false)
 	f.lock()
 	same(t, "its image", f.engine.images["docker/dockerfile:1"] != "", true)
-	same(t, "its line", strings.HasPrefix(f.engine.builds[0].Text, "# syntax=docker/dockerfile:1\nFROM "+StepPrefix), true)
+	same(t, "its line",
+		strings.HasPrefix(f.engine.builds[0].Text, "# syntax=docker/dockerfile:1\nFROM "+StepPrefix), true)
 }
 
 func TestStagesTakeTheBasesOfAKitTogether(t *testing.T) {

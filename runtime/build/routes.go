@@ -88,7 +88,8 @@ func (c *component) routeBuild(r *route.Route) {
 	source := route.Source{Dir: b.Context, Git: c.options.git, Also: query.Also, Without: query.Without}
 	if !source.Git {
 		source.Dockerfile = b.Dockerfile
-		r.Files = append(r.Files, b.Dockerfile+dockerfile.IgnoreSuffix, filepath.Join(b.Context, dockerfile.IgnoreSuffix))
+		r.Files = append(r.Files, b.Dockerfile+dockerfile.IgnoreSuffix,
+			filepath.Join(b.Context, dockerfile.IgnoreSuffix))
 	}
 	r.Context, r.Sources = b.Context, append(r.Sources, source)
 	for _, name := range c.names(image.KeyBuildContext) {
@@ -145,7 +146,8 @@ func (p *project) noteDeletions() {
 
 		if p.components[r.Component].isJobWithMountedInputs() {
 			p.notes = append(p.notes, template.WarningMark+fmt.Sprintf(
-				"%s therefore does not run again when its mounted files change; run it with roboconf do restart", r.Component))
+				"%s therefore does not run again when its mounted files change; run it with roboconf do restart",
+				r.Component))
 		}
 	}
 }

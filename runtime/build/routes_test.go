@@ -16,7 +16,10 @@ func TestOnlyTheBaseOfAnotherBuildNeedsABuildForEachSave(t *testing.T) {
 		"ARG BASE=shop/app\nFROM $BASE":     true,
 		"FROM x\nCOPY --from=shop/app /a /": true,
 	} {
-		f := newFixture(t, texts{"app": "build = .\nimage = shop/app:latest", "proxy": "build = proxy\nbuild.after = app"},
+		f := newFixture(t, texts{
+			"app":   "build = .\nimage = shop/app:latest",
+			"proxy": "build = proxy\nbuild.after = app",
+		},
 			texts{"Dockerfile": "FROM x\nCOPY . /app", "proxy/Dockerfile": text})
 		same(t, text, Routes(f.Request)[0].Of(f.Project+"/app.py").Rebuild, isBase)
 	}
@@ -51,6 +54,7 @@ func TestPortsAreHeldWhereASaveRestarts(t *testing.T) {
 		lock := newFixture(t, texts{"web": keys + "\nports = 80:8000"}, texts{"wipe.sh": "dropdb shop"}).lock()
 		held := lock.Components["web"].Properties[variablePrefix+program.HeldVariable]
 		same(t, keys, held == "61001:8000", want.held)
-		same(t, keys, slices.ContainsFunc(lock.Notes, func(n string) bool { return strings.Contains(n, "wipe.sh") }), want.warned)
+		same(t, keys, slices.ContainsFunc(lock.Notes, func(n string) bool { return strings.Contains(n, "wipe.sh") }),
+			want.warned)
 	}
 }

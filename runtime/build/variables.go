@@ -68,8 +68,9 @@ func (c *component) lookup(name string) (string, bool) {
 	case c.inProgram && c.spec.Interpolates(name):
 		return "{{" + model.EnvInterpolated + name + "}}", true
 	case !set:
-		c.problems = append(c.problems, i18n.Errorf("%s: only running programs get the secret %s; export it for a build, "+
-			"the settings of a container or a file of variables", c.name, name))
+		c.problems = append(c.problems,
+			i18n.Errorf("%s: only running programs get the secret %s; export it for a build, "+
+				"the settings of a container or a file of variables", c.name, name))
 	}
 	if set {
 		c.got(name, value)

@@ -48,8 +48,9 @@ func (c *component) forEnvironment(name string, d image.VolumeDefinition) image.
 
 	folder := d.BindPath()
 	if folder != "" && c.CopiesMounts && isBelow(c.tree, realPath(folder)) {
-		c.notes = append(c.notes, fmt.Sprintf("only the lab keeps the volume %s in %s: here it is a volume of the environment",
-			name, c.shown(folder)))
+		c.notes = append(c.notes,
+			fmt.Sprintf("only the lab keeps the volume %s in %s: here it is a volume of the environment",
+				name, c.shown(folder)))
 		return image.VolumeDefinition{}
 	}
 
@@ -74,7 +75,8 @@ func (c *component) checkSameDefinition(name string) {
 	}
 	for _, other := range c.Template.UsedImages() {
 		spec := c.Template.Images[other]
-		if slices.ContainsFunc(spec.List(image.KeyVolumes), mountsIt) && !slices.Equal(spec.List(key), c.spec.List(key)) {
+		if slices.ContainsFunc(spec.List(image.KeyVolumes), mountsIt) &&
+			!slices.Equal(spec.List(key), c.spec.List(key)) {
 			c.fail(key, "%s mounts this volume too, so it needs the same line", other)
 		}
 	}

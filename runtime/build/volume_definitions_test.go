@@ -47,7 +47,8 @@ func TestThePasswordOfAVolumeIsSealed(t *testing.T) {
 func TestDefinitionsThatWouldSplitOrLoseDataAreRefused(t *testing.T) {
 	for want, recipes := range map[string]texts{
 		"worker mounts this volume too": {
-			"web": "image = a\nvolumes = rows:/rows\nvolume.rows = external", "worker": "image = a\nvolumes = rows:/rows",
+			"web":    "image = a\nvolumes = rows:/rows\nvolume.rows = external",
+			"worker": "image = a\nvolumes = rows:/rows",
 		},
 		"the key volumes has no volume row": {"web": "image = a\nvolumes = rows:/rows\nvolume.row = external"},
 		`"name=" is not external`:           {"web": "image = a\nvolumes = rows:/rows\nvolume.rows = name=${UNSET}"},

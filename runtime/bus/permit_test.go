@@ -34,7 +34,11 @@ func TestAgentsReachTheirOwnQueueAlone(t *testing.T) {
 		users[account.Name] = true
 		for _, b := range agents {
 			queue := message.Agent(b[1], b[2]).Queue(b[0])
-			for right, expr := range map[string]string{"configure": account.Configure, "write": account.Write, "read": account.Read} {
+			for right, expr := range map[string]string{
+				"configure": account.Configure,
+				"write":     account.Write,
+				"read":      account.Read,
+			} {
 				if got, want := regexp.MustCompile(expr).MatchString(queue), a == b; got != want {
 					t.Errorf("the agent %v may %s the queue of %v: %v, want %v", a, right, b, got, want)
 				}
@@ -63,8 +67,15 @@ func TestAgentsHearWhatIsForThem(t *testing.T) {
 	a := AgentAccount("", "shop", "/a.b")
 	keys := regexp.MustCompile("^(?:" + a.Keys + ")$")
 	for key, want := range map[string]bool{
-		message.Agent("shop", "/a.b").Key(): true, message.Importers("shop", "P", false).Key(): true, message.Exporters("shop", "P", false).Key(): true,
-		message.Agent("shop", "/a/b").Key(): false, message.Agent("shop", "/a.b/c").Key(): false, "machine.*": false, "#": false, "*.P": false, "": false,
+		message.Agent("shop", "/a.b").Key():         true,
+		message.Importers("shop", "P", false).Key(): true,
+		message.Exporters("shop", "P", false).Key(): true,
+		message.Agent("shop", "/a/b").Key():         false,
+		message.Agent("shop", "/a.b/c").Key():       false,
+		"machine.*":                                 false,
+		"#":                                         false,
+		"*.P":                                       false,
+		"":                                          false,
 	} {
 		if keys.MatchString(key) != want || a.Topic != message.Agent("shop", "/").Exchange("default") {
 			t.Errorf("it may bind %q of %s: %v, want %v", key, a.Topic, !want, want)
@@ -84,8 +95,14 @@ func rights(a Account, name string) (got string) {
 func TestManagersOwnTheirDomain(t *testing.T) {
 	m := ManagerAccount("a")
 	for name, want := range map[string]string{
-		message.Manager("").Queue("a"): "cwr", message.Agent("x", "/y z").Queue("a"): "cwr", message.DeadQueue("a"): "cwr",
-		message.Manager("").Queue("b"): "", message.Manager("").Queue("a.b"): "", message.Manager("").Queue("ab"): "", "amq.default": "", "": "",
+		message.Manager("").Queue("a"):        "cwr",
+		message.Agent("x", "/y z").Queue("a"): "cwr",
+		message.DeadQueue("a"):                "cwr",
+		message.Manager("").Queue("b"):        "",
+		message.Manager("").Queue("a.b"):      "",
+		message.Manager("").Queue("ab"):       "",
+		"amq.default":                         "",
+		"":                                    "",
 	} {
 		if got := rights(m, name); got != want {
 			t.Errorf("the manager has the rights %q on %q, want %q", got, name, want)

@@ -184,11 +184,20 @@ func (g *transport) mark() (id string, ok bool) {
 	}
 	body := &message.Ping{Text: "marker", Nonce: s.epoch}
 	now := time.Now()
-	msg := &message.Envelope{ID: s.ids.Next(), Type: body.Type(), Time: now, Domain: s.id.Domain, From: from, Expires: now.Add(10 * time.Minute), Body: body}
+	msg := &message.Envelope{
+		ID:      s.ids.Next(),
+		Type:    body.Type(),
+		Time:    now,
+		Domain:  s.id.Domain,
+		From:    from,
+		Expires: now.Add(10 * time.Minute),
+		Body:    body,
+	}
 	return msg.ID, g.bus.Publish(s.id.Own(), msg) == nil
 }
 
-// confirmTimeout limits how long To waits for the old transport to confirm its messages, so that few are published twice.
+// confirmTimeout limits how long To waits for the old transport to confirm its messages, so that few are published
+// twice.
 const confirmTimeout = 2 * time.Second
 
 func (g *transport) drain(ctx context.Context) {

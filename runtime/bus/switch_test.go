@@ -18,7 +18,11 @@ import (
 )
 
 // quick shortens the pauses between attempts to connect, so that tests are fast.
-var quick = reconnect.Backoff{First: 5 * time.Millisecond, Longest: 20 * time.Millisecond, Failing: 50 * time.Millisecond}
+var quick = reconnect.Backoff{
+	First:   5 * time.Millisecond,
+	Longest: 20 * time.Millisecond,
+	Failing: 50 * time.Millisecond,
+}
 
 // side is one client behind a Switch.
 type side struct {
@@ -54,7 +58,14 @@ func open(t *testing.T, b *local.Broker, app, scope string) *side {
 func (s *side) say(to message.Target, text string) error {
 	s.from.Seq++
 	body := &message.Ping{Text: text, Nonce: "n"}
-	return s.Publish(to, &message.Envelope{ID: s.ids.Next(), Type: "ping", Time: time.Now(), Domain: "default", From: s.from, Body: body})
+	return s.Publish(to, &message.Envelope{
+		ID:     s.ids.Next(),
+		Type:   "ping",
+		Time:   time.Now(),
+		Domain: "default",
+		From:   s.from,
+		Body:   body,
+	})
 }
 
 // texts returns the texts of one sender, which begin with its name.
@@ -117,7 +128,8 @@ func TestSwitchUnderLoadMS90(t *testing.T) {
 	}
 	<-halfway
 	for i, s := range all {
-		if err := s.To(limited(t, 10*time.Second), there.Opener(local.Config{Pace: quick, Retry: 50 * time.Millisecond})); err != nil {
+		if err := s.To(limited(t, 10*time.Second),
+			there.Opener(local.Config{Pace: quick, Retry: 50 * time.Millisecond})); err != nil {
 			t.Fatalf("switch %d: %v", i, err)
 		}
 	}
@@ -141,7 +153,8 @@ func TestSwitchUnderLoadMS90(t *testing.T) {
 		inOrder(t, fmt.Sprint("agent ", i), texts(m.listener.Heard(), strconv.Itoa(i)), n+extra)
 		a.listener.Wait("the confirms", func(h *bustest.Heard) bool { return len(h.Confirmed) >= n+extra })
 		if h := a.listener.Heard(); len(h.Confirmed) != n+extra || h.Connected != 2 || h.Lost != 1 {
-			t.Errorf("agent %d: %d confirms, connected %d times, lost %d times", i, len(h.Confirmed), h.Connected, h.Lost)
+			t.Errorf("agent %d: %d confirms, connected %d times, lost %d times",
+				i, len(h.Confirmed), h.Connected, h.Lost)
 		}
 	}
 	here.SetAway(true) // the old broker is not needed any more
@@ -171,7 +184,8 @@ func TestSwitchThatFailsChangesNothingMS90(t *testing.T) {
 		t.Errorf("the switch ends with %v", err)
 	}
 	broken := errors.New("wrong settings")
-	if err := a.To(limited(t, time.Second), func(bus.Identity, bus.Listener) (bus.Bus, error) { return nil, broken }); !errors.Is(err, broken) {
+	if err := a.To(limited(t, time.Second),
+		func(bus.Identity, bus.Listener) (bus.Bus, error) { return nil, broken }); !errors.Is(err, broken) {
 		t.Errorf("the switch ends with %v", err)
 	}
 	if err := a.say(message.Manager("shop"), "a 1"); err != nil {
@@ -196,7 +210,8 @@ func TestSwitchAwayFromADeadBrokerMS90(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if err := a.To(limited(t, 5*time.Second), there.Opener(local.Config{Pace: quick, Retry: 50 * time.Millisecond})); err != nil {
+	if err := a.To(limited(t, 5*time.Second),
+		there.Opener(local.Config{Pace: quick, Retry: 50 * time.Millisecond})); err != nil {
 		t.Fatal(err)
 	}
 	if err := a.say(message.Manager("shop"), fmt.Sprint("a ", n)); err != nil {
@@ -214,7 +229,8 @@ func TestSwitchBackMS90(t *testing.T) {
 	here, there := local.New(), local.New()
 	m, a := open(t, here, "", ""), open(t, here, "shop", "/a")
 	m.Bind(message.Manager("shop"))
-	if err := a.To(limited(t, 5*time.Second), there.Opener(local.Config{Pace: quick, Retry: 50 * time.Millisecond})); err != nil {
+	if err := a.To(limited(t, 5*time.Second),
+		there.Opener(local.Config{Pace: quick, Retry: 50 * time.Millisecond})); err != nil {
 		t.Fatal(err)
 	}
 	if err := a.say(message.Manager("shop"), "a 0"); err != nil { // no client receives it yet: it is kept

@@ -30,13 +30,15 @@ const (
 func ParseURL(text string) (Settings, error) {
 	scheme, _, found := strings.Cut(text, "://")
 	if !found || scheme != "amqp" && scheme != "amqps" {
-		return Settings{}, fmt.Errorf("read the address of a broker: %q is not a supported scheme: write amqp://host or amqps://host", scheme)
+		return Settings{}, fmt.Errorf(
+			"read the address of a broker: %q is not a supported scheme: write amqp://host or amqps://host", scheme)
 	}
 	// net/url does not accept several hosts, so a placeholder replaces them.
 	head, hosts, tail := split(strings.TrimPrefix(text, scheme+"://"))
 	u, err := url.Parse(scheme + "://" + head + "host" + tail)
 	if err != nil {
-		return Settings{}, errors.New("read the address of a broker: it is not a valid URL: write / @ : % in a name or a password as %2F %40 %3A %25")
+		return Settings{}, errors.New("read the address of a broker: it is not a valid URL: write / @ : " +
+			"% in a name or a password as %2F %40 %3A %25")
 	}
 	s := Settings{User: u.User.Username(), TLS: scheme == "amqps"}
 	s.Password, _ = u.User.Password()
@@ -88,7 +90,10 @@ func withPort(host string, secure bool) (string, error) {
 	if _, err := netip.ParseAddr(name); err == nil {
 		return net.JoinHostPort(name, port), nil
 	}
-	if name == "" || strings.ContainsFunc(name+port, func(r rune) bool { return r <= ' ' || r == 0x7f || strings.ContainsRune("[]:%@/?#,", r) }) {
+	if name == "" || strings.ContainsFunc(name+port, func(r rune) bool {
+		return r <= ' ' ||
+			r == 0x7f || strings.ContainsRune("[]:%@/?#,", r)
+	}) {
 		return "", errors.New("it is not a valid host name or address")
 	}
 	return net.JoinHostPort(name, port), nil

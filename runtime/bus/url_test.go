@@ -13,7 +13,16 @@ func TestSettingsThereAndBack(t *testing.T) {
 	for _, s := range []Settings{
 		{Addresses: []string{"localhost:5672"}},
 		{Addresses: []string{"one:1", "[::1]:2"}, User: "u", Password: "p", VHost: "v"},
-		{Addresses: []string{"h:5671"}, User: "u@#/?:%", Password: "p@:/#?%&=+ é", VHost: "a/b c%2F", TLS: true, ServerName: "x y", Insecure: true, Quorum: true},
+		{
+			Addresses:  []string{"h:5671"},
+			User:       "u@#/?:%",
+			Password:   "p@:/#?%&=+ é",
+			VHost:      "a/b c%2F",
+			TLS:        true,
+			ServerName: "x y",
+			Insecure:   true,
+			Quorum:     true,
+		},
 		{Addresses: []string{"h:5671"}, TLS: true, CA: "-----BEGIN\n+/=\n", Cert: "c", Key: "k"},
 	} {
 		got, err := ParseURL(s.URL())
@@ -29,9 +38,15 @@ func TestAddressesAreRead(t *testing.T) {
 		t.Fatal(err)
 	}
 	for text, want := range map[string]Settings{
-		"amqp://localhost":             {Addresses: []string{"localhost:5672"}},
-		"amqps://localhost/":           {Addresses: []string{"localhost:5671"}, TLS: true},
-		"amqps://u:p@a,b:9/v":          {Addresses: []string{"a:5671", "b:9"}, TLS: true, User: "u", Password: "p", VHost: "v"},
+		"amqp://localhost":   {Addresses: []string{"localhost:5672"}},
+		"amqps://localhost/": {Addresses: []string{"localhost:5671"}, TLS: true},
+		"amqps://u:p@a,b:9/v": {
+			Addresses: []string{"a:5671", "b:9"},
+			TLS:       true,
+			User:      "u",
+			Password:  "p",
+			VHost:     "v",
+		},
 		"amqp://[::1]":                 {Addresses: []string{"[::1]:5672"}},
 		"amqp://[::1]:7/%2F":           {Addresses: []string{"[::1]:7"}},
 		"amqps://a?cacertfile=" + file: {Addresses: []string{"a:5671"}, TLS: true, CA: "PEM"},
@@ -42,7 +57,8 @@ func TestAddressesAreRead(t *testing.T) {
 		}
 	}
 	for _, text := range []string{
-		"", "localhost", "http://a", "amqp://", "amqp://u:secret@", "amqp://u:secret@a:b:c", "amqp://u:sec%ret@a", "amqp://a,,b", "amqp://u:secret@a?x=1",
+		"", "localhost", "http://a", "amqp://", "amqp://u:secret@", "amqp://u:secret@a:b:c", "amqp://u:sec%ret@a",
+		"amqp://a,,b", "amqp://u:secret@a?x=1",
 		"amqp://a?verify=no", "amqp://a?queues=odd", "amqp://a?cacert=%", "amqps://a?keyfile=/nowhere/at/all",
 	} {
 		_, err := ParseURL(text)

@@ -103,8 +103,15 @@ func TestPathsOfTheProject(t *testing.T) {
 	}
 	for _, more := range []int{0, 2000} {
 		list, err := Application(t.Context(), project("# 1\n", more), project("# 2\n", more), "a", "roboconf")
-		want := api.FileDiff{Path: "app.py", Change: api.ChangeContent, Added: 1, Removed: 1, Hunks: "@@ -1 +1 @@\n-# 1\n+# 2\n"}
-		if err != nil || len(list) != 2 || list[0] != want || list[1].Path != "roboconf/.roboconf/environments/a.properties" {
+		want := api.FileDiff{
+			Path:    "app.py",
+			Change:  api.ChangeContent,
+			Added:   1,
+			Removed: 1,
+			Hunks:   "@@ -1 +1 @@\n-# 1\n+# 2\n",
+		}
+		if err != nil || len(list) != 2 || list[0] != want ||
+			list[1].Path != "roboconf/.roboconf/environments/a.properties" {
 			t.Errorf("%v: %+v", err, list)
 		}
 	}

@@ -71,7 +71,8 @@ func maskedLines(name, content string) (lines []string) {
 func valueAfterName(line string) int {
 	for _, at := range word.FindAllStringIndex(line, -1) {
 		name := line[at[0]:at[1]]
-		ofLanguage := name == "secret" && (strings.HasSuffix(line[:at[0]], "${") || strings.HasSuffix(line[:at[0]], "random["))
+		ofLanguage := name == "secret" &&
+			(strings.HasSuffix(line[:at[0]], "${") || strings.HasSuffix(line[:at[0]], "random["))
 		if !ofLanguage && secret.IsLikely(underscores.Replace(name), "value") {
 			return at[1] + len(separator.FindString(line[at[1]:]))
 		}

@@ -39,7 +39,8 @@ func (s *Running) applyAddresses(ctx context.Context) error {
 		return nil
 	}
 	machines := slices.DeleteFunc(slices.Clone(s.Present().Statuses), func(st manager.Status) bool {
-		runs := st.Machine && st.Address != "" && (st.State == lifecycle.DeployedStarted || st.State == lifecycle.Problem)
+		runs := st.Machine && st.Address != "" &&
+			(st.State == lifecycle.DeployedStarted || st.State == lifecycle.Problem)
 		return !runs || platform.HandlerOf(s.provider.Properties(machineOf(st), nil)) != hostsHandler
 	})
 	errs := make([]error, len(machines))

@@ -65,7 +65,8 @@ func checkAgents(c *Plan, app api.App, canUpgrade bool) {
 		}
 		need, known := needs[key{i.Component, machine.Protocol}]
 		if !known && at != path {
-			need = cmp.Or(newFeature(c.from, i.Component, machine.Protocol), stageFeature(c, i.Component, machine.Protocol))
+			need = cmp.Or(newFeature(c.from, i.Component, machine.Protocol),
+				stageFeature(c, i.Component, machine.Protocol))
 			needs[key{i.Component, machine.Protocol}] = need
 		}
 		if machine.Protocol < 2 && at != path {
@@ -81,11 +82,13 @@ func checkAgents(c *Plan, app api.App, canUpgrade bool) {
 		switch decided[at] = need != ""; {
 		case need != "" && canUpgrade:
 			c.oldAgents = append(c.oldAgents, at)
-			c.Notes = append(c.Notes, planline.Preparationf("upgrade the agent of %s first, which stops nothing: %s needs %s",
-				at, path, need))
+			c.Notes = append(c.Notes,
+				planline.Preparationf("upgrade the agent of %s first, which stops nothing: %s needs %s",
+					at, path, need))
 		case need != "":
-			c.Blockers = append(c.Blockers, i18n.Textf("%s needs %s, which the agent of %s does not know, because it is of an earlier "+
-				"release; undeploy %[3]s first, then this plan creates it with a new agent", path, need, at))
+			c.Blockers = append(c.Blockers,
+				i18n.Textf("%s needs %s, which the agent of %s does not know, because it is of an earlier "+
+					"release; undeploy %[3]s first, then this plan creates it with a new agent", path, need, at))
 		case skipsDrain:
 			undrained = append(undrained, path)
 		}
@@ -102,7 +105,8 @@ func optionalFeature(c *Plan, component string, machine manager.Status, skipsDra
 	switch p, imports := g.Policy(component), len(g.Imports(g.Component(component))) > 0; {
 	case skipsDrain:
 		return "[[feature]]draining"
-	case machine.Protocol < message.ListenProtocol && c.hosts[machine.Path] != "" && listenNames(c.from, component) != nil:
+	case machine.Protocol < message.ListenProtocol &&
+		c.hosts[machine.Path] != "" && listenNames(c.from, component) != nil:
 		return "the address to listen on"
 	case machine.Protocol >= message.VariablesProtocol:
 	case p.Job:

@@ -64,23 +64,34 @@ func TestPlanWithOldAgents(t *testing.T) {
 		"scripts":  {"", script, old, add, "", ""},
 		"no steps": {run, script, old, nil, "", ""},
 		"run":      {run, script, old, add, "/vm/app needs the key run", "undeploy /vm first"},
-		"packages": {"packages = curl\n", script, old, add, "the key packages", "refused: /vm/app needs the key packages"},
-		"folder":   {"", script + "ls $ROBOCONF_DATA_DIR\n", old, add, "$ROBOCONF_DATA_DIR", "refused: /vm/app needs $ROBOCONF_DATA_DIR"},
-		"restart":  {"", script, old, restart, "needs draining", "! agents of an earlier release only stop and start"},
-		"unknown":  {run, script, manager.Status{State: started, Unknown: true}, add, "the key run", "refused: "},
-		"silent":   {run, script, manager.Status{State: lifecycle.Problem, Address: "10.0.0.1"}, add, "the key run", "refused: "},
-		"unheard":  {run, script, manager.Status{State: lifecycle.Problem}, add, "", ""},
-		"absent":   {run, script, manager.Status{State: lifecycle.NotDeployed}, add, "", ""},
-		"new":      {run, script, manager.Status{State: started, Protocol: 1}, restart, "", ""},
-		"external": {"", "", manager.Status{State: started, Protocol: 1}, add, "the external installer make", "refused: "},
+		"packages": {
+			"packages = curl\n", script, old, add, "the key packages", "refused: /vm/app needs the key packages",
+		},
+		"folder": {
+			"", script + "ls $ROBOCONF_DATA_DIR\n", old, add,
+			"$ROBOCONF_DATA_DIR", "refused: /vm/app needs $ROBOCONF_DATA_DIR",
+		},
+		"restart": {"", script, old, restart, "needs draining", "! agents of an earlier release only stop and start"},
+		"unknown": {run, script, manager.Status{State: started, Unknown: true}, add, "the key run", "refused: "},
+		"silent": {
+			run, script, manager.Status{State: lifecycle.Problem, Address: "10.0.0.1"}, add, "the key run", "refused: ",
+		},
+		"unheard": {run, script, manager.Status{State: lifecycle.Problem}, add, "", ""},
+		"absent":  {run, script, manager.Status{State: lifecycle.NotDeployed}, add, "", ""},
+		"new":     {run, script, manager.Status{State: started, Protocol: 1}, restart, "", ""},
+		"external": {
+			"", "", manager.Status{State: started, Protocol: 1}, add, "the external installer make", "refused: ",
+		},
 		"packaged": {"", "", second, restart, "", ""},
 		"weights":  {"", script, second, []plan.Step{{Kind: plan.Weigh}}, "the weights of a rollout", "refused: "},
 		"gates":    {"", script, second, []plan.Step{{Kind: plan.Watch}}, "the gates of a rollout", "refused: "},
 		"canary":   {"", script, fourth, []plan.Step{{Kind: plan.Weigh}, {Kind: plan.Watch}}, "", ""},
 		"job":      {"job = true\n", script, fourth, restart, "needs stored jobs", ""},
-		"linked":   {"source = linked\nsource.files = git\n", script, fourth, restart, "a source with links", "refused: "},
-		"public":   {"source = public\nsource.files = git\n", script, fourth, restart, "", ""},
-		"current":  {"", "", manager.Status{State: started, Protocol: message.Protocol}, add, "", ""},
+		"linked": {
+			"source = linked\nsource.files = git\n", script, fourth, restart, "a source with links", "refused: ",
+		},
+		"public":  {"source = public\nsource.files = git\n", script, fourth, restart, "", ""},
+		"current": {"", "", manager.Status{State: started, Protocol: message.Protocol}, add, "", ""},
 	} {
 		dir, installer := t.TempDir(), "script"
 		if tt.start == "" {
@@ -97,7 +108,9 @@ func TestPlanWithOldAgents(t *testing.T) {
 			"installers/make":             {Data: []byte(script)},
 			"graph/App/recipe.properties": {Data: []byte(tt.settings)},
 			"graph/App/scripts/start.sh":  {Data: []byte(tt.start)},
-			"instances/main.instances":    {Data: []byte("instance of VM {\nname: vm;\ninstance of App {\nname: app;\n}\n}\n")},
+			"instances/main.instances": {
+				Data: []byte("instance of VM {\nname: vm;\ninstance of App {\nname: app;\n}\n}\n"),
+			},
 		}); err != nil {
 			t.Fatal(err)
 		}
@@ -123,12 +136,14 @@ func TestInstancesWhoseAgentsMustKnowSecrets(t *testing.T) {
 	t.Parallel()
 	app := &model.Application{
 		Graph: fsmtest.Graph(
-			"VM target", "Db < VM exports ip password=${secret:db}", "Shop < VM imports Db.*", "Monitor < VM imports Db.ip",
+			"VM target", "Db < VM exports ip password=${secret:db}",
+			"Shop < VM imports Db.*", "Monitor < VM imports Db.ip",
 		),
 		Instances: fsmtest.Tree("/a VM", "/a/db Db", "/b VM", "/b/shop Shop", "/b/monitor Monitor"),
 	}
 	want := map[string]string{"/a/db": "secrets in values", "/b/shop": "secrets in values"}
-	if got := newLanguage(app); !maps.EqualFunc(got, want, func(a i18n.Text, b string) bool { return a.String() == b }) {
+	if got := newLanguage(app); !maps.EqualFunc(got, want,
+		func(a i18n.Text, b string) bool { return a.String() == b }) {
 		t.Errorf("got %v, want %v", got, want)
 	}
 }
@@ -151,7 +166,10 @@ func TestRulesThatNeedValuesOfOldAgents(t *testing.T) {
 			Instances: fsmtest.Tree("/a VM", "/a/gate Gate", "/b VM", "/b/web Web", "/new VM", "/new/web Web"),
 			Scripts: []model.Script{
 				{Name: "rules.autonomic/web.drl", Text: tt.rule},
-				{Name: "probes/" + tt.probed + ".measures", Text: "[EVENT rest busy]\nCheck http://localhost/ THAT sessions > 9"},
+				{
+					Name: "probes/" + tt.probed + ".measures",
+					Text: "[EVENT rest busy]\nCheck http://localhost/ THAT sessions > 9",
+				},
 			},
 		}}
 		app := api.App{Statuses: []manager.Status{

@@ -25,13 +25,15 @@ import (
 type Application struct {
 	Name   string `json:"name"`
 	Source string `json:"source"` // its folder, absolute
-	// Number tells the applications of a deployment apart in names that would be equal otherwise. It is 0 for the first one, and never used again.
+	// Number tells the applications of a deployment apart in names that would be equal otherwise. It is 0 for the first
+	// one, and never used again.
 	Number int `json:"number,omitempty"`
 	// DisplayName is set for an application of Instantiate, whose descriptor has the name of its template instead.
 	DisplayName string `json:"displayName,omitempty"`
 }
 
-// own returns a name that no other application of the deployment has: the application with the number 0 uses it as it is.
+// own returns a name that no other application of the deployment has: the application with the number 0 uses it as it
+// is.
 func (a Application) own(name, extension string) string {
 	if a.Number > 0 {
 		name += fmt.Sprintf(".%d", a.Number)
@@ -207,7 +209,8 @@ func (s *Running) keepMembers(f Record) error {
 	return s.changeRecord(func(r *Stored) { r.Application, r.More, r.Joined = f.Stored.Application, f.More, f.Joined })
 }
 
-// remove undeploys one of several applications and removes its machines. Options.Grace limits how long recipes may take without progress.
+// remove undeploys one of several applications and removes its machines. Options.Grace limits how long recipes may take
+// without progress.
 func (s *Running) remove(ctx context.Context, progress removal.Progress) error {
 	if err := s.releases.Lock(ctx); err != nil { // an update ended when the end was requested
 		return err
@@ -303,8 +306,9 @@ func (s *Running) bindings(g *model.Graph, component string) (commands []i18n.Te
 		case len(e.Others) > 0:
 			commands = append(commands, bindCommand(s.Name, e.Prefix))
 		default:
-			commands = append(commands, i18n.Textf("roboconf up --domain %s DIR for an application that exports %s, then %s",
-				s.Domain, e.Prefix, bindCommand(s.Name, e.Prefix)))
+			commands = append(commands,
+				i18n.Textf("roboconf up --domain %s DIR for an application that exports %s, then %s",
+					s.Domain, e.Prefix, bindCommand(s.Name, e.Prefix)))
 		}
 	}
 	return commands

@@ -29,7 +29,8 @@ const snapshotDir = "snapshot"
 // notInBackups are the names in the folder of a deployment that only mean something on this host, or that a manager
 // makes again. Messages in the broker would be out of date.
 var notInBackups = []string{
-	snapshotDir, lockFile, socketFile, "ssh-agent", "links.json", "manager.log", "uploads", "machines", "broker", "rabbitmq",
+	snapshotDir, lockFile, socketFile, "ssh-agent", "links.json",
+	"manager.log", "uploads", "machines", "broker", "rabbitmq",
 	"manager/state.db", "manager/state.holder", "manager/applications",
 }
 
@@ -90,7 +91,8 @@ func (s *Running) snapshot(ctx context.Context, dir string) (m backup.Manifest, 
 	return m, err
 }
 
-// linkState is release.LinkAll for the folder of a deployment, whose files are replaced, appended to or removed meanwhile.
+// linkState is release.LinkAll for the folder of a deployment, whose files are replaced, appended to or removed
+// meanwhile.
 func linkState(from, to string) error {
 	return fs.WalkDir(os.DirFS(from), ".", func(name string, d fs.DirEntry, err error) error {
 		switch skipped := slices.Contains(notInBackups, name) || strings.HasPrefix(name, "manager/state.db."); {

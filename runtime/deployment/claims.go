@@ -37,7 +37,8 @@ func (f *Record) handovers(t *template.Template, app managerd.App) (paths []stri
 	}
 	for _, path := range slices.Sorted(maps.Keys(held)) {
 		released := platform.Without(held[path], wanted[path])
-		if len(platform.Without(released, taken)) < len(released) && model.Find(app.Instances, path).Data[manager.ByRule] == "" {
+		if len(platform.Without(released, taken)) < len(released) &&
+			model.Find(app.Instances, path).Data[manager.ByRule] == "" {
 			paths = append(paths, path)
 		}
 	}

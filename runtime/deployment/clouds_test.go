@@ -170,9 +170,17 @@ func inCloud(t *testing.T) (*cloudOfTest, Options) {
 	elftest.Write(t, o.Agent[0]+"-agent", runtime.GOARCH)
 	o.Machines, o.Recipes, o.Environment, o.Secret = cloud.Kind, Run, "amazon", platform.OwnSecret
 	o.Target = map[string]string{
-		"handler": ec2.Name, target.ManagerAddress: "127.0.0.1:0", "ec2.secret.key": "${secret:cloud}", "ec2.instance.type": "t3.small", "ec2.ami": "general",
-		"/vm handler": ec2.Name, "/vm ec2.secret.key": "${secret:cloud}", "/vm ec2.instance.type": "t3.large", "/vm ec2.ami": "own",
-		"ec2.access.key": t.Name(), "/vm ec2.access.key": t.Name(),
+		"handler":               ec2.Name,
+		target.ManagerAddress:   "127.0.0.1:0",
+		"ec2.secret.key":        "${secret:cloud}",
+		"ec2.instance.type":     "t3.small",
+		"ec2.ami":               "general",
+		"/vm handler":           ec2.Name,
+		"/vm ec2.secret.key":    "${secret:cloud}",
+		"/vm ec2.instance.type": "t3.large",
+		"/vm ec2.ami":           "own",
+		"ec2.access.key":        t.Name(),
+		"/vm ec2.access.key":    t.Name(),
 	}
 	return c, o
 }
@@ -214,7 +222,8 @@ func TestTargetOfOneMachine(t *testing.T) {
 	t.Parallel()
 	c, o := inCloud(t)
 	close(c.answer)
-	edit(t, filepath.Join(o.Source, "instances", "model.instances"), "name: vm;", "name: vm;\n\tdata.ec2.instance.type: t3.huge;")
+	edit(t, filepath.Join(o.Source, "instances", "model.instances"),
+		"name: vm;", "name: vm;\n\tdata.ec2.instance.type: t3.huge;")
 	s, spec := c.begin(t, o)
 	if spec.Properties["ec2.ami"] != "own" || spec.Properties["ec2.instance.type"] != "t3.huge" {
 		t.Errorf("made with %q", spec.Properties)
@@ -238,7 +247,11 @@ func TestOrphansWhileCreating(t *testing.T) {
 	other.App = "another"
 	old := spec.Key
 	old.Scope = "/old"
-	c.left = []target.Leftover{{Key: spec.Key, Kind: "volume", ID: "new"}, {Key: other, Kind: "volume", ID: "other"}, {Key: old, Kind: "volume", ID: "old"}}
+	c.left = []target.Leftover{
+		{Key: spec.Key, Kind: "volume", ID: "new"},
+		{Key: other, Kind: "volume", ID: "other"},
+		{Key: old, Kind: "volume", ID: "old"},
+	}
 	list, err := Orphans(soon(t), s.Current())
 	if err != nil || len(list) != 1 || list[0].ID != "old" {
 		t.Errorf("%+v, %v", list, err)
@@ -307,7 +320,11 @@ func TestMovedTarget(t *testing.T) {
 		t.Fatal(err)
 	}
 	changed := o
-	changed.Target = map[string]string{"handler": azure.Name, "fake.image": "any", target.ManagerAddress: o.Target[target.ManagerAddress]}
+	changed.Target = map[string]string{
+		"handler":             azure.Name,
+		"fake.image":          "any",
+		target.ManagerAddress: o.Target[target.ManagerAddress],
+	}
 	if _, err := Open(soon(t), changed); err == nil || !strings.Contains(err.Error(), "change the target back") {
 		t.Errorf("the target may change: %v", err)
 	}
@@ -320,7 +337,8 @@ func TestMovedTarget(t *testing.T) {
 	if err := s.Down(soon(t), time.Second, func(api.Report) {}); err != nil {
 		t.Error(err)
 	}
-	if left, err := c.Handler.List(t.Context(), fakeProperties(target.Spec{}).Properties, ""); err != nil || len(left) > 0 {
+	if left, err := c.Handler.List(t.Context(), fakeProperties(target.Spec{}).Properties, ""); err != nil ||
+		len(left) > 0 {
 		t.Errorf("left: %+v, %v", left, err)
 	}
 }
@@ -351,7 +369,10 @@ func TestChangedPortsOfAComponentRefuseThePlan(t *testing.T) {
 		err = s.Update(soon(t), release.Wanted{}, func(Plan) error { return nil }, func(api.ApplyPart) {})
 	}
 	if err == nil {
-		err = s.manager.Wait(soon(t), s.Name, func(a managerd.App) bool { st, _ := a.Status("/vm"); return st.SetupFailed })
+		err = s.manager.Wait(soon(t), s.Name, func(a managerd.App) bool {
+			st, _ := a.Status("/vm")
+			return st.SetupFailed
+		})
 	}
 	if err != nil {
 		t.Fatal(err)
@@ -364,7 +385,8 @@ func TestChangedPortsOfAComponentRefuseThePlan(t *testing.T) {
 		edit(t, file, was, tt.ports)
 		was = tt.ports
 		p, err := s.Plan(soon(t))
-		if err != nil || strings.Contains(strings.Join(i18n.Strings(p.Blockers), "\n"), "ports of /vm cannot change") != tt.refused {
+		if err != nil || strings.Contains(strings.Join(i18n.Strings(p.Blockers), "\n"),
+			"ports of /vm cannot change") != tt.refused {
 			t.Errorf("%s: %q, %v", tt.ports, p.Blockers, err)
 		}
 	}

@@ -76,7 +76,9 @@ func (f *Record) compareWithCurrent(c *Plan, files release.Choice) {
 	c.unbilled = f.Environment != "" && c.Expenses == nil && !f.Platform().SharesHost && !f.retargeted
 	if old, err := f.readRelease(files.Kept.Current()); err == nil { // a plan must be able to replace damaged files
 		c.values = release.ChangedValues(old, c.from)
-		c.known = slices.DeleteFunc(templateNotes(old), func(l planline.Line) bool { return l.Kind != planline.Warning })
+		c.known = slices.DeleteFunc(templateNotes(old), func(l planline.Line) bool {
+			return l.Kind != planline.Warning
+		})
 	}
 }
 

@@ -33,8 +33,10 @@ func (d *Damaged) Words() i18n.Text {
 		return i18n.Textf("the deployment %s is damaged: %v; remove it with %s",
 			filepath.Base(d.Dir), d.reason, shellword.Join("roboconf", "down", filepath.Base(d.Dir)))
 	}
-	return i18n.Textf("the deployment of %s is damaged: %v; repair it with %s, or remove it with %s", d.spare.Reference(), d.reason,
-		shellword.Join("cp", d.spare.path(recordCopy), d.spare.path(recordFile)), shellword.Join("roboconf", "down", d.spare.Reference()))
+	return i18n.Textf("the deployment of %s is damaged: %v; repair it with %s, or remove it with %s",
+		d.spare.Reference(), d.reason,
+		shellword.Join("cp", d.spare.path(recordCopy), d.spare.path(recordFile)),
+		shellword.Join("roboconf", "down", d.spare.Reference()))
 }
 
 // Identify is Find, but describes a damaged deployment by the copy of its record, so that its removal can be confirmed.
@@ -83,9 +85,15 @@ func (d *Damaged) repair(ctx context.Context, h Host, what string, progress func
 		}
 		return *d.spare, d.spare.save()
 	}
-	f := Record{Dir: d.Dir, platforms: h.Platforms, drivers: h.Brokers, Application: Application{Name: d.application(what)}}
+	f := Record{
+		Dir:         d.Dir,
+		platforms:   h.Platforms,
+		drivers:     h.Brokers,
+		Application: Application{Name: d.application(what)},
+	}
 	if !isMissing(f.path(protectedFile)) { // the name of its environment is lost, so it cannot be confirmed
-		return f, i18n.Errorf("remove the deployment in %s: it is protected; delete %s to remove it anyway", d.Dir, f.path(protectedFile))
+		return f, i18n.Errorf("remove the deployment in %s: it is protected; delete %s to remove it anyway",
+			d.Dir, f.path(protectedFile))
 	}
 	st, err := f.Manager().Status(ctx)
 	if errors.Is(err, api.ErrNoManager) {
@@ -113,5 +121,6 @@ func (d *Damaged) guess(platforms platform.Registry) (api.Status, error) {
 			return st, nil
 		}
 	}
-	return st, i18n.Errorf("find the machines of %s: %v, and it has no copy; remove them by hand, then that folder", d.Dir, d.reason)
+	return st, i18n.Errorf("find the machines of %s: %v, and it has no copy; remove them by hand, then that folder",
+		d.Dir, d.reason)
 }

@@ -57,7 +57,8 @@ func TestDamagedDeploymentIsNamedAndSkipped(t *testing.T) {
 		if _, err := (Host{Platforms: testPlatforms(), Root: root}).Find("Bad"); !errors.As(err, new(*Damaged)) {
 			t.Errorf("%q: the damaged one: %v", content, err)
 		}
-		if f, err := (Host{Platforms: testPlatforms(), Root: root}).Identify("Bad"); err != nil || f.Source != bad.Source {
+		if f, err := (Host{Platforms: testPlatforms(), Root: root}).Identify("Bad"); err != nil ||
+			f.Source != bad.Source {
 			t.Errorf("%q: it is identified as %+v, %v", content, f, err)
 		}
 		if err := errors.Join(down(t, root, "Good"), down(t, root, "Bad")); err != nil {
@@ -76,7 +77,8 @@ func TestDownLeavesADeploymentOfANewerVersion(t *testing.T) {
 	if err := os.WriteFile(f.path(recordFile), []byte(`{"format": 99}`), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if err := down(t, root, f.Source); err == nil || !strings.Contains(err.Error(), "newer roboconf") || isMissing(f.Dir) {
+	if err := down(t, root, f.Source); err == nil ||
+		!strings.Contains(err.Error(), "newer roboconf") || isMissing(f.Dir) {
 		t.Errorf("down ends with %v", err)
 	}
 }
@@ -126,7 +128,8 @@ func TestDownOfAWrongFolder(t *testing.T) {
 		t.Helper()
 		for _, what := range names {
 			err := down(t, root, what)
-			if !errors.Is(err, want) || want == api.ErrMistaken && !strings.Contains(err.Error(), "roboconf down "+source) {
+			if !errors.Is(err, want) ||
+				want == api.ErrMistaken && !strings.Contains(err.Error(), "roboconf down "+source) {
 				t.Errorf("down %s: %v; want %v", what, err, want)
 			}
 		}
@@ -169,7 +172,8 @@ func TestDownWithAWrongEnvironment(t *testing.T) {
 		}
 	}
 	recorded(t, root, "Hello", source)
-	if first, second := down(t, root, source), down(t, root, source); first != nil || !errors.Is(second, api.ErrNoDeployment) {
+	if first, second := down(t, root, source), down(t, root, source); first != nil ||
+		!errors.Is(second, api.ErrNoDeployment) {
 		t.Errorf("down of the lab: %v, then %v", first, second)
 	}
 }

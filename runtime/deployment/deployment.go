@@ -1,7 +1,7 @@
 // Package deployment runs an application with its broker, its manager, its machines.
 //
-// Its state is in a folder of the user, one for each application folder, so that other terminals, and the next process after a crash,
-// find it.
+// Its state is in a folder of the user, one for each application folder, so that other terminals, and the next process
+// after a crash, find it.
 package deployment
 
 import (
@@ -39,7 +39,8 @@ type Options struct {
 	Source string // the folder of the application
 	// Platforms are the kinds of machines that this program supports.
 	Platforms platform.Registry
-	// Environment is the name of an environment of the application; "" for this host. Target has the properties of its target.
+	// Environment is the name of an environment of the application; "" for this host. Target has the properties of its
+	// target.
 	Environment string
 	Target      map[string]string
 	Domain      string // name of the deployment that the application joins or begins; "" for its own one
@@ -71,8 +72,8 @@ type Options struct {
 	Reports managerd.Reports
 	// Listen starts to serve clients, as soon as the manager runs; nil for none.
 	Listen func(*Running) (Listener, error)
-	// Progress receives progress while the deployment opens, such as the start of RabbitMQ; it may be nil. Later progress is reported by
-	// events of the kind feed.Progress.
+	// Progress receives progress while the deployment opens, such as the start of RabbitMQ; it may be nil. Later
+	// progress is reported by events of the kind feed.Progress.
 	Progress func(i18n.Text)
 	Log      *slog.Logger // nil disables logging
 }
@@ -157,7 +158,13 @@ func Open(ctx context.Context, o Options) (*Running, error) {
 	}
 	first := f.Created.IsZero()
 	s := &Running{Application: f.Application, perApp: &perApp{}, shared: &shared{
-		Record: f, opt: o, log: o.Log, unlock: unlock, ends: make(chan struct{}), leaves: make(chan struct{}), apps: map[int]*perApp{},
+		Record:    f,
+		opt:       o,
+		log:       o.Log,
+		unlock:    unlock,
+		ends:      make(chan struct{}),
+		leaves:    make(chan struct{}),
+		apps:      map[int]*perApp{},
 		generated: f.Generated(),
 	}}
 	if s.log == nil {
@@ -190,8 +197,8 @@ func (o Options) name(source string) (string, error) {
 	return f.Name, err
 }
 
-// lockFolder opens the folder of a deployment. Choices of an earlier process that never worked are removed, so that a broker that cannot start does
-// not stay chosen.
+// lockFolder opens the folder of a deployment. Choices of an earlier process that never worked are removed, so that a
+// broker that cannot start does not stay chosen.
 func lockFolder(ctx context.Context, o Options, name, source string) (f Record, unlock func(), err error) {
 	var running error
 	err = whileHeld(ctx, func() error {
@@ -293,10 +300,16 @@ func (s *Running) openManager(ctx context.Context) error {
 	limits := target.DefaultLimits()
 	limits.Unknown = cmp.Or(s.Platform().CreateTimeout, createTimeout)
 	s.manager, err = s.brokers.OpenManager(ctx, managerd.Config{
-		Dir: s.path("manager"), Domain: s.Domain, Targets: targets, Limits: limits,
+		Dir:        s.path("manager"),
+		Domain:     s.Domain,
+		Targets:    targets,
+		Limits:     limits,
 		Agent:      func(app string) map[string]string { return s.about(app).agentSettings(beat) },
-		CheckEvery: beat, Boot: cmp.Or(s.Platform().BootTimeout, firstMessage), Invite: s.inviter(ctx, managed),
-		Output: s.printed, Reports: s.opt.Reports,
+		CheckEvery: beat,
+		Boot:       cmp.Or(s.Platform().BootTimeout, firstMessage),
+		Invite:     s.inviter(ctx, managed),
+		Output:     s.printed,
+		Reports:    s.opt.Reports,
 		Secret: func(app, name string) (string, error) {
 			return s.about(app).Current().machineSecrets(s.opt.Secret)(name)
 		},
@@ -304,18 +317,27 @@ func (s *Running) openManager(ctx context.Context) error {
 			f := s.Current()
 			return f.origin(target.For(f.Target, m.Path, m.Component))
 		},
-		Permit: func(m manager.Machine) (map[string]string, error) { return s.about(m.App).permit(m) }, NoScripts: true, Route: s.route, Log: s.log,
-		HostStays: s.hostStays, Console: s.consoleReader(), BeforeStop: s.beforeStop(managed), BeforeStart: s.beforeStart(managed),
+		Permit:      func(m manager.Machine) (map[string]string, error) { return s.about(m.App).permit(m) },
+		NoScripts:   true,
+		Route:       s.route,
+		Log:         s.log,
+		HostStays:   s.hostStays,
+		Console:     s.consoleReader(),
+		BeforeStop:  s.beforeStop(managed),
+		BeforeStart: s.beforeStart(managed),
 		InstanceSecret: func(app string, uses []model.SecretUse) (string, error) {
 			if ref := uses[0].Ref; ref.Generated() {
 				return s.generated.Value(app, ref)
 			}
 			return s.about(app).secrets().Value(uses)
 		},
-		Folder: func(app string) string { return s.about(app).Source }, Mail: func(app string) (mail.Sender, error) { return s.about(app).mail() },
+		Folder:      func(app string) string { return s.about(app).Source },
+		Mail:        func(app string) (mail.Sender, error) { return s.about(app).mail() },
 		Preferences: func(app string) string { return s.about(app).Current().settingsDir() },
 		Webhook:     func(app, key string) (webhook.Hook, error) { return s.about(app).webhook(key) },
-		Environment: s.Environment, Takeover: s.Takeover.forManager(), Restarts: s.Platform().Restarts,
+		Environment: s.Environment,
+		Takeover:    s.Takeover.forManager(),
+		Restarts:    s.Platform().Restarts,
 	}, s.faults.Connect)
 	if err != nil {
 		return s.withAdvice(err)
@@ -380,7 +402,13 @@ func (s *Running) printed(o manager.Output) {
 		op = outputlog.Service
 	}
 	of.output.Add(outputlog.Piece{Offset: o.Offset, LogLine: api.LogLine{
-		Time: time.Now().UTC(), Path: o.Path, Op: op, Run: cmp.Or(o.Run, o.Request), Stream: o.Stream, Text: o.Text, Cut: o.Truncated,
+		Time:   time.Now().UTC(),
+		Path:   o.Path,
+		Op:     op,
+		Run:    cmp.Or(o.Run, o.Request),
+		Stream: o.Stream,
+		Text:   o.Text,
+		Cut:    o.Truncated,
 	}})
 }
 
@@ -422,9 +450,16 @@ func (f Record) RecordedStatus() api.Status {
 		expires = all[0]
 	}
 	return api.Status{
-		Expires: expires, Name: f.Name, Source: f.Source, Domain: f.Domain, Environment: f.Environment,
-		Machines: string(f.Machines), Recipes: f.Recipes, Endpoint: f.siteURL(),
-		Broker: api.BrokerInfo{Kind: string(f.Broker), Address: f.Address, State: state, Next: next}, Instances: []api.Instance{},
+		Expires:     expires,
+		Name:        f.Name,
+		Source:      f.Source,
+		Domain:      f.Domain,
+		Environment: f.Environment,
+		Machines:    string(f.Machines),
+		Recipes:     f.Recipes,
+		Endpoint:    f.siteURL(),
+		Broker:      api.BrokerInfo{Kind: string(f.Broker), Address: f.Address, State: state, Next: next},
+		Instances:   []api.Instance{},
 	}
 }
 

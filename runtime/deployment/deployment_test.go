@@ -84,7 +84,8 @@ func storedStatus(t *testing.T, f Record) (st api.Status, err error) {
 
 func machines(t *testing.T, f Record) int {
 	t.Helper()
-	list, err := local.New(local.Options{Root: f.MachinesDir()}).List(t.Context(), map[string]string{"dir": f.MachinesDir()}, f.Domain)
+	list, err := local.New(local.Options{Root: f.MachinesDir()}).List(t.Context(),
+		map[string]string{"dir": f.MachinesDir()}, f.Domain)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -103,7 +104,8 @@ func TestUpAgainDown(t *testing.T) {
 	if c, err := s.Plan(soon(t)); err != nil || !c.Empty() {
 		t.Errorf("nothing changed: %v, %v", c.Lines(), err)
 	}
-	edit(t, filepath.Join(o.Source, "instances", "main.instances"), "instance of", "instance of VM {\n\tname: more;\n\n\tinstance of Tomcat {\n\t\tname: tomcat;\n\t}\n}\n\ninstance of")
+	edit(t, filepath.Join(o.Source, "instances", "main.instances"), "instance of",
+		"instance of VM {\n\tname: more;\n\n\tinstance of Tomcat {\n\t\tname: tomcat;\n\t}\n}\n\ninstance of")
 	c, err := s.Plan(soon(t))
 	if err != nil || c.Empty() || c.Diff.Destroys() != 0 {
 		t.Fatalf("an instance more: %v, %v", c.Lines(), err)
@@ -222,7 +224,8 @@ func TestAKilledRemovalIsSwept(t *testing.T) {
 	if err := os.MkdirAll(left, 0o700); err != nil {
 		t.Fatal(err)
 	}
-	if err := os.WriteFile(filepath.Join(left, recordFile), []byte(`{"format": 1, "name": "Hello"}`), 0o600); err != nil {
+	if err := os.WriteFile(filepath.Join(left, recordFile),
+		[]byte(`{"format": 1, "name": "Hello"}`), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := o.Host().Down(soon(t), "Hello", o.Log, func(api.Report) {}); !errors.Is(err, api.ErrNoDeployment) {
@@ -276,12 +279,14 @@ func TestOneAtATime(t *testing.T) { // MG-3
 		t.Errorf("another way with recipes: %v", err)
 	}
 	o.Recipes, o.Broker = "", brokers.Choice("amqp://u:secret@"+s.Address) // there is one, where nobody knows that user
-	if _, err := Open(soon(t), o); err == nil || strings.Contains(err.Error(), "secret") || !strings.Contains(err.Error(), "stays with embedded") {
+	if _, err := Open(soon(t), o); err == nil || strings.Contains(err.Error(), "secret") ||
+		!strings.Contains(err.Error(), "stays with embedded") {
 		t.Errorf("MS-90: another broker that refuses: %v", err)
 	}
 	known, err := os.ReadFile(s.path("secrets.json"))
 	f, bad := o.Host().Find(o.Source)
-	if err != nil || bad != nil || f.Broker != brokers.Embedded || f.Next != nil || strings.Contains(string(known), "amqp") {
+	if err != nil || bad != nil || f.Broker != brokers.Embedded ||
+		f.Next != nil || strings.Contains(string(known), "amqp") {
 		t.Errorf("it left %+v, %v, %v", f, err, bad)
 	}
 }

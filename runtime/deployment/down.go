@@ -17,8 +17,9 @@ import (
 // shortAbsence is how long the broker may be unavailable when everything is undeployed.
 const shortAbsence = time.Second
 
-// Down removes the deployment: recipes that really run are stopped and undeployed, then machines, broker and state are removed. What takes
-// longer than timeout, or makes no progress for Options.Grace, is killed. Nothing may be called afterwards.
+// Down removes the deployment: recipes that really run are stopped and undeployed, then machines, broker and state are
+// removed. What takes longer than timeout, or makes no progress for Options.Grace, is killed. Nothing may be called
+// afterwards.
 func (s *Running) Down(ctx context.Context, timeout time.Duration, progress removal.Progress) error {
 	for _, of := range s.each() { // no way back may begin meanwhile
 		of.removal.Request()
@@ -68,9 +69,10 @@ func (s *Running) leaveLocked(ctx context.Context) error {
 	return err
 }
 
-// Down removes an application and, with the last one, its deployment. If a manager runs, it does that; otherwise everything is found by its label. It
-// returns api.ErrNoDeployment or api.ErrMistaken if there is no such deployment, ErrShared if only a manager can do it.
-// In an environment it returns api.ErrManagerEnded if the manager died meanwhile. lost are hosts that are gone for good.
+// Down removes an application and, with the last one, its deployment. If a manager runs, it does that; otherwise
+// everything is found by its label. It returns api.ErrNoDeployment or api.ErrMistaken if there is no such deployment,
+// ErrShared if only a manager can do it. In an environment it returns api.ErrManagerEnded if the manager died
+// meanwhile. lost are hosts that are gone for good.
 func (h Host) Down(
 	ctx context.Context, what string, log *slog.Logger, progress removal.Progress, lost ...string,
 ) (Record, error) {

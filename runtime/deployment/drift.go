@@ -68,7 +68,8 @@ func notRunning(path, state string) api.Drift {
 	return api.Drift{Path: path, What: string(api.DriftOfMachine), Want: target.Running.String(), Has: state}
 }
 
-// died reports whether the manager has given up a machine, because its agent was silent and its target did not have it any more (LC-96).
+// died reports whether the manager has given up a machine, because its agent was silent and its target did not have it
+// any more (LC-96).
 func died(st manager.Status) bool {
 	return st.Machine && st.State == lifecycle.NotDeployed && st.Failure != nil && st.Failure.Operation == "heartbeat"
 }
@@ -86,7 +87,13 @@ func (f Record) specOf(here platform.Provider, app managerd.App, st manager.Stat
 	}
 	properties, err := f.resolve(here.Properties(own, nil))
 	key := target.Key{Domain: f.Domain, App: f.Name, Scope: st.Path, Gen: st.Gen}
-	return target.Spec{Key: key, Origin: f.origin(target.For(f.Target, st.Path, st.Component)), ID: st.MachineID, Component: st.Component, Properties: properties}, err
+	return target.Spec{
+		Key:        key,
+		Origin:     f.origin(target.For(f.Target, st.Path, st.Component)),
+		ID:         st.MachineID,
+		Component:  st.Component,
+		Properties: properties,
+	}, err
 }
 
 func (f Record) driftsOf(
@@ -130,7 +137,8 @@ func (f Record) driftsOf(
 // ResolveDrift does what a user chose.
 func (s *Running) ResolveDrift(ctx context.Context, q api.DriftRequest) error {
 	if !slices.Contains(q.Choices(), q.Choice) {
-		return api.ErrBadRequest.Errorf("%s %s of %s: it can be one of %s", q.Choice, q.What, q.Path, strings.Join(q.Choices(), ", "))
+		return api.ErrBadRequest.Errorf("%s %s of %s: it can be one of %s",
+			q.Choice, q.What, q.Path, strings.Join(q.Choices(), ", "))
 	}
 	app, _ := s.manager.App(s.Name)
 	st, there := app.Status(q.Path)

@@ -80,10 +80,16 @@ func TestResolveDrift(t *testing.T) {
 func TestDriftOfADeadMachine(t *testing.T) {
 	t.Parallel()
 	list, err := Record{}.drifts(t.Context(), nil, managerd.App{Statuses: []manager.Status{
-		{Path: "/dead", Machine: true, State: lifecycle.NotDeployed, Failure: &lifecycle.Failure{Operation: "heartbeat"}},
+		{
+			Path:    "/dead",
+			Machine: true,
+			State:   lifecycle.NotDeployed,
+			Failure: &lifecycle.Failure{Operation: "heartbeat"},
+		},
 		{Path: "/undeployed", Machine: true, State: lifecycle.NotDeployed},
 	}})
-	if err != nil || !slices.Equal(list, []api.Drift{{Path: "/dead", What: "machine", Want: "running", Has: api.Gone}}) {
+	if err != nil ||
+		!slices.Equal(list, []api.Drift{{Path: "/dead", What: "machine", Want: "running", Has: api.Gone}}) {
 		t.Errorf("%+v, %v", list, err)
 	}
 }

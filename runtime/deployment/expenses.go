@@ -76,8 +76,8 @@ type datedBill struct {
 	at time.Time
 }
 
-// RecentCosts is Costs for callers that ask often, because that may ask a cloud. The bill is up to five minutes old, and
-// empty after an error.
+// RecentCosts is Costs for callers that ask often, because that may ask a cloud. The bill is up to five minutes old,
+// and empty after an error.
 func (s *Running) RecentCosts(ctx context.Context) price.Bill {
 	if last := s.bill.Load(); last != nil && time.Since(last.at) < 5*time.Minute {
 		return last.Bill
@@ -97,9 +97,13 @@ func (f *Record) priceAdvice(where platform.Provider) (lines []i18n.Text) {
 	for _, p := range target.Each(f.Target) {
 		name := platform.HandlerOf(p)
 		if _, fetches := target.As[target.PriceFetcher](where.Handler(), p); fetches {
-			lines = appendNew(lines, []i18n.Text{i18n.Textf("to fetch prices, run roboconf env prices %s", f.Environment)})
+			lines = appendNew(lines, []i18n.Text{
+				i18n.Textf("to fetch prices, run roboconf env prices %s", f.Environment),
+			})
 		} else if about, _ := targetkeys.Find(name); about.IsCloud() {
-			lines = appendNew(lines, []i18n.Text{i18n.Textf("write the missing prices into %s", config.Path(config.Prices, name))})
+			lines = appendNew(lines, []i18n.Text{
+				i18n.Textf("write the missing prices into %s", config.Path(config.Prices, name)),
+			})
 		}
 	}
 	return lines

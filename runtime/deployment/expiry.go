@@ -23,11 +23,17 @@ func (f Record) origin(properties map[string]string) target.Origin {
 		return target.Origin{}
 	}
 	host, _ := os.Hostname() // without a name, the label is missing
-	return target.Origin{Manager: cmp.Or(f.Host, host), Environment: f.Environment, Began: f.Created, Expires: f.expiry(properties)}
+	return target.Origin{
+		Manager:     cmp.Or(f.Host, host),
+		Environment: f.Environment,
+		Began:       f.Created,
+		Expires:     f.expiry(properties),
+	}
 }
 
-// expiry returns when the machines of a target are not needed any more; zero for never. It is counted from the begin of the deployment, so that all machines of
-// an environment end together, and a repeated request for a machine is the same one.
+// expiry returns when the machines of a target are not needed any more; zero for never. It is counted from the begin of
+// the deployment, so that all machines of an environment end together, and a repeated request for a machine is the same
+// one.
 func (f Record) expiry(properties map[string]string) time.Time {
 	life, err := target.Lifetime(properties[target.Expires])
 	if err != nil { // there is none: environment.Read refuses others
@@ -181,7 +187,8 @@ func expiryText(at, now time.Time, removes bool) i18n.Text {
 		"To keep them longer, change expires in the environment", when)
 }
 
-// expired returns the machines that have expired and are not undeployed yet, by application. all reports that there are no others.
+// expired returns the machines that have expired and are not undeployed yet, by application. all reports that there are
+// no others.
 func (f Record) expired(now time.Time, app func(name string) managerd.App) (paths map[string][]string, all bool) {
 	paths, all = map[string][]string{}, true
 	for _, a := range f.Applications() {
@@ -209,7 +216,8 @@ type expiryWatch struct {
 	removes bool      // as the timers of machines have it
 }
 
-// check warns users, and undeploys what has expired if the environment wants that. It reports whether the deployment is not needed any more.
+// check warns users, and undeploys what has expired if the environment wants that. It reports whether the deployment is
+// not needed any more.
 func (w *expiryWatch) check(ctx context.Context, s *Running, now time.Time) (over bool) {
 	f := s.Current()
 	removes := f.removesExpired()

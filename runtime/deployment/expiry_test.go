@@ -58,7 +58,8 @@ func TestProtectedMachinesOutliveTheirEnd(t *testing.T) {
 
 func TestTheLastMinuteIsNamed(t *testing.T) {
 	t.Parallel()
-	if text := expiryText(morning.Add(time.Second), morning, true); !strings.HasPrefix(text.String(), "machines expire in 1m;") {
+	if text := expiryText(morning.Add(time.Second), morning,
+		true); !strings.HasPrefix(text.String(), "machines expire in 1m;") {
 		t.Error(text)
 	}
 }
@@ -72,7 +73,8 @@ func TestAnEndThatNoManagerSaw(t *testing.T) {
 	}{{"8h", "remove", true}, {"11h", "remove", false}, {"8h", "keep", false}, {"", "remove", false}} {
 		f, now := expiring(t, tt.expires, tt.expired), morning.Add(10*time.Hour)
 		f.Target["connect"] = "ssh"
-		if notes, needed := f.endedNotes(app, now), f.NeedsManagerToEnd(now); (notes != nil) != tt.over || needed == tt.over {
+		if notes, needed := f.endedNotes(app, now), f.NeedsManagerToEnd(now); (notes != nil) != tt.over ||
+			needed == tt.over {
 			t.Errorf("%+v: the notes are %q; its removal needs a manager: %t", tt, notes, needed)
 		}
 	}

@@ -25,8 +25,8 @@ func ReadTemplate(dir, name string) (*template.Template, error) {
 	return inEnvironment(t, dir, name)
 }
 
-// inEnvironment returns a template with the changes of an environment. They are read from the folder of the template, not
-// from the record of a deployment, so that the way back restores them.
+// inEnvironment returns a template with the changes of an environment. They are read from the folder of the template,
+// not from the record of a deployment, so that the way back restores them.
 func inEnvironment(t *template.Template, dir, name string) (*template.Template, error) {
 	changes, err := environment.ReadChanges(dir, name)
 	if err == nil && changes.Rollout.Name != "" {

@@ -33,7 +33,9 @@ func (s *Running) machines() (list []faults.Machine, err error) {
 					return nil, err
 				}
 				list = append(list, faults.Machine{Handler: s.provider.Handler(), Spec: target.Spec{
-					Key: target.Key{Domain: s.Domain, App: a.Name, Scope: st.Path, Gen: st.Gen}, ID: st.MachineID, Properties: properties,
+					Key:        target.Key{Domain: s.Domain, App: a.Name, Scope: st.Path, Gen: st.Gen},
+					ID:         st.MachineID,
+					Properties: properties,
 				}, Ending: st.State == lifecycle.Undeploying})
 			}
 		}

@@ -121,9 +121,10 @@ func (f *Record) reviewImages(where platform.Provider, c *Plan) {
 			if s.Values[image.KeyBuild] != "" {
 				key = image.KeyBuild
 			}
-			c.Blockers = append(c.Blockers, i18n.Textf("%s:%d: the key %s of %s needs containers, and these machines are none; "+
-				"use the lab with a container engine, Swarm or Kubernetes, or an environment with one-server = true",
-				s.File, s.Lines[key], key, component))
+			c.Blockers = append(c.Blockers,
+				i18n.Textf("%s:%d: the key %s of %s needs containers, and these machines are none; "+
+					"use the lab with a container engine, Swarm or Kubernetes, or an environment with one-server = true",
+					s.File, s.Lines[key], key, component))
 		}
 	}
 	ignored, unseen, live := map[string]bool{}, map[string]bool{}, map[string]bool{}
@@ -136,7 +137,8 @@ func (f *Record) reviewImages(where platform.Provider, c *Plan) {
 			}
 		}
 		for key, path := range platform.HostPaths(properties) {
-			if replacer != nil && (!replacer.SeesFiles() || !platform.IsFile(LockPath(filepath.Dir(f.Dir), f.Source, f.Environment))) {
+			if replacer != nil &&
+				(!replacer.SeesFiles() || !platform.IsFile(LockPath(filepath.Dir(f.Dir), f.Source, f.Environment))) {
 				unseen[path] = true
 			} else if replacer != nil && f.Environment != "" && outsideProject(properties, f.Source)[key] == "" {
 				live[path] = true

@@ -133,7 +133,8 @@ func (s *Running) checkSite(ctx context.Context) error {
 			return nil
 		} else if target.Pause(ctx, time.Second/2) != nil {
 			return i18n.Errorf("%s does not serve: the proxy gets no page by HTTP from port %d of %s; if that is the wrong "+
-				"one, write web = MACHINE:PORT into the environment", was.URL, backends[0].Address.Port(), backends[0].Machine)
+				"one, write web = MACHINE:PORT into the environment",
+				was.URL, backends[0].Address.Port(), backends[0].Machine)
 		}
 	}
 }

@@ -44,7 +44,8 @@ func TestACheckOfAMissingPageGetsAWarning(t *testing.T) {
 	site := siteWithPage{url: "https://shop.test/uploader/"}
 
 	for path, wantWarning := range map[string]bool{"/": true, "/uploader/": false, "": false} {
-		if warning := missingPageWarning(t.Context(), site, "https://shop.test/", path); (warning != "") != wantWarning {
+		if warning := missingPageWarning(t.Context(), site,
+			"https://shop.test/", path); (warning != "") != wantWarning {
 			t.Errorf("with web.check = %q, the warning is %q", path, warning)
 		}
 	}

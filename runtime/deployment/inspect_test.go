@@ -54,10 +54,16 @@ func TestPlanInspectsHosts(t *testing.T) {
 		{key + ".missing", true, host + " is not checked"},
 	} {
 		o.Unadmitted = tt.unadmitted
-		o.Target = map[string]string{"handler": "embedded", "embedded.ip": host, "scp.keyfile": tt.key, "scp.disable.host.validation": "true"}
+		o.Target = map[string]string{
+			"handler":                     "embedded",
+			"embedded.ip":                 host,
+			"scp.keyfile":                 tt.key,
+			"scp.disable.host.validation": "true",
+		}
 		c, err := Preview(soon(t), o, release.Wanted{})
 		said := strings.Join(planline.Strings(slices.Concat(c.refusals(), c.Notes)), "\n")
-		if err != nil || !strings.HasPrefix(said, tt.want) || (c.refuse() != nil) != strings.HasPrefix(tt.want, "refused") {
+		if err != nil || !strings.HasPrefix(said, tt.want) ||
+			(c.refuse() != nil) != strings.HasPrefix(tt.want, "refused") {
 			t.Errorf("%+v: %q, %v", tt, said, err)
 		}
 	}
@@ -72,7 +78,11 @@ func TestUserDataOfATarget(t *testing.T) {
 	for len(long) < 40_000 {
 		long += rand.Text()
 	}
-	for name, text := range map[string]string{"own.sh": "#!/bin/sh\necho mine\n", "long.sh": long, "notes.txt": "hello"} {
+	for name, text := range map[string]string{
+		"own.sh":    "#!/bin/sh\necho mine\n",
+		"long.sh":   long,
+		"notes.txt": "hello",
+	} {
 		if err := os.WriteFile(filepath.Join(o.Source, name), []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}

@@ -12,7 +12,9 @@ import (
 
 // addressKeeper is a handler that keeps the public address of a machine for the next one of its path.
 type addressKeeper interface {
-	ReleaseAddresses(ctx context.Context, properties map[string]string, domain string, wanted func(target.Key) bool) error
+	ReleaseAddresses(
+		ctx context.Context, properties map[string]string, domain string, wanted func(target.Key) bool,
+	) error
 }
 
 // wantedPaths has the applications and the paths that keep their addresses. The path "" stands for all.

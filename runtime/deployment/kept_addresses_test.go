@@ -13,7 +13,12 @@ func TestAddressIsWantedUntilItsMachineHasLeft(t *testing.T) {
 	idle.Name, idle.Statuses = "shop", []manager.Status{{Path: "/web", Machine: true}}
 	rolling, damaged := idle, idle
 	rolling.Rollout.ID, rolling.Rollout.State, damaged.Damaged = 2, manager.RolloutRunning, "unreadable"
-	for name, app := range map[string]managerd.App{"idle": idle, "rolling": rolling, "damaged": damaged, "unknown": {}} {
+	for name, app := range map[string]managerd.App{
+		"idle":    idle,
+		"rolling": rolling,
+		"damaged": damaged,
+		"unknown": {},
+	} {
 		w := wantedPaths{}
 		w.add("shop", app)
 		if !w.has(target.Key{App: "shop", Scope: "/web"}) || w.has(target.Key{App: "removed", Scope: "/web"}) ||

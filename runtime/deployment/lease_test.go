@@ -18,8 +18,8 @@ import (
 
 var morning = time.Date(2026, 12, 1, 8, 0, 0, 0, time.UTC)
 
-// Another host, or this one after the loss of its state, gets a refusal with the name of the first manager. It finds what that one made, and removes it only if
-// it is told to.
+// Another host, or this one after the loss of its state, gets a refusal with the name of the first manager. It finds
+// what that one made, and removes it only if it is told to.
 func TestSecondManager(t *testing.T) {
 	t.Parallel()
 	c, o := inCloud(t)
@@ -39,7 +39,8 @@ func TestSecondManager(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := changes.refuse(); err == nil || !strings.Contains(err.Error(), s.Domain) || !strings.Contains(err.Error(), "--lost") {
+	if err := changes.refuse(); err == nil || !strings.Contains(err.Error(), s.Domain) ||
+		!strings.Contains(err.Error(), "--lost") {
 		t.Errorf("a second manager may create machines: %v", err)
 	}
 	f, err := Planned(soon(t), second, s.Name)
@@ -47,7 +48,8 @@ func TestSecondManager(t *testing.T) {
 		t.Fatal(err)
 	}
 	list, err := Orphans(soon(t), f)
-	if err != nil || len(list) != 1 || list[0].Certain || list[0].Deployment != s.Domain || list[0].Manager != spec.Origin.Manager {
+	if err != nil || len(list) != 1 || list[0].Certain ||
+		list[0].Deployment != s.Domain || list[0].Manager != spec.Origin.Manager {
 		t.Fatalf("%+v, %v", list, err)
 	}
 	if err := list[0].Remove(soon(t)); err != nil {
@@ -68,7 +70,10 @@ func TestExpiredMachine(t *testing.T) {
 		t.Fatal(err)
 	}
 	for i, ends := range []time.Time{time.Now().Add(-time.Hour), time.Now().Add(time.Hour)} {
-		spec := fakeProperties(target.Spec{Key: target.Key{Domain: "lost", App: "hello", Scope: "/vm", Gen: i}, Origin: target.Origin{Environment: "amazon", Expires: ends}})
+		spec := fakeProperties(target.Spec{
+			Key:    target.Key{Domain: "lost", App: "hello", Scope: "/vm", Gen: i},
+			Origin: target.Origin{Environment: "amazon", Expires: ends},
+		})
 		if _, err := c.Handler.Create(soon(t), spec); err != nil {
 			t.Fatal(err)
 		}
@@ -110,7 +115,13 @@ func TestLongerEnvironment(t *testing.T) {
 
 func TestExpiry(t *testing.T) {
 	t.Parallel()
-	f := Record{Stored: Stored{Environment: "staging", Created: morning, Target: map[string]string{"handler": "fake", "expires": "8h", "/db handler": "fake"}}}
+	f := Record{
+		Stored: Stored{
+			Environment: "staging",
+			Created:     morning,
+			Target:      map[string]string{"handler": "fake", "expires": "8h", "/db handler": "fake"},
+		},
+	}
 	end := morning.Add(8 * time.Hour)
 	n := expiryNotices{}
 	var told []string
@@ -119,7 +130,11 @@ func TestExpiry(t *testing.T) {
 			told = append(told, at.Format("15:04 ")+strings.Split(news.String(), ";")[0])
 		}
 	}
-	if want := []string{"15:00 machines expire in 1h0m", "15:50 machines expire in 10m", "16:00 machines have expired"}; !slices.Equal(told, want) {
+	if want := []string{
+		"15:00 machines expire in 1h0m",
+		"15:50 machines expire in 10m",
+		"16:00 machines have expired",
+	}; !slices.Equal(told, want) {
 		t.Errorf("told %q, want %q", told, want)
 	}
 	news := (expiryNotices{}).news(end.Add(time.Hour), f.expiries(), true)

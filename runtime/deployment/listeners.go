@@ -42,7 +42,10 @@ func listenersOn(t *template.Template, machine string) (list []listener) {
 			if !v.RandomPort() && (!portVariable.MatchString(v.Name) || !random && (err != nil || n == 0)) {
 				continue
 			}
-			at := slices.IndexFunc(list, func(l listener) bool { return l.port == uint16(n) && (n != 0 || l.path == path) })
+			at := slices.IndexFunc(list, func(l listener) bool {
+				return l.port == uint16(n) &&
+					(n != 0 || l.path == path)
+			})
 			if at < 0 {
 				at, list = len(list), append(list, listener{path: path, port: uint16(n)})
 			}

@@ -51,7 +51,8 @@ func (f *Record) findLosses(
 		case len(left) > 0:
 			c.losses[step.Number] = i18n.Textf("it no longer mounts %s", api.Few(left))
 			notes = append(notes, planline.Warningf(
-				"%s no longer mounts %s; the data there stay on this host, and are not moved", step.Path, api.Few(left)))
+				"%s no longer mounts %s; the data there stay on this host, and are not moved",
+				step.Path, api.Few(left)))
 		case isImage && i != nil && len(i.Children) == 1 && len(i.Children[0].Children) == 0:
 			c.losses[step.Number] = c.imageLoss(step.Path, w)
 		case st.Machine:
@@ -84,7 +85,8 @@ func (c *Plan) findMoves(disposable []string) (notes []planline.Line) {
 			name := movedValue(before, model.EffectiveExports(c.named.App.Graph, path, is, ""))
 			if name != "" {
 				c.losses[step.Number] = i18n.Textf("with another %s it does not have its present data", name)
-				notes = append(notes, planline.Warningf("%s gets another %s; its present data are not moved there", path, name))
+				notes = append(notes,
+					planline.Warningf("%s gets another %s; its present data are not moved there", path, name))
 			}
 		}
 	}
@@ -182,19 +184,22 @@ func (c Plan) writtenNotes(images map[string]written) (notes []planline.Line) {
 		case w.unknown:
 			unknown = append(unknown, path)
 		case len(w.files) > 0 && w.moved && !slices.ContainsFunc(w.files, getsNoVolume):
-			notes = append(notes, planline.Notef("what the program of %s wrote moves into a volume, and stays there: %s",
-				path, api.Few(w.files)))
+			notes = append(notes,
+				planline.Notef("what the program of %s wrote moves into a volume, and stays there: %s",
+					path, api.Few(w.files)))
 		case len(w.files) > 0 && w.moved:
 			notes = append(notes, planline.Notef("the next %s gets what its program wrote: %s "+
 				"(as *.old where the image has a newer file), and no copy can serve meanwhile; to share such files with other processes, "+
-				"or to keep them in a cluster, use a volume in the Compose file, or roboconf init --keep PATH", path, api.Few(w.files)))
+				"or to keep them in a cluster, use a volume in the Compose file, or roboconf init --keep PATH",
+				path, api.Few(w.files)))
 		case len(w.files) > 0:
 			notes = append(notes,
 				planline.Warningf("%s loses what its program wrote outside of volumes: %s", path, api.Few(w.files)))
 		}
 	}
 	if unknown != nil {
-		notes = append(notes, planline.Warningf("what programs wrote outside of volumes is lost with %s", api.Few(unknown)))
+		notes = append(notes,
+			planline.Warningf("what programs wrote outside of volumes is lost with %s", api.Few(unknown)))
 	}
 	return notes
 }

@@ -50,7 +50,9 @@ func TestLossesOfAnImage(t *testing.T) {
 		"a cluster":             {loses: true},
 	} {
 		app := &model.Application{
-			Graph: model.NewGraph([]*model.Component{{Name: "VM", Installer: model.Ref{Name: "target"}}, {Name: "Web"}}, nil),
+			Graph: model.NewGraph([]*model.Component{
+				{Name: "VM", Installer: model.Ref{Name: "target"}}, {Name: "Web"},
+			}, nil),
 			Instances: []*model.Instance{{
 				Name: "vm", Component: "VM", Data: map[string]string{model.DockerVolumes: tt.has},
 				Children: []*model.Instance{{Name: "web", Component: "Web"}},
@@ -59,7 +61,9 @@ func TestLossesOfAnImage(t *testing.T) {
 		c := Plan{named: &template.Template{App: app}}
 		c.Before.Graph, c.Before.Instances = app.Graph, app.Instances
 		c.Before.Statuses = []manager.Status{{Path: "/vm", Machine: true, Surge: tt.surge}}
-		c.Before.Requested = map[string]map[string]string{"/vm": {model.DockerImageID: "1", model.DockerVolumes: tt.had}}
+		c.Before.Requested = map[string]map[string]string{
+			"/vm": {model.DockerImageID: "1", model.DockerVolumes: tt.had},
+		}
 		c.Diff.Steps = []plan.Step{{Number: 1, Kind: plan.Undeploy, Path: "/vm", Destroy: true}}
 		if !tt.removed {
 			c.Diff.Machines = []string{"/vm"}
@@ -78,12 +82,18 @@ func TestAnotherPlaceOfDataIsALoss(t *testing.T) {
 		return fsmtest.Tree("/vm VM", "/vm/db Server"+server, "/vm/db/shop Binding"+binding)
 	}
 	for want, next := range map[string][]*model.Instance{
-		"": tree(" port=2", ""), "another folder": tree(" folder=/data", ""), "another database": tree("", " database=tv"),
+		"":                 tree(" port=2", ""),
+		"another folder":   tree(" folder=/data", ""),
+		"another database": tree("", " database=tv"),
 	} {
-		c := Plan{named: &template.Template{App: &model.Application{Graph: g, Instances: next}}, losses: map[int]i18n.Text{}}
+		c := Plan{
+			named:  &template.Template{App: &model.Application{Graph: g, Instances: next}},
+			losses: map[int]i18n.Text{},
+		}
 		c.Before.Graph, c.Before.Instances = g, tree("", "")
 		c.Diff.Steps = []plan.Step{{Number: 1, Kind: plan.Restart, Path: "/vm/db"}}
-		if notes := c.findMoves(nil); !strings.Contains(c.losses[1].String(), want) || (want == "") != (len(notes)+len(c.losses) == 0) {
+		if notes := c.findMoves(nil); !strings.Contains(c.losses[1].String(), want) ||
+			(want == "") != (len(notes)+len(c.losses) == 0) {
 			t.Errorf("want %q: %q, %q", want, c.losses[1], notes)
 		}
 	}

@@ -106,7 +106,9 @@ func (l Lost) Err() error {
 func (l Lost) Remove(ctx context.Context, f Record, progress func(i18n.Text)) error {
 	progress("its state was deleted, so the machines are ended without their stop and undeploy recipes")
 
-	isShared := slices.ContainsFunc(l, func(other Record) bool { return other.Domain == f.Domain && other.Name != f.Name })
+	isShared := slices.ContainsFunc(l, func(other Record) bool {
+		return other.Domain == f.Domain && other.Name != f.Name
+	})
 	if isShared {
 		return f.remains().EndMachines(ctx, f.Name, progress)
 	}

@@ -25,9 +25,9 @@ const (
 	checkEvery = 500 * time.Millisecond
 )
 
-// Manage keeps the deployment running until another program requests its end, ctx ends, or it is not needed any more: nothing is deployed and no
-// program is connected. It also ends if its folder is deleted.
-// Machines keep running unless their end was requested. Nothing may be called afterwards.
+// Manage keeps the deployment running until another program requests its end, ctx ends, or it is not needed any more:
+// nothing is deployed and no program is connected. It also ends if its folder is deleted. Machines keep running unless
+// their end was requested. Nothing may be called afterwards.
 func (s *Running) Manage(ctx context.Context) error {
 	var work sync.WaitGroup
 	within, cancel := context.WithCancel(ctx)
@@ -109,8 +109,8 @@ func (s *Running) progress(text i18n.Text) {
 // brokerOutage contains the reasons that were reported since the broker was available.
 type brokerOutage map[string]bool
 
-// news returns what to report about a state of the connection; "" for nothing. Attempts to connect fail in turn for the same few reasons, so each
-// reason is reported once.
+// news returns what to report about a state of the connection; "" for nothing. Attempts to connect fail in turn for the
+// same few reasons, so each reason is reported once.
 func (o brokerOutage) news(st bus.State) i18n.Text {
 	trouble := cmp.Or(st.Blocked, st.Reason)
 	if st.Status == bus.Ready {
@@ -131,7 +131,8 @@ func (o brokerOutage) news(st bus.State) i18n.Text {
 // ownEnd matches the address of this side of a connection, whose port is another one at each attempt.
 var ownEnd = regexp.MustCompile(`\S+:\d+->`)
 
-// ManagerLog opens the log of a background process that manages the deployment of a folder. It is removed with the deployment.
+// ManagerLog opens the log of a background process that manages the deployment of a folder. It is removed with the
+// deployment.
 func ManagerLog(root, domain, dir string) (*os.File, error) {
 	dir, environment := SplitReference(dir)
 	source, err := absolute(dir)

@@ -21,7 +21,8 @@ import (
 // one a line, so that a second down is not taken for a mistake.
 const removalsFile = "removals"
 
-// findToRemove is Find for Down. It repairs a damaged record, and returns api.ErrMistaken instead of api.ErrNoDeployment where that fits.
+// findToRemove is Find for Down. It repairs a damaged record, and returns api.ErrMistaken instead of
+// api.ErrNoDeployment where that fits.
 func (h Host) findToRemove(ctx context.Context, what string, progress func(i18n.Text)) (Record, error) {
 	f, err := h.Find(what)
 	if d, is := errors.AsType[*Damaged](err); is {

@@ -25,7 +25,8 @@ func (s *Running) MachineFacts(ctx context.Context, statuses []manager.Status) m
 	for path, one := range facts {
 		for _, p := range one.Ports {
 			if !target.OnOneServer(s.Current().Target) { // users do not reach its loopback
-				one.Endpoints = append(one.Endpoints, api.PublishedEndpoints(fmt.Sprintf("%s->%d", p.Outer, p.Inner))...)
+				one.Endpoints = append(one.Endpoints,
+					api.PublishedEndpoints(fmt.Sprintf("%s->%d", p.Outer, p.Inner))...)
 			}
 		}
 		facts[path] = one

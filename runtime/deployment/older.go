@@ -34,7 +34,8 @@ func templateNotes(t *template.Template) (notes []planline.Line) {
 		} else if m := releaseVolume.FindStringSubmatch(note); m != nil {
 			line = planline.Notef("git lacks %s: the volume %s replaces it, and starts empty", m[1], m[2])
 		} else if m := labOnlyBind.FindStringSubmatch(note); m != nil {
-			line = planline.Notef("only the lab keeps the volume %s in %s: here it is a volume of the environment", m[1], m[2])
+			line = planline.Notef("only the lab keeps the volume %s in %s: here it is a volume of the environment",
+				m[1], m[2])
 		} else if m := releaseCopy.FindStringSubmatch(note); m != nil {
 			line = planline.Notef("%s gets a copy of %s as of this release", m[1], m[2])
 		} else if m := firstCopy.FindStringSubmatch(note); m != nil {

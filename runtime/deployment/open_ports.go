@@ -51,7 +51,8 @@ func (f *Record) openHostNotes(ctx context.Context, where platform.Provider, c *
 		}
 		if st.MachineID == h.id {
 			h.former = st.Address
-			h.oldAgent = hasOldAgent(st) && st.Protocol < message.ListenProtocol && !slices.Contains(c.oldAgents, m.Path)
+			h.oldAgent = hasOldAgent(st) && st.Protocol < message.ListenProtocol &&
+				!slices.Contains(c.oldAgents, m.Path)
 			if requested, known := c.Before.Requested[m.Path]; known {
 				h.published = openPorts(requested)
 			}
@@ -127,7 +128,8 @@ func (h openHost) notes() (lines []planline.Line) {
 	}
 	if slices.ContainsFunc([]string{on.Name, h.reached, exported}, listen.IsPublic) {
 		add(others,
-			planline.Warningf("may be open to the internet on %s, unless a firewall closes them: %s", h.id, list(others)),
+			planline.Warningf("may be open to the internet on %s, unless a firewall closes them: %s",
+				h.id, list(others)),
 			planline.Notef("to limit them to the IP address that the host exports, "+
 				"run roboconf packages upgrade, and let your own programs listen on $ROBOCONF_LISTEN_port"))
 	} else {

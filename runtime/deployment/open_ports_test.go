@@ -22,7 +22,11 @@ func TestOpenPortsOfAHost(t *testing.T) {
 		{openHost{id: "a", exported: "a.test"}, "all addresses of a: port 80 of /lb, port 5432 of /db", 0},
 		{openHost{id: "a:2", exported: public, alone: true, wanted: web}, `embedded.address.a\:2 = 127.0.0.1`, 1},
 		{openHost{id: public, exported: private, reached: private, wanted: web}, "of a private network", 1},
-		{openHost{id: public, exported: private, reached: public, wanted: web}, "published on " + public + ": port 80", 0},
+		{
+			openHost{id: public, exported: private, reached: public, wanted: web},
+			"published on " + public + ": port 80",
+			0,
+		},
 		{openHost{id: "a", exported: private, reached: public}, "a firewall closes them: port 80 of /lb", 1},
 		{openHost{id: "a", exported: private, wanted: db}, "published, but only open at 10.0.0.5", 1},
 		{openHost{id: "a", exported: private, wanted: db, published: db}, "published on a: port 5432", 0},

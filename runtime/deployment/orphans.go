@@ -31,7 +31,8 @@ func (f Record) orphan(kind, id string, key target.Key, o target.Origin) Orphan 
 	}}
 }
 
-// concerns reports whether labels are those of this application in this environment. Other deployments on this host know what they have.
+// concerns reports whether labels are those of this application in this environment. Other deployments on this host
+// know what they have.
 func (f Record) concerns(others []Record, key target.Key, o target.Origin) bool {
 	if key.App != f.Name || key.Domain == f.Domain {
 		return key.App == f.Name
@@ -115,7 +116,8 @@ func (f Record) leftovers(
 			return nil, err
 		}
 		for _, l := range left {
-			twice := slices.ContainsFunc(list, func(o Orphan) bool { return o.Kind == l.Kind && o.ID == l.ID }) // two targets may share an account
+			// two targets may share an account
+			twice := slices.ContainsFunc(list, func(o Orphan) bool { return o.Kind == l.Kind && o.ID == l.ID })
 			if twice || !f.concerns(others, l.Key, l.Origin) {
 				continue
 			}

@@ -68,7 +68,9 @@ func (c Plan) OtherPush() i18n.Text {
 // rolloutNotes returns the lines of a plan that say what becomes of an open rollout.
 func (c Plan) rolloutNotes() (notes []planline.Line) {
 	if c.WaitsForOtherPush() {
-		return []planline.Line{planline.Warningf("another push is in progress, and this one waits for it: %s", c.OtherPush())}
+		return []planline.Line{
+			planline.Warningf("another push is in progress, and this one waits for it: %s", c.OtherPush()),
+		}
 	}
 
 	if c.meetsOtherPush() {

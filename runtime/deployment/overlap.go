@@ -21,7 +21,8 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// This file decides whether a service stays until its successor works. The rule is overlapFor; the rest gathers its facts.
+// This file decides whether a service stays until its successor works. The rule is overlapFor; the rest gathers its
+// facts.
 
 // serviceFacts is what decides whether a temporary copy of an image may start beside the running container.
 type serviceFacts struct {
@@ -138,7 +139,11 @@ func (f *Record) planOverlaps(
 	ctx context.Context, where platform.Provider, c Plan, files release.Choice,
 	replaced map[string]plan.Replacement, found writtenFiles,
 ) overlaps {
-	result := overlaps{kinds: map[string]plan.Overlap{}, snapshots: map[string][]string{}, warnings: map[string]planline.Line{}}
+	result := overlaps{
+		kinds:     map[string]plan.Overlap{},
+		snapshots: map[string][]string{},
+		warnings:  map[string]planline.Line{},
+	}
 	if !f.Platform().Containers {
 		return result
 	}
@@ -156,7 +161,8 @@ func (f *Record) planOverlaps(
 		}
 
 		facts := serviceFacts{machine: path, component: st.Component, program: c.from.IsProgram(st.Component)}
-		facts.requested = !files.Live && plan.AsksForCopies(want(c.from, files.Wanted), deployed.Have(c.Before), st.Component)
+		facts.requested = !files.Live &&
+			plan.AsksForCopies(want(c.from, files.Wanted), deployed.Have(c.Before), st.Component)
 		if _, isReplaced := replaced[path]; isReplaced {
 			mayTry := facts.requested || (rollsBack && facts.program)
 			facts.addClients(plan.CallersOf(graph, st.Component, instances), wanted[path], onEngine, mayTry)
@@ -165,7 +171,10 @@ func (f *Record) planOverlaps(
 			continue
 		}
 
-		spec := target.Spec{Key: f.ForPlatform().Key(f.Name, machine), Properties: platform.ModelKeys(c.Before.Requested[path])}
+		spec := target.Spec{
+			Key:        f.ForPlatform().Key(f.Name, machine),
+			Properties: platform.ModelKeys(c.Before.Requested[path]),
+		}
 		written := found.of(ctx, where, spec)
 		facts.ownFiles = written.moved && len(written.files) > 0
 		facts.storage = inspectStorage(ctx, where, spec, wanted[path], facts.requested)
@@ -221,7 +230,8 @@ func inspectStorage(
 
 	contents, err := searcher.SearchFolders(ctx, machine, folders)
 	if err != nil {
-		// The agents of earlier releases cannot search. A requested copy has always mounted the shared volumes beside those.
+		// The agents of earlier releases cannot search. A requested copy has always mounted the shared volumes beside
+		// those.
 		hasOwnVolume := slices.ContainsFunc(volumes, func(v image.Volume) bool { return v.Kind == image.Anonymous })
 		trusted := errors.Is(err, platform.ErrCannotSearch) && requested && !hasOwnVolume
 		if !trusted {
@@ -258,7 +268,8 @@ func (o overlaps) notesFor(c Plan) []planline.Line {
 	for _, path := range c.Diff.Machines {
 		if o.kinds[path] == plan.OverlapTrial && slices.Contains(copied, path) {
 			notes = append(notes, planline.Notef(
-				"%s keeps running until a temporary copy of the new version is ready; that copy gets no requests", path))
+				"%s keeps running until a temporary copy of the new version is ready; that copy gets no requests",
+				path))
 		}
 		if warning := o.warnings[path]; warning.Text != "" && c.runsAlone(path) {
 			notes = append(notes, warning)

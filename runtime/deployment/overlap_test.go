@@ -19,7 +19,9 @@ type searchingEngine struct {
 	err     error
 }
 
-func (e searchingEngine) SearchFolders(_ context.Context, _ target.Spec, folders []string) ([]platform.FolderContent, error) {
+func (e searchingEngine) SearchFolders(
+	_ context.Context, _ target.Spec, folders []string,
+) ([]platform.FolderContent, error) {
 	return slices.Repeat([]platform.FolderContent{e.content}, len(folders)), e.err
 }
 
@@ -77,13 +79,15 @@ func TestSuccessorStartsFirstUnlessADatabaseCouldGetTwoWriters(t *testing.T) {
 	} {
 		facts := tt.facts
 		facts.machine, facts.component = "/web", "Web"
-		facts.storage = inspectStorage(t.Context(), tt.where, target.Spec{Properties: tt.volumes}, tt.volumes, facts.requested)
+		facts.storage = inspectStorage(t.Context(), tt.where,
+			target.Spec{Properties: tt.volumes}, tt.volumes, facts.requested)
 
 		got := overlapFor(facts)
 		if got != tt.want {
 			t.Errorf("%s: got overlap %d, want %d", name, got, tt.want)
 		}
-		if text := facts.stopWarning().String(); !strings.Contains(text, tt.warning) || (text == "") != (tt.warning == "") {
+		if text := facts.stopWarning().String(); !strings.Contains(text, tt.warning) ||
+			(text == "") != (tt.warning == "") {
 			t.Errorf("%s: got the warning %q, want %q", name, text, tt.warning)
 		}
 		if snapshots := strings.Join(facts.snapshots(), ":"); got == plan.OverlapTrial && snapshots != tt.snapshots {

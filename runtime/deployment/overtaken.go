@@ -12,7 +12,8 @@ import (
 	"github.com/roboconf/workbench/runtime/plan"
 )
 
-// planAgainIfOvertaken returns a second plan for the files of a plan whose rollout has just begun, or nil if it needs none.
+// planAgainIfOvertaken returns a second plan for the files of a plan whose rollout has just begun, or nil if it needs
+// none.
 //
 // The previous rollout goes on while a plan is made and confirmed, so it may create or remove a machine that the plan
 // does not know of. Once the new rollout has replaced it, that cannot happen any more.

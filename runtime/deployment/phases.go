@@ -26,7 +26,8 @@ func (c Plan) stepLines() []planline.Line {
 		var sum price.Bill
 		for _, s := range c.Diff.Steps[phase.First-1 : phase.Last] {
 			if b := c.priceOf(s.Kind, s.Path); b != nil {
-				sum.Month, sum.Unknown, sum.Lines = sum.Month+b.Month, sum.Unknown+b.Unknown, append(sum.Lines, b.Lines...)
+				sum.Month, sum.Unknown, sum.Lines = sum.Month+b.Month,
+					sum.Unknown+b.Unknown, append(sum.Lines, b.Lines...)
 				sum.Currency, sum.Date = cmp.Or(sum.Currency, b.Currency), cmp.Or(sum.Date, b.Date)
 			}
 		}
@@ -57,7 +58,8 @@ func (f *Record) surgeNotes(c Plan) (notes []planline.Line) {
 		}
 		if original := c.Diff.Surge[path]; target.ElementOf(f.Target, original, "") == original &&
 			target.ElementOf(f.Target, path, "") != path {
-			notes = append(notes, planline.Warningf("%s gets the target of its component, not that of %s", path, original))
+			notes = append(notes,
+				planline.Warningf("%s gets the target of its component, not that of %s", path, original))
 		}
 	}
 	if billed != nil {

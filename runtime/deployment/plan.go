@@ -39,7 +39,8 @@ type Plan struct {
 	Diff plan.Plan
 	// Images are those that must be built or pulled first, as text.
 	Images []i18n.Text
-	// Uses are the ways in which the machines use this host. The user must allow them for the folder, see Running.Trust.
+	// Uses are the ways in which the machines use this host. The user must allow them for the folder, see
+	// Running.Trust.
 	Uses []trust.Use
 	// Warnings are the lines for uses of this host that the confirmation of the plan covers.
 	Warnings []i18n.Text
@@ -212,7 +213,8 @@ func (c Plan) Created() iter.Seq2[string, string] {
 	}
 }
 
-// nameOf returns the name of the application in a folder. The error for an application with severe findings is a *template.Refused.
+// nameOf returns the name of the application in a folder. The error for an application with severe findings is a
+// *template.Refused.
 func nameOf(source string) (string, error) {
 	info, err := os.Stat(source)
 	if err != nil || !info.IsDir() {
@@ -310,7 +312,8 @@ func (f *Record) annotate(where platform.Provider, c *Plan) {
 	f.reviewImages(where, c)
 	c.Notes = slices.Concat(c.Notes, templateNotes(t), deployNotes(t, c.Diff), c.Diff.Notes(),
 		plan.CopyNotes(t.App, app.Statuses))
-	c.Notes = slices.Concat(c.Notes, f.keptNotes(c.named, app), f.surgeNotes(*c), f.replacementNotes(where, *c), leftVolumeNotes(*c))
+	c.Notes = slices.Concat(c.Notes, f.keptNotes(c.named, app),
+		f.surgeNotes(*c), f.replacementNotes(where, *c), leftVolumeNotes(*c))
 	c.Notes = append(c.Notes, sourceNotes(t.Findings)...)
 	_, upgrades := where.(platform.AgentUpgrader)
 	checkAgents(c, app, upgrades)
@@ -350,7 +353,8 @@ func asDeployed(t *template.Template, now managerd.App) *template.Template {
 	return &named
 }
 
-// context is what the steps of a plan depend on in addition to the application: the deployment, its machines, their targets and prices.
+// context is what the steps of a plan depend on in addition to the application: the deployment, its machines, their
+// targets and prices.
 func (f *Record) context(targets []template.Target) string {
 	domain := f.Domain
 	if target.OnOneServer(f.Target) { // its first plan is made on the host of the user
@@ -390,7 +394,8 @@ func (f *Record) warnings() []i18n.Text {
 		return nil
 	}
 	return []i18n.Text{
-		i18n.Textf("%s  %s", i18n.Text("run the recipes on the host of the manager, with its rights"), "handler = local"),
+		i18n.Textf("%s  %s",
+			i18n.Text("run the recipes on the host of the manager, with its rights"), "handler = local"),
 	}
 }
 

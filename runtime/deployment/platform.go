@@ -179,7 +179,12 @@ func (s *Running) machineKeys() map[target.Key]manager.Machine {
 		app, _ := s.manager.App(a.Name)
 		for _, st := range app.Statuses {
 			if st.Machine && st.State != lifecycle.NotDeployed && st.Gen > 0 {
-				keys[target.Key{Domain: s.Domain, App: a.Name, Scope: st.Path, Gen: st.Gen}] = f.describedMachine(app, st)
+				keys[target.Key{
+					Domain: s.Domain,
+					App:    a.Name,
+					Scope:  st.Path,
+					Gen:    st.Gen,
+				}] = f.describedMachine(app, st)
 			}
 		}
 	}
@@ -221,7 +226,8 @@ func (s *Running) defineTargets(ctx context.Context, p Plan, again bool) (ids ma
 			continue
 		}
 		properties := f.sharedProperties(s.provider, t, c.Name, s.opt.Agent)
-		if len(t.Images) > 0 && f.runsImages() { // also if it is empty, because a cluster gives names only to such machines
+		// also if it is empty, because a cluster gives names only to such machines
+		if len(t.Images) > 0 && f.runsImages() {
 			properties[platform.VariablePrefix+program.PeersVariable] = peers
 		}
 		id, failed := s.defineTarget(ctx, c.Name, properties, again)
@@ -263,7 +269,10 @@ func (f *Record) sharedProperties(
 // defineTarget defines the target for the machines of a component. Existing machines do not change.
 func (s *Running) defineTarget(ctx context.Context, component string, p map[string]string, again bool) (string, error) {
 	p["name"], p["handler"] = "machines of this host", s.provider.Handler().Describe().Handler
-	op := manager.SetTarget{Target: manager.Target{ID: s.targetID(component), Text: textOf(p), Properties: p}, Change: again}
+	op := manager.SetTarget{
+		Target: manager.Target{ID: s.targetID(component), Text: textOf(p), Properties: p},
+		Change: again,
+	}
 	_, err := s.manager.Do(ctx, "", op)
 	if err != nil {
 		op.Change = !again

@@ -19,14 +19,18 @@ import (
 	"github.com/roboconf/workbench/runtime/platform"
 )
 
-// preferenceUses returns the ways in which the preferences of an application use this host: its network for messages, and
-// what references stand for. A file that cannot be read is reported when it is needed.
+// preferenceUses returns the ways in which the preferences of an application use this host: its network for messages,
+// and what references stand for. A file that cannot be read is reported when it is needed.
 func preferenceUses(dir string) (list []trust.Use) {
 	p, _ := preferences.Read(dir)
 	for key, value := range p.All() { // it is sorted below, so the order does not matter
 		line := key + " = " + value
 		if key == "mail.smtp.host" && value != "" {
-			list = append(list, trust.Use{What: i18n.Textf("send e-mail through %s", value), Line: line, Where: preferences.File})
+			list = append(list, trust.Use{
+				What:  i18n.Textf("send e-mail through %s", value),
+				Line:  line,
+				Where: preferences.File,
+			})
 		}
 		if k, _ := targetkeys.Known(targetkeys.Preferences, key); k.Type == targetkeys.URL && value != "" {
 			line = fmt.Sprintf("%s = sha256:%x", key, sha256.Sum256([]byte(value))) // plans show the line

@@ -181,7 +181,9 @@ const (
 
 // checkSpace refuses a plan whose new machines would fill the disk of the engine. A rollback may use the reserve,
 // because it repairs the application.
-func (f *Record) checkSpace(ctx context.Context, engine platform.Preflighter, c *Plan, machines int, files release.Choice) {
+func (f *Record) checkSpace(
+	ctx context.Context, engine platform.Preflighter, c *Plan, machines int, files release.Choice,
+) {
 	free, known := engine.FreeSpace(ctx)
 	least := uint64(machines) * spacePerMachine
 	needed := least + spaceReserve

@@ -79,7 +79,12 @@ func (f *Record) checkDatabases(
 // findData returns the data that a new server finds. It reads their version if they record it. Otherwise it takes that
 // of the deployed server which has them.
 func (f *Record) findData(
-	ctx context.Context, engine platform.Preflighter, c Plan, machine target.Spec, next databaseMachine, files release.Choice,
+	ctx context.Context,
+	engine platform.Preflighter,
+	c Plan,
+	machine target.Spec,
+	next databaseMachine,
+	files release.Choice,
 ) (existingData, bool) {
 	knownEmpty := false
 

@@ -64,7 +64,10 @@ func replacing(former, next map[string]string, state lifecycle.State) Plan {
 
 	if former != nil {
 		c.Before.Requested = map[string]map[string]string{"/vm": former}
-		c.Before.Statuses = []manager.Status{{Path: "/vm", Machine: true, MachineID: "1"}, {Path: "/vm/server", State: state}}
+		c.Before.Statuses = []manager.Status{
+			{Path: "/vm", Machine: true, MachineID: "1"},
+			{Path: "/vm/server", State: state},
+		}
 	}
 
 	return c
@@ -124,24 +127,50 @@ func TestPreflightOfDatabases(t *testing.T) {
 			want: "refused: /vm: PostgreSQL 16 cannot open the data of PostgreSQL 15",
 		},
 		"data that outlasted their deployment": {where: of15, next: postgres("16", usual), want: "refused:"},
-		"a platform that cannot read volumes":  {former: postgres("15", usual), next: postgres("16", usual), want: "refused:"},
+		"a platform that cannot read volumes": {
+			former: postgres("15", usual),
+			next:   postgres("16", usual),
+			want:   "refused:",
+		},
 		"an engine that fails to read them": {
 			where: checkedEngine{}, former: postgres("15", usual), next: postgres("16", usual), want: "refused:",
 		},
-		"version 18 beside older data": {where: of15, former: postgres("15", usual), next: postgres18(usual), want: "refused:"},
+		"version 18 beside older data": {
+			where:  of15,
+			former: postgres("15", usual),
+			next:   postgres18(usual),
+			want:   "refused:",
+		},
 
-		"the same version":  {where: of15, former: postgres("15", usual), next: postgres("15", usual)},
-		"a new volume":      {where: of15, former: postgres("15", usual), next: postgres("16", "new:/var/lib/postgresql/data")},
+		"the same version": {where: of15, former: postgres("15", usual), next: postgres("15", usual)},
+		"a new volume": {
+			where:  of15,
+			former: postgres("15", usual),
+			next:   postgres("16", "new:/var/lib/postgresql/data"),
+		},
 		"18 on a new one":   {where: of15, former: postgres("15", usual), next: postgres18("new:/var/lib/postgresql")},
 		"a client":          {where: of15, next: databaseImage(t, usual, "psql", "PG_MAJOR=16")},
 		"back to their own": {where: of15, former: postgres("16", usual), next: postgres("15", usual), failed: true},
 		"an emptied volume": {
-			where: checkedEngine{files: map[string]string{}}, former: postgres("15", usual), next: postgres("16", usual),
+			where:  checkedEngine{files: map[string]string{}},
+			former: postgres("15", usual),
+			next:   postgres("16", usual),
 		},
 
-		"an upgrade in place":          {where: of15, former: mysql("8.0"), next: mysql("8.4"), want: "! /vm: MySQL 8.4 converts"},
-		"a downgrade":                  {where: of15, former: mysql("8.4"), next: mysql("8.0"), want: "refused:"},
-		"back from one that never ran": {where: of15, former: mysql("8.4"), next: mysql("8.0"), failed: true, want: "! /vm:"},
+		"an upgrade in place": {
+			where:  of15,
+			former: mysql("8.0"),
+			next:   mysql("8.4"),
+			want:   "! /vm: MySQL 8.4 converts",
+		},
+		"a downgrade": {where: of15, former: mysql("8.4"), next: mysql("8.0"), want: "refused:"},
+		"back from one that never ran": {
+			where:  of15,
+			former: mysql("8.4"),
+			next:   mysql("8.0"),
+			failed: true,
+			want:   "! /vm:",
+		},
 	} {
 		state := lifecycle.DeployedStarted
 		if tt.failed {
@@ -161,11 +190,15 @@ func TestPreflightOfImages(t *testing.T) {
 	t.Parallel()
 
 	image := map[string]string{model.DockerImage: "web:1", model.DockerImageID: "sha256:1"}
-	back := release.Choice{Wanted: release.Wanted{Back: true}, Target: &release.Release{Release: api.Release{Number: 3}}}
+	back := release.Choice{
+		Wanted: release.Wanted{Back: true},
+		Target: &release.Release{Release: api.Release{Number: 3}},
+	}
 
 	c := replacing(image, image, lifecycle.DeployedStarted)
 	got := preflightResult(t, checkedEngine{lost: "sha256:1"}, &c, back, false)
-	if !strings.HasPrefix(got, "refused: the engine no longer has the image web:1 of /vm; check out the files of release 3") {
+	if !strings.HasPrefix(got,
+		"refused: the engine no longer has the image web:1 of /vm; check out the files of release 3") {
 		t.Errorf("a lost image: %q", got)
 	}
 	if !slices.Equal(c.missingImages, []api.PlanImage{{ID: "sha256:1", Name: "web:1"}}) {

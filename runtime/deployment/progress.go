@@ -58,7 +58,8 @@ func (s *Running) outlooks(app managerd.App) map[string]api.Outlook {
 		}
 		o := api.Outlook{Progress: w.progress(now), PublicAddress: publicAddress(w.seen, properties)}
 		o.Endpoints = endpoints(o.PublicAddress, properties)
-		if platform.HandlerOf(properties) == hostsHandler && inModel()[st.Path] != nil { // no firewall keeps its first ports
+		// no firewall keeps its first ports
+		if platform.HandlerOf(properties) == hostsHandler && inModel()[st.Path] != nil {
 			o.Endpoints = endpoints(o.PublicAddress, inModel()[st.Path])
 		}
 		if locator, is := s.provider.(platform.Locator); is {
@@ -71,7 +72,8 @@ func (s *Running) outlooks(app managerd.App) map[string]api.Outlook {
 			o.Billed = len(priced.Parts(properties)) > 0
 		}
 		_, attaches := target.As[target.VolumeAttacher](s.provider.Handler(), properties)
-		o.KeepsVolume = (attaches || f.Platform().Restarts) && st.MachineID != "" && len(targetkeys.VolumesOf(properties)) > 0
+		o.KeepsVolume = (attaches || f.Platform().Restarts) &&
+			st.MachineID != "" && len(targetkeys.VolumesOf(properties)) > 0
 		all[st.Path] = o
 	}
 	return all

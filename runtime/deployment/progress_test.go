@@ -27,7 +27,10 @@ func TestProgressOfAMachine(t *testing.T) {
 		return manager.Status{State: state, Since: now.Add(-lasts), MachineID: "i-1"}
 	}
 	early, late := in(lifecycle.Deploying, time.Minute), in(lifecycle.Deploying, 2*time.Minute)
-	booting, ready := managerd.Sighting{Activity: "booting"}, managerd.Sighting{Activity: managerd.AwaitingAgent, SetUp: true}
+	booting, ready := managerd.Sighting{Activity: "booting"}, managerd.Sighting{
+		Activity: managerd.AwaitingAgent,
+		SetUp:    true,
+	}
 	const here, away = "laptop:8443", "waiting for its agent; no agent has reached the manager at laptop:8443 (manager."
 	for _, c := range []struct {
 		machine watchedMachine
@@ -56,7 +59,10 @@ func TestProgressOfAMachine(t *testing.T) {
 func TestAddressOfAHost(t *testing.T) {
 	t.Parallel()
 	for id, want := range map[string]string{
-		"203.0.113.7": "203.0.113.7", "db.example:2222": "db.example", "alias": "10.0.0.2", "127.0.0.1:2222": "10.0.0.2",
+		"203.0.113.7":     "203.0.113.7",
+		"db.example:2222": "db.example",
+		"alias":           "10.0.0.2",
+		"127.0.0.1:2222":  "10.0.0.2",
 	} {
 		seen := managerd.Sighting{ID: id, Address: "10.0.0.2"}
 		if got := publicAddress(seen, map[string]string{"handler": hostsHandler}); got != want {
@@ -113,7 +119,9 @@ func TestFirstPlanInACloud(t *testing.T) {
 		if err != nil || c.Doable() != 1 || len(c.Expenses.Limits) != 1 {
 			t.Fatalf("%q, %v", c.Lines(), err)
 		}
-		return planline.Strings(slices.DeleteFunc(c.Lines(), func(l planline.Line) bool { return slices.Contains(c.Notes, l) }))
+		return planline.Strings(slices.DeleteFunc(c.Lines(), func(l planline.Line) bool {
+			return slices.Contains(c.Notes, l)
+		}))
 	}
 	const prices = ".roboconf/prices/iaas-ec2.properties"
 	want := []string{

@@ -113,7 +113,9 @@ func (p *proposal) holds(inputs [sha256.Size]byte) bool {
 
 // inputsOf returns a digest of everything on this host that a plan depends on.
 func (f *Record) inputsOf(t *template.Template, app api.App, files release.Choice) [sha256.Size]byte {
-	flags := []bool{files.Restart, files.AtOnce, files.Back, files.Live, files.FreePorts, files.NoRollback, f.unadmitted, f.pushing}
+	flags := []bool{
+		files.Restart, files.AtOnce, files.Back, files.Live, files.FreePorts, files.NoRollback, f.unadmitted, f.pushing,
+	}
 	return sha256.Sum256(fmt.Appendf(nil, "%q %q %d %q %d %t %q %q %q %q", files.Content, files.Dir, files.Release,
 		app.Name, app.Version, flags, f.context(t.Targets), f.settings(), files.Revisions, f.grantedSecrets()))
 }

@@ -88,8 +88,8 @@ func (s *Running) keepSettings(ctx context.Context) error {
 	return s.keepProtection(ctx, environment.IsProtected(f.pushedDir(), f.Environment))
 }
 
-// replaceSettings renews the copy, or leaves it as it is after an error. While the copy is missing, readers find the same
-// files in the folder of the user.
+// replaceSettings renews the copy, or leaves it as it is after an error. While the copy is missing, readers find the
+// same files in the folder of the user.
 func (f Record) replaceSettings() error {
 	next := f.pushedDir() + "-new"
 	if err := os.RemoveAll(next); err != nil {

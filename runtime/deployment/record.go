@@ -30,8 +30,8 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// Stored is stored before anything of a deployment exists. With it, everything can be removed from any folder, after any crash.
-// It is the file site.json.
+// Stored is stored before anything of a deployment exists. With it, everything can be removed from any folder, after
+// any crash. It is the file site.json.
 type Stored struct {
 	Format      int           `json:"format"`
 	Application               // the first one
@@ -47,7 +47,8 @@ type Stored struct {
 	Recipes  string      `json:"recipes"`
 	Created  time.Time   `json:"created"`
 	Accepted []api.Drift `json:"accepted,omitempty"` // changes of others that are not reported any more
-	Host     string      `json:"host,omitempty"`     // name of the host of the deployment, because several hosts may share a home folder
+	// name of the host of the deployment, because several hosts may share a home folder
+	Host string `json:"host,omitempty"`
 
 	Takeover   Takeover `json:"takeover,omitzero"`
 	Superseded bool     `json:"superseded,omitempty"` // a manager that was restored elsewhere has its machines
@@ -63,8 +64,8 @@ func (f Record) elsewhere() error {
 }
 
 const (
-	// format is the latest one, which was restored or superseded. Machines of clouds need format 3, several applications
-	// and environments format 2. Others are stored as format 1, so that an earlier version can read them.
+	// format is the latest one, which was restored or superseded. Machines of clouds need format 3, several
+	// applications and environments format 2. Others are stored as format 1, so that an earlier version can read them.
 	format     = 4
 	recordFile = "site.json"
 	// recordCopy is a second record, with which a deployment can be named and removed when the first one is damaged.
@@ -106,8 +107,9 @@ func Root(env func(string) string) (string, error) {
 	return filepath.Join(state, "roboconf", "sites"), nil
 }
 
-// folderFor returns the folder of the deployment that has the application of a source. If none has it: the deployment that a user names, by its name or
-// that of an application in it; otherwise one that does not exist yet. Without a name, the application gets its own deployment in each environment.
+// folderFor returns the folder of the deployment that has the application of a source. If none has it: the deployment
+// that a user names, by its name or that of an application in it; otherwise one that does not exist yet. Without a
+// name, the application gets its own deployment in each environment.
 func folderFor(root, domain, source, environment string) (string, error) {
 	list, damaged, _ := Host{Root: root}.scan() // the caller reports a root that cannot be used
 	for _, d := range damaged {
@@ -125,7 +127,8 @@ func folderFor(root, domain, source, environment string) (string, error) {
 		switch {
 		case f.Source != source, f.Environment != environment:
 		case domain != "" && f.Dir != named:
-			return "", i18n.Errorf("up %s --domain %s: it runs in the deployment %s; roboconf down first", source, domain, f.Domain)
+			return "", i18n.Errorf("up %s --domain %s: it runs in the deployment %s; roboconf down first",
+				source, domain, f.Domain)
 		default:
 			return f.Dir, nil
 		}
@@ -158,17 +161,20 @@ func checkDomain(name string) error {
 	other := func(r rune) bool {
 		return !unicode.IsLetter(r) && !unicode.IsDigit(r) && !strings.ContainsRune("._-", r)
 	}
-	if len(name) > 40 || strings.ContainsFunc(name, other) || strings.HasPrefix(name, ".") || strings.HasPrefix(name, "-") {
+	if len(name) > 40 || strings.ContainsFunc(name, other) ||
+		strings.HasPrefix(name, ".") || strings.HasPrefix(name, "-") {
 		return i18n.Errorf("name a deployment %q: use up to 40 letters, digits, dots, dashes and underscores, "+
 			"not beginning with a dot or a dash", name)
 	}
 	return nil
 }
 
-// domainOf returns the name for what a deployment creates outside of its folder: containers, networks, queues. One engine or broker may serve
-// several hosts, users and state folders, so all of them count. It is the same after a down, because volumes are found by it.
+// domainOf returns the name for what a deployment creates outside of its folder: containers, networks, queues. One
+// engine or broker may serve several hosts, users and state folders, so all of them count. It is the same after a down,
+// because volumes are found by it.
 func domainOf(root, source string) string {
-	host, _ := os.ReadFile("/etc/machine-id") // the name of the host could change, and the data of machines would be lost
+	// the name of the host could change, and the data of machines would be lost
+	host, _ := os.ReadFile("/etc/machine-id")
 	return readableName(source, string(host), root, source)
 }
 
@@ -294,8 +300,9 @@ func readRecord(dir, name string) (Record, error) {
 	return f, nil
 }
 
-// Find returns a deployment by the folder of the application, the name of the application, or the name of the deployment. Deployments in
-// environments are found by In. If that deployment cannot be read, the error is a *Damaged; others do not matter.
+// Find returns a deployment by the folder of the application, the name of the application, or the name of the
+// deployment. Deployments in environments are found by In. If that deployment cannot be read, the error is a *Damaged;
+// others do not matter.
 func (h Host) Find(what string) (Record, error) {
 	list, damaged, err := h.scan()
 	if err != nil {
@@ -334,7 +341,8 @@ func findIn(list []Record, what string) (Record, error) {
 			}
 		}
 	}
-	if what == image.ModelFolder && applicationName(what) != "" { // the model of this project, whatever others are called
+	// the model of this project, whatever others are called
+	if what == image.ModelFolder && applicationName(what) != "" {
 		return Record{}, notFound(what, environment, all)
 	}
 	var found []Record
@@ -353,7 +361,8 @@ func findIn(list []Record, what string) (Record, error) {
 	return Record{}, notFound(what, environment, all)
 }
 
-// notFound returns api.ErrNoDeployment with the places where the application runs instead, or else the deployments that exist.
+// notFound returns api.ErrNoDeployment with the places where the application runs instead, or else the deployments that
+// exist.
 func notFound(what, at string, all []Record) error {
 	source, _ := absolute(what) // "" is the source of none
 	var places []i18n.Text

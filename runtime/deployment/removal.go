@@ -30,7 +30,8 @@ func (s *Running) undeployment(wait time.Duration, progress removal.Progress) re
 		if err := s.brokers.Await(ctx, wait); err != nil {
 			return err
 		}
-		if f.Platform().Restarts && slices.ContainsFunc(s.Statuses(), func(st manager.Status) bool { return st.Unknown }) {
+		if f.Platform().Restarts &&
+			slices.ContainsFunc(s.Statuses(), func(st manager.Status) bool { return st.Unknown }) {
 			progress.Say("waiting for the agents to connect") // they need time to find a manager that has moved
 			s.awaitAgents(ctx)
 		}

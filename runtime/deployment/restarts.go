@@ -24,7 +24,8 @@ func deployNotes(t *template.Template, p plan.Plan) (notes []planline.Line) {
 			seen[v] = true
 			if file := deployScriptReading(t, v); file != "" {
 				notes = append(notes, planline.Warningf(
-					"%s reads %s, but a restart runs only stop and start: the start recipe must apply the new value", file, v.Name))
+					"%s reads %s, but a restart runs only stop and start: the start recipe must apply the new value",
+					file, v.Name))
 			}
 		}
 	}
@@ -36,7 +37,10 @@ func deployNotes(t *template.Template, p plan.Plan) (notes []planline.Line) {
 func recipeOf(t *template.Template, component string) template.Recipe {
 	g := t.App.Graph
 	for _, c := range g.Supers(g.Component(component)) {
-		if at := slices.IndexFunc(t.Recipes, func(r template.Recipe) bool { return r.Component == c.Name && len(r.Files) > 0 }); at >= 0 {
+		if at := slices.IndexFunc(t.Recipes, func(r template.Recipe) bool {
+			return r.Component == c.Name &&
+				len(r.Files) > 0
+		}); at >= 0 {
 			return t.Recipes[at]
 		}
 	}

@@ -44,7 +44,9 @@ type restoration struct {
 
 // Restore makes a deployment from a backup, and locks earlier managers out of its machines. Its next manager takes
 // them over. After an error, nothing has changed.
-func (h Host) Restore(ctx context.Context, archive io.Reader, o RestoreOptions) (_ Record, notes []i18n.Text, err error) {
+func (h Host) Restore(
+	ctx context.Context, archive io.Reader, o RestoreOptions,
+) (_ Record, notes []i18n.Text, err error) {
 	if o.Source, err = absolute(o.Source); err != nil {
 		return Record{}, nil, err
 	}
@@ -108,9 +110,10 @@ func (r *restoration) check() error {
 	others, _ := r.host.List() // a damaged one has its folder
 	for _, f := range others {
 		if f.Domain == r.Domain || f.Reference() == In(r.o.Source, r.Environment) {
-			return cmp.Or(f.elsewhere(), i18n.Errorf("this host has the deployment of %s, and a restore replaces none; "+
-				"if its state is damaged, end its manager and move %s out of %s first",
-				f.Reference(), filepath.Base(f.Dir), r.host.Root))
+			return cmp.Or(f.elsewhere(),
+				i18n.Errorf("this host has the deployment of %s, and a restore replaces none; "+
+					"if its state is damaged, end its manager and move %s out of %s first",
+					f.Reference(), filepath.Base(f.Dir), r.host.Root))
 		}
 	}
 	if !isMissing(r.dir) {
@@ -262,7 +265,8 @@ func (r *restoration) addGenerated(f Record, secrets []backup.Secret) error {
 	skipped, undo, err := f.Generated().Import(f.Name, all)
 	r.undo = append(r.undo, undo)
 	for _, s := range skipped {
-		r.note("the secret %s of %s keeps the value of this host, which differs from that of the backup", s.Name, s.Path)
+		r.note("the secret %s of %s keeps the value of this host, which differs from that of the backup",
+			s.Name, s.Path)
 	}
 	return err
 }

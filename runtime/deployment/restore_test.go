@@ -60,7 +60,10 @@ func newMoving(t *testing.T, services bool) *moving {
 		fixture.Graph: movingGraph, fixture.Instances: movingInstances,
 	}))}
 	if services {
-		d.Write(fixture.Files{"graph/Db/recipe.properties": "run = true\n", "graph/Web/recipe.properties": "run = true\n"})
+		d.Write(fixture.Files{
+			"graph/Db/recipe.properties":  "run = true\n",
+			"graph/Web/recipe.properties": "run = true\n",
+		})
 	}
 	d.recipes = d.RecordRecipes()
 	var highest atomic.Int64
@@ -157,12 +160,15 @@ var laterChanges = map[string]struct {
 		d.Up()
 	}, "/db/data started", false},
 	"new machine": {func(d *moving) {
-		d.Write(fixture.Files{fixture.Instances: movingInstances + "instance of VM { name: x; instance of Web { name: y; } }\n"})
+		d.Write(fixture.Files{
+			fixture.Instances: movingInstances + "instance of VM { name: x; instance of Web { name: y; } }\n",
+		})
 		d.Up()
 	}, "the machine /x (", false},
 	"new component": {func(d *moving) {
 		d.Write(fixture.Files{
-			fixture.Graph: strings.NewReplacer("Db, Web", "Db, Web, Cache", "Db.*", "Db.*, Cache.*").Replace(movingGraph) +
+			fixture.Graph: strings.NewReplacer("Db, Web", "Db, Web, Cache",
+				"Db.*", "Db.*, Cache.*").Replace(movingGraph) +
 				"Cache { installer: script; exports: ip, size = 2; }\n",
 			fixture.Instances: strings.Replace(movingInstances, "db; ", "db; instance of Cache { name: cache; } ", 1),
 		})
@@ -256,7 +262,8 @@ func TestRestoreHoldsRulesAndJobs(t *testing.T) {
 			time.Sleep(2 * time.Minute)
 			d.Send(manager.Raise{Event: "calm", Path: "/web/site"})
 		})
-		if story := d.story(); !strings.Contains(story, "rules are frozen") || !strings.Contains(story, "jobs are suspended") {
+		if story := d.story(); !strings.Contains(story, "rules are frozen") ||
+			!strings.Contains(story, "jobs are suspended") {
 			t.Error(story)
 		}
 	})
@@ -317,7 +324,8 @@ func TestRestoreReadsFormat1(t *testing.T) {
 		d.Must(d.restore(archive, true))
 		d.Open()
 		d.Reach(lifecycle.NotDeployed, "/vm/server")
-		if releases, err := d.Releases().Describe(d.Present()); err != nil || len(releases) != 1 || d.Takeover.Term.Count() != 2 {
+		if releases, err := d.Releases().Describe(d.Present()); err != nil ||
+			len(releases) != 1 || d.Takeover.Term.Count() != 2 {
 			t.Errorf("the releases are %v, %v, after %+v", releases, err, d.Takeover)
 		}
 	})
@@ -331,7 +339,8 @@ func TestABackupHasTheReleaseAndNoDraft(t *testing.T) {
 		_, err := backup.Unpack(bytes.NewReader(d.backUp()), dir)
 		d.Must(err)
 		for name, want := range map[string]string{fixture.Graph: "Db.*", target: "local"} {
-			if text, err := os.ReadFile(filepath.Join(dir, backup.Files, "shop", name)); !bytes.Contains(text, []byte(want)) {
+			if text, err := os.ReadFile(filepath.Join(dir, backup.Files, "shop", name)); !bytes.Contains(text,
+				[]byte(want)) {
 				t.Errorf("%s has %q, %v", name, text, err)
 			}
 		}

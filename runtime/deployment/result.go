@@ -27,7 +27,8 @@ type requests []request
 // requestsOf returns the requests of a run from records, the oldest first.
 func requestsOf(records []api.Record, id string) (list requests) {
 	verbs := []status.Verb{
-		status.VerbStartAll, status.VerbStopAll, status.VerbUndeployAll, status.VerbRemove, status.VerbAdd, status.VerbRequest,
+		status.VerbStartAll, status.VerbStopAll, status.VerbUndeployAll,
+		status.VerbRemove, status.VerbAdd, status.VerbRequest,
 	}
 	for _, r := range records {
 		if action := r.Did(); r.Operation == id && r.Kind == "operation" && slices.Contains(verbs, action.Verb) {
@@ -49,7 +50,8 @@ func (r request) fulfilledBy(st manager.Status) (fulfilled, concerns bool) {
 	switch {
 	case r.Verb == status.VerbStartAll, asks(lifecycle.DeployedStarted):
 		return known && st.State == lifecycle.DeployedStarted, own || r.Verb == status.VerbStartAll
-	case r.Verb == status.VerbStopAll, asks(lifecycle.DeployedStopped): // only the request for the state of one instance deploys it
+	case r.Verb == status.VerbStopAll, asks(lifecycle.DeployedStopped):
+		// only the request for the state of one instance deploys it
 		absent := st.State == lifecycle.NotDeployed && (!own || r.Verb == status.VerbStopAll)
 		return known && (st.State == lifecycle.DeployedStopped || absent), !st.Machine
 	case r.Verb == status.VerbUndeployAll, asks(lifecycle.NotDeployed):

@@ -15,8 +15,8 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// needsRelabel reports whether machines may differ from some targets in what relabel changes. With connect = ssh that is
-// always so, because an earlier manager may have been killed before it was done.
+// needsRelabel reports whether machines may differ from some targets in what relabel changes. With connect = ssh that
+// is always so, because an earlier manager may have been killed before it was done.
 func (f Record) needsRelabel(targets map[string]string) bool {
 	next := f
 	if targets != nil {

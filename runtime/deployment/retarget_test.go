@@ -12,7 +12,9 @@ import (
 
 // K11: no plan changes the way by which existing agents reach their manager.
 func TestTargetsThatCutOffAgentsAreRefused(t *testing.T) {
-	app := managerd.App{Statuses: []manager.Status{{Path: "/vm", Machine: true, MachineID: "i-1"}, {Path: "/new", Machine: true}}}
+	app := managerd.App{
+		Statuses: []manager.Status{{Path: "/vm", Machine: true, MachineID: "i-1"}, {Path: "/new", Machine: true}},
+	}
 	for _, tt := range []struct{ connect, key, value, want string }{
 		{"", "manager.address", "b:1", "manager.address has changed, and would cut off the agents of /vm:"},
 		{"", "connect", "ssh", "connect has changed"},

@@ -15,7 +15,8 @@ import (
 	"github.com/roboconf/workbench/runtime/platform"
 )
 
-// This file decides whether the manager undoes a failed release without being asked, and says what a rollback cannot undo.
+// This file decides whether the manager undoes a failed release without being asked, and says what a rollback cannot
+// undo.
 
 // planRollback adds that decision to a plan.
 func (f *Record) planRollback(c *Plan, files release.Choice) {
@@ -46,7 +47,8 @@ func (f *Record) planRollback(c *Plan, files release.Choice) {
 			"if this release fails, it is not rolled back, because that would hide the data in its new volumes"))
 	default:
 		c.rollsBack = true
-		c.Notes = append(slices.Clip(c.Notes), planline.Notef("if this release fails, the manager rolls back to release %d", target))
+		c.Notes = append(slices.Clip(c.Notes),
+			planline.Notef("if this release fails, the manager rolls back to release %d", target))
 	}
 }
 
@@ -80,7 +82,8 @@ func (f *Record) movesData(c Plan) bool {
 		return hasOwnVolume && !slices.Contains(c.Diff.Machines, path)
 	}
 
-	return c.fillsVolumes || leftVolumeNotes(c) != nil || slices.ContainsFunc(f.handovers(c.named, c.Before), leavesOwnVolume)
+	return c.fillsVolumes || leftVolumeNotes(c) != nil ||
+		slices.ContainsFunc(f.handovers(c.named, c.Before), leavesOwnVolume)
 }
 
 // movesFilesIntoVolumes reports whether files that a program has written go into a volume that its next container gets.
@@ -121,7 +124,8 @@ func jobWarnings(c Plan, left release.Release) []i18n.Text {
 		switch {
 		case st.State == lifecycle.DeployedStarted:
 			warnings = append(warnings, i18n.Textf(
-				"the job %s of release %d has already run; a rollback does not undo its migrations", st.Path, left.Number))
+				"the job %s of release %d has already run; a rollback does not undo its migrations",
+				st.Path, left.Number))
 		case st.State == lifecycle.Starting, st.Failure != nil:
 			warnings = append(warnings, i18n.Textf(
 				"the job %s of release %d did not finish, so some of its migrations may be applied; a rollback does not undo them",

@@ -10,8 +10,8 @@ import (
 	"github.com/roboconf/workbench/runtime/platform"
 )
 
-// Shell runs a program on the machine of an instance: by default the shell of the machine. It needs no manager. It returns the exit code of
-// the program.
+// Shell runs a program on the machine of an instance: by default the shell of the machine. It needs no manager. It
+// returns the exit code of the program.
 func Shell(ctx context.Context, f Record, path string, t platform.Terminal, command ...string) (int, error) {
 	here := f.openProvider(nil)
 	defer here.Close()

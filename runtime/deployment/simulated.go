@@ -8,7 +8,8 @@ import (
 	"github.com/roboconf/workbench/model"
 )
 
-// simulation returns the file with the durations of simulated recipes; "" if agents cannot read it, or if recipes really run.
+// simulation returns the file with the durations of simulated recipes; "" if agents cannot read it, or if recipes
+// really run.
 func (f Record) simulation() string {
 	if !f.Platform().SharesHost || f.Recipes != Simulated {
 		return ""

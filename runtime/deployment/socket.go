@@ -15,7 +15,8 @@ import (
 
 const (
 	socketName = "control.sock"
-	// socketFile holds the path of the socket if that cannot be in the folder of the deployment. Other terminals may have another TMPDIR.
+	// socketFile holds the path of the socket if that cannot be in the folder of the deployment. Other terminals may
+	// have another TMPDIR.
 	socketFile = "socket"
 	longest    = 100 // maximum length of a socket's path in bytes, on the strictest system
 )
@@ -69,8 +70,8 @@ func (f Record) RemoveSocket() error {
 	return nil
 }
 
-// sharedSocket returns the socket of earlier versions for a deep folder. Deployments of one application in several state folders
-// have the same.
+// sharedSocket returns the socket of earlier versions for a deep folder. Deployments of one application in several
+// state folders have the same.
 func (f Record) sharedSocket() string {
 	return filepath.Join(os.TempDir(), fmt.Sprintf("roboconf-%d", os.Getuid()), f.Domain+".sock")
 }

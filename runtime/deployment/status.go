@@ -14,7 +14,8 @@ import (
 	"github.com/roboconf/workbench/runtime/manager"
 )
 
-// LastOutput returns the last lines that the latest run of a recipe of an instance printed. op is the recipe, as in lifecycle.Failure.
+// LastOutput returns the last lines that the latest run of a recipe of an instance printed. op is the recipe, as in
+// lifecycle.Failure.
 func (f Record) LastOutput(path, op string) []string {
 	const searched = 100
 	var texts []string

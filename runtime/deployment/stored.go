@@ -29,7 +29,8 @@ func (f Record) StoredStatus() (api.Status, error) {
 	return st, err
 }
 
-// StoredApp returns an application as the last manager stored it; the zero value if there is none. The caller holds the lock.
+// StoredApp returns an application as the last manager stored it; the zero value if there is none. The caller holds the
+// lock.
 func (f Record) StoredApp(name string) (managerd.App, error) {
 	apps, err := managerd.Peek(f.path("manager"), slog.New(slog.DiscardHandler))
 	if err != nil {
@@ -49,7 +50,8 @@ func (f Record) withAdvice(err error) error {
 		return err
 	}
 	return i18n.Errorf("%w; the machines go on, but what was known of them is lost: put a whole copy of that file back, "+
-		"or end them with all that they hold by roboconf down %s, then roboconf up makes everything anew", err, shellword.File(f.Reference()))
+		"or end them with all that they hold by roboconf down %s, then roboconf up makes everything anew",
+		err, shellword.File(f.Reference()))
 }
 
 // StoredHistory returns the history that the last manager stored, the newest first. The caller holds the lock.

@@ -36,7 +36,8 @@ func TestDownCancelsAHangingStart(t *testing.T) {
 		s.Reach(lifecycle.Starting, "/vm2/server")
 		wantNot(t, strings.Join(s.Remove(), "\n"), "by force|not undeployed cleanly")
 		synctest.Wait()
-		want(t, fmt.Sprint(s.Events.Since(0)), `/vm2/server .*start: cancelled`, `/vm/server UNDEPLOYING -> NOT_DEPLOYED`)
+		want(t, fmt.Sprint(s.Events.Since(0)), `/vm2/server .*start: cancelled`,
+			`/vm/server UNDEPLOYING -> NOT_DEPLOYED`)
 		s.wantRemoved()
 	})
 }
@@ -56,7 +57,8 @@ func TestDownKillsAHangingStop(t *testing.T) {
 				s.Infra.Hold(lifecycle.Stop, "/vm/server")
 				began := time.Now()
 				want(t, strings.Join(s.Remove(), "\n"),
-					`^waiting for /vm/server \(stopping\); without progress for `+grace.String()+` it is ended by force$`,
+					`^waiting for /vm/server \(stopping\); without progress for `+
+						grace.String()+` it is ended by force$`,
 					`^not undeployed cleanly: /vm/server: its recipe took too long$`)
 				if took := time.Since(began); took < grace || took > grace+5*time.Second {
 					t.Errorf("it took %s, want %s", took, grace)
@@ -85,7 +87,9 @@ func TestDownWithoutAManager(t *testing.T) {
 		s.Up()
 		s.Close()
 		var progress string
-		_, err := s.Host().Down(t.Context(), "shop", s.Options.Log, func(r api.Report) { progress += r.Text.String() + "\n" })
+		_, err := s.Host().Down(t.Context(), "shop", s.Options.Log, func(r api.Report) {
+			progress += r.Text.String() + "\n"
+		})
 		s.Must(err)
 		want(t, progress, "no manager runs, so the machines are ended without their stop and undeploy recipes")
 		s.wantRemoved()

@@ -194,7 +194,9 @@ func TestSwitchOfBrokers(t *testing.T) {
 	fixture.Run(t, func(t *testing.T) {
 		s, unchanged := switching(t)
 		var progress string
-		s.Must(s.Brokers().Switch(t.Context(), brokers.RabbitMQ, func(text i18n.Text) { progress += text.String() + "\n" }))
+		s.Must(s.Brokers().Switch(t.Context(), brokers.RabbitMQ, func(text i18n.Text) {
+			progress += text.String() + "\n"
+		}))
 		want(t, progress, "4 of 4 agents", "all agents use the broker rabbitmq")
 		if s.Memory.Exists(brokers.Embedded) {
 			t.Error("the embedded broker is not removed")

@@ -34,7 +34,9 @@ func TestAbortAndOrBackRunNoJob(t *testing.T) {
 				s.Up()
 				s.Write(fixture.Files{migrate: sh("echo second", tt.end)})
 				if s.begin(updateOptions{OrBack: tt.orBack}, "exit 3"); !tt.orBack {
-					s.Events.Await(t, "the pause", func(a managerd.App) bool { return a.Rollout.State == manager.RolloutPaused })
+					s.Events.Await(t, "the pause", func(a managerd.App) bool {
+						return a.Rollout.State == manager.RolloutPaused
+					})
 					s.Send(manager.AbortRollout{})
 				}
 				s.awaitRolloutOf(3)

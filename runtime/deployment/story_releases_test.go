@@ -59,7 +59,8 @@ func (s story) wantReleases(wanted string) {
 func (s story) awaitRolloutOf(release int) {
 	s.t.Helper()
 	s.Events.Await(s.t, fmt.Sprint("the end of release ", release), func(a managerd.App) bool {
-		return a.Rollout.Release == release && a.Rollout.State == manager.RolloutDone && a.All(lifecycle.DeployedStarted)
+		return a.Rollout.Release == release &&
+			a.Rollout.State == manager.RolloutDone && a.All(lifecycle.DeployedStarted)
 	})
 }
 

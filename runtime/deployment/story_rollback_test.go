@@ -78,7 +78,9 @@ func TestFailedReleaseStaysUnlessTheEnvironmentRollsBack(t *testing.T) {
 			fixture.Run(t, func(t *testing.T) {
 				s := production(t, tt.line)
 				s.begin(tt.options, "exit 3")
-				s.Events.Await(t, "the pause", func(a managerd.App) bool { return a.Rollout.State == manager.RolloutPaused })
+				s.Events.Await(t, "the pause", func(a managerd.App) bool {
+					return a.Rollout.State == manager.RolloutPaused
+				})
 				s.wantReleases("1 good, 2 failed")
 			})
 		})

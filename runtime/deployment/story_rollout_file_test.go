@@ -16,12 +16,16 @@ func TestRolloutFileOfAnEnvironment(t *testing.T) {
 	fixture.Run(t, func(t *testing.T) {
 		const file = ".roboconf/environments/prod.rollout"
 		s := shop(t, fixture.Files{
-			startScript: sh(), model.RolloutFile: "at most 2 Server\n", ".roboconf/environments/test.rollout": "wrong\n",
+			startScript:                           sh(),
+			model.RolloutFile:                     "at most 2 Server\n",
+			".roboconf/environments/test.rollout": "wrong\n",
 		})
 		has := func(lines string) {
 			t.Helper()
 			synctest.Wait()
-			s.Events.Await(t, lines, func(a managerd.App) bool { return fmt.Sprint(rollout.Of(a.Automation.Scripts)) == lines })
+			s.Events.Await(t, lines, func(a managerd.App) bool {
+				return fmt.Sprint(rollout.Of(a.Automation.Scripts)) == lines
+			})
 		}
 		s.inEnvironment()
 		s.Up()

@@ -50,7 +50,9 @@ func TestChangedSecretIsRolledOut(t *testing.T) {
 			fixture.Run(t, func(t *testing.T) {
 				s := newSecretStory(t, storedDatabase+blogDatabase)
 				s.Write(files)
-				s.Write(fixture.Files{"commands/copy.commands": "replicate /shop as copy\ndeploy and start all /copy\n"})
+				s.Write(fixture.Files{
+					"commands/copy.commands": "replicate /shop as copy\ndeploy and start all /copy\n",
+				})
 				s.set("db", "first one")
 				s.Up()
 				s.set("db", "first one")

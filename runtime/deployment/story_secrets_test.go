@@ -93,7 +93,8 @@ func (s secretStory) wantOnlyOn(value string, machines ...string) {
 			if e.Name() == "secrets.json" && place != "the manager" && info.Mode() == 0o600 {
 				var kept struct{ Secrets []struct{ Value []byte } }
 				s.Must(json.Unmarshal(text, &kept))
-				if slices.ContainsFunc(kept.Secrets, func(k struct{ Value []byte }) bool { return string(k.Value) == value }) {
+				if slices.ContainsFunc(kept.Secrets,
+					func(k struct{ Value []byte }) bool { return string(k.Value) == value }) {
 					found = append(found, place)
 				}
 			} else if bytes.Contains(text, []byte(value)) {
@@ -200,7 +201,8 @@ func TestDamagedStoreOfGeneratedSecrets(t *testing.T) {
 		s.Write(withDatabases(shopDatabase + blogDatabase))
 		s.Expect("/db/blog")
 		wantIs(t, s.update(forward).err, api.ErrStuck)
-		want(t, s.status("/db/blog").Failure.Message, `generated secrets of shop: .*generated.key is not there; restore both`)
+		want(t, s.status("/db/blog").Failure.Message,
+			`generated secrets of shop: .*generated.key is not there; restore both`)
 		s.Must(os.Rename(key+".away", key))
 		s.succeed(forward, 9)
 		s.restart("/shop/app")
@@ -213,7 +215,9 @@ func TestDamagedStoreOfGeneratedSecrets(t *testing.T) {
 func TestSecretsWithoutAManager(t *testing.T) {
 	fixture.Run(t, func(t *testing.T) {
 		s := newSecretStory(t, shopDatabase)
-		s.Write(fixture.Files{"graph/Shop/recipe.properties": "run = exec sleep infinity\nready = none\nrestart = always\n"})
+		s.Write(fixture.Files{
+			"graph/Shop/recipe.properties": "run = exec sleep infinity\nready = none\nrestart = always\n",
+		})
 		s.Up()
 		password := s.got("/db/shop", "password")
 		s.Expect("/shop")
@@ -262,7 +266,8 @@ func TestReferenceToTheSecretOfAnotherInstance(t *testing.T) {
 		s.Request()
 		s.Reach(lifecycle.DeployedStarted, "/shop/app")
 		wantIs(t, s.Started(t.Context()), api.ErrStuck)
-		want(t, s.status("/monitor/app").Failure.Message, `refuses the secret .*no instance on /monitor exports or imports it`)
+		want(t, s.status("/monitor/app").Failure.Message,
+			`refuses the secret .*no instance on /monitor exports or imports it`)
 		s.wantOnlyOn(s.got("/db/shop", "password"), "/db", "/shop")
 		s.Remove()
 	})
@@ -282,7 +287,9 @@ func TestStoredSecretInAValue(t *testing.T) {
 	fixture.Run(t, func(t *testing.T) {
 		const password = `p@ss "w/rd'`
 		s := newSecretStory(t, storedDatabase)
-		s.Write(fixture.Files{"graph/Shop/scripts/stop.sh": sh(`env | grep ^Database_0`, `cat "$ROBOCONF_CONTEXT_FILE"`)})
+		s.Write(fixture.Files{
+			"graph/Shop/scripts/stop.sh": sh(`env | grep ^Database_0`, `cat "$ROBOCONF_CONTEXT_FILE"`),
+		})
 		store := s.withStore()
 		s.Open()
 		plan := s.plan(forward)
@@ -357,7 +364,8 @@ func TestSimulatedRecipesNeedNoSecrets(t *testing.T) {
 		s := newSecretStory(t, storedDatabase+blogDatabase)
 		s.Options.Recipes = platform.Simulated
 		s.Up()
-		if all, err := s.Current().Generated().List(s.Name); err != nil || len(all) > 0 || strings.Contains(s.planLines(), "secret") {
+		if all, err := s.Current().Generated().List(s.Name); err != nil ||
+			len(all) > 0 || strings.Contains(s.planLines(), "secret") {
 			t.Errorf("generated %v: %v; the plan is %q", all, err, s.planLines())
 		}
 		s.Remove()
@@ -368,20 +376,24 @@ func TestSimulatedRecipesNeedNoSecrets(t *testing.T) {
 func TestGeneratedSecretOfAnotherApplication(t *testing.T) {
 	fixture.Run(t, func(t *testing.T) {
 		const machine = "VM { installer: target; children: Server; }\n"
-		one := shop(t, fixture.Files{fixture.Graph: machine + "Server { installer: script; exports: random[secret] key; }\n"})
+		one := shop(t, fixture.Files{
+			fixture.Graph: machine + "Server { installer: script; exports: random[secret] key; }\n",
+		})
 		one.Edit(fixture.Descriptor, "version", "exports-prefix = One\nexports = Server.key as token\nversion")
 		one.Options.Domain = "demo"
 		exporter := secretStory{one, one.RecordRecipes()}
 		one.Up()
 		two := one.join(fixture.App(t, "two", fixture.Files{
-			fixture.Graph: machine + "Server { installer: script; exports: random[secret] key; imports: external One.token; }\n",
+			fixture.Graph: machine +
+				"Server { installer: script; exports: random[secret] key; imports: external One.token; }\n",
 		}))
 		importer := secretStory{two, two.RecordRecipes()}
 		wantIs(t, two.update(forward).err, api.ErrStuck)
 		two.Send(manager.Bind{Prefix: "One", Apps: []string{"shop"}})
 		two.Reach(lifecycle.DeployedStarted)
 		key := exporter.got("/vm/server", "key")
-		if got, own := importer.got("/vm/server", "One_0_token"), importer.got("/vm/server", "key"); got != key || own == key {
+		if got, own := importer.got("/vm/server", "One_0_token"), importer.got("/vm/server", "key"); got != key ||
+			own == key {
 			t.Errorf("the importer got %q and has %q; the exporter has %q", got, own, key)
 		}
 	})

@@ -58,8 +58,10 @@ func keyTables() map[string]keyTable {
 		"one server":  {prodFile, "target = hosts\none-server = true", targetkeys.Server},
 		"recipe":      {serverRecipe, "run = serve", ofRecipe},
 		"image":       {serverRecipe, "image = web", ofImage},
-		"component":   {machineFile, "id = vm\nhandler = docker", slices.Concat(common, targetkeys.Machine, docker.Keys)},
-		"any target":  {hostsFile, "handler = iaas-ec2", slices.Concat(common, targetkeys.Elsewhere, targetkeys.Boot)},
+		"component": {
+			machineFile, "id = vm\nhandler = docker", slices.Concat(common, targetkeys.Machine, docker.Keys),
+		},
+		"any target": {hostsFile, "handler = iaas-ec2", slices.Concat(common, targetkeys.Elsewhere, targetkeys.Boot)},
 	}
 	for _, h := range targetkeys.Handlers {
 		if !h.Missing && h.Name != docker.Name {
@@ -203,7 +205,8 @@ func (d keyTrial) reacts(key string) bool {
 	if d.file == serverRecipe { // new files for the manager alone are not enough
 		return slices.ContainsFunc(p.Steps, func(s api.Step) bool { return s.Path == "/vm/server" })
 	}
-	return !p.Empty || p.Retargeted || p.ChangedSettings != nil && strings.Contains(strings.Join(planline.Strings(p.Lines), "\n"), key)
+	return !p.Empty || p.Retargeted ||
+		p.ChangedSettings != nil && strings.Contains(strings.Join(planline.Strings(p.Lines), "\n"), key)
 }
 
 // try deploys the keys that go together, then changes and removes each. It returns the others.
@@ -268,7 +271,8 @@ func TestThePlanNamesAVariableThatNoProcessGets(t *testing.T) {
 			d.Write(fixture.Files{".roboconf/lab.properties": key + " = a\n"})
 			c, err := d.Plan(t.Context())
 			d.Must(err)
-			if text := strings.Join(planline.Strings(c.Lines()), "\n"); strings.Contains(text, "no process gets") != want {
+			if text := strings.Join(planline.Strings(c.Lines()),
+				"\n"); strings.Contains(text, "no process gets") != want {
 				t.Errorf("the plan for %s is %q", key, text)
 			}
 		}
@@ -289,7 +293,8 @@ func TestLimitEndsWithItsLine(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			fixture.Run(t, func(t *testing.T) {
-				d := fixture.New(t, fixture.App(t, "shop", fixture.Files{preferences.File: "autonomic.maximum.vm.number = 2\n"}))
+				d := fixture.New(t,
+					fixture.App(t, "shop", fixture.Files{preferences.File: "autonomic.maximum.vm.number = 2\n"}))
 				d.Up()
 				tt.before(d)
 				d.Must(os.Remove(filepath.Join(d.Source, preferences.File)))

@@ -160,9 +160,11 @@ func clients(t *testing.T) story {
 		fixture.Instances: `
 			instance of VM { name: back; instance of Server { name: server; } }
 			instance of VM { name: front; count: 2; instance of Client { name: client; } }`,
-		serverRecipe: "restart = no\n",
-		deployScript: sh(`echo "deploy on $port"`), undeployScript: sh(`echo "undeploy on $port"`),
-		startScript: sh(`test "$port" != 13 || exit 3`, `echo "start on $port"`), stopScript: sh(`echo "stop on $port"`),
+		serverRecipe:                       "restart = no\n",
+		deployScript:                       sh(`echo "deploy on $port"`),
+		undeployScript:                     sh(`echo "undeploy on $port"`),
+		startScript:                        sh(`test "$port" != 13 || exit 3`, `echo "start on $port"`),
+		stopScript:                         sh(`echo "stop on $port"`),
 		"graph/Client/scripts/start.sh":    sh(`echo "uses $Server_0_port"`),
 		"graph/Client/scripts/stop.sh":     sh("echo client stops"),
 		"graph/Client/scripts/undeploy.sh": sh("echo client leaves"),
@@ -359,7 +361,8 @@ func TestFailedUpdateFailsItsRelease(t *testing.T) {
 			s := balancedShop(t, "exit 1")
 			s.Expect("/front/balancer")
 			s.Open()
-			start, update := s.Infra.Hold(lifecycle.Start, "/back/web"), s.Infra.Hold(lifecycle.Update, "/front/balancer")
+			start, update := s.Infra.Hold(lifecycle.Start, "/back/web"),
+				s.Infra.Hold(lifecycle.Update, "/front/balancer")
 			s.Must(s.Update(t.Context(), forward, func(deployment.Plan) error { return nil }, func(api.ApplyPart) {}))
 			s.Reach(lifecycle.DeployedStarted, "/front/balancer")
 			start()
@@ -416,7 +419,8 @@ func TestProbeAddsMachine(t *testing.T) {
 		})
 		s.Write(fixture.Files{startScript: sh("# changed")})
 		out := s.succeed(forward, 4)
-		if d := out.plan.Diff; d.Empty() || d.Destroys() > 0 || !slices.Equal(d.Kept, []string{"/more", "/more/server"}) {
+		if d := out.plan.Diff; d.Empty() || d.Destroys() > 0 ||
+			!slices.Equal(d.Kept, []string{"/more", "/more/server"}) {
 			t.Errorf("an update does not keep what the rule added:\n%s", out.lines)
 		}
 		s.Must(os.Remove(flag))
@@ -429,7 +433,8 @@ func TestProbeAddsMachine(t *testing.T) {
 		for _, st := range app.Statuses {
 			paths = append(paths, st.Path)
 		}
-		if !slices.Equal(paths, []string{"/vm", "/vm/server", "/more", "/more/server"}) || len(app.Automation.Runs) > 0 {
+		if !slices.Equal(paths, []string{"/vm", "/vm/server", "/more", "/more/server"}) ||
+			len(app.Automation.Runs) > 0 {
 			t.Errorf("%q, %+v", paths, app.Automation.Runs)
 		}
 	})

@@ -55,7 +55,8 @@ func (r *restoration) findMachines(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		if found == nil && slices.ContainsFunc(app.Statuses, func(st manager.Status) bool { return st.MachineID != "" }) {
+		if found == nil &&
+			slices.ContainsFunc(app.Statuses, func(st manager.Status) bool { return st.MachineID != "" }) {
 			none := i18n.Errorf("none of its machines answers at its targets; if they are gone, %s", advice)
 			return errors.Join(append([]error{none}, problems...)...)
 		}
@@ -68,7 +69,9 @@ func (r *restoration) findMachines(ctx context.Context) error {
 }
 
 // claimMachines gives the term of the record to all machines. It returns those that answer, with their highest term.
-func (f Record) claimMachines(ctx context.Context) (found []manager.FoundMachine, highest target.Term, problems []error) {
+func (f Record) claimMachines(
+	ctx context.Context,
+) (found []manager.FoundMachine, highest target.Term, problems []error) {
 	provider := f.openProvider(nil)
 	defer provider.Close()
 	all, err := f.labelled(ctx, provider, f.Domain)

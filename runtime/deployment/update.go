@@ -18,12 +18,31 @@ import (
 // Summary describes the plan for clients.
 func (c Plan) Summary() api.Plan {
 	p := api.Plan{
-		Doable: c.Doable(), HostUses: c.Uses, Untrusted: c.untrusted, Secrets: c.secrets, Unused: c.unused,
-		Retargeted: c.retargeted, Version: c.version, Missing: c.missing, Joins: c.joins, Values: c.values,
-		Settings: c.settings || c.settingsPlan.changed != nil, ChangedSettings: c.settingsPlan.changed,
-		App: c.name, New: c.New, Empty: c.Empty(), Kept: c.Diff.Unchanged, Steps: []api.Step{}, Refused: []i18n.Text{},
-		Uses: c.hostUses(), Destroys: c.Diff.Destroys(),
-		Digest: c.Digest(), Expenses: c.Expenses, Notes: planline.Texts(c.Notes), Blockers: c.Blockers, Unknown: c.Unknown,
+		Doable:          c.Doable(),
+		HostUses:        c.Uses,
+		Untrusted:       c.untrusted,
+		Secrets:         c.secrets,
+		Unused:          c.unused,
+		Retargeted:      c.retargeted,
+		Version:         c.version,
+		Missing:         c.missing,
+		Joins:           c.joins,
+		Values:          c.values,
+		Settings:        c.settings || c.settingsPlan.changed != nil,
+		ChangedSettings: c.settingsPlan.changed,
+		App:             c.name,
+		New:             c.New,
+		Empty:           c.Empty(),
+		Kept:            c.Diff.Unchanged,
+		Steps:           []api.Step{},
+		Refused:         []i18n.Text{},
+		Uses:            c.hostUses(),
+		Destroys:        c.Diff.Destroys(),
+		Digest:          c.Digest(),
+		Expenses:        c.Expenses,
+		Notes:           planline.Texts(c.Notes),
+		Blockers:        c.Blockers,
+		Unknown:         c.Unknown,
 	}
 	p.MissingImages = c.missingImages
 	p.Same, p.Behind, p.Phases = c.release.Same, c.Diff.Outdated, len(c.Diff.Phases)
@@ -73,7 +92,9 @@ func (c Plan) Digest() string {
 }
 
 // Update is StartRelease, then release.Tracker.Await.
-func (s *Running) Update(ctx context.Context, w release.Wanted, agree func(Plan) error, progress func(api.ApplyPart)) error {
+func (s *Running) Update(
+	ctx context.Context, w release.Wanted, agree func(Plan) error, progress func(api.ApplyPart),
+) error {
 	number, err := s.StartRelease(ctx, w, agree)
 	if err != nil || number == 0 {
 		return err

@@ -228,7 +228,9 @@ func UploadUses(p platform.Platform) []trust.Use {
 	if !p.SharesHost {
 		return nil
 	}
-	return []trust.Use{{What: "run the recipes that authors push on this host", Line: "handler = local", Where: "target"}}
+	return []trust.Use{
+		{What: "run the recipes that authors push on this host", Line: "handler = local", Where: "target"},
+	}
 }
 
 // CheckAuthor refuses the files of an author if their recipes would run on this host without permission.

@@ -50,7 +50,8 @@ func KubeconfigUses(environment map[string]string) (list []trust.Use) {
 	for element, properties := range target.Each(environment) {
 		if file := properties[targetkeys.Kubeconfig]; file != "" && os.Getenv(cluster.ServiceVariable) == "" {
 			list = append(list, trust.Use{
-				What: i18n.Textf("run the programs of the kubeconfig %s", file), Line: targetkeys.Kubeconfig + " = " + file,
+				What:  i18n.Textf("run the programs of the kubeconfig %s", file),
+				Line:  targetkeys.Kubeconfig + " = " + file,
 				Where: strings.TrimSuffix("target."+element, "."),
 			})
 		}
@@ -74,8 +75,8 @@ func CheckKubeconfigs(root, reference string, environment map[string]string) err
 	return err
 }
 
-// withoutAddress returns the properties as the user saw them: before a machine exists, {{ ip }} is empty. Only IPv4 addresses are removed, because
-// they cannot be part of the syntax of a reference.
+// withoutAddress returns the properties as the user saw them: before a machine exists, {{ ip }} is empty. Only IPv4
+// addresses are removed, because they cannot be part of the syntax of a reference.
 func withoutAddress(properties map[string]string, address string) map[string]string {
 	if ip, err := netip.ParseAddr(address); err != nil || !ip.Is4() {
 		return properties

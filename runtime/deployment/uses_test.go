@@ -24,10 +24,12 @@ import (
 func greedy(t *testing.T) Options {
 	o := ground(t, "hello")
 	target := filepath.Join(o.Source, "graph", "VM", "target.properties")
-	edit(t, target, "handler = docker", "docker.option.env.A = ${exec:date}\ndocker.option.env.B = ${file:/f}${env:E}${secret:s}\n"+
-		"docker.option.run.binds = /:/host\ndocker.option.run.memory = 1g\n"+
-		"docker.endpoint = ${exec:never}\nother = ${exec:never}\nhandler = docker")
-	edit(t, filepath.Join(o.Source, "instances", "model.instances"), "name: vm;", "name: vm;\n\tdata.docker.option.env.C: ${exec:id};\n\tdata.agent: never;")
+	edit(t, target, "handler = docker",
+		"docker.option.env.A = ${exec:date}\ndocker.option.env.B = ${file:/f}${env:E}${secret:s}\n"+
+			"docker.option.run.binds = /:/host\ndocker.option.run.memory = 1g\n"+
+			"docker.endpoint = ${exec:never}\nother = ${exec:never}\nhandler = docker")
+	edit(t, filepath.Join(o.Source, "instances", "model.instances"), "name: vm;",
+		"name: vm;\n\tdata.docker.option.env.C: ${exec:id};\n\tdata.agent: never;")
 	return o
 }
 
@@ -44,7 +46,8 @@ func TestUsesOfThisHost(t *testing.T) { // TG-160
 	}
 	const file = ", graph/VM/target.properties"
 	want := []string{
-		"! open this host to the machine: /:/host  docker.option.run.binds" + file, "! read the file of this host /f  docker.option.env.B" + file,
+		"! open this host to the machine: /:/host  docker.option.run.binds" + file,
+		"! read the file of this host /f  docker.option.env.B" + file,
 		"! read the variable E  docker.option.env.B" + file, "! read your secret s  docker.option.env.B" + file,
 		"! run on this host: date  docker.option.env.A" + file, "! run on this host: id  docker.option.env.C, /vm",
 	}
@@ -87,11 +90,15 @@ func TestMailNeedsTrust(t *testing.T) {
 	o := ground(t, "hello")
 	file := filepath.Join(o.Source, filepath.FromSlash(preferences.File))
 	if err := errors.Join(os.MkdirAll(filepath.Dir(file), 0o755),
-		os.WriteFile(file, []byte("mail.smtp.host = smtp.example.org\nmail.user = u\nmail.password = ${secret:m}\nemail.default.recipients = a@b.org\n"), 0o600)); err != nil {
+		os.WriteFile(file, []byte("mail.smtp.host = smtp.example.org\nmail.user = u\nmail.password = ${secret:m}\n"+
+			"email.default.recipients = a@b.org\n"), 0o600)); err != nil {
 		t.Fatal(err)
 	}
 	s := madeUp(o.Source, Stored{})
-	s.opt = Options{Trust: trust.Store{Dir: t.TempDir()}, Secret: func(name string) (string, error) { return "the value of " + name, nil }}
+	s.opt = Options{
+		Trust:  trust.Store{Dir: t.TempDir()},
+		Secret: func(name string) (string, error) { return "the value of " + name, nil },
+	}
 	if _, err := s.mail(); !errors.As(err, new(*trust.Needed)) {
 		t.Errorf("allowed: %v", err)
 	}
@@ -131,14 +138,21 @@ func TestSamplesUseNothing(t *testing.T) {
 	}
 }
 
-// The last look before a machine is made: what is not trusted is neither looked up nor given to the engine, whatever way the machine came to be wanted.
+// The last look before a machine is made: what is not trusted is neither looked up nor given to the engine, whatever
+// way the machine came to be wanted.
 func TestPermit(t *testing.T) {
 	t.Parallel()
 	s := madeUp("/app", Stored{Machines: container.Kind, Recipes: Run})
 	s.opt = Options{Agent: []string{"roboconf", "agent"}, Trust: trust.Store{Dir: t.TempDir()}}
 	m := manager.Machine{Path: "/vm", Properties: map[string]string{
-		"docker.option.env.A": "${exec:date}", "docker.option.run.privileged": "true", "docker.image": "debian", "docker.agent": "/bin/sh",
-		"docker.network": "host", "docker.endpoint": "tcp://elsewhere", "other": "${exec:id}", "wait.creating": "5",
+		"docker.option.env.A":          "${exec:date}",
+		"docker.option.run.privileged": "true",
+		"docker.image":                 "debian",
+		"docker.agent":                 "/bin/sh",
+		"docker.network":               "host",
+		"docker.endpoint":              "tcp://elsewhere",
+		"other":                        "${exec:id}",
+		"wait.creating":                "5",
 	}}
 	p, err := s.permit(m)
 	if needed := (*trust.Needed)(nil); !errors.As(err, &needed) {
@@ -159,18 +173,21 @@ func TestPermit(t *testing.T) {
 	if err := s.opt.Trust.Allow("/app", uses, time.Now()); err != nil {
 		t.Fatal(err)
 	}
-	if p, err = s.permit(m); err != nil || p["docker.option.env.A"] != "${exec:date}" || p["docker.option.run.privileged"] != "true" {
+	if p, err = s.permit(m); err != nil || p["docker.option.env.A"] != "${exec:date}" ||
+		p["docker.option.run.privileged"] != "true" {
 		t.Errorf("trusted: %v, %v", p, err)
 	}
 }
 
-// The user is asked before a machine has an address. The line stays the trusted one when the manager has put the address in, and nothing else.
+// The user is asked before a machine has an address. The line stays the trusted one when the manager has put the
+// address in, and nothing else.
 func TestTrustedLineWithAddress(t *testing.T) {
 	t.Parallel()
 	o := ground(t, "hello")
 	edit(t, filepath.Join(o.Source, "graph", "VM", "target.properties"), "handler = docker",
 		"docker.option.env.A = ${exec:token {{ ip }}}\nhandler = docker")
-	edit(t, filepath.Join(o.Source, "instances", "model.instances"), "name: vm;", "name: vm;\n\tdata.docker.option.env.B: ${exec:id} {{ ip }};")
+	edit(t, filepath.Join(o.Source, "instances", "model.instances"), "name: vm;",
+		"name: vm;\n\tdata.docker.option.env.B: ${exec:id} {{ ip }};")
 	folder, uses, err := (Host{Platforms: testPlatforms()}).Uses(o.Source)
 	if err != nil || len(uses) != 2 {
 		t.Fatal(uses, err)
@@ -191,16 +208,19 @@ func TestTrustedLineWithAddress(t *testing.T) {
 		{"::1", "::1", false},
 	} {
 		m := manager.Machine{Path: "/vm", Below: tt.below, Properties: map[string]string{
-			"docker.option.env.A": manager.ExpandIP("${exec:token {{ ip }}}", tt.became), "docker.option.env.B": "${exec:id} {{ ip }}",
+			"docker.option.env.A": manager.ExpandIP("${exec:token {{ ip }}}", tt.became),
+			"docker.option.env.B": "${exec:id} {{ ip }}",
 		}}
 		p, err := s.permit(m)
-		if (err == nil) != tt.allowed || (p["docker.option.env.A"] != "") != tt.allowed || p["docker.option.env.B"] == "" {
+		if (err == nil) != tt.allowed || (p["docker.option.env.A"] != "") != tt.allowed ||
+			p["docker.option.env.B"] == "" {
 			t.Errorf("%+v: %v, %v", tt, p, err)
 		}
 	}
 }
 
-// A model says nothing of processes of this host: neither which program is the agent of a machine, nor scripts for them.
+// A model says nothing of processes of this host: neither which program is the agent of a machine, nor scripts for
+// them.
 func TestModelRunsNothingHere(t *testing.T) {
 	t.Parallel()
 	o := ground(t, "hello")
@@ -210,9 +230,11 @@ func TestModelRunsNothingHere(t *testing.T) {
 	target := filepath.Join(o.Source, "graph", "VM", "target.properties")
 	edit(t, target, "hello-docker", "here-VM") // the name that the deployment gives to its own
 	edit(t, filepath.Join(o.Source, "instances", "model.instances"), "name: vm;",
-		"name: vm;\n\tdata.agent: "+o.Source+"/graph/VM/target/x.dm.configure.script.sh;\n\tdata.env.X: ${exec:echo ran >>"+proof+"};")
+		"name: vm;\n\tdata.agent: "+o.Source+
+			"/graph/VM/target/x.dm.configure.script.sh;\n\tdata.env.X: ${exec:echo ran >>"+proof+"};")
 	dir := filepath.Join(filepath.Dir(target), "target")
-	if err := errors.Join(os.Mkdir(dir, 0o755), os.WriteFile(filepath.Join(dir, "x.dm.configure.script.sh"), []byte(script), 0o755)); err != nil {
+	if err := errors.Join(os.Mkdir(dir, 0o755),
+		os.WriteFile(filepath.Join(dir, "x.dm.configure.script.sh"), []byte(script), 0o755)); err != nil {
 		t.Fatal(err)
 	}
 	s, _ := up(t, o)

@@ -118,7 +118,8 @@ func (f Record) takeOverPasswords(from target.FormerVolume) (undo func() error, 
 	different, undo, err := f.Generated().Import(f.Name, passwords)
 	if err == nil && len(different) > 0 {
 		err = i18n.Errorf("the data in the volume %s need their generated passwords, but %s has others by now; "+
-			"to discard these with all its present volumes, run %s", from.Name, f.Name, f.commandHere("down", "--volumes"))
+			"to discard these with all its present volumes, run %s",
+			from.Name, f.Name, f.commandHere("down", "--volumes"))
 	}
 	if err != nil && undo != nil {
 		err = errors.Join(err, undo())

@@ -24,7 +24,11 @@ func TestOnlyNewVolumesAreOfferedACopy(t *testing.T) {
 	t.Parallel()
 	former := func(name string) *target.FormerVolume { return &target.FormerVolume{Name: name, Origin: "of Compose"} }
 	rows := target.WantedVolume{Name: "our-rows", Former: former("shop_rows")}
-	files := target.WantedVolume{Name: "our-files", Former: former("shop_files"), Existing: &target.Volume{ID: "our-files"}}
+	files := target.WantedVolume{
+		Name:     "our-files",
+		Former:   former("shop_files"),
+		Existing: &target.Volume{ID: "our-files"},
+	}
 	machines := []machineVolumes{
 		machineWith("/db", target.VolumePlan{Wanted: []target.WantedVolume{rows}}),
 		machineWith("/web", target.VolumePlan{Wanted: []target.WantedVolume{rows, files}}),
@@ -115,7 +119,10 @@ func TestVolumesOutsideOfTheProjectNeedConsent(t *testing.T) {
 		"external": true,
 	} {
 		const key = "docker.volume.rows"
-		left := outsideProject(map[string]string{model.DockerMountPrefix + "/data": "rows:/data", key: definition}, project)
+		left := outsideProject(map[string]string{
+			model.DockerMountPrefix + "/data": "rows:/data",
+			key:                               definition,
+		}, project)
 		if (left[key] != "") != needed {
 			t.Errorf("%s: %v is left to allow", definition, left)
 		}

@@ -33,7 +33,9 @@ type machineVolumes struct {
 func (f *Record) planVolumes(ctx context.Context, where platform.Provider, c *Plan) {
 	machines, notes := f.findVolumes(ctx, where, c.named, c.Before)
 	if f.Platform().Containers { // there, a temporary copy has no volumes of its own
-		machines = slices.DeleteFunc(machines, func(m machineVolumes) bool { return c.Diff.Surge[m.spec.Key.Scope] != "" })
+		machines = slices.DeleteFunc(machines, func(m machineVolumes) bool {
+			return c.Diff.Surge[m.spec.Key.Scope] != ""
+		})
 	}
 	c.copies = findCopies(machines)
 
@@ -70,7 +72,9 @@ func (f *Record) findVolumes(
 
 		properties, err := f.volumeProperties(where, t, own)
 		m.spec = target.Spec{
-			Key: target.Key{Domain: f.Domain, App: f.Name, Scope: own.Path}, Origin: f.origin(nil), Properties: properties,
+			Key:        target.Key{Domain: f.Domain, App: f.Name, Scope: own.Path},
+			Origin:     f.origin(nil),
+			Properties: properties,
 		}
 		if st.SetupFailed {
 			m.spec.Key.Gen = st.Gen
@@ -119,7 +123,8 @@ func writtenStorage(app managerd.App) map[string]bool {
 	written := map[string]bool{}
 	for machine, claims := range heldClaims(app) {
 		runs := slices.ContainsFunc(app.Statuses, func(st manager.Status) bool {
-			isIdle := st.Job || st.State == lifecycle.NotDeployed || st.State == lifecycle.DeployedStopped && st.Failure == nil
+			isIdle := st.Job || st.State == lifecycle.NotDeployed ||
+				st.State == lifecycle.DeployedStopped && st.Failure == nil
 			return model.Parent(st.Path) == machine && !isIdle
 		})
 		if !runs {
@@ -241,7 +246,8 @@ func (m machineVolumes) contentOf(w target.WantedVolume) i18n.Text {
 
 	switch {
 	case w.Fixed && m.spec.Origin.Environment != "":
-		return i18n.Textf("%s; all that name it on this engine share it, and it is neither backed up nor removed", content)
+		return i18n.Textf("%s; all that name it on this engine share it, and it is neither backed up nor removed",
+			content)
 	case w.Fixed:
 		return i18n.Textf("%s; all that name it share it, and down --volumes leaves it", content)
 	}

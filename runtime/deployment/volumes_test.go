@@ -28,8 +28,17 @@ import (
 )
 
 func keptVolume(id, name, environment, path string, day int) target.Volume {
-	s := target.Spec{Key: target.Key{Domain: "old", App: "shop", Scope: path}, Origin: target.Origin{Environment: environment}}
-	return target.Volume{ID: id, Name: name, Kept: true, Labels: s.Labels(), Created: time.Date(2026, 3, day, 8, 30, 0, 0, time.Local)}
+	s := target.Spec{
+		Key:    target.Key{Domain: "old", App: "shop", Scope: path},
+		Origin: target.Origin{Environment: environment},
+	}
+	return target.Volume{
+		ID:      id,
+		Name:    name,
+		Kept:    true,
+		Labels:  s.Labels(),
+		Created: time.Date(2026, 3, day, 8, 30, 0, 0, time.Local),
+	}
 }
 
 func TestPlanNamesVolumes(t *testing.T) {
@@ -38,12 +47,17 @@ func TestPlanNamesVolumes(t *testing.T) {
 	scratch := keptVolume("v5", "shop-logs", "production", "/db", 5)
 	scratch.Kept = false
 	m := machineVolumes{
-		spec: target.Spec{Key: target.Key{Domain: "new", App: "shop", Scope: "/db"}, Origin: target.Origin{Environment: "staging"}},
+		spec: target.Spec{
+			Key:    target.Key{Domain: "new", App: "shop", Scope: "/db"},
+			Origin: target.Origin{Environment: "staging"},
+		},
 		VolumePlan: target.VolumePlan{
 			Wanted: []target.WantedVolume{{Name: "shop-db", Existing: &own}, {Name: "shop-logs"}},
 			Stored: []target.Volume{
-				own, own, scratch, keptVolume("v2", "shop-db", "production", "/db", 2), keptVolume("v3", "shop-old", "staging", "/old", 3),
-				keptVolume("v4", "shop-web", "staging", "/web", 4), keptVolume("v6", "shop-old", "production", "/old", 6),
+				own, own, scratch, keptVolume("v2", "shop-db", "production", "/db", 2),
+				keptVolume("v3", "shop-old", "staging", "/old", 3),
+				keptVolume("v4", "shop-web", "staging", "/web", 4),
+				keptVolume("v6", "shop-old", "production", "/old", 6),
 				keptVolume("in-an-engine", "in-an-engine", "", "/db", 7),
 			},
 		},
@@ -54,7 +68,8 @@ func TestPlanNamesVolumes(t *testing.T) {
 		"not used for /db: the volume shop-db of 2026-03-02 08:30 (v2), made for /db of shop in production",
 		"not used for /db: the volume shop-old of 2026-03-03 08:30 (v3), made for /old of shop in staging",
 		"not used for /db: the volume in-an-engine of 2026-03-07 08:30, made for /db of shop in old",
-	}, i18n.Strings(describeVolumes([]machineVolumes{m}, func(path string) bool { return path != "/old" }))); diff != "" {
+	}, i18n.Strings(describeVolumes([]machineVolumes{m},
+		func(path string) bool { return path != "/old" }))); diff != "" {
 		t.Error(diff)
 	}
 }
@@ -84,7 +99,8 @@ func TestPushAfterFailedSetup(t *testing.T) {
 	if err := s.manager.Wait(soon(t), s.Name, failed); err != nil {
 		t.Fatal(err)
 	}
-	if st := s.Status().Instances[0]; st.State != lifecycle.Problem || !strings.Contains(st.Problem.String(), errSetup.Error()) {
+	if st := s.Status().Instances[0]; st.State != lifecycle.Problem ||
+		!strings.Contains(st.Problem.String(), errSetup.Error()) {
 		t.Errorf("the machine is %+v", st)
 	}
 	if err := s.Started(soon(t)); !errors.Is(err, api.ErrStuck) || s.Barrier().State != barrier.Failed {
@@ -127,7 +143,8 @@ func TestVolumePropertiesOfContainers(t *testing.T) {
 		m := manager.Machine{Path: "/vm", Component: "VM", Properties: map[string]string{variable: reference}}
 		p, err := f.volumeProperties(where, files, m)
 		where.Close()
-		if err != nil || p["docker.volumes"] != "data:/srv" || p[variable] != reference || p[platform.EndpointKey] != "" {
+		if err != nil || p["docker.volumes"] != "data:/srv" ||
+			p[variable] != reference || p[platform.EndpointKey] != "" {
 			t.Errorf("%s: %v, %v", machines, p, err)
 		}
 	}
@@ -137,7 +154,9 @@ func TestVolumePropertiesOfContainers(t *testing.T) {
 func TestPlannedEngine(t *testing.T) {
 	t.Parallel()
 	o := ground(t, "hello")
-	o.Machines, o.Environment, o.Target = container.Kind, "staging", map[string]string{platform.EndpointKey: "unix:///staging.sock"}
+	o.Machines, o.Environment, o.Target = container.Kind, "staging", map[string]string{
+		platform.EndpointKey: "unix:///staging.sock",
+	}
 	f, err := Planned(soon(t), o, "hello")
 	if known := container.Engines(f.ForPlatform()).Known; err != nil || known != o.Target[platform.EndpointKey] {
 		t.Errorf("the engine is %q, %v", known, err)
@@ -152,8 +171,9 @@ func TestThePlanSaysWhetherAFolderOutlivesItsMachine(t *testing.T) {
 	const unused = "warning: for /db, logs:/${env:LOGS} is not used: it has a reference"
 	for handler, want := range map[string]string{
 		"embedded": "/srv of /db is a folder of its host; it stays there",
-		ec2.Name:   "warning: /srv of /db is on the disk of the machine, and is lost with it", // this one attaches nothing
-		"docker":   "",
+		// this one attaches nothing
+		ec2.Name: "warning: /srv of /db is on the disk of the machine, and is lost with it",
+		"docker": "",
 	} {
 		f := Record{Stored: Stored{Machines: cloud.Kind, Target: map[string]string{"handler": handler}}}
 		f.platforms = testPlatforms()
@@ -161,7 +181,8 @@ func TestThePlanSaysWhetherAFolderOutlivesItsMachine(t *testing.T) {
 		notes := f.descriptionNotes(where, m)
 		where.Close()
 		if len(notes) != min(len(want), 2) ||
-			notes != nil && (!strings.HasPrefix(notes[0].String(), unused) || !strings.HasPrefix(notes[1].String(), want)) {
+			notes != nil &&
+				(!strings.HasPrefix(notes[0].String(), unused) || !strings.HasPrefix(notes[1].String(), want)) {
 			t.Errorf("%s: got %q", handler, notes)
 		}
 	}

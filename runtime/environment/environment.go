@@ -33,8 +33,8 @@ type Environment struct {
 	Name    string
 	Target  map[string]string // the properties of its targets, see target.For
 	Manager Host              // where its manager runs; the zero value for this host
-	// Server has the properties of the host or cloud that provides its one server; nil for none. Target then describes the
-	// containers there.
+	// Server has the properties of the host or cloud that provides its one server; nil for none. Target then describes
+	// the containers there.
 	Server map[string]string
 	// Programs is a folder with the programs for the host of the manager; "" for those of this host.
 	Programs string
@@ -56,8 +56,8 @@ const podHandler = "kubernetes"
 // ErrNone reports that there is no such file.
 var ErrNone = i18n.Errorf("no such file")
 
-// Read reads an environment of the application in a folder, with its targets. The error has the severe findings of their
-// files.
+// Read reads an environment of the application in a folder, with its targets. The error has the severe findings of
+// their files.
 func Read(dir, name string) (Environment, error) {
 	e, err := Open(dir, name)
 	return e, cmp.Or(err, e.invalid)
@@ -92,7 +92,9 @@ func Open(dir, name string) (Environment, error) {
 		e.Manager = Host{name: "a pod of the cluster", pod: true}
 	}
 	own := map[string]string{
-		target.ManagerAddress: address, target.Budget: file.Map[target.Budget], target.Expired: file.Map[target.Expired],
+		target.ManagerAddress: address,
+		target.Budget:         file.Map[target.Budget],
+		target.Expired:        file.Map[target.Expired],
 	}
 	for key, value := range own {
 		if value != "" {
@@ -209,8 +211,8 @@ func changesIn(file config.Environment) Changes {
 	return c
 }
 
-// Hand changes the files of an application for the manager on another host, where that manager is local. change changes the
-// properties of each target.
+// Hand changes the files of an application for the manager on another host, where that manager is local. change changes
+// the properties of each target.
 func (e Environment) Hand(dir string, change func(name string, keys map[string]string) error) error {
 	if e.invalid != nil {
 		return e.invalid

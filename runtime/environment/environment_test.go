@@ -59,7 +59,9 @@ func TestRead(t *testing.T) {
 func TestTargetsOfElements(t *testing.T) {
 	dir := files(t, map[string]string{
 		"environments/staging": "target = paris\ntarget.@VM = lyon\ntarget./back = nice\n",
-		"targets/paris":        "handler = embedded\nembedded.ip = one", "targets/lyon": "handler = embedded\nembedded.ip = two", "targets/nice": "handler = embedded\nembedded.ip = three",
+		"targets/paris":        "handler = embedded\nembedded.ip = one",
+		"targets/lyon":         "handler = embedded\nembedded.ip = two",
+		"targets/nice":         "handler = embedded\nembedded.ip = three",
 	})
 	e, err := Read(dir, "staging")
 	if err != nil {
@@ -90,15 +92,19 @@ func TestTargetsOfElements(t *testing.T) {
 func TestExpires(t *testing.T) {
 	dir := files(t, map[string]string{
 		"environments/demo": "target = paris\ntarget.@VM = lyon\nexpires = 8h\nexpired = remove\n",
-		"targets/paris":     "handler = embedded", "targets/lyon": "handler = embedded\nexpires = 2d",
-		"targets/nice": "handler = embedded", "environments/a": "target = nice\nexpires = soon", "environments/b": "target = paris\nexpired = never",
+		"targets/paris":     "handler = embedded",
+		"targets/lyon":      "handler = embedded\nexpires = 2d",
+		"targets/nice":      "handler = embedded",
+		"environments/a":    "target = nice\nexpires = soon",
+		"environments/b":    "target = paris\nexpired = never",
 	})
 	for range 2 {
 		e, err := Read(dir, "demo")
 		if err != nil {
 			t.Fatal(err)
 		}
-		if a, b := target.For(e.Target, "/x", "Small"), target.For(e.Target, "/x", "VM"); a["expires"] != "8h" || b["expires"] != "2d" || a["expired"] != "" || e.Target["expired"] != "remove" {
+		if a, b := target.For(e.Target, "/x", "Small"), target.For(e.Target, "/x", "VM"); a["expires"] != "8h" ||
+			b["expires"] != "2d" || a["expired"] != "" || e.Target["expired"] != "remove" {
 			t.Errorf("%q", e.Target)
 		}
 		if err := e.Hand(dir, func(string, map[string]string) error { return nil }); err != nil {
@@ -132,7 +138,10 @@ func TestChangesAreHanded(t *testing.T) {
 
 func TestProtected(t *testing.T) {
 	for line, want := range map[string]bool{"": false, "protected = False": false, "protected = TRUE": true} {
-		dir := files(t, map[string]string{"environments/live": "target = paris\n" + line, "targets/paris": "handler = local"})
+		dir := files(t, map[string]string{
+			"environments/live": "target = paris\n" + line,
+			"targets/paris":     "handler = local",
+		})
 		for range 2 { // a manager on another host gets the same
 			e, err := Read(dir, "live")
 			if err == nil {
@@ -147,7 +156,11 @@ func TestProtected(t *testing.T) {
 
 func TestWrongEnvironments(t *testing.T) {
 	dir := files(t, map[string]string{
-		"environments/a": "target = none", "environments/b": "target = paris\nmanager = me@host", "environments/c": "targte = paris", "environments/d": "", "targets/paris": "handler = embedded",
+		"environments/a": "target = none",
+		"environments/b": "target = paris\nmanager = me@host",
+		"environments/c": "targte = paris",
+		"environments/d": "",
+		"targets/paris":  "handler = embedded",
 	})
 	if got := List(dir); !slices.Equal(got, []string{"a", "b", "c", "d"}) {
 		t.Errorf("there are %q", got)

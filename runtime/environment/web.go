@@ -19,7 +19,8 @@ func webOf(keys map[string]string, manager Host) Web {
 		keys[config.KeyHistorical] == "true",
 	}
 	host, port, err := net.SplitHostPort(w.Listen)
-	if err == nil && w.URL == "" && manager != (Host{}) && !manager.cloud && (host == "" || net.ParseIP(host).IsUnspecified()) {
+	if err == nil && w.URL == "" && manager != (Host{}) &&
+		!manager.cloud && (host == "" || net.ParseIP(host).IsUnspecified()) {
 		w.URL = "https://" + net.JoinHostPort(manager.Name(), port)
 	}
 	return w

@@ -153,7 +153,11 @@ func TestWaits(t *testing.T) {
 		begun := time.Now()
 		var when []time.Duration
 		d.did = func(fsm.Effect) { when = append(when, time.Since(begun)) }
-		for _, w := range []fsm.Wait{{Timer: "late", After: time.Hour}, {Timer: "moved", After: time.Minute}, {Timer: "never", After: time.Second}} {
+		for _, w := range []fsm.Wait{
+			{Timer: "late", After: time.Hour},
+			{Timer: "moved", After: time.Minute},
+			{Timer: "never", After: time.Second},
+		} {
 			l.Post(w)
 		}
 		synctest.Wait()

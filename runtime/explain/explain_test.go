@@ -108,11 +108,13 @@ type otherStory struct {
 // others need another model than Lamp.
 func others() []otherStory {
 	cycle := &model.Application{
-		Graph:     fsmtest.Graph("VM target", "A < VM exports x=1 imports B.x", "B < VM exports x=1 imports C.x", "C < VM exports x=1 imports A.x"),
+		Graph: fsmtest.Graph("VM target", "A < VM exports x=1 imports B.x",
+			"B < VM exports x=1 imports C.x", "C < VM exports x=1 imports A.x"),
 		Instances: fsmtest.Tree("/vm VM", "/vm/a A", "/vm/b B", "/vm/c C"),
 	}
 	nested := &model.Application{
-		Graph:     fsmtest.Graph("VM target", "App < VM imports Db.x", "Web < App imports Other.x?", "Db < VM exports x=1"),
+		Graph: fsmtest.Graph("VM target", "App < VM imports Db.x",
+			"Web < App imports Other.x?", "Db < VM exports x=1"),
 		Instances: fsmtest.Tree("/vm VM", "/vm/app App", "/vm/app/web Web", "/vm/db Db"),
 	}
 	outside := &model.Application{
@@ -120,8 +122,9 @@ func others() []otherStory {
 		Instances: fsmtest.Tree("/vm VM", "/vm/app App"),
 	}
 	crowd := &model.Application{
-		Graph:     fsmtest.Graph("VM target", "App < VM imports Db.x", "Db < VM exports x=1"),
-		Instances: fsmtest.Tree("/vm VM", "/vm/app App", "/vm/d1 Db", "/vm/d2 Db", "/vm/d3 Db", "/vm/d4 Db", "/vm/d5 Db", "/vm/d6 Db", "/vm/d7 Db"),
+		Graph: fsmtest.Graph("VM target", "App < VM imports Db.x", "Db < VM exports x=1"),
+		Instances: fsmtest.Tree("/vm VM", "/vm/app App", "/vm/d1 Db", "/vm/d2 Db",
+			"/vm/d3 Db", "/vm/d4 Db", "/vm/d5 Db", "/vm/d6 Db", "/vm/d7 Db"),
 	}
 	lonely := &model.Application{
 		Graph:     fsmtest.Graph("VM target", "App < VM imports Db.x"),
@@ -137,7 +140,13 @@ func others() []otherStory {
 			ask(b, manager.DeployAndStart{}, manager.Request{Path: "/vm/app", State: lifecycle.DeployedStopped})
 		}}, nested},
 		{story{"another application", "/vm/app", everything}, outside},
-		{story{"many could give it", "/vm/app", func(b *fsmtest.Harness) { ask(b, started("/vm"), started("/vm/app")) }}, crowd},
+		{
+			story{
+				"many could give it", "/vm/app",
+				func(b *fsmtest.Harness) { ask(b, started("/vm"), started("/vm/app")) },
+			},
+			crowd,
+		},
 		{story{"no component exports it", "/vm/app", everything}, lonely},
 	}
 }
@@ -150,7 +159,8 @@ func TestOnItsWay(t *testing.T) {
 		{Path: "/vm/app", Component: "App", State: lifecycle.Unresolved},
 		{Path: "/vm/db", Component: "Db", State: lifecycle.DeployedStarted},
 	}, "/vm/app")
-	if len(a.Reasons) != 1 || len(a.Reasons[0].Behind) != 1 || a.Reasons[0].Behind[0].Code != OnItsWay || len(a.Advice) != 0 {
+	if len(a.Reasons) != 1 || len(a.Reasons[0].Behind) != 1 ||
+		a.Reasons[0].Behind[0].Code != OnItsWay || len(a.Advice) != 0 {
 		t.Errorf("the answer is %+v", a)
 	}
 }
@@ -162,7 +172,13 @@ func TestUnreachable(t *testing.T) {
 	missed := &lifecycle.Failure{Operation: "heartbeat", Message: "its agent missed 3 heartbeats"}
 	statuses := []manager.Status{
 		{Path: "/a", Component: "VM", Machine: true, State: lifecycle.DeployedStarted},
-		{Path: "/a/app", Component: "App", State: lifecycle.DeployedStarted, UsesUnreachable: []string{"/b/db"}, Imports: []manager.Import{{Prefix: "Db", Path: "/b/db"}}},
+		{
+			Path:            "/a/app",
+			Component:       "App",
+			State:           lifecycle.DeployedStarted,
+			UsesUnreachable: []string{"/b/db"},
+			Imports:         []manager.Import{{Prefix: "Db", Path: "/b/db"}},
+		},
 		{Path: "/a/other", Component: "App", State: lifecycle.Unresolved},
 		{Path: "/b", Component: "VM", Machine: true, State: lifecycle.Problem, Failure: missed, Unreachable: lost},
 		{Path: "/b/db", Component: "Db", State: lifecycle.DeployedStarted, Unreachable: lost},
@@ -193,8 +209,10 @@ the exports of /b/db are withdrawn until it is reachable again
 // Every code and every verb has a text.
 func TestCatalogue(t *testing.T) {
 	codes := []Code{
-		Unknown, Started, Busy, NotAsked, Stopped, ParentFirst, MachineDown, MachineBusy, MachineSilent, Missing, Gives, OnItsWay,
-		NobodyGives, External, Deadlock, Failed, More, Retried, Done, Unreachable, Withdrawn, UsesUnreachable, SetupFailed,
+		Unknown, Started, Busy, NotAsked, Stopped, ParentFirst, MachineDown,
+		MachineBusy, MachineSilent, Missing, Gives, OnItsWay,
+		NobodyGives, External, Deadlock, Failed, More, Retried,
+		Done, Unreachable, Withdrawn, UsesUnreachable, SetupFailed,
 		Printed, Crashes, Awaited, ReadyWhen, MustReturn, Requested, Queued, Draining, Outdated, ForOthers, ReplayWaits,
 	}
 	for _, c := range codes {
@@ -214,11 +232,17 @@ func TestCatalogue(t *testing.T) {
 }
 
 func BenchmarkWhy(b *testing.B) {
-	g := fsmtest.Graph("VM target", "App < VM imports Db.x", "Db < VM exports x=1 imports Store.x", "Store < VM exports x=1")
+	g := fsmtest.Graph("VM target", "App < VM imports Db.x",
+		"Db < VM exports x=1 imports Store.x", "Store < VM exports x=1")
 	var statuses []manager.Status
 	for i := range 10_000 {
 		vm := fmt.Sprintf("/vm%d", i)
-		statuses = append(statuses, manager.Status{Path: vm, Component: "VM", Machine: true, State: lifecycle.DeployedStarted})
+		statuses = append(statuses, manager.Status{
+			Path:      vm,
+			Component: "VM",
+			Machine:   true,
+			State:     lifecycle.DeployedStarted,
+		})
 		for _, c := range []string{"App", "Db", "Store"} {
 			statuses = append(statuses, manager.Status{Path: vm + "/" + c, Component: c, State: lifecycle.Unresolved})
 		}

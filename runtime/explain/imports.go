@@ -57,7 +57,8 @@ func (w *why) gaps(s *manager.Status) []Reason {
 func (w *why) exporters(prefix string) []string {
 	var list []string
 	for _, c := range w.graph.Components() {
-		if slices.ContainsFunc(w.graph.Exports(c), func(v model.Variable) bool { return strings.HasPrefix(v.Name, prefix+".") }) {
+		if slices.ContainsFunc(w.graph.Exports(c),
+			func(v model.Variable) bool { return strings.HasPrefix(v.Name, prefix+".") }) {
 			list = append(list, c.Name)
 		}
 	}

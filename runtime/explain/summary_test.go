@@ -21,7 +21,12 @@ func TestPresent(t *testing.T) {
 	now := time.Date(2026, 1, 1, 12, 0, 0, 0, time.UTC)
 	long := now.Add(-40 * time.Second)
 	cause := lifecycle.Cause{Output: "KeyError: 'port'", File: "files/app.py", Line: 7}
-	failed := lifecycle.Failure{Operation: "start", Tries: 5, Most: 5, Cause: cause}.Because(i18n.Textf("exit code %d", 2))
+	failed := lifecycle.Failure{
+		Operation: "start",
+		Tries:     5,
+		Most:      5,
+		Cause:     cause,
+	}.Because(i18n.Textf("exit code %d", 2))
 	undeployed := lifecycle.Failure{Operation: "deploy"}.Because(i18n.Textf("exit code %d", 1))
 	crashed := lifecycle.Failure{
 		Operation: lifecycle.Crashed, Tries: 3, Next: now.Add(4 * time.Second), Cause: cause,
@@ -41,8 +46,16 @@ func TestPresent(t *testing.T) {
 		{"start failed", status{State: unresolved, Imports: both, Failure: failed}, up},
 		{"deploy failed", status{Imports: both, Failure: undeployed}, up},
 		{"crashed", status{State: unresolved, Service: true, Crashes: 3, Imports: both, Failure: crashed}, up},
-		{"the try after a crash", status{State: starting, Service: true, Crashes: 3, Imports: both, Failure: crashed}, up},
-		{"a requested start after a crash", status{State: starting, Service: true, Imports: both, Failure: crashed}, up},
+		{
+			"the try after a crash",
+			status{State: starting, Service: true, Crashes: 3, Imports: both, Failure: crashed},
+			up,
+		},
+		{
+			"a requested start after a crash",
+			status{State: starting, Service: true, Imports: both, Failure: crashed},
+			up,
+		},
 		{"back after a crash", status{State: started, Service: true, Crashes: 1, Failure: crashed}, up},
 		{"not ready", status{State: starting, Service: true, Failure: &lifecycle.Failure{
 			Operation: lifecycle.Unready, Message: "port 80: connection refused",
@@ -51,7 +64,11 @@ func TestPresent(t *testing.T) {
 		{"the next try stays in the foreground", status{State: starting, Since: long, Failure: crashed}, up},
 		{"a start has just begun", status{State: starting, Since: now.Add(-2 * time.Second)}, up},
 		{"a job may take long", status{State: starting, Job: true, Since: long}, up},
-		{"an old stop failed", status{State: started, Failure: &lifecycle.Failure{Operation: "stop", Message: "x"}}, up},
+		{
+			"an old stop failed",
+			status{State: started, Failure: &lifecycle.Failure{Operation: "stop", Message: "x"}},
+			up,
+		},
 		{"a stop ended its start", status{State: stopped, Imports: both, Failure: &lifecycle.Failure{
 			Operation: "start", Message: "cancelled", Kind: lifecycle.Cancelled,
 		}}, up},

@@ -16,14 +16,22 @@ import (
 // Table returns the table of faults.
 var Table = sync.OnceValue(func() *phrase.Table {
 	return phrase.New(kinds(),
-		phrase.Form{Text: "halt {Machine}", Value: Stop{}, Does: "the agent stops: it finishes its work and says goodbye"},
+		phrase.Form{
+			Text:  "halt {Machine}",
+			Value: Stop{},
+			Does:  "the agent stops: it finishes its work and says goodbye",
+		},
 		phrase.Form{Text: "kill {Machine}", Value: Kill{}, Does: "the agent dies; the machine goes on"},
 		phrase.Form{
 			Text: "crash {Machine}", Value: Crash{},
 			Does: "the machine dies; its disk stays. The target cannot tell. For a service: its process is killed",
 		},
 		phrase.Form{Text: "pause {Machine}", Value: Pause{}, Does: "everything on the machine is suspended"},
-		phrase.Form{Text: "destroy {Machine}", Value: Destroy{}, Does: "the machine and its disk are lost. The target knows when asked"},
+		phrase.Form{
+			Text:  "destroy {Machine}",
+			Value: Destroy{},
+			Does:  "the machine and its disk are lost. The target knows when asked",
+		},
 		phrase.Form{
 			Text: "evict {Machine}", Value: Evict{},
 			Does: "the machine stops its instances, and comes back with an empty disk. In simulations and clusters",
@@ -36,18 +44,54 @@ var Table = sync.OnceValue(func() *phrase.Table {
 			Text: "split {Machine}", Value: Split{},
 			Does: "an empty copy replaces the machine, which is cut off until heal. In simulations only",
 		},
-		phrase.Form{Text: "partition [{Machine}]", Value: Partition{}, Does: "no message passes; all wait. Without a machine: the broker is unreachable"},
-		phrase.Form{Text: "reset [{Machine}]", Value: Reset{}, Does: "the connection breaks once. Without a machine: all connections"},
-		phrase.Form{Text: "broker restart [{Away}]", Value: RestartBroker{}, Does: "the broker ends, and starts again at once or after a delay"},
+		phrase.Form{
+			Text:  "partition [{Machine}]",
+			Value: Partition{},
+			Does:  "no message passes; all wait. Without a machine: the broker is unreachable",
+		},
+		phrase.Form{
+			Text:  "reset [{Machine}]",
+			Value: Reset{},
+			Does:  "the connection breaks once. Without a machine: all connections",
+		},
+		phrase.Form{
+			Text:  "broker restart [{Away}]",
+			Value: RestartBroker{},
+			Does:  "the broker ends, and starts again at once or after a delay",
+		},
 		phrase.Form{Text: "broker stop", Value: StopBroker{}, Does: "the broker ends until it is started"},
 		phrase.Form{Text: "broker start", Value: StartBroker{}, Does: "the broker starts again"},
-		phrase.Form{Text: "drop {Machine} {Rate:percent}", Value: Drop{}, Does: "messages are lost, and sent again a second later"},
-		phrase.Form{Text: "delay {Machine} {:delay}", Value: Delay{}, Does: "every message takes this much longer, in each direction"},
+		phrase.Form{
+			Text:  "drop {Machine} {Rate:percent}",
+			Value: Drop{},
+			Does:  "messages are lost, and sent again a second later",
+		},
+		phrase.Form{
+			Text:  "delay {Machine} {:delay}",
+			Value: Delay{},
+			Does:  "every message takes this much longer, in each direction",
+		},
 		phrase.Form{Text: "limit {Machine} {Rate:bytes}", Value: Limit{}, Does: "limits the rate, in each direction"},
-		phrase.Form{Text: "duplicate {Machine} {Rate:percent}", Value: Duplicate{}, Does: "messages arrive twice. In simulations only"},
-		phrase.Form{Text: "fail {Op} {Path} {Times:times}", Value: Fail{}, Does: "the next N runs of a recipe fail; a start is tried again after that. In simulations only"},
-		phrase.Form{Text: "slow {Path} {Factor:factor}", Value: Slow{}, Does: "the recipes of an instance, or all recipes on a machine, take three times as long for x3; x1 ends it"},
-		phrase.Form{Text: "heal [{Machine}]", Value: Heal{}, Does: "ends all faults of a machine: it starts again or goes on, its link works. Without a machine: ends all faults"},
+		phrase.Form{
+			Text:  "duplicate {Machine} {Rate:percent}",
+			Value: Duplicate{},
+			Does:  "messages arrive twice. In simulations only",
+		},
+		phrase.Form{
+			Text:  "fail {Op} {Path} {Times:times}",
+			Value: Fail{},
+			Does:  "the next N runs of a recipe fail; a start is tried again after that. In simulations only",
+		},
+		phrase.Form{
+			Text:  "slow {Path} {Factor:factor}",
+			Value: Slow{},
+			Does:  "the recipes of an instance, or all recipes on a machine, take three times as long for x3; x1 ends it",
+		},
+		phrase.Form{
+			Text:  "heal [{Machine}]",
+			Value: Heal{},
+			Does:  "ends all faults of a machine: it starts again or goes on, its link works. Without a machine: ends all faults",
+		},
 	)
 })
 
@@ -83,7 +127,8 @@ func kinds() phrase.Kinds {
 		}, func(factor float64) string { return "x" + strconv.FormatFloat(factor, 'g', -1, 64) }),
 		"bytes": phrase.Of("a rate is needed here, like 500B/s or 64kB/s", readBytes, writeBytes),
 		"delay": phrase.Compound(phrase.Several(
-			"DURATION", "a duration is needed here, like 2s, or a range, like 50ms..200ms", false, readDelay, writeDelay,
+			"DURATION", "a duration is needed here, like 2s, or a range, like 50ms..200ms",
+			false, readDelay, writeDelay,
 		)),
 	})
 }

@@ -23,7 +23,8 @@ func TestNewAddressesBeforeAnythingStarts(t *testing.T) {
 			for _, group := range r.View.Imports {
 				for _, imp := range group.From {
 					if want := now[model.Parent(imp.Path)]; imp.Vars[0].Value.Text != want {
-						t.Errorf("after %v, %s of %s gets %s of %s, which is at %s", order, r.Op, r.View.Path, imp.Vars[0].Value.Text, imp.Path, want)
+						t.Errorf("after %v, %s of %s gets %s of %s, which is at %s",
+							order, r.Op, r.View.Path, imp.Vars[0].Value.Text, imp.Path, want)
 					}
 				}
 			}

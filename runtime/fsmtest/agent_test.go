@@ -45,7 +45,8 @@ func TestAutomaticStartFails(t *testing.T) {
 // A child whose start failed is not tried again at every import of the agent, only when its parent starts again.
 func TestWaitingChildFails(t *testing.T) {
 	app := &model.Application{
-		Graph: Graph("VM target", "Db < VM exports port=1", "Web < VM imports Db.port", "Page < Web", "Spy < VM imports Db.port?"),
+		Graph: Graph("VM target", "Db < VM exports port=1",
+			"Web < VM imports Db.port", "Page < Web", "Spy < VM imports Db.port?"),
 		Instances: Tree(
 			"/vm VM", "/vm/web Web", "/vm/web/page Page", "/vm/spy Spy", "/d1 VM", "/d1/db Db", "/d2 VM", "/d2/db Db",
 		),
@@ -82,7 +83,9 @@ func TestBusyAgent(t *testing.T) {
 	}
 	sent := len(b.Sent)
 	ids := message.NewIDs("ping", 0)
-	b.Inject(vmDB, fsm.Delivered{Msg: &message.Envelope{ID: ids.Next(), Domain: "default", Body: &message.Ping{Nonce: "7"}}})
+	b.Inject(vmDB, fsm.Delivered{
+		Msg: &message.Envelope{ID: ids.Next(), Domain: "default", Body: &message.Ping{Nonce: "7"}},
+	})
 	if p, ok := b.Sent[sent].Body.(*message.Pong); !ok || p.Nonce != "7" || p.Busy == nil || p.Busy.Path != my {
 		t.Errorf("the answer is %+v", b.Sent[sent].Body)
 	}
@@ -112,8 +115,9 @@ func heartbeats(b *Harness, from int) []*message.AgentHeartbeat {
 // LC-45: deepest-first runs the recipes of all affected instances.
 func TestCascade(t *testing.T) {
 	for cascade, expected := range map[agent.Cascade]string{
-		agent.ParentOnly:   "stop /vm/server",
-		agent.DeepestFirst: "stop /vm/server/app-server/app2/config, stop /vm/server/app-server/app2, stop /vm/server/app-server, stop /vm/server",
+		agent.ParentOnly: "stop /vm/server",
+		agent.DeepestFirst: "stop /vm/server/app-server/app2/config, stop /vm/server/app-server/app2, " +
+			"stop /vm/server/app-server, stop /vm/server",
 	} {
 		b := New(levels())
 		b.Configure = func(c *agent.Config) { c.Cascade = cascade }
@@ -158,7 +162,8 @@ func TestOrderOfEffects(t *testing.T) {
 				seen = append(seen, e.Msg.Type)
 			}
 		case fsm.Bind, fsm.Unbind, agent.Run, fsm.Save:
-			seen = append(seen, strings.ToLower(strings.TrimPrefix(strings.TrimPrefix(fmt.Sprintf("%T", e), "fsm."), "agent.")))
+			seen = append(seen,
+				strings.ToLower(strings.TrimPrefix(strings.TrimPrefix(fmt.Sprintf("%T", e), "fsm."), "agent.")))
 		}
 	}
 	step := func(ev fsm.Event) {
@@ -168,7 +173,13 @@ func TestOrderOfEffects(t *testing.T) {
 	}
 	ids := message.NewIDs("order", 0)
 	ask := func(s lifecycle.State) {
-		step(fsm.Delivered{Msg: &message.Envelope{ID: ids.Next(), Domain: "default", Body: &message.InstanceRequest{Path: my, Status: s}}})
+		step(fsm.Delivered{
+			Msg: &message.Envelope{
+				ID:     ids.Next(),
+				Domain: "default",
+				Body:   &message.InstanceRequest{Path: my, Status: s},
+			},
+		})
 	}
 	ask(lifecycle.DeployedStopped)
 	step(agent.Ended{ID: 4})
@@ -192,7 +203,8 @@ func TestAddAndRemove(t *testing.T) {
 	}
 	do(t, b, start("/tc-vm-1/second"))
 	want(t, b, "ST ST ST ST ST ST ST")
-	if errs := b.Do(manager.Remove{Path: "/tc-vm-1/second"}); len(errs) != 1 || !strings.Contains(errs[0].Error(), "DEPLOYED_STARTED; undeploy it first") {
+	if errs := b.Do(manager.Remove{Path: "/tc-vm-1/second"}); len(errs) != 1 ||
+		!strings.Contains(errs[0].Error(), "DEPLOYED_STARTED; undeploy it first") {
 		t.Errorf("LC-70: %v", errs)
 	}
 	do(t, b, manager.Remove{Path: "/tc-vm-1/second", Deferred: true})
@@ -251,13 +263,18 @@ func TestSharedBindings(t *testing.T) {
 // LC-50, LC-51, LC-52: imports are resolved by prefix, and variables that are not imported are dropped.
 func TestTailoredImports(t *testing.T) {
 	app := &model.Application{
-		Graph:     Graph("VM target", "Db < VM exports a=1 b=2 c=3", "All < VM imports Db.*", "Some < VM imports Db.a Db.c?", "None < VM imports Db.z?"),
+		Graph: Graph("VM target", "Db < VM exports a=1 b=2 c=3", "All < VM imports Db.*",
+			"Some < VM imports Db.a Db.c?", "None < VM imports Db.z?"),
 		Instances: Tree("/vm VM", "/vm/db Db", "/vm/all All", "/vm/some Some", "/vm/none None"),
 	}
 	b := New(app)
 	do(t, b, manager.DeployAndStart{})
 	want(t, b, "ST ST ST ST ST")
-	for path, expected := range map[string]string{"/vm/all": "Db.a Db.b Db.c", "/vm/some": "Db.a Db.c", "/vm/none": ""} {
+	for path, expected := range map[string]string{
+		"/vm/all":  "Db.a Db.b Db.c",
+		"/vm/some": "Db.a Db.c",
+		"/vm/none": "",
+	} {
 		s, _ := b.Manager.Status(App, path)
 		var names []string
 		for _, v := range s.Imports[0].Vars {
@@ -272,12 +289,16 @@ func TestTailoredImports(t *testing.T) {
 // MS-20, MS-30, MS-31, MS-32: one application imports from another that it is bound to.
 func TestOtherApplications(t *testing.T) {
 	shop := &model.Application{
-		Descriptor: model.Descriptor{ExportsPrefix: "Shop", Exports: []model.Export{{Variable: "Web.ip", Alias: "addr"}, {Variable: "Web.port", Alias: "p"}}},
-		Graph:      Graph("VM target", "Web < VM exports ip port=80"),
-		Instances:  Tree("/vm VM", "/vm/web Web"),
+		Descriptor: model.Descriptor{
+			ExportsPrefix: "Shop",
+			Exports:       []model.Export{{Variable: "Web.ip", Alias: "addr"}, {Variable: "Web.port", Alias: "p"}},
+		},
+		Graph:     Graph("VM target", "Web < VM exports ip port=80"),
+		Instances: Tree("/vm VM", "/vm/web Web"),
 	}
 	user := &model.Application{
-		Graph: Graph("VM target", "Client < VM imports ext:Shop.addr ext:Shop.p"), Instances: Tree("/vm VM", "/vm/client Client"),
+		Graph:     Graph("VM target", "Client < VM imports ext:Shop.addr ext:Shop.p"),
+		Instances: Tree("/vm VM", "/vm/client Client"),
 	}
 	b := New(user)
 	for _, name := range []string{"one", "two"} {
@@ -343,7 +364,13 @@ func TestSharedAnswers(t *testing.T) {
 		return n
 	}
 	for k, expected := range []int{1, 1, 1} {
-		b.Inject(vmDB, fsm.Delivered{Msg: &message.Envelope{ID: ids.Next(), Domain: "default", Body: &message.ImportRequest{App: App, Prefix: "MySQL"}}})
+		b.Inject(vmDB, fsm.Delivered{
+			Msg: &message.Envelope{
+				ID:     ids.Next(),
+				Domain: "default",
+				Body:   &message.ImportRequest{App: App, Prefix: "MySQL"},
+			},
+		})
 		if adds() != expected {
 			t.Errorf("MS-22: after %d requests there are %d answers", k+1, adds())
 		}

@@ -61,7 +61,9 @@ func TestResetStopsFirst(t *testing.T) {
 	b.Settle()
 	want(t, b, "ST ST N N N N N")
 	var expected []string
-	for _, path := range []string{"/vm/server/app-server/app2/config", "/vm/server/app-server/app2", "/vm/server/app-server", "/vm/server"} {
+	for _, path := range []string{
+		"/vm/server/app-server/app2/config", "/vm/server/app-server/app2", "/vm/server/app-server", "/vm/server",
+	} {
 		expected = append(expected, "stop "+path, "undeploy "+path)
 	}
 	runs(t, b, from, strings.Join(expected, ", "))
@@ -70,11 +72,15 @@ func TestResetStopsFirst(t *testing.T) {
 // MS-31: imports from an application that was unbound while the agent was down are removed.
 func TestUnboundWhileDead(t *testing.T) {
 	shop := &model.Application{
-		Descriptor: model.Descriptor{ExportsPrefix: "Shop", Exports: []model.Export{{Variable: "Web.ip", Alias: "addr"}}},
-		Graph:      Graph("VM target", "Web < VM exports ip"), Instances: Tree("/vm VM", "/vm/web Web"),
+		Descriptor: model.Descriptor{
+			ExportsPrefix: "Shop",
+			Exports:       []model.Export{{Variable: "Web.ip", Alias: "addr"}},
+		},
+		Graph: Graph("VM target", "Web < VM exports ip"), Instances: Tree("/vm VM", "/vm/web Web"),
 	}
 	b := New(&model.Application{
-		Graph: Graph("VM target", "Client < VM imports ext:Shop.addr", "Other < VM"), Instances: Tree("/vm VM", "/vm/client Client"),
+		Graph:     Graph("VM target", "Client < VM imports ext:Shop.addr", "Other < VM"),
+		Instances: Tree("/vm VM", "/vm/client Client"),
 	})
 	if errs := b.DoIn("one", manager.Create{Template: shop}); errs != nil {
 		t.Fatal(errs)

@@ -161,7 +161,8 @@ func TestEarlierAgentGetsNoRequestThatNeedsASecret(t *testing.T) {
 				"VM target", "Server < VM exports ip password=${secret:db}", "Binding < Server",
 				"Shop < VM imports Server.*", "Blog < VM imports Server.ip",
 			),
-			Instances: Tree("/db VM", server+" Server", shopDB+" Binding", "/a VM", shop+" Shop", "/b VM", blog+" Blog"),
+			Instances: Tree("/db VM", server+" Server", shopDB+" Binding",
+				"/a VM", shop+" Shop", "/b VM", blog+" Blog"),
 		})
 		do(t, b, manager.DeployAndStart{})
 		do(t, b, manager.Request{Path: path, State: lifecycle.NotDeployed})
@@ -172,7 +173,8 @@ func TestEarlierAgentGetsNoRequestThatNeedsASecret(t *testing.T) {
 		b.InjectManager(fsm.Delivered{Msg: &earlier})
 		b.Do(manager.Request{Path: path, State: lifecycle.DeployedStopped})
 		last := b.Finished[len(b.Finished)-1]
-		if rejected != (last.Outcome == message.Rejected) || rejected != strings.Contains(last.Reason.String(), "needs a secret") {
+		if rejected != (last.Outcome == message.Rejected) ||
+			rejected != strings.Contains(last.Reason.String(), "needs a secret") {
 			t.Errorf("the request for %s ended with %+v", path, last)
 		}
 	}

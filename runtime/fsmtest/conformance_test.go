@@ -49,7 +49,8 @@ func TestAnyInterleaving(t *testing.T) {
 func levels() *model.Application {
 	return &model.Application{
 		Graph: Graph(
-			"VM target", "Base < VM exports ip", "Server < VM", "AppServer < Server imports Base.ip", "App < AppServer imports Base.ip",
+			"VM target", "Base < VM exports ip", "Server < VM",
+			"AppServer < Server imports Base.ip", "App < AppServer imports Base.ip",
 			"Config < App",
 		),
 		Instances: Tree(
@@ -111,9 +112,30 @@ func TestFailures(t *testing.T) {
 		then    string
 		outcome message.Outcome
 	}{
-		{"initialize /db-vm/mysql", manager.DeployAndStart{}, "ST N ST U ST U", start(my), "ST ST ST ST ST ST", message.Failed},
-		{"deploy /db-vm/mysql", manager.DeployAndStart{}, "ST N ST U ST U", start(my), "ST ST ST ST ST ST", message.Failed},
-		{"start /db-vm/mysql", manager.DeployAndStart{}, "ST S ST U ST U", start(my), "ST ST ST ST ST ST", message.Failed},
+		{
+			"initialize /db-vm/mysql",
+			manager.DeployAndStart{},
+			"ST N ST U ST U",
+			start(my),
+			"ST ST ST ST ST ST",
+			message.Failed,
+		},
+		{
+			"deploy /db-vm/mysql",
+			manager.DeployAndStart{},
+			"ST N ST U ST U",
+			start(my),
+			"ST ST ST ST ST ST",
+			message.Failed,
+		},
+		{
+			"start /db-vm/mysql",
+			manager.DeployAndStart{},
+			"ST S ST U ST U",
+			start(my),
+			"ST ST ST ST ST ST",
+			message.Failed,
+		},
 		{"start /tc-vm-1/tomcat", manager.DeployAndStart{}, "ST ST ST S ST U", start(tc), "ST ST ST ST ST ST", ""},
 		{"stop /db-vm/mysql", stop(my), "ST S ST U ST U", start(my), "ST ST ST ST ST ST", message.Done},
 		{"undeploy /lb-vm/apache", undeploy(ap), "ST ST ST ST ST S", start(ap), "ST ST ST ST ST ST", message.Failed},
@@ -133,16 +155,19 @@ func TestFailures(t *testing.T) {
 			do(t, b, test.op)
 			want(t, b, test.states)
 			path := test.fail[strings.Index(test.fail, "/"):]
-			if s, _ := b.Manager.Status(App, path); s.Failure == nil || s.Failure.ExitCode != 3 || s.Failure.Message != "boom" {
+			if s, _ := b.Manager.Status(App, path); s.Failure == nil ||
+				s.Failure.ExitCode != 3 || s.Failure.Message != "boom" {
 				t.Errorf("LC-142: the manager knows the failure %+v", s.Failure)
 			}
-			if test.outcome != "" && !slices.ContainsFunc(b.Finished, func(f manager.Finished) bool { return f.Path == path && f.Outcome == test.outcome }) {
+			if test.outcome != "" && !slices.ContainsFunc(b.Finished,
+				func(f manager.Finished) bool { return f.Path == path && f.Outcome == test.outcome }) {
 				t.Errorf("LC-142: %s did not end %s: %+v", path, test.outcome, b.Finished)
 			}
 			b.Recipe = nil
 			do(t, b, test.again)
 			want(t, b, test.then)
-			if s, _ := b.Manager.Status(App, path); s.Failure != nil && s.Failure.Operation != "stop" && s.Failure.Operation != "undeploy" {
+			if s, _ := b.Manager.Status(App, path); s.Failure != nil &&
+				s.Failure.Operation != "stop" && s.Failure.Operation != "undeploy" {
 				t.Errorf("LC-140: a success of the same kind does not clear %+v", s.Failure)
 			}
 		})
@@ -171,7 +196,8 @@ func TestFailingUpdate(t *testing.T) {
 	if got := strings.Join(b.Runs[from:], ", "); !strings.Contains(got, "update /b/w1, update /b/w2") {
 		t.Errorf("recipes are %s", got)
 	}
-	if s, _ := b.Manager.Status(App, "/b/w1"); s.Failure == nil || s.Failure.Operation != "update" || s.Failure.Message != "exit code 1" {
+	if s, _ := b.Manager.Status(App, "/b/w1"); s.Failure == nil ||
+		s.Failure.Operation != "update" || s.Failure.Message != "exit code 1" {
 		t.Errorf("LC-25: the failure is %+v", s.Failure)
 	}
 }
@@ -186,8 +212,11 @@ func TestRefusedRequests(t *testing.T) {
 	ask := func(path string) {
 		ids := message.NewIDs("test"+path, 0)
 		b.Inject(vmDB, fsm.Delivered{Msg: &message.Envelope{
-			ID: ids.Next(), Domain: "default", From: message.From{Kind: message.FromManager, Epoch: "m", Seq: 1}, Corr: "hand",
-			Body: &message.InstanceRequest{Path: path, Status: lifecycle.DeployedStarted},
+			ID:     ids.Next(),
+			Domain: "default",
+			From:   message.From{Kind: message.FromManager, Epoch: "m", Seq: 1},
+			Corr:   "hand",
+			Body:   &message.InstanceRequest{Path: path, Status: lifecycle.DeployedStarted},
 		}})
 		b.Settle()
 	}
@@ -252,7 +281,8 @@ func TestResync(t *testing.T) {
 // Conformance 9, LC-55: other values reach importers as exactly one update. Here the importer gets one variable more.
 func TestOtherValues(t *testing.T) {
 	graph := func(imports string) *model.Graph {
-		return Graph("VM target", "MySQL < VM exports ip port=3307", "Tomcat < VM exports ip portAJP=8009 imports "+imports,
+		return Graph("VM target", "MySQL < VM exports ip port=3307",
+			"Tomcat < VM exports ip portAJP=8009 imports "+imports,
 			"Apache < VM imports Tomcat.ip Tomcat.portAJP")
 	}
 	b := New(&model.Application{Graph: graph("MySQL.ip"), Instances: Lamp().Instances})
@@ -276,8 +306,10 @@ func TestGhosts(t *testing.T) {
 	beat := func(epoch string) {
 		ids := message.NewIDs(fmt.Sprint(epoch, len(b.Sent)), 0)
 		b.deliver(event{toManager, fsm.Delivered{Msg: &message.Envelope{
-			ID: ids.Next(), Domain: "default", From: message.From{Kind: message.FromAgent, App: App, Scope: vmDB, Epoch: epoch, Seq: 1},
-			Body: &message.AgentHeartbeat{ModelRequired: true},
+			ID:     ids.Next(),
+			Domain: "default",
+			From:   message.From{Kind: message.FromAgent, App: App, Scope: vmDB, Epoch: epoch, Seq: 1},
+			Body:   &message.AgentHeartbeat{ModelRequired: true},
 		}}})
 	}
 	if errs := b.Do(undeploy(vmDB)); errs != nil {
@@ -320,7 +352,8 @@ func TestNestedMachines(t *testing.T) {
 	want(t, b, "ST ST ST ST ST")
 	do(t, b, undeploy("/vm"))
 	want(t, b, "N N N ST U")
-	if got := strings.Join(b.Effects, ", "); got != "create /vm, create /front, create /vm/box, terminate /vm/box, terminate /vm" {
+	if got := strings.Join(b.Effects,
+		", "); got != "create /vm, create /front, create /vm/box, terminate /vm/box, terminate /vm" {
 		t.Errorf("%s", got)
 	}
 }
@@ -337,7 +370,8 @@ func TestTerminationFails(t *testing.T) {
 	do(t, b, start("/vm/box/db"))
 	want(t, b, "ST ST ST ST ST")
 	for _, path := range []string{"/vm", "/vm/box"} {
-		if s, _ := b.Manager.Status(App, path); s.Failure == nil || s.Failure.Message != "the cloud is closed" || s.MachineID == "" {
+		if s, _ := b.Manager.Status(App, path); s.Failure == nil ||
+			s.Failure.Message != "the cloud is closed" || s.MachineID == "" {
 			t.Errorf("LC-82: %+v", s)
 		}
 	}
@@ -407,7 +441,8 @@ func TestDuplicates(t *testing.T) {
 	for _, r := range b.Runs {
 		seen[r]++
 	}
-	if seen["start /db-vm/mysql"] != 2 || seen["deploy /db-vm/mysql"] != 1 || seen["start /lb-vm/apache"] != 3 || seen["update /lb-vm/apache"] != 0 {
+	if seen["start /db-vm/mysql"] != 2 || seen["deploy /db-vm/mysql"] != 1 ||
+		seen["start /lb-vm/apache"] != 3 || seen["update /lb-vm/apache"] != 0 {
 		t.Errorf("recipes ran %v", seen)
 	}
 }

@@ -20,8 +20,11 @@ func TestUsersGoDownFirst(t *testing.T) {
 		end  string
 	}{
 		{manager.StopAll{}, "stop /lb-vm/apache, stop /tc-vm-1/tomcat, stop /db-vm/mysql", "ST S ST S ST S"},
-		{manager.UndeployAll{Software: true}, "stop /lb-vm/apache, undeploy /lb-vm/apache, stop /tc-vm-1/tomcat, undeploy /tc-vm-1/tomcat, " +
-			"stop /db-vm/mysql, undeploy /db-vm/mysql", "ST N ST N ST N"},
+		{
+			manager.UndeployAll{Software: true},
+			"stop /lb-vm/apache, undeploy /lb-vm/apache, stop /tc-vm-1/tomcat, undeploy /tc-vm-1/tomcat, " +
+				"stop /db-vm/mysql, undeploy /db-vm/mysql", "ST N ST N ST N",
+		},
 		{manager.UndeployAll{}, "stop /lb-vm/apache, stop /tc-vm-1/tomcat, stop /db-vm/mysql", "N N N N N N"},
 		{manager.UndeployAll{Now: true}, "", "N N N N N N"},
 	} {
@@ -36,7 +39,8 @@ func TestUsersGoDownFirst(t *testing.T) {
 // Instances in an import cycle stop together, after the instances that import from them.
 func TestCircleGoesDownTogether(t *testing.T) {
 	b := New(&model.Application{
-		Graph:     Graph("VM target", "A < VM exports x=1 imports B.x?", "B < VM exports x=1 imports A.x? Base.x", "Base < VM exports x=1", "Web < VM imports A.x"),
+		Graph: Graph("VM target", "A < VM exports x=1 imports B.x?",
+			"B < VM exports x=1 imports A.x? Base.x", "Base < VM exports x=1", "Web < VM imports A.x"),
 		Instances: Tree("/base VM", "/base/base Base", "/a VM", "/a/a A", "/b VM", "/b/b B", "/web VM", "/web/web Web"),
 	})
 	do(t, b, manager.DeployAndStart{})
@@ -49,7 +53,8 @@ func TestCircleGoesDownTogether(t *testing.T) {
 			stops = append(stops, strings.TrimPrefix(r, "stop "))
 		}
 	}
-	if got := strings.Join(stops, " "); got != "/web/web /a/a /b/b /base/base" && got != "/web/web /b/b /a/a /base/base" {
+	if got := strings.Join(stops, " "); got != "/web/web /a/a /b/b /base/base" &&
+		got != "/web/web /b/b /a/a /base/base" {
 		t.Errorf("they stop in the order %s", got)
 	}
 }

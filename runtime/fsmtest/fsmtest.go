@@ -270,7 +270,12 @@ func (b *Harness) forget(key string) {
 func (b *Harness) Boot(app, path string, boot string, j *agent.Journal) {
 	b.boots++
 	c := agent.Config{
-		App: app, Scope: path, Address: address(path), Epoch: fmt.Sprintf("epoch-%d", b.boots), BootID: boot, Heartbeat: 5 * time.Second,
+		App:         app,
+		Scope:       path,
+		Address:     address(path),
+		Epoch:       fmt.Sprintf("epoch-%d", b.boots),
+		BootID:      boot,
+		Heartbeat:   5 * time.Second,
 		AnswerEvery: -1, // no time passes during Settle
 	}
 	key := Key(app, path)
@@ -367,7 +372,12 @@ func (b *Harness) applyManager(e fsm.Effect) {
 	case manager.QueryMachine:
 		b.Effects = append(b.Effects, "query "+e.Path)
 		if b.Query != nil {
-			b.later("target", toManager, manager.MachineSeen{App: e.App, Path: e.Path, Gen: e.Gen, Running: b.Query(e.Path)})
+			b.later("target", toManager, manager.MachineSeen{
+				App:     e.App,
+				Path:    e.Path,
+				Gen:     e.Gen,
+				Running: b.Query(e.Path),
+			})
 		}
 	}
 }

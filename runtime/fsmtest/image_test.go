@@ -71,7 +71,9 @@ func TestSlowStartOfAnImageIsReportedAndGoesOn(t *testing.T) {
 func TestFinishedImageIsLikeAJobUntilItIsRestarted(t *testing.T) {
 	b := startImages(t)
 	isJob := func() bool {
-		return slices.ContainsFunc(b.Manager.Statuses(App), func(s manager.Status) bool { return s.Path == imageDb && s.Job })
+		return slices.ContainsFunc(b.Manager.Statuses(App), func(s manager.Status) bool {
+			return s.Path == imageDb && s.Job
+		})
 	}
 	b.Inject("/db", agent.ServiceChanged{Path: imageDb, State: agent.ServiceFinished})
 	b.Advance(time.Hour)

@@ -17,12 +17,21 @@ import (
 // LC-178.
 func TestOnlyAStopEndsAJob(t *testing.T) {
 	const job = "/vm/job"
-	file := message.File{Name: "scripts/start.sh", Mode: "0755", SHA256: strings.Repeat("a", 64), Size: 1, Data: []byte("a")}
+	file := message.File{
+		Name:   "scripts/start.sh",
+		Mode:   "0755",
+		SHA256: strings.Repeat("a", 64),
+		Size:   1,
+		Data:   []byte("a"),
+	}
 	for _, c := range []struct {
 		op   manager.Op
 		want lifecycle.State
 	}{
-		{manager.SetRecipes{Recipes: []manager.Recipe{{Component: "Job", Files: []message.File{file}}}}, lifecycle.Starting},
+		{
+			manager.SetRecipes{Recipes: []manager.Recipe{{Component: "Job", Files: []message.File{file}}}},
+			lifecycle.Starting,
+		},
 		{manager.Restart{Path: job}, lifecycle.Starting},
 		{manager.Rollout{Steps: []manager.RolloutStep{{Op: manager.Request{Path: "/vm"}}}}, lifecycle.Starting},
 		{manager.Request{Path: job, State: lifecycle.DeployedStopped}, lifecycle.DeployedStopped},

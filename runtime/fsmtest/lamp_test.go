@@ -31,8 +31,12 @@ func do(t *testing.T, b *Harness, op manager.Op) {
 }
 
 var short = map[lifecycle.State]string{
-	lifecycle.NotDeployed: "N", lifecycle.DeployedStopped: "S", lifecycle.Unresolved: "U", lifecycle.DeployedStarted: "ST",
-	lifecycle.WaitingForAncestor: "W", lifecycle.Problem: "P",
+	lifecycle.NotDeployed:        "N",
+	lifecycle.DeployedStopped:    "S",
+	lifecycle.Unresolved:         "U",
+	lifecycle.DeployedStarted:    "ST",
+	lifecycle.WaitingForAncestor: "W",
+	lifecycle.Problem:            "P",
 }
 
 // want compares the states, in the order of the manager. Each letter stands for a state.
@@ -121,8 +125,18 @@ func TestLampLoses(t *testing.T) {
 	}{
 		{tc, lifecycle.DeployedStopped, "ST ST ST S ST U", "stop /lb-vm/apache, stop /tc-vm-1/tomcat"},
 		{tc, lifecycle.DeployedStarted, "ST ST ST ST ST ST", "start /tc-vm-1/tomcat, start /lb-vm/apache"},
-		{my, lifecycle.DeployedStopped, "ST S ST U ST U", "stop /tc-vm-1/tomcat, stop /lb-vm/apache, stop /db-vm/mysql"},
-		{my, lifecycle.DeployedStarted, "ST ST ST ST ST ST", "start /db-vm/mysql, start /tc-vm-1/tomcat, start /lb-vm/apache"},
+		{
+			my,
+			lifecycle.DeployedStopped,
+			"ST S ST U ST U",
+			"stop /tc-vm-1/tomcat, stop /lb-vm/apache, stop /db-vm/mysql",
+		},
+		{
+			my,
+			lifecycle.DeployedStarted,
+			"ST ST ST ST ST ST",
+			"start /db-vm/mysql, start /tc-vm-1/tomcat, start /lb-vm/apache",
+		},
 	}
 	for _, s := range steps {
 		from := len(b.Runs)

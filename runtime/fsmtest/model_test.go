@@ -40,7 +40,8 @@ func TestView(t *testing.T) {
 	if v.Path != ap || v.Name != "apache" || v.Component != "Apache" || v.Installer != "script" {
 		t.Errorf("PL-1: %+v", v)
 	}
-	if len(v.Imports) != 1 || v.Imports[0].Prefix != "Tomcat" || len(v.Imports[0].From) != 2 || v.Imports[0].From[1].Path != "/tc-vm-2/tomcat" {
+	if len(v.Imports) != 1 || v.Imports[0].Prefix != "Tomcat" ||
+		len(v.Imports[0].From) != 2 || v.Imports[0].From[1].Path != "/tc-vm-2/tomcat" {
 		t.Errorf("LC-54: imports are %+v", v.Imports)
 	}
 	if len(v.Ancestors) != 1 || v.Ancestors[0].Path != vmLB || v.Ancestors[0].Component != "VM" {
@@ -52,7 +53,8 @@ func TestView(t *testing.T) {
 		t.Errorf("LC-25: the change is %+v", c)
 	}
 	do(t, b, undeploy("/tc-vm-2/tomcat"))
-	if c = update.Change; c.Status != lifecycle.DeployedStopped || len(c.Vars) != 2 || len(update.View.Imports[0].From) != 1 {
+	if c = update.Change; c.Status != lifecycle.DeployedStopped ||
+		len(c.Vars) != 2 || len(update.View.Imports[0].From) != 1 {
 		t.Errorf("LC-25: the change is %+v", c)
 	}
 }
@@ -75,7 +77,8 @@ func TestNestedView(t *testing.T) {
 		return agent.Ended{}
 	}
 	do(t, b, manager.DeployAndStart{})
-	if len(seen.Ancestors) != 2 || seen.Ancestors[0].Path != "/vm/box" || seen.Ancestors[1].Path != "/vm" || text(seen.Ancestors[1].Exports) != "zone=east" {
+	if len(seen.Ancestors) != 2 || seen.Ancestors[0].Path != "/vm/box" ||
+		seen.Ancestors[1].Path != "/vm" || text(seen.Ancestors[1].Exports) != "zone=east" {
 		t.Errorf("PL-35: ancestors are %+v", seen.Ancestors)
 	}
 }
@@ -119,7 +122,8 @@ func TestAddressChanges(t *testing.T) {
 // A new graph for running instances changes exports and imports, but no states.
 func TestGraphChanges(t *testing.T) {
 	app := &model.Application{
-		Graph:     Graph("VM target", "Db < VM exports port=1", "Web < VM imports Db.port Cache.x", "Cache < VM exports x=1"),
+		Graph: Graph("VM target", "Db < VM exports port=1",
+			"Web < VM imports Db.port Cache.x", "Cache < VM exports x=1"),
 		Instances: Tree("/vm VM", "/vm/db Db", "/web VM", "/web/web Web"),
 	}
 	b := New(app)
@@ -130,11 +134,27 @@ func TestGraphChanges(t *testing.T) {
 		states string
 		holds  string
 	}{
-		{Graph("VM target", "Db < VM exports port=1", "Web < VM imports Db.port", "Cache < VM exports x=1"), "ST ST ST ST", "Db.port=1"},
-		{Graph("VM target", "Db < VM exports port=2", "Web < VM imports Db.port", "Cache < VM exports x=1"), "ST ST ST ST", "Db.port=2"},
-		{Graph("VM target", "Db < VM exports port=2 name=n", "Web < VM imports Db.*", "Cache < VM exports x=1"), "ST ST ST ST", "Db.name=n Db.port=2"},
+		{
+			Graph("VM target", "Db < VM exports port=1", "Web < VM imports Db.port", "Cache < VM exports x=1"),
+			"ST ST ST ST",
+			"Db.port=1",
+		},
+		{
+			Graph("VM target", "Db < VM exports port=2", "Web < VM imports Db.port", "Cache < VM exports x=1"),
+			"ST ST ST ST",
+			"Db.port=2",
+		},
+		{
+			Graph("VM target", "Db < VM exports port=2 name=n", "Web < VM imports Db.*", "Cache < VM exports x=1"),
+			"ST ST ST ST",
+			"Db.name=n Db.port=2",
+		},
 		{Graph("VM target", "Db < VM", "Web < VM imports Db.*", "Cache < VM exports x=1"), "ST ST ST U", ""},
-		{Graph("VM target", "Db < VM exports port=3", "Web < VM imports Db.*", "Cache < VM exports x=1"), "ST ST ST ST", "Db.port=3"},
+		{
+			Graph("VM target", "Db < VM exports port=3", "Web < VM imports Db.*", "Cache < VM exports x=1"),
+			"ST ST ST ST",
+			"Db.port=3",
+		},
 	}
 	for k, s := range steps {
 		do(t, b, manager.SetGraph{Graph: s.graph})
@@ -161,7 +181,8 @@ func TestGraphWaits(t *testing.T) {
 	b.Advance(20 * time.Second)
 	want(t, b, "ST ST P ST ST ST")
 	g := func(port string) *model.Graph {
-		return Graph("VM target", "MySQL < VM exports ip port=3306", "Tomcat < VM exports ip portAJP="+port+" imports MySQL.ip MySQL.port",
+		return Graph("VM target", "MySQL < VM exports ip port=3306",
+			"Tomcat < VM exports ip portAJP="+port+" imports MySQL.ip MySQL.port",
 			"Apache < VM imports Tomcat.ip Tomcat.portAJP")
 	}
 	do(t, b, manager.SetGraph{Graph: g("1")})
@@ -184,13 +205,24 @@ func TestOrderOfExports(t *testing.T) {
 	do(t, b, manager.DeployAndStart{Path: vmTC})
 	ids := message.NewIDs("exports", 0)
 	vars := func(port string) []model.Variable {
-		return []model.Variable{{Name: "MySQL.ip", Value: model.Text("1.2.3.4")}, {Name: "MySQL.port", Value: model.Text(port)}}
+		return []model.Variable{
+			{Name: "MySQL.ip", Value: model.Text("1.2.3.4")},
+			{Name: "MySQL.port", Value: model.Text(port)},
+		}
 	}
 	add := func(gen int, seq uint64, port string) message.Body {
 		return &message.ImportAdd{App: App, Prefix: "MySQL", Path: "/x/db", Gen: gen, Seq: seq, Vars: vars(port)}
 	}
 	remove := func(gen int, seq uint64, final bool) message.Body {
-		return &message.ImportRemove{App: App, Prefix: "MySQL", Path: "/x/db", Gen: gen, Seq: seq, Origin: message.FromAgent, Final: final}
+		return &message.ImportRemove{
+			App:    App,
+			Prefix: "MySQL",
+			Path:   "/x/db",
+			Gen:    gen,
+			Seq:    seq,
+			Origin: message.FromAgent,
+			Final:  final,
+		}
 	}
 	steps := []struct {
 		name string
@@ -237,12 +269,20 @@ func TestLongMemory(t *testing.T) {
 	b := New(Lamp())
 	do(t, b, manager.DeployAndStart{Path: vmDB})
 	ids := message.NewIDs("memory", 0)
-	first := &message.Envelope{ID: ids.Next(), Domain: "default", Body: &message.InstanceRequest{Path: my, Status: lifecycle.DeployedStopped}}
+	first := &message.Envelope{
+		ID:     ids.Next(),
+		Domain: "default",
+		Body:   &message.InstanceRequest{Path: my, Status: lifecycle.DeployedStopped},
+	}
 	send := func(e *message.Envelope) { b.Inject(vmDB, fsm.Delivered{Msg: e}) }
 	send(first)
 	b.Settle()
 	for range 9_990 {
-		send(&message.Envelope{ID: ids.Next(), Domain: "default", Body: &message.ImportRequest{App: App, Prefix: "Nothing"}})
+		send(&message.Envelope{
+			ID:     ids.Next(),
+			Domain: "default",
+			Body:   &message.ImportRequest{App: App, Prefix: "Nothing"},
+		})
 	}
 	do(t, b, start(my))
 	sent, from := len(b.Sent), len(b.Runs)
@@ -300,7 +340,9 @@ func TestSendInstances(t *testing.T) {
 	b := lamp(t)
 	sent := len(b.Sent)
 	ids := message.NewIDs("send", 0)
-	b.Inject(vmTC, fsm.Delivered{Msg: &message.Envelope{ID: ids.Next(), Domain: "default", Body: &message.InstancesSend{}}})
+	b.Inject(vmTC, fsm.Delivered{
+		Msg: &message.Envelope{ID: ids.Next(), Domain: "default", Body: &message.InstancesSend{}},
+	})
 	var paths []string
 	for _, e := range b.Sent[sent:] {
 		paths = append(paths, e.Body.(*message.InstanceChanged).Path)

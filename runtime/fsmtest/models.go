@@ -22,7 +22,12 @@ func Component(text string) *model.Component {
 			}
 		case mode == "exports":
 			name, value, set := strings.Cut(w, "=")
-			c.Exports = append(c.Exports, model.Variable{Name: name, Value: model.Value{Set: set, Text: value}, Random: value == "random", Kind: "port"})
+			c.Exports = append(c.Exports, model.Variable{
+				Name:   name,
+				Value:  model.Value{Set: set, Text: value},
+				Random: value == "random",
+				Kind:   "port",
+			})
 			if value == "random" {
 				c.Exports[len(c.Exports)-1].Value = model.Value{}
 			}
@@ -92,6 +97,7 @@ func Lamp() *model.Application {
 			"Tomcat < VM exports ip portAJP=8009 imports MySQL.ip MySQL.port",
 			"Apache < VM imports Tomcat.ip Tomcat.portAJP",
 		),
-		Instances: Tree("/db-vm VM", "/db-vm/mysql MySQL", "/tc-vm-1 VM", "/tc-vm-1/tomcat Tomcat", "/lb-vm VM", "/lb-vm/apache Apache"),
+		Instances: Tree("/db-vm VM", "/db-vm/mysql MySQL", "/tc-vm-1 VM",
+			"/tc-vm-1/tomcat Tomcat", "/lb-vm VM", "/lb-vm/apache Apache"),
 	}
 }

@@ -16,7 +16,14 @@ import (
 func rebootOffline(t *testing.T, b *Harness, path string, passes time.Duration) (connect func()) {
 	t.Helper()
 	key := Key(App, path)
-	c := agent.Config{App: App, Scope: path, Address: address(path), Epoch: "offline", BootID: "next", Heartbeat: 5 * time.Second}
+	c := agent.Config{
+		App:       App,
+		Scope:     path,
+		Address:   address(path),
+		Epoch:     "offline",
+		BootID:    "next",
+		Heartbeat: 5 * time.Second,
+	}
 	a := agent.New(c, b.Kill(path))
 	alone := New(Lamp())
 	alone.Now, alone.Agents[key], alone.Recipe = b.Now, a, b.Recipe

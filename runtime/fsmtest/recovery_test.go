@@ -30,10 +30,31 @@ func TestKilledDuringRecipe(t *testing.T) {
 		others string
 		failed string
 	}{
-		{"deploying", func(b *Harness) { b.Do(undeploy(my)) }, start(my), lifecycle.NotDeployed, "ST N ST U ST U", "deploy"},
-		{"starting", func(b *Harness) { b.Do(stop(my)) }, start(my), lifecycle.DeployedStopped, "ST S ST U ST U", "start"},
+		{
+			"deploying",
+			func(b *Harness) { b.Do(undeploy(my)) },
+			start(my),
+			lifecycle.NotDeployed,
+			"ST N ST U ST U",
+			"deploy",
+		},
+		{
+			"starting",
+			func(b *Harness) { b.Do(stop(my)) },
+			start(my),
+			lifecycle.DeployedStopped,
+			"ST S ST U ST U",
+			"start",
+		},
 		{"stopping", func(*Harness) {}, stop(my), lifecycle.DeployedStopped, "ST S ST U ST U", "stop"},
-		{"undeploying", func(b *Harness) { b.Do(stop(my)) }, undeploy(my), lifecycle.DeployedStopped, "ST S ST U ST U", "undeploy"},
+		{
+			"undeploying",
+			func(b *Harness) { b.Do(stop(my)) },
+			undeploy(my),
+			lifecycle.DeployedStopped,
+			"ST S ST U ST U",
+			"undeploy",
+		},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
@@ -55,7 +76,8 @@ func TestKilledDuringRecipe(t *testing.T) {
 			reborn(b, vmDB, "boot-1")
 			want(t, b, test.others)
 			s, _ := b.Manager.Status(App, my)
-			if s.Failure == nil || s.Failure.Operation != test.failed || s.Failure.Message != "interrupted" || s.Failure.Time.IsZero() {
+			if s.Failure == nil || s.Failure.Operation != test.failed ||
+				s.Failure.Message != "interrupted" || s.Failure.Time.IsZero() {
 				t.Errorf("LC-104: the failure is %+v", s.Failure)
 			}
 			outcome(t, b, message.Failed, "interrupted")
@@ -169,14 +191,17 @@ func TestReset(t *testing.T) {
 	from := len(b.Runs)
 	ids := message.NewIDs("reset", 0)
 	send := func(epoch string) {
-		b.Inject(vmTC, fsm.Delivered{Msg: &message.Envelope{ID: ids.Next(), Domain: "default", Body: &message.AgentReset{Epoch: epoch}}})
+		b.Inject(vmTC, fsm.Delivered{
+			Msg: &message.Envelope{ID: ids.Next(), Domain: "default", Body: &message.AgentReset{Epoch: epoch}},
+		})
 		b.Settle()
 	}
 	send("another process")
 	want(t, b, "ST ST ST ST ST ST")
 	send("")
 	want(t, b, "ST ST N N ST U")
-	if got := strings.Join(b.Runs[from:], ", "); got != "stop /tc-vm-1/tomcat, stop /lb-vm/apache, undeploy /tc-vm-1/tomcat" {
+	if got := strings.Join(b.Runs[from:],
+		", "); got != "stop /tc-vm-1/tomcat, stop /lb-vm/apache, undeploy /tc-vm-1/tomcat" {
 		t.Errorf("LC-106: recipes are %s", got)
 	}
 }
@@ -199,7 +224,8 @@ func TestMachineFails(t *testing.T) {
 	b.Create = func(path string) string { return "no quota for " + path }
 	do(t, b, manager.DeployAndStart{Path: vmDB})
 	want(t, b, "N N N N N N")
-	if s, _ := b.Manager.Status(App, vmDB); s.Failure == nil || s.Failure.Message != "no quota for /db-vm" || s.MachineID != "" {
+	if s, _ := b.Manager.Status(App, vmDB); s.Failure == nil ||
+		s.Failure.Message != "no quota for /db-vm" || s.MachineID != "" {
 		t.Errorf("LC-81: %+v", s)
 	}
 	b.deliver(event{toManager, manager.MachineDelayed{App: App, Path: vmDB, Gen: 1, Error: "too late"}})
@@ -211,7 +237,8 @@ func TestMachineFails(t *testing.T) {
 		t.Fatal(errs)
 	}
 	b.deliver(event{toManager, manager.MachineDelayed{App: App, Path: vmDB, Gen: 2, Error: "no registry"}})
-	if s, _ := b.Manager.Status(App, vmDB); s.State != lifecycle.Deploying || s.Failure == nil || s.Failure.Message != "no registry" {
+	if s, _ := b.Manager.Status(App, vmDB); s.State != lifecycle.Deploying ||
+		s.Failure == nil || s.Failure.Message != "no registry" {
 		t.Errorf("what is tried again: %+v", s)
 	}
 	b.Settle()
@@ -264,7 +291,12 @@ func TestClones(t *testing.T) {
 	ids := message.NewIDs("clone", 0)
 	add := func(x *agent.Agent, path string) {
 		x.Step(b.Now, fsm.Delivered{Msg: &message.Envelope{ID: ids.Next(), Domain: "default", Body: &message.ImportAdd{
-			App: App, Prefix: "MySQL", Path: path, Gen: 1, Seq: 1, Vars: []model.Variable{{Name: "MySQL.ip"}, {Name: "MySQL.port"}},
+			App:    App,
+			Prefix: "MySQL",
+			Path:   path,
+			Gen:    1,
+			Seq:    1,
+			Vars:   []model.Variable{{Name: "MySQL.ip"}, {Name: "MySQL.port"}},
 		}}})
 	}
 	c := a.Clone()
@@ -283,7 +315,9 @@ func importsOf(a *agent.Agent, path string) string {
 	ids := message.NewIDs("imports", 0)
 	var from []string
 	effects := slices.Clone(a.Step(time.Time{}, agent.Ended{ID: 4})) // the update that add caused
-	effects = append(effects, a.Step(time.Time{}, fsm.Delivered{Msg: &message.Envelope{ID: ids.Next(), Domain: "default", Body: &message.InstancesSend{}}})...)
+	effects = append(effects, a.Step(time.Time{}, fsm.Delivered{
+		Msg: &message.Envelope{ID: ids.Next(), Domain: "default", Body: &message.InstancesSend{}},
+	})...)
 	for _, e := range effects {
 		if p, ok := e.(fsm.Publish); ok {
 			if c, ok := p.Msg.Body.(*message.InstanceChanged); ok && c.Path == path {

@@ -66,7 +66,9 @@ func TestReplayAtEveryMoment(t *testing.T) {
 		"remove":             {all, undeploy(server), manager.Remove{Path: server}},
 		"deferred removal":   {all, manager.Remove{Path: server, Deferred: true}, undeploy(server)},
 		"end of the machine": {all, undeploy("/vm")},
-		"rollout":            {all, manager.Rollout{Steps: []manager.RolloutStep{{Op: manager.Restart{Path: server}, Gate: true}}}},
+		"rollout": {
+			all, manager.Rollout{Steps: []manager.RolloutStep{{Op: manager.Restart{Path: server}, Gate: true}}},
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			calm := New(levels())
@@ -89,7 +91,8 @@ func TestReplayAtEveryMoment(t *testing.T) {
 				b.Advance(time.Second)
 				if b.States() != calm.States() || len(b.Manager.Pendings(App)) > 0 ||
 					b.Manager.Rollout(App).State != calm.Manager.Rollout(App).State {
-					t.Fatalf("after %d messages:\n%s\nopen: %v, %+v", moment, b.States(), b.Manager.Pendings(App), b.Manager.Rollout(App))
+					t.Fatalf("after %d messages:\n%s\nopen: %v, %+v",
+						moment, b.States(), b.Manager.Pendings(App), b.Manager.Rollout(App))
 				}
 				if !bytes.Equal(encoded(t, d.replay()), encoded(t, b.Manager)) {
 					t.Fatalf("after %d messages, the journal gives another state", moment)

@@ -87,7 +87,11 @@ func (d *disk) replay() *manager.Manager {
 		d.t.Fatal(err)
 	}
 	d.epochs++
-	m := manager.Restore(manager.Config{Epoch: fmt.Sprintf("manager-%d", d.epochs), CheckEvery: 5 * time.Second, Pretend: true}, j)
+	m := manager.Restore(manager.Config{
+		Epoch:      fmt.Sprintf("manager-%d", d.epochs),
+		CheckEvery: 5 * time.Second,
+		Pretend:    true,
+	}, j)
 	for i, data := range d.log {
 		ev, err := manager.DecodeEvent(data)
 		if err != nil {
@@ -235,7 +239,12 @@ func rough(b *Harness, chance *rand.Rand, d *disk) {
 		case 0, 1:
 			b.Do(manager.DeployAndStart{})
 		case 2, 3:
-			b.Do(manager.Request{Path: path, State: []lifecycle.State{lifecycle.NotDeployed, lifecycle.DeployedStopped, lifecycle.DeployedStarted}[chance.IntN(3)]})
+			b.Do(manager.Request{
+				Path: path,
+				State: []lifecycle.State{
+					lifecycle.NotDeployed, lifecycle.DeployedStopped, lifecycle.DeployedStarted,
+				}[chance.IntN(3)],
+			})
 		case 4:
 			b.Do(manager.Replicate{Path: path, Name: fmt.Sprintf("r%d", chance.IntN(3))})
 		case 5:

@@ -36,11 +36,13 @@ func TestFailedStartIsTriedAgain(t *testing.T) {
 		failing(b, path)
 		do(t, b, manager.DeployAndStart{})
 		f := failure(b, path)
-		if f == nil || f.Tries != 1 || f.Most != 5 || !f.Next.Equal(b.Now.Add(2*time.Second)) || f.Again(b.Now) != "next try in 2s, 2 of 5" {
+		if f == nil || f.Tries != 1 || f.Most != 5 ||
+			!f.Next.Equal(b.Now.Add(2*time.Second)) || f.Again(b.Now) != "next try in 2s, 2 of 5" {
 			t.Fatalf("the failure of %s is reported as %+v", path, f)
 		}
 		b.Advance(time.Minute)
-		if f = failure(b, path); f == nil || f.Tries != 5 || !f.Next.IsZero() || !strings.HasSuffix(f.String(), "tried 5 times") {
+		if f = failure(b, path); f == nil || f.Tries != 5 ||
+			!f.Next.IsZero() || !strings.HasSuffix(f.String(), "tried 5 times") {
 			t.Errorf("after the last try the failure of %s is %+v", path, f)
 		}
 		n := 0

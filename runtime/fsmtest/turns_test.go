@@ -27,11 +27,15 @@ type tiers struct {
 
 func newTiers(t *testing.T, apiImports string, api model.Policy) *tiers {
 	api.Run, api.Retries, api.Delay = "serve", model.Unlimited, time.Second
-	g := Graph("VM target", "Front < VM imports Api.*", "Api < VM exports ip imports "+apiImports, "Backend < VM exports ip")
+	g := Graph("VM target", "Front < VM imports Api.*",
+		"Api < VM exports ip imports "+apiImports, "Backend < VM exports ip")
 	instances := Tree("/f VM", "/f/it Front", "/a1 VM", "/a1/it Api", "/a2 VM", "/a2/it Api", "/a3 VM", "/a3/it Api",
 		"/a3/backend Backend", "/b VM", "/b/it Backend")
 	s := &tiers{uses: map[string][]string{}}
-	s.Harness = New(&model.Application{Graph: g.WithPolicies(map[string]model.Policy{"Api": api}), Instances: instances})
+	s.Harness = New(&model.Application{
+		Graph:     g.WithPolicies(map[string]model.Policy{"Api": api}),
+		Instances: instances,
+	})
 	s.Recipe = s.run
 	s.roll(t, manager.DeployAndStart{})
 	s.expectSettled(t)
@@ -108,7 +112,11 @@ func TestRestartsAreDrainedInTurn(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		s.KillManager(manager.Restore(manager.Config{Epoch: "next", CheckEvery: 5 * time.Second, Pretend: true}, j), false)
+		s.KillManager(manager.Restore(manager.Config{
+			Epoch:      "next",
+			CheckEvery: 5 * time.Second,
+			Pretend:    true,
+		}, j), false)
 		if s.expectSettled(t); s.lost != nil || s.restarts != 12 {
 			t.Fatalf("seed %d: %d restarts, %q", n, s.restarts, s.lost)
 		}

@@ -25,7 +25,8 @@ func TestUnreachableMachine(t *testing.T) {
 	b.Advance(limit)
 	want(t, b, "ST ST P ST ST ST")
 	s, _ := b.Manager.Status(App, tc)
-	if u := s.Unreachable; u == nil || u.Machine != vmTC || u.Withdrawn || u.Why != "its agent missed 3 heartbeats" || u.Since.IsZero() {
+	if u := s.Unreachable; u == nil || u.Machine != vmTC || u.Withdrawn ||
+		u.Why != "its agent missed 3 heartbeats" || u.Since.IsZero() {
 		t.Errorf("%s has the status %+v", tc, u)
 	}
 	if s, _ = b.Manager.Status(App, ap); !slices.Equal(s.UsesUnreachable, []string{tc}) {
@@ -65,7 +66,8 @@ func TestUnreachableMachineWhoseExportsAreKept(t *testing.T) {
 	if s, _ := b.Manager.Status(App, tc); s.Unreachable == nil || s.Unreachable.Withdrawn {
 		t.Errorf("%s has the status %+v", tc, s.Unreachable)
 	}
-	if last := b.Changes[len(b.Changes)-1]; last.Path != vmTC || last.Cause.String() != "unreachable for too long: its exports are kept" {
+	if last := b.Changes[len(b.Changes)-1]; last.Path != vmTC ||
+		last.Cause.String() != "unreachable for too long: its exports are kept" {
 		t.Errorf("it is reported as %+v", last)
 	}
 	b.Boot(App, vmTC, "boot-1", j)
@@ -127,7 +129,9 @@ func TestHeartbeatsThatExpireBesideLateMessages(t *testing.T) {
 	} {
 		b := lamp(t)
 		b.Query = func(string) manager.Running { return manager.CannotTell }
-		at := slices.IndexFunc(b.Sent, func(m *message.Envelope) bool { return m.Type == "instance.changed" && m.From.Scope == c.from })
+		at := slices.IndexFunc(b.Sent, func(m *message.Envelope) bool {
+			return m.Type == "instance.changed" && m.From.Scope == c.from
+		})
 		b.Kill(vmTC) // its heartbeats do not arrive
 		for range 20 {
 			m := *b.Sent[at]

@@ -16,7 +16,8 @@ import (
 const db, schema, web = "/vm/db", "/vm/db/schema", "/web/web"
 
 func valuesGraph(zone, port string) *model.Graph {
-	return Graph("VM target exports zone="+zone, "Db < VM exports port="+port, "Schema < Db", "Web < VM imports Db.port")
+	return Graph("VM target exports zone="+zone,
+		"Db < VM exports port="+port, "Schema < Db", "Web < VM imports Db.port")
 }
 
 // startedWithValues returns a harness that runs a database with a child and an importer. Its recipes are logged with
@@ -81,7 +82,9 @@ func TestImporterOnTheSameMachineStartsAgain(t *testing.T) {
 	b.Runs = nil
 	b.Next = func(n int) int { return n - 1 } // so that the request to start arrives before the withdrawal
 	do(t, b, manager.Restart{Path: db})
-	if recipes := []string{"stop " + db, "start " + db, "stop /vm/web", "start /vm/web"}; !slices.Equal(b.Runs, recipes) {
+	if recipes := []string{
+		"stop " + db, "start " + db, "stop /vm/web", "start /vm/web",
+	}; !slices.Equal(b.Runs, recipes) {
 		t.Errorf("recipes are %q, want %q", b.Runs, recipes)
 	}
 	if s, _ := b.Manager.Status(App, "/vm/web"); len(s.Imports) != 1 || text(s.Imports[0].Vars) != "Db.port=2" {

@@ -72,7 +72,9 @@ func TestRequestMatrix(t *testing.T) {
 				t.Errorf("LC-10: Decide(%s, %s) = %s, want %s", current, requested, got, want[current][column])
 			}
 		}
-		for _, requested := range []State{Deploying, Unresolved, WaitingForAncestor, Starting, Stopping, Undeploying, Problem} {
+		for _, requested := range []State{
+			Deploying, Unresolved, WaitingForAncestor, Starting, Stopping, Undeploying, Problem,
+		} {
 			if got := Decide(current, requested); got != Reject {
 				t.Errorf("LC-2: Decide(%s, %s) = %s, want reject", current, requested, got)
 			}
@@ -143,7 +145,12 @@ func TestMachineMoves(t *testing.T) {
 
 // LC-104: the state after an interrupted operation.
 func TestSettled(t *testing.T) {
-	want := map[State]State{Deploying: NotDeployed, Starting: DeployedStopped, Stopping: DeployedStopped, Undeploying: DeployedStopped}
+	want := map[State]State{
+		Deploying:   NotDeployed,
+		Starting:    DeployedStopped,
+		Stopping:    DeployedStopped,
+		Undeploying: DeployedStopped,
+	}
 	for _, s := range States() {
 		expected, transitive := want[s]
 		if !transitive {

@@ -23,7 +23,8 @@ const (
 )
 
 var actionNames = [...]string{
-	"reject", "noop", "deploy", "deploy then start", "start", "start again", "stop", "unarm", "undeploy", "stop then undeploy",
+	"reject", "noop", "deploy", "deploy then start", "start",
+	"start again", "stop", "unarm", "undeploy", "stop then undeploy",
 }
 
 // String returns the name of the action.

@@ -56,7 +56,10 @@ func newAlarmTester(t testing.TB, workers int, scripts ...string) *alarmTester {
 }
 
 func ruleFor(name, event, then string) []string {
-	return []string{"rules.autonomic/" + name + ".drl", fmt.Sprintf("rule %q\nwhen\n%s\nthen\n%s\nend\n", name, event, then)}
+	return []string{
+		"rules.autonomic/" + name + ".drl",
+		fmt.Sprintf("rule %q\nwhen\n%s\nthen\n%s\nend\n", name, event, then),
+	}
 }
 
 func (d *alarmTester) take(ev fsm.Event) {
@@ -259,7 +262,11 @@ func TestAlarmsMakeNoStorm(t *testing.T) {
 }
 
 func TestDeliveryIsRepeated(t *testing.T) {
-	for refusal, attempts := range map[manager.OutsideDone]int{{}: 1, {Error: "no"}: 6, {Error: "no", Partial: true}: 1} {
+	for refusal, attempts := range map[manager.OutsideDone]int{
+		{}:                           1,
+		{Error: "no"}:                6,
+		{Error: "no", Partial: true}: 1,
+	} {
 		d := newAlarmTester(t, 1, ruleFor("a", "x", "missing")...)
 		d.hangs = true
 		d.operate(manager.Raise{Event: "x", Path: "/vm/w0"})

@@ -73,8 +73,9 @@ type Changed struct {
 	Cause     i18n.Text   // set when the manager decided the change; use Reason to read it
 	Why       message.Why // set when an agent reported the change
 	Failure   *lifecycle.Failure
-	ID        string    // of the Do that caused it, if any
-	Said      time.Time // when the agent reported it, by the clock of its machine; zero for changes that the manager decided
+	ID        string // of the Do that caused it, if any
+	// when the agent reported it, by the clock of its machine; zero for changes that the manager decided
+	Said time.Time
 
 	died bool // its machine has ended by itself
 }

@@ -13,9 +13,10 @@ type Machine struct {
 	Target     string // id; "" when Config.Pretend found none
 	Handler    string // in lower case
 	Properties map[string]string
-	Below      string // address of the machine that contains it, which replaced {{ ip }} in Properties; "" when there is none
-	MachineID  string // "" until the target reported it
-	SurgeOf    string // for a temporary copy: the path of its original
+	// address of the machine that contains it, which replaced {{ ip }} in Properties; "" when there is none
+	Below     string
+	MachineID string // "" until the target reported it
+	SurgeOf   string // for a temporary copy: the path of its original
 }
 
 // CreateMachine is an effect: request a machine from a target, report MachineCreated as soon as its id is known, then

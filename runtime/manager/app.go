@@ -28,10 +28,11 @@ type app struct {
 	hosts      []host              // machines, in order of creation
 	bindings   map[string][]string // external prefix to applications, sorted
 	version    uint64
-	asked      map[string]asked        // requests without an answer, by message id
-	gens       int                     // highest generation of the machines that were removed
-	descents   []descent               // ordered stops in progress, oldest first
-	parts      map[string]*model.Graph // the part of the graph that an agent needs, by component of its machine; replaced, never changed
+	asked      map[string]asked // requests without an answer, by message id
+	gens       int              // highest generation of the machines that were removed
+	descents   []descent        // ordered stops in progress, oldest first
+	// the part of the graph that an agent needs, by component of its machine; replaced, never changed
+	parts map[string]*model.Graph
 
 	auto     automation.State
 	rollout  rollout.State
@@ -110,9 +111,11 @@ type host struct {
 	ending    bool    // the target was asked to terminate it
 	looking   bool    // after a restart, the target was asked whether it runs
 	unsure    bool    // the last messages to its agent may be lost
-	withdrawn bool    // its exports were withdrawn because it was unreachable; they are published again when its agent returns
-	losses    int     // how often that happened; reset after one hour with heartbeats
-	renewed   uint64  // waiting messages from this order on are for the next machine, which is created once this one is gone; 0 for none
+	// its exports were withdrawn because it was unreachable; they are published again when its agent returns
+	withdrawn bool
+	losses    int // how often that happened; reset after one hour with heartbeats
+	// waiting messages from this order on are for the next machine, which is created once this one is gone; 0 for none
+	renewed uint64
 	// needsSetup is set from its request until its set-up has succeeded. Heartbeats do not start it meanwhile.
 	needsSetup bool
 	before     lifecycle.State
@@ -257,7 +260,8 @@ func (a *app) prune(i int32) {
 	for _, d := range a.below(i) {
 		if a.nodes[d].machine {
 			h := &a.hosts[a.nodes[d].host]
-			a.gens = max(a.gens, h.gen) // importers ignore this generation of the path now, so the next machine there needs a higher one (MS-60)
+			// importers ignore this generation of the path now, so the next machine there needs a higher one (MS-60)
+			a.gens = max(a.gens, h.gen)
 			*h = host{node: -1}
 		}
 		delete(a.paths, a.nodes[d].path)
@@ -352,7 +356,8 @@ func (a *app) prefixes(i int32) (list []string, outside bool) {
 		if p, _, dotted := strings.Cut(v.Name, "."); dotted && (len(list) == 0 || list[len(list)-1] != p) {
 			list = append(list, p)
 		}
-		outside = outside || slices.ContainsFunc(a.descriptor.Exports, func(e model.Export) bool { return e.Variable == v.Name })
+		outside = outside ||
+			slices.ContainsFunc(a.descriptor.Exports, func(e model.Export) bool { return e.Variable == v.Name })
 	}
 	return list, outside && a.descriptor.ExportsPrefix != ""
 }

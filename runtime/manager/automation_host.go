@@ -150,7 +150,11 @@ func (t instanceTree) Started(component string) iter.Seq2[int32, automation.Star
 			if n.state != lifecycle.DeployedStarted || component != "" && n.decl.Component != component {
 				continue
 			}
-			if !yield(int32(i), automation.Started{Component: n.decl.Component, Since: n.since, Readings: &n.readings}) {
+			if !yield(int32(i), automation.Started{
+				Component: n.decl.Component,
+				Since:     n.since,
+				Readings:  &n.readings,
+			}) {
 				return
 			}
 		}

@@ -25,7 +25,8 @@ func elastic(scripts ...string) *model.Application {
 }
 
 var growAndShrink = []string{
-	"commands/grow.commands", "define m = tc-vm-$(SMART_INDEX)\nreplicate /tc-vm-1 as $(m)\ndeploy and start all /$(m)\n",
+	"commands/grow.commands",
+	"define m = tc-vm-$(SMART_INDEX)\nreplicate /tc-vm-1 as $(m)\ndeploy and start all /$(m)\n",
 	"commands/shrink.commands", "define m = tc-vm-$(EXISTING_INDEX MAX > 1)\nundeploy all /$(m)\ndelete /$(m)\n",
 	"rules.autonomic/grow.drl", "rule \"grow\"\nsleep period is 120s\nwhen\nbusy\nthen\ngrow\nend\n",
 	"rules.autonomic/shrink.drl", "rule \"shrink\"\nsleep period is 300s\nwhen\nidle\nthen\nshrink\nend\n",
@@ -116,7 +117,8 @@ func TestElasticity(t *testing.T) {
 	}
 }
 
-// The hold of a push is stored, so that a replay decides the same. The next process ends it, because it applies no plan.
+// The hold of a push is stored, so that a replay decides the same. The next process ends it, because it applies no
+// plan.
 func TestHoldEndsWithItsProcess(t *testing.T) {
 	d := deployed(t, elastic(growAndShrink...))
 	d.do(manager.SetRule{Do: manager.Hold})
@@ -260,7 +262,9 @@ func TestWait(t *testing.T) {
 		t.Errorf("ended: %q", got)
 	}
 	d.do(manager.RunCommand{Command: "hope"})
-	if got := []string{pass(time.Minute), pass(4 * time.Minute)}; fmt.Sprint(got) != "[ hope: line 1: /tc-vm-1 is still not deployed after 5m0s]" {
+	if got := []string{
+		pass(time.Minute), pass(4 * time.Minute),
+	}; fmt.Sprint(got) != "[ hope: line 1: /tc-vm-1 is still not deployed after 5m0s]" {
 		t.Errorf("ended: %q", got)
 	}
 	d.do(manager.RunCommand{Command: "hope"})
@@ -290,7 +294,8 @@ func TestJobs(t *testing.T) {
 			}
 		}
 	}
-	if want := "[schedule 0 its previous run has not ended schedule 90  schedule 0 its previous run has not ended schedule 90 ]"; fmt.Sprint(got) != want {
+	if want := "[schedule 0 its previous run has not ended schedule 90  schedule 0 its previous run has not ended " +
+		"schedule 90 ]"; fmt.Sprint(got) != want {
 		t.Errorf("got  %s\nwant %s", got, want)
 	}
 	jobs := d.m.Automation("app").Jobs
@@ -299,7 +304,8 @@ func TestJobs(t *testing.T) {
 	}
 }
 
-// A rule with other events or commands must be accepted again, and users are told. One with another pace stays accepted.
+// A rule with other events or commands must be accepted again, and users are told. One with another pace stays
+// accepted.
 func TestRewrittenRule(t *testing.T) {
 	for _, tt := range []struct {
 		old, now string
@@ -318,14 +324,15 @@ func TestRewrittenRule(t *testing.T) {
 		}
 		d.do(manager.SetScripts{Scripts: scripts})
 		told := slices.ContainsFunc(d.last, func(e fsm.Effect) bool { _, is := e.(manager.Alarm); return is })
-		if rules := d.m.Automation("app").Rules; rules[0].Accepted != tt.accepted || told == tt.accepted || !rules[1].Accepted {
+		if rules := d.m.Automation("app").Rules; rules[0].Accepted != tt.accepted ||
+			told == tt.accepted || !rules[1].Accepted {
 			t.Errorf("%q: told %v, %+v", tt.now, told, rules)
 		}
 	}
 }
 
-// AU-30: the limit also holds for the commands that those of a rule execute. If it is not strict, a run of the rule that began below it
-// may finish, with all its commands.
+// AU-30: the limit also holds for the commands that those of a rule execute. If it is not strict, a run of the rule
+// that began below it may finish, with all its commands.
 func TestLimitsOfNestedCommands(t *testing.T) {
 	for _, tt := range []struct {
 		lenient bool
@@ -341,7 +348,9 @@ func TestLimitsOfNestedCommands(t *testing.T) {
 			d.now = d.now.Add(time.Minute)
 			d.probed("busy", "/lb-vm/apache")
 		}
-		added := slices.DeleteFunc(slices.Clone(d.m.Instances("app")), func(i *model.Instance) bool { return i.Data[manager.ByRule] == "" })
+		added := slices.DeleteFunc(slices.Clone(d.m.Instances("app")), func(i *model.Instance) bool {
+			return i.Data[manager.ByRule] == ""
+		})
 		if len(added) != tt.want || !strings.Contains(d.ended(), "and may have 1") {
 			t.Errorf("lenient %v: %d machines, %s", tt.lenient, len(added), d.ended())
 		}
@@ -351,7 +360,8 @@ func TestLimitsOfNestedCommands(t *testing.T) {
 // SCH-3: a job whose new expression is invalid stays as it was. One whose file is removed ends.
 func TestInvalidChangeOfAJob(t *testing.T) {
 	scripts := func(cron string) *model.Application {
-		return elastic("commands/c.commands", "wait 1s\n", "scheduler/j.properties", "job-name = j\ncommand-file-name = c\ncron = "+cron+"\n")
+		return elastic("commands/c.commands", "wait 1s\n", "scheduler/j.properties",
+			"job-name = j\ncommand-file-name = c\ncron = "+cron+"\n")
 	}
 	d := deployed(t, scripts("0 3 * * *"))
 	errs := d.do(manager.SetScripts{Scripts: scripts("0 25 * * *").Scripts})

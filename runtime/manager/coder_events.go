@@ -13,7 +13,8 @@ import (
 // eventFormat is the current format version of events. Older ones can be decoded.
 const eventFormat = journalFormat
 
-// DigestFormat is the format of the events in digests of plans and releases. It stays, so that stored digests still match.
+// DigestFormat is the format of the events in digests of plans and releases. It stays, so that stored digests still
+// match.
 const DigestFormat = 9
 
 // The kinds of events. These numbers are in stored journals: add new ones, never change one.
@@ -55,7 +56,8 @@ func DecodeEvent(data []byte) (fsm.Event, error) {
 	var format uint64
 	c.Uint(&format)
 	if c.Err == nil && (format == 0 || format > eventFormat) {
-		return nil, fmt.Errorf("read an event: format %d is unknown, %d is the latest that this version knows", format, eventFormat)
+		return nil, fmt.Errorf("read an event: format %d is unknown, %d is the latest that this version knows",
+			format, eventFormat)
 	}
 	c.Format = int(format)
 	var ev fsm.Event

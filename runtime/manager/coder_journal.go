@@ -51,7 +51,8 @@ func DecodeJournal(data []byte) (*Journal, error) {
 	var format uint64
 	c.Uint(&format)
 	if c.Err == nil && (format == 0 || format > journalFormat) {
-		return nil, fmt.Errorf("read the journal: %w: format %d is unknown, %d is the latest that this version knows; use the version that wrote it", ErrNewer, format, journalFormat)
+		return nil, fmt.Errorf("read the journal: %w: format %d is unknown, %d is the latest that this version "+
+			"knows; use the version that wrote it", ErrNewer, format, journalFormat)
 	}
 	c.Format = int(format)
 	j := &Journal{kept: memory{apps: map[string]*app{}}}
@@ -157,7 +158,9 @@ func (c *coder) memory(m *memory) {
 
 // targets codes templates, targets, hints and associations, sorted.
 func (c *coder) targets(m *memory) {
-	ids := slices.SortedFunc(maps.Keys(m.templates), func(x, y TemplateID) int { return owner{template: x}.compare(owner{template: y}) })
+	ids := slices.SortedFunc(maps.Keys(m.templates), func(x, y TemplateID) int {
+		return owner{template: x}.compare(owner{template: y})
+	})
 	if c.Reading {
 		m.templates, m.associations = map[TemplateID]*template{}, map[place]string{}
 	}
@@ -424,7 +427,8 @@ func (a *app) soundNode(i int32, todo *[]int32) error {
 		return fmt.Errorf("the component of %s is missing, or has another type", n.path)
 	case n.path != above+"/"+n.decl.Name || n.depth != depth:
 		return fmt.Errorf("%s has a path that differs from its position", n.path)
-	case n.host < 0 || int(n.host) >= len(a.hosts) || !n.machine && n.host != host || n.machine && a.hosts[n.host].node != i:
+	case n.host < 0 || int(n.host) >= len(a.hosts) ||
+		!n.machine && n.host != host || n.machine && a.hosts[n.host].node != i:
 		return fmt.Errorf("the machine of %s is missing", n.path)
 	}
 	*todo = append(*todo, n.children...)
@@ -444,7 +448,8 @@ func (a *app) soundRest(queued uint64) error {
 	for k := range a.hosts {
 		h := &a.hosts[k]
 		i := h.node
-		if i != -1 && (i < 0 || int(i) >= len(a.nodes) || !a.nodes[i].used || !a.nodes[i].machine || a.nodes[i].host != int32(k)) {
+		if i != -1 && (i < 0 || int(i) >= len(a.nodes) || !a.nodes[i].used ||
+			!a.nodes[i].machine || a.nodes[i].host != int32(k)) {
 			return fmt.Errorf("machine number %d has no instance", k)
 		}
 		if i == -1 && (len(h.waiting) > 0 || h.machineID != "") {

@@ -59,7 +59,9 @@ func (c *coder) policy(p *model.Policy) {
 	codec.Number(c.Coder, &p.Delay)
 	if c.Format >= 6 {
 		codec.Number(c.Coder, &p.Drain)
-		for _, s := range []*string{&p.Run, (*string)(&p.Ready.Kind), &p.Ready.Arg, &p.Reload, &p.Packages, &p.User, &p.Sync} {
+		for _, s := range []*string{
+			&p.Run, (*string)(&p.Ready.Kind), &p.Ready.Arg, &p.Reload, &p.Packages, &p.User, &p.Sync,
+		} {
 			c.Text(s)
 		}
 	}

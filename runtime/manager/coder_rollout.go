@@ -73,7 +73,13 @@ func (c *coder) steps(l *[]RolloutStep) {
 }
 
 func (c *coder) rollout(s *rollout.State) {
-	s.Code(c.Coder, rollout.Coders{Steps: c.steps, Weigh: c.weigh, Order: c.rolloutOrder, Checks: c.checks, Former: c.former})
+	s.Code(c.Coder, rollout.Coders{
+		Steps:  c.steps,
+		Weigh:  c.weigh,
+		Order:  c.rolloutOrder,
+		Checks: c.checks,
+		Former: c.former,
+	})
 }
 
 func (c *coder) former(f *rollout.Former) {

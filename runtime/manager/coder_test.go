@@ -22,16 +22,31 @@ func everyEvent() []fsm.Event {
 	ids := message.NewIDs("event", 0)
 	note := func(b message.Body) *message.Envelope {
 		return &message.Envelope{
-			ID: ids.Next(), Type: b.Type(), Time: time.Date(2026, 3, 2, 1, 2, 3, 4, time.UTC), Domain: "default", Corr: "do", Body: b,
-			From: message.From{Kind: message.FromAgent, App: "app", Scope: "/vm", Epoch: "e", Seq: 7},
+			ID:     ids.Next(),
+			Type:   b.Type(),
+			Time:   time.Date(2026, 3, 2, 1, 2, 3, 4, time.UTC),
+			Domain: "default",
+			Corr:   "do",
+			Body:   b,
+			From:   message.From{Kind: message.FromAgent, App: "app", Scope: "/vm", Epoch: "e", Seq: 7},
 		}
 	}
 	file := message.File{Name: "scripts/start.sh", SHA256: strings.Repeat("ab", 32), Size: 3, Mode: "0755"}
 	template := manager.TemplateID{Name: "lamp", Version: "1"}
-	target := manager.Target{ID: "t", Text: "handler: x\n", Properties: map[string]string{"handler": "x\xff"}, Creator: template}
+	target := manager.Target{
+		ID:         "t",
+		Text:       "handler: x\n",
+		Properties: map[string]string{"handler": "x\xff"},
+		Creator:    template,
+	}
 	tree := &model.Instance{
-		Name: "vm", Component: "VM", Channels: []string{"a"}, Overrides: []model.Override{{Name: "x", Value: "1"}},
-		Data: map[string]string{"k": "v\n"}, State: "NOT_DEPLOYED", Children: []*model.Instance{{Name: "db", Component: "MySQL"}},
+		Name:      "vm",
+		Component: "VM",
+		Channels:  []string{"a"},
+		Overrides: []model.Override{{Name: "x", Value: "1"}},
+		Data:      map[string]string{"k": "v\n"},
+		State:     "NOT_DEPLOYED",
+		Children:  []*model.Instance{{Name: "db", Component: "MySQL"}},
 	}
 	list := []fsm.Event{
 		fsm.Delivered{Msg: note(&message.InstanceChanged{Path: "/vm", Status: lifecycle.Problem, StateSeq: 9})},
@@ -45,17 +60,31 @@ func everyEvent() []fsm.Event {
 		manager.MachineDelayed{App: "app", Path: "/vm", Gen: 2, Error: i18n.Raw("no")},
 		manager.MachineSeen{App: "app", Path: "/vm", Gen: 1 << 40, Running: manager.NotRunning},
 		manager.OutsideDone{App: "app", ID: "i", Error: i18n.Raw("no server")},
-		manager.Chunk{App: "app", Path: "/vm", Data: &message.BlobChunk{SHA256: "ab", Offset: 3, Total: 9, Data: []byte{0, 1}, Missing: true}},
+		manager.Chunk{
+			App:  "app",
+			Path: "/vm",
+			Data: &message.BlobChunk{SHA256: "ab", Offset: 3, Total: 9, Data: []byte{0, 1}, Missing: true},
+		},
 		manager.HeartbeatTimeout{Machines: []manager.MissedHeartbeats{{App: "app", Path: "/vm", Missed: 3}}},
 		manager.New(manager.Config{Domain: "d", Adopt: true, Pretend: true, ForbiddenPorts: []int{1, 2}}).Restored(),
 	}
 	for _, op := range []manager.Op{
 		manager.Create{Description: "d", Recipes: []manager.Recipe{{Component: "VM", Files: []message.File{file}}}},
 		manager.Create{Template: &model.Application{Descriptor: model.Descriptor{
-			Name: "n", DisplayName: "dn", Version: "v", Description: "d", DSL: "1", Tags: []string{"t"}, GraphEntry: "g", InstanceEntry: "i",
-			ExportsPrefix: "p", Exports: []model.Export{{Variable: "a.b", Alias: "c"}},
+			Name:          "n",
+			DisplayName:   "dn",
+			Version:       "v",
+			Description:   "d",
+			DSL:           "1",
+			Tags:          []string{"t"},
+			GraphEntry:    "g",
+			InstanceEntry: "i",
+			ExportsPrefix: "p",
+			Exports:       []model.Export{{Variable: "a.b", Alias: "c"}},
 		}, Instances: []*model.Instance{tree}}},
-		manager.Create{Template: &model.Application{Scripts: []model.Script{{Name: "rules.autonomic/a.drl", Text: "rule"}}}},
+		manager.Create{
+			Template: &model.Application{Scripts: []model.Script{{Name: "rules.autonomic/a.drl", Text: "rule"}}},
+		},
 		manager.Delete{},
 		manager.Request{Path: "/vm", State: lifecycle.DeployedStarted},
 		manager.DeployAndStart{Path: "/vm"},
@@ -83,17 +112,27 @@ func everyEvent() []fsm.Event {
 		manager.PromoteRollout{},
 		manager.Rollout{
 			Steps: []manager.RolloutStep{{Op: manager.Add{Instance: tree, SurgeOf: "/x"}, NoReturn: "a job"}},
-			Order: &manager.Order{Changing: []string{"A"}, Old: []string{"/vm/a"}, Back: true, Invariants: []rollout.Line{{
-				File: "f", Number: 2, Kind: rollout.NeverWith, Amount: rollout.Amount{N: 1},
-				Subject: rollout.Subject{Age: rollout.Old, Type: "A"}, Other: rollout.Subject{Type: "B"},
-			}}},
+			Order: &manager.Order{
+				Changing: []string{"A"},
+				Old:      []string{"/vm/a"},
+				Back:     true,
+				Invariants: []rollout.Line{{
+					File: "f", Number: 2, Kind: rollout.NeverWith, Amount: rollout.Amount{N: 1},
+					Subject: rollout.Subject{Age: rollout.Old, Type: "A"}, Other: rollout.Subject{Type: "B"},
+				}},
+			},
 		},
 		manager.StartAlone{Path: "/vm/a", Upgrade: true},
 		manager.Weigh{Subject: rollout.Subject{Age: rollout.New, Type: "A"}, Weight: 5, Reset: true},
 		manager.Watch{Type: "A", Stage: "s", For: time.Minute, Events: []string{"errors"}},
 		manager.Bind{Prefix: "p", Apps: []string{"a"}},
 		manager.Cancel{ID: "do", Path: "/vm"},
-		manager.LoadTemplate{ID: template, Prefix: "p", Targets: []manager.Brought{{Target: target, Component: "VM"}}, Again: true},
+		manager.LoadTemplate{
+			ID:      template,
+			Prefix:  "p",
+			Targets: []manager.Brought{{Target: target, Component: "VM"}},
+			Again:   true,
+		},
 		manager.DeleteTemplate{ID: template, Targets: true},
 		manager.SetTarget{Target: target, Change: true},
 		manager.RemoveTarget{ID: "t", Force: true},
@@ -148,10 +187,20 @@ func TestEveryEventComesBack(t *testing.T) {
 
 // After a graph is decoded, everything that is derived from it is there.
 func TestGraphComesBack(t *testing.T) {
-	policies := map[string]model.Policy{"MySQL": {Job: true, Retries: 3, Delay: time.Second, KeepLost: true}, "Tomcat": {
-		Drain: model.NoDrain, Run: "r", Ready: model.Ready{Kind: model.ReadyHTTP, Arg: "/"}, Reload: "SIGHUP", Packages: "a b",
-		User: "u", Sync: "*.css", Image: true, EarlyFor: "MySQL",
-	}}
+	policies := map[string]model.Policy{
+		"MySQL": {Job: true, Retries: 3, Delay: time.Second, KeepLost: true},
+		"Tomcat": {
+			Drain:    model.NoDrain,
+			Run:      "r",
+			Ready:    model.Ready{Kind: model.ReadyHTTP, Arg: "/"},
+			Reload:   "SIGHUP",
+			Packages: "a b",
+			User:     "u",
+			Sync:     "*.css",
+			Image:    true,
+			EarlyFor: "MySQL",
+		},
+	}
 	for _, app := range []*model.Application{fsmtest.Lamp(), {Graph: fsmtest.Lamp().Graph.WithPolicies(policies)}} {
 		data, err := manager.EncodeEvent(manager.Do{Op: manager.SetGraph{Graph: app.Graph}})
 		if err != nil {
@@ -164,8 +213,10 @@ func TestGraphComesBack(t *testing.T) {
 		back := ev.(manager.Do).Op.(manager.SetGraph).Graph
 		for i, c := range app.Graph.Components() {
 			d := back.Components()[i]
-			if c.Name != d.Name || !reflect.DeepEqual(app.Graph.Exports(c), back.Exports(d)) || app.Graph.Installer(c) != back.Installer(d) ||
-				len(app.Graph.Imports(c)) != len(back.Imports(d)) || len(app.Graph.Children(c)) != len(back.Children(d)) || app.Graph.Policy(c.Name) != back.Policy(c.Name) {
+			if c.Name != d.Name || !reflect.DeepEqual(app.Graph.Exports(c), back.Exports(d)) ||
+				app.Graph.Installer(c) != back.Installer(d) ||
+				len(app.Graph.Imports(c)) != len(back.Imports(d)) ||
+				len(app.Graph.Children(c)) != len(back.Children(d)) || app.Graph.Policy(c.Name) != back.Policy(c.Name) {
 				t.Errorf("%s comes back as %+v", c.Name, d)
 			}
 		}
@@ -174,7 +225,10 @@ func TestGraphComesBack(t *testing.T) {
 
 // busy returns a state machine with operations in progress.
 func busy() *manager.Manager {
-	d := &tester{m: manager.New(manager.Config{Epoch: "m", Pretend: true}), now: time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)}
+	d := &tester{
+		m:   manager.New(manager.Config{Epoch: "m", Pretend: true}),
+		now: time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC),
+	}
 	d.do(manager.Create{Template: fsmtest.Lamp(), Recipes: []manager.Recipe{{Component: "MySQL"}}})
 	d.step(fsm.Connected{})
 	d.do(manager.SetTarget{Target: manager.Target{ID: "t", Properties: map[string]string{"handler": "x"}}})

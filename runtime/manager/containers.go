@@ -12,7 +12,8 @@ import (
 // rollout chooses most of them. A plan compares the packages and the system by rules of its own.
 var incidentalKeys = []string{
 	"docker.endpoint", "docker.network", "docker.agent", "docker.agent.args", "docker.recipes", "docker.debian",
-	"docker.option.env.ROBOCONF_PEERS", "docker.option.env.ROBOCONF_HELD_PORTS", "docker.option.env.ROBOCONF_CHECK_PAGE",
+	"docker.option.env.ROBOCONF_PEERS", "docker.option.env.ROBOCONF_HELD_PORTS",
+	"docker.option.env.ROBOCONF_CHECK_PAGE",
 	model.DockerPackages, model.DockerReads,
 }
 

@@ -106,8 +106,9 @@ func (a *app) durable(i int32) bool {
 	hasVolume := func(properties map[string]string) bool {
 		properties = model.WithDockerNames(properties)
 		return slices.ContainsFunc(sortedKeys(properties), func(key string) bool {
-			return properties[key] != "" && (key == model.DockerVolumes || strings.HasPrefix(key, model.DockerMountPrefix) ||
-				strings.HasSuffix(key, ".use-block-storage"))
+			return properties[key] != "" &&
+				(key == model.DockerVolumes || strings.HasPrefix(key, model.DockerMountPrefix) ||
+					strings.HasSuffix(key, ".use-block-storage"))
 		})
 	}
 	h := a.hostOf(i)
@@ -115,7 +116,8 @@ func (a *app) durable(i int32) bool {
 		h.choice != nil && hasVolume(h.choice.properties)
 }
 
-// hasDatabases reports whether a job still has one of its databases, and one for each of their prefixes that it imports.
+// hasDatabases reports whether a job still has one of its databases, and one for each of their prefixes that it
+// imports.
 func (a *app) hasDatabases(job int32, s success) bool {
 	var kept []string
 	for _, d := range s.databases {

@@ -131,7 +131,8 @@ func (m *Manager) appendImporters(
 	}
 	for i := range a.nodes {
 		n := &a.nodes[i]
-		uses := n.state == lifecycle.DeployedStarted || n.state == lifecycle.Stopping && m.settings.since(formatBarriers)
+		uses := n.state == lifecycle.DeployedStarted ||
+			n.state == lifecycle.Stopping && m.settings.since(formatBarriers)
 		if n.used && uses && slices.Contains(components, n.decl.Component) &&
 			a.reachable(n.host) && (except == "" || !model.Within(n.path, except)) {
 			list = append(list, appNode{a, int32(i)})
@@ -413,8 +414,14 @@ func (m *Manager) drainTimer() {
 		case m.drainAwaitsJob(a, k):
 			m.extendDrain(a, k)
 		case working:
-			m.setDrain(a, k, &drain{path: d.path, phase: overdue, checks: d.checks, until: m.now.Add(longestStop - waveLimit)})
-		case !m.online && a.nodes[a.hosts[k].node].state != lifecycle.Undeploying, d.phase == updating && m.restarts(d.checks):
+			m.setDrain(a, k, &drain{
+				path:   d.path,
+				phase:  overdue,
+				checks: d.checks,
+				until:  m.now.Add(longestStop - waveLimit),
+			})
+		case !m.online && a.nodes[a.hosts[k].node].state != lifecycle.Undeploying,
+			d.phase == updating && m.restarts(d.checks):
 			m.extendDrain(a, k)
 		default:
 			const text = "timeout while %s was drained: no answer for %s"

@@ -281,7 +281,14 @@ func (m *Manager) drop(a *app, i int32) {
 // erase deletes a subtree from the model, the deepest first.
 func (m *Manager) erase(a *app, i int32) {
 	for _, d := range a.deepestFirst(a.below(i)) {
-		m.do(Changed{App: a.name, Path: a.nodes[d].path, From: a.nodes[d].state, Removed: true, Cause: "[[instance]]removed", ID: m.corr})
+		m.do(Changed{
+			App:     a.name,
+			Path:    a.nodes[d].path,
+			From:    a.nodes[d].state,
+			Removed: true,
+			Cause:   "[[instance]]removed",
+			ID:      m.corr,
+		})
 		if a.nodes[d].machine {
 			delete(m.associations, place{owner{app: a.name}, a.nodes[d].path})
 		}
@@ -467,7 +474,8 @@ func (m *Manager) delete(a *app) error {
 		a.gens = max(a.gens, h.gen)
 	}
 	if a.gens > 0 {
-		m.gens[a.name] = a.gens // importers ignore these generations now; a new application with this name continues after them (MS-60)
+		// importers ignore these generations now; a new application with this name continues after them (MS-60)
+		m.gens[a.name] = a.gens
 	}
 	m.unbindFrom(a.name)
 	if m.online {

@@ -34,7 +34,8 @@ func (m *Manager) fetchAhead(a *app, former map[string][]message.File) (checks [
 			if _, known := worth[c]; !known && c.behind {
 				worth[c] = worthFetching(a.files(c.component), nil)
 			} else if !known {
-				worth[c] = worthFetching(a.files(c.component), inherited(a.graph, former, a.graph.Component(c.component)))
+				worth[c] = worthFetching(a.files(c.component),
+					inherited(a.graph, former, a.graph.Component(c.component)))
 			}
 			if worth[c] {
 				paths[c.component] = n.path

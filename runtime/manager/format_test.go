@@ -39,7 +39,8 @@ func formatIsRead(t *testing.T, file string) {
 		t.Fatalf("%v, damaged %v", err, j.Damaged())
 	}
 	m, same := manager.Restore(manager.Config{Epoch: "n"}, j), busy()
-	if !reflect.DeepEqual(m.Statuses("app"), same.Statuses("app")) || !reflect.DeepEqual(m.Pendings("app"), same.Pendings("app")) {
+	if !reflect.DeepEqual(m.Statuses("app"), same.Statuses("app")) ||
+		!reflect.DeepEqual(m.Pendings("app"), same.Pendings("app")) {
 		t.Errorf("the journal is read as\n%+v\nnot\n%+v", m.Statuses("app"), same.Statuses("app"))
 	}
 	now := map[reflect.Type][]fsm.Event{}

@@ -6,8 +6,8 @@ import (
 	"github.com/roboconf/workbench/runtime/message"
 )
 
-// Before the barrier, importers confirmed by answering a dry run. This file only serves the replay of steps of format 12
-// or older, which must use the same ids for the same messages.
+// Before the barrier, importers confirmed by answering a dry run. This file only serves the replay of steps of format
+// 12 or older, which must use the same ids for the same messages.
 
 func (m *Manager) confirm(a *app, op Confirm) {
 	if m.settings.since(formatBarriers) {
@@ -39,7 +39,8 @@ func (m *Manager) askAgents(list []appNode, by waiter) (checks []check) {
 func (a *app) startedSoftware(from []int32, except string) (list []appNode) {
 	for _, i := range from {
 		n := &a.nodes[i]
-		if !n.machine && n.state == lifecycle.DeployedStarted && a.reachable(n.host) && a.nodes[a.hostOf(i).node].path != except {
+		if !n.machine && n.state == lifecycle.DeployedStarted &&
+			a.reachable(n.host) && a.nodes[a.hostOf(i).node].path != except {
 			list = append(list, appNode{a, i})
 		}
 	}

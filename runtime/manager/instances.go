@@ -35,7 +35,8 @@ func (a *app) missingExport(i int32) string {
 	exported := map[string]bool{}
 	seen := map[string]bool{}
 	for d := range a.nodes {
-		if n := &a.nodes[d]; n.used && int32(d) != i && n.state == lifecycle.DeployedStarted && !seen[n.decl.Component] &&
+		if n := &a.nodes[d]; n.used && int32(d) != i &&
+			n.state == lifecycle.DeployedStarted && !seen[n.decl.Component] &&
 			model.MayImport(a.graph, a.nodes[i].decl.Component, n.decl) {
 			seen[n.decl.Component] = true
 			prefixes, _ := a.prefixes(int32(d))

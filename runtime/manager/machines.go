@@ -106,7 +106,8 @@ func (m *Manager) created(a *app, k int32, ev MachineCreated) {
 		m.release(a, k, ending{why: "its machine was never created"})
 	default:
 		h.machineID, h.acquired, h.choice = "", false, nil
-		m.moveMachine(a, h.node, lifecycle.NotDeployed, "its machine could not be created", m.failure(lifecycle.CreateMachine, ev.Error))
+		m.moveMachine(a, h.node, lifecycle.NotDeployed, "its machine could not be created",
+			m.failure(lifecycle.CreateMachine, ev.Error))
 		m.finished(a, k, message.Failed, ev.Error)
 		m.dropWaiting(a, k, i18n.Textf("the machine %s could not be created: %s", n.path, ev.Error))
 	}
@@ -132,7 +133,9 @@ func (m *Manager) delayed(a *app, k int32, text i18n.Text) {
 		return
 	}
 	operation := map[lifecycle.State]string{
-		lifecycle.Deploying: lifecycle.CreateMachine, lifecycle.Undeploying: EndMachine, lifecycle.Problem: StartMachine,
+		lifecycle.Deploying:   lifecycle.CreateMachine,
+		lifecycle.Undeploying: EndMachine,
+		lifecycle.Problem:     StartMachine,
 	}[n.state]
 	if operation == "" || h.setupFailed() || n.failure != nil && n.failure.Message == text.String() {
 		return
@@ -140,7 +143,15 @@ func (m *Manager) delayed(a *app, k int32, text i18n.Text) {
 	m.corr = h.corr
 	n.failure = m.failure(operation, text)
 	m.touch(a)
-	m.do(Changed{App: a.name, Path: n.path, From: n.state, To: n.state, Cause: "trying again", Failure: n.failure, ID: m.corr})
+	m.do(Changed{
+		App:     a.name,
+		Path:    n.path,
+		From:    n.state,
+		To:      n.state,
+		Cause:   "trying again",
+		Failure: n.failure,
+		ID:      m.corr,
+	})
 }
 
 // undeployMachine starts to terminate a machine (LC-82).
@@ -227,7 +238,8 @@ func (m *Manager) terminated(a *app, k int32, text i18n.Text) {
 		if outer.needsSetup { // the termination cancelled its set-up
 			outer.ready, outer.before = true, lifecycle.Problem
 		}
-		m.moveMachine(a, outer.node, outer.before, "its machine could not be terminated", m.failure(lifecycle.TerminateMachine, text))
+		m.moveMachine(a, outer.node, outer.before, "its machine could not be terminated",
+			m.failure(lifecycle.TerminateMachine, text))
 		m.finished(a, r, message.Failed, text)
 	}
 }
@@ -422,7 +434,8 @@ func (m *Manager) silent(a *app, h *host) bool {
 	if state != lifecycle.Problem {
 		return h.missed > tolerated
 	}
-	if h.machineID != "" && h.missed&(h.missed-1) == 0 { // at growing intervals, because the machine may have ended after its agent said goodbye
+	// at growing intervals, because the machine may have ended after its agent said goodbye
+	if h.machineID != "" && h.missed&(h.missed-1) == 0 {
 		m.do(QueryMachine{a.machine(a.nodes[h.node].host)})
 	}
 	return !m.cutOff && h.withdrawable() && h.missed > tolerated+m.grace(h)

@@ -26,7 +26,8 @@ type Config struct {
 	// Grace is how long a machine may be in PROBLEM before its exports are withdrawn. When zero, it is as long as the
 	// machine took to get into PROBLEM.
 	Grace time.Duration
-	Boot  time.Duration // how long a new machine may take until its agent sends the first heartbeat; 15 minutes when zero
+	// how long a new machine may take until its agent sends the first heartbeat; 15 minutes when zero
+	Boot time.Duration
 	// Adopt accepts heartbeats of agents whose machine was not requested: the machine becomes DEPLOYED_STARTED
 	// (D-22).
 	Adopt bool
@@ -80,7 +81,8 @@ type Manager struct {
 	dirty bool
 	corr  string            // the id of the Do that caused this step
 	cause *message.Envelope // the message that is being handled
-	// onlyImports means that the message reports only other imports, answered that it answers a question of the manager.
+	// onlyImports means that the message reports only other imports, answered that it answers a question of the
+	// manager.
 	onlyImports, answered bool
 	rewake                bool      // the timer for rules and commands may have to change
 	woken                 time.Time // when that timer fires; zero while it does not run

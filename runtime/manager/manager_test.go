@@ -26,7 +26,10 @@ type tester struct {
 
 func newTester(t testing.TB, app *model.Application) *tester {
 	t.Helper()
-	d := &tester{m: manager.New(manager.Config{Epoch: "m", Pretend: true}), now: time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)}
+	d := &tester{
+		m:   manager.New(manager.Config{Epoch: "m", Pretend: true}),
+		now: time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC),
+	}
 	if errs := d.do(manager.Create{Template: app}); errs != nil {
 		t.Fatal(errs)
 	}
@@ -94,7 +97,8 @@ func TestRandomPorts(t *testing.T) {
 		}
 	}
 	want = "/vm/d2 port=10001, /vm/web a=10002, /vm/web b=10003, /vm/d3 port=10000, /vm/d4 port=10004, /vm/d5 port=777, " +
-		"/other/db port=10000, /copy/d2 port=10000, /copy/web a=10001, /copy/web b=10002, /copy/d3 port=10003, /copy/d4 port=10004, /copy/d5 port=777"
+		"/other/db port=10000, /copy/d2 port=10000, /copy/web a=10001, /copy/web b=10002, /copy/d3 port=10003, " +
+		"/copy/d4 port=10004, /copy/d5 port=777"
 	if got := ports(d); got != want {
 		t.Errorf("MOD-122, MOD-123, D-17: %s", got)
 	}
@@ -120,7 +124,8 @@ func TestRename(t *testing.T) {
 		}
 	}
 	d.do(manager.Request{Path: "/front", State: lifecycle.DeployedStarted})
-	if errs := d.do(manager.Rename{Path: "/front/tomcat", Name: "x"}); len(errs) != 1 || !strings.Contains(errs[0].Error(), "undeploy it first") {
+	if errs := d.do(manager.Rename{Path: "/front/tomcat", Name: "x"}); len(errs) != 1 ||
+		!strings.Contains(errs[0].Error(), "undeploy it first") {
 		t.Errorf("LC-70: %v", errs)
 	}
 }
@@ -134,12 +139,19 @@ func TestCreateRefuses(t *testing.T) {
 	}{
 		{fsmtest.Tree("/db Db"), []string{"cannot be a root, it is deployed on VM"}},
 		{fsmtest.Tree("/x Loose"), []string{"a root must be a machine"}},
-		{fsmtest.Tree("/vm VM", "/vm/x Nothing", "/vm/y VM"), []string{"no component Nothing", "VM may not be deployed on VM, only on nothing"}},
+		{
+			fsmtest.Tree("/vm VM", "/vm/x Nothing", "/vm/y VM"),
+			[]string{"no component Nothing", "VM may not be deployed on VM, only on nothing"},
+		},
 		{append(fsmtest.Tree("/vm VM"), fsmtest.Tree("/vm VM")...), []string{"two instances have the path /vm"}},
 	}
 	for _, test := range tests {
 		m := manager.New(manager.Config{})
-		effects := m.Step(time.Time{}, manager.Do{ID: "1", App: "app", Op: manager.Create{Template: &model.Application{Graph: g, Instances: test.tree}}})
+		effects := m.Step(time.Time{}, manager.Do{
+			ID:  "1",
+			App: "app",
+			Op:  manager.Create{Template: &model.Application{Graph: g, Instances: test.tree}},
+		})
 		a, ok := effects[len(effects)-1].(manager.Answer)
 		if !ok || len(a.Errors) != len(test.words) || m.Version("app") != 0 {
 			t.Errorf("answered %+v", effects)
@@ -161,9 +173,15 @@ func TestRefusals(t *testing.T) {
 		op    manager.Op
 		words string
 	}{
-		{manager.Request{Path: "/db-vm", State: lifecycle.DeployedStopped}, "stop /db-vm: it is a machine, which is never stopped"},
+		{
+			manager.Request{Path: "/db-vm", State: lifecycle.DeployedStopped},
+			"stop /db-vm: it is a machine, which is never stopped",
+		},
 		{manager.Request{Path: "/lb-vm", State: lifecycle.NotDeployed}, "undeploy /lb-vm: it is NOT_DEPLOYED already"},
-		{manager.Request{Path: "/db-vm", State: lifecycle.Starting}, "only NOT_DEPLOYED, DEPLOYED_STOPPED or DEPLOYED_STARTED"},
+		{
+			manager.Request{Path: "/db-vm", State: lifecycle.Starting},
+			"only NOT_DEPLOYED, DEPLOYED_STOPPED or DEPLOYED_STARTED",
+		},
 		{manager.Remove{Path: "/db-vm"}, "/db-vm is DEPLOYING; undeploy it first, or ask for a deferred removal"},
 		{manager.Remove{Path: "/nowhere"}, "remove /nowhere: there is no such instance"},
 		{manager.Delete{}, "delete app: /db-vm is DEPLOYING; undeploy everything first"},
@@ -184,7 +202,8 @@ func TestRefusals(t *testing.T) {
 		}
 	}
 	d.step(manager.Do{ID: "x", App: "other", Op: manager.Request{Path: "/a"}})
-	if a := d.last[len(d.last)-1].(manager.Answer); len(a.Errors) != 1 || !strings.Contains(a.Errors[0].Error(), `there is no application "other"`) {
+	if a := d.last[len(d.last)-1].(manager.Answer); len(a.Errors) != 1 ||
+		!strings.Contains(a.Errors[0].Error(), `there is no application "other"`) {
 		t.Errorf("answered %v", a.Errors)
 	}
 }
@@ -206,7 +225,8 @@ func TestVersions(t *testing.T) {
 		t.Error("nothing changed, and yet it did")
 	}
 	d.do(manager.Request{Path: "/db-vm", State: lifecycle.DeployedStarted})
-	if d.m.Version("app") == v || s[0].State != lifecycle.NotDeployed || d.m.Statuses("app")[0].State != lifecycle.Deploying {
+	if d.m.Version("app") == v || s[0].State != lifecycle.NotDeployed ||
+		d.m.Statuses("app")[0].State != lifecycle.Deploying {
 		t.Error("a change does not show, or shows in what was given before")
 	}
 }
@@ -222,8 +242,14 @@ func TestStrangers(t *testing.T) {
 		{From: message.From{Kind: "agent", App: "app", Scope: "/x"}, Body: &message.AgentHeartbeat{}},
 		{From: message.From{Kind: "agent", App: "app", Scope: "/db-vm/mysql"}, Body: &message.AgentHeartbeat{}},
 		{From: message.From{Kind: "manager", App: "app", Scope: "/db-vm"}, Body: &message.AgentHeartbeat{}},
-		{From: message.From{Kind: "agent", App: "app", Scope: "/db-vm"}, Body: &message.InstanceChanged{Path: "/db-vm/mysql", Status: lifecycle.DeployedStarted, StateSeq: 1}},
-		{From: message.From{Kind: "agent", App: "app", Scope: "/db-vm"}, Body: &message.AgentGoodbye{Reason: message.Released}},
+		{
+			From: message.From{Kind: "agent", App: "app", Scope: "/db-vm"},
+			Body: &message.InstanceChanged{Path: "/db-vm/mysql", Status: lifecycle.DeployedStarted, StateSeq: 1},
+		},
+		{
+			From: message.From{Kind: "agent", App: "app", Scope: "/db-vm"},
+			Body: &message.AgentGoodbye{Reason: message.Released},
+		},
 	} {
 		e.ID, e.Domain = ids.Next(), "default"
 		d.step(fsm.Delivered{Msg: e})

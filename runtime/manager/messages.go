@@ -32,7 +32,8 @@ func (m *Manager) delivered(e *message.Envelope) {
 		return
 	}
 	m.messageReceived(&a.hosts[a.nodes[i].host], e.Time)
-	if b, ok := e.Body.(*message.InstanceChanged); ok { // it has its own sequence number, so its id need not be remembered
+	// it has its own sequence number, so its id need not be remembered
+	if b, ok := e.Body.(*message.InstanceChanged); ok {
 		m.changed(a, i, b)
 		return
 	}
@@ -93,7 +94,8 @@ func (m *Manager) heartbeat(a *app, k int32, epoch string, b *message.AgentHeart
 	switch n := &a.nodes[h.node]; {
 	case h.fenced(epoch):
 		m.dismiss(a, k, epoch)
-	case n.state == lifecycle.Undeploying && h.drain != nil && m.settings.since(formatReplays) && b.ModelRequired && h.otherDisk(epoch):
+	case n.state == lifecycle.Undeploying && h.drain != nil &&
+		m.settings.since(formatReplays) && b.ModelRequired && h.otherDisk(epoch):
 		m.setDrain(a, k, nil) // nothing is left to stop
 		m.advance(a, k)
 	case n.state == lifecycle.Undeploying:
@@ -129,7 +131,8 @@ func (m *Manager) alive(a *app, k int32, epoch string, b *message.AgentHeartbeat
 	h.missed = 0
 	m.catchUp(a, k)
 	back := h.withdrawn
-	if back || n.state == lifecycle.NotDeployed { // unreachable for long, or adopted (D-22): its exports belong to a new generation
+	// unreachable for long, or adopted (D-22): its exports belong to a new generation
+	if back || n.state == lifecycle.NotDeployed {
 		h.gen = max(h.gen, a.gens) + 1
 		h.withdrawn = false
 	}
@@ -150,7 +153,8 @@ func (m *Manager) alive(a *app, k int32, epoch string, b *message.AgentHeartbeat
 		m.finished(a, k, message.Done, "")
 		m.corr = ""
 	}
-	if b.ModelRequired || back || (fresh || h.unsure) && (b.ModelRevision < h.revision || b.ModelDigest != a.digest(k)) {
+	if b.ModelRequired || back ||
+		(fresh || h.unsure) && (b.ModelRevision < h.revision || b.ModelDigest != a.digest(k)) {
 		m.sendModel(a, k, false)
 	} else if h.unsure {
 		m.remind(a, k)

@@ -50,11 +50,13 @@ func (m *Manager) requestMachine(a *app, i int32, wanted lifecycle.State, how pa
 	case wanted == lifecycle.DeployedStarted && n.state == lifecycle.Problem && a.hostOf(i).setupFailed():
 		m.retrySetup(a, n.host)
 		return nil
-	case wanted == lifecycle.DeployedStarted && (n.state == lifecycle.Deploying || n.state == lifecycle.DeployedStarted):
+	case wanted == lifecycle.DeployedStarted &&
+		(n.state == lifecycle.Deploying || n.state == lifecycle.DeployedStarted):
 		reason := i18n.Textf("%s is %s already", n.path, n.state.String())
 		m.do(Finished{ID: m.corr, App: a.name, Path: n.path, Outcome: message.Noop, Reason: reason})
 		return nil
-	case wanted == lifecycle.NotDeployed && (n.state == lifecycle.Deploying || n.state == lifecycle.DeployedStarted || n.state == lifecycle.Problem):
+	case wanted == lifecycle.NotDeployed &&
+		(n.state == lifecycle.Deploying || n.state == lifecycle.DeployedStarted || n.state == lifecycle.Problem):
 		a.setGoal(i, wanted)
 		m.undeployMachine(a, i, how)
 		return nil

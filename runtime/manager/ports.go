@@ -126,7 +126,9 @@ func (a *app) draw(i int32, used map[int]bool) error {
 // setPort sets the value of a local name in a declaration, or removes it when value is "".
 func (a *app) setPort(n *node, name, value string) {
 	d := *n.decl
-	d.Overrides = slices.DeleteFunc(slices.Clone(d.Overrides), func(o model.Override) bool { return local(o.Name) == name })
+	d.Overrides = slices.DeleteFunc(slices.Clone(d.Overrides), func(o model.Override) bool {
+		return local(o.Name) == name
+	})
 	if value != "" {
 		d.Overrides = append(d.Overrides, model.Override{Name: name, Value: value})
 	}

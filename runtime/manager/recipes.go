@@ -135,7 +135,8 @@ func (a *app) holds(i int32) bool {
 		return true
 	}
 	for _, q := range a.asked { // the result does not depend on the order
-		if r, ok := q.body.(*message.InstanceRequest); ok && !q.own && r.Path == a.nodes[i].path && r.Status != lifecycle.NotDeployed {
+		if r, ok := q.body.(*message.InstanceRequest); ok && !q.own &&
+			r.Path == a.nodes[i].path && r.Status != lifecycle.NotDeployed {
 			return true
 		}
 	}

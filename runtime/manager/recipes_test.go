@@ -22,11 +22,15 @@ func file(name, digit string) message.File {
 func TestRecipesGoAlong(t *testing.T) {
 	d := newTester(t, fsmtest.Lamp())
 	d.step(fsm.Connected{})
-	d.must(t, manager.SetRecipes{Recipes: []manager.Recipe{{Component: "MySQL", Files: []message.File{file("scripts/start.sh", "1")}}}})
+	d.must(t, manager.SetRecipes{
+		Recipes: []manager.Recipe{{Component: "MySQL", Files: []message.File{file("scripts/start.sh", "1")}}},
+	})
 	d.must(t, start("/db-vm/mysql"))
 	d.must(t, start("/db-vm"))
 	all := []message.File{file("MySQL.measures", "3"), file("scripts/start.sh", "2")}
-	d.must(t, manager.SetRecipes{Recipes: []manager.Recipe{{Component: "MySQL", Files: []message.File{all[1], all[0]}}}})
+	d.must(t, manager.SetRecipes{
+		Recipes: []manager.Recipe{{Component: "MySQL", Files: []message.File{all[1], all[0]}}},
+	})
 	d.beat("/db-vm", "e1", 0, message.AgentHeartbeat{ModelRequired: true})
 	var order []string
 	for _, e := range d.last {
@@ -44,8 +48,11 @@ func TestRecipesGoAlong(t *testing.T) {
 	if got := sent[*message.InstanceRequest](d); len(got) != 1 || got[0].Files != nil {
 		t.Errorf("PL-13: an undeployment carries %+v", got)
 	}
-	d.must(t, manager.SetRecipes{Recipes: []manager.Recipe{{Component: "MySQL", Files: []message.File{file("MySQL.measures", "4")}}}})
-	if got := sent[*message.ProbesSet](d); len(got) != 1 || got[0].Path != "/db-vm/mysql" || got[0].Files[0].SHA256[0] != '4' {
+	d.must(t, manager.SetRecipes{
+		Recipes: []manager.Recipe{{Component: "MySQL", Files: []message.File{file("MySQL.measures", "4")}}},
+	})
+	if got := sent[*message.ProbesSet](d); len(got) != 1 ||
+		got[0].Path != "/db-vm/mysql" || got[0].Files[0].SHA256[0] != '4' {
 		t.Errorf("MG-61: %+v", got)
 	}
 	if w := d.m.Wanted(); len(w) != 1 || !w[strings.Repeat("4", 64)] {
@@ -60,7 +67,14 @@ func TestEditedRecipesReachWhatRuns(t *testing.T) {
 	d := newTester(t, fsmtest.Lamp())
 	d.step(fsm.Connected{})
 	edit := func(digit string) []*message.ProbesSet {
-		d.must(t, manager.SetRecipes{Recipes: []manager.Recipe{{Component: "MySQL", Files: []message.File{file("scripts/start.sh", digit), file("scripts/stop.sh", "9")}}}})
+		d.must(t, manager.SetRecipes{
+			Recipes: []manager.Recipe{
+				{
+					Component: "MySQL",
+					Files:     []message.File{file("scripts/start.sh", digit), file("scripts/stop.sh", "9")},
+				},
+			},
+		})
 		return sent[*message.ProbesSet](d)
 	}
 	edit("1")
@@ -77,8 +91,10 @@ func TestEditedRecipesReachWhatRuns(t *testing.T) {
 		t.Errorf("it is asked for: %+v", got)
 	}
 	d.step(fsm.Delivered{Msg: &message.Envelope{
-		ID: "00000000-0000-4000-8000-000000000001", Domain: "default", From: message.From{Kind: message.FromAgent, App: "app", Scope: "/db-vm", Epoch: "e1", Seq: 2},
-		Body: &message.InstanceChanged{Path: "/db-vm/mysql", Status: lifecycle.DeployedStarted, StateSeq: 1},
+		ID:     "00000000-0000-4000-8000-000000000001",
+		Domain: "default",
+		From:   message.From{Kind: message.FromAgent, App: "app", Scope: "/db-vm", Epoch: "e1", Seq: 2},
+		Body:   &message.InstanceChanged{Path: "/db-vm/mysql", Status: lifecycle.DeployedStarted, StateSeq: 1},
 	}})
 	if got := edit("4"); !reflect.DeepEqual(got, want("4")) {
 		t.Errorf("it runs: %+v", got)
@@ -96,7 +112,9 @@ func TestRecipeIsInherited(t *testing.T) {
 		{Name: "Special", Extends: model.Ref{Name: "Base"}},
 	}, nil)
 	d := newTester(t, &model.Application{Graph: graph, Instances: fsmtest.Tree("/vm VM", "/vm/s Special")})
-	d.must(t, manager.SetRecipes{Recipes: []manager.Recipe{{Component: "Base", Files: []message.File{file("scripts/start.sh", "1")}}}})
+	d.must(t, manager.SetRecipes{
+		Recipes: []manager.Recipe{{Component: "Base", Files: []message.File{file("scripts/start.sh", "1")}}},
+	})
 	d.step(fsm.Connected{})
 	d.must(t, manager.DeployAndStart{})
 	d.beat("/vm", "e1", 0, message.AgentHeartbeat{ModelRequired: true})
@@ -119,7 +137,11 @@ func TestBlobsAreHandedOn(t *testing.T) {
 	if got := effects[manager.Supply](d); len(got) != 1 || got[0].Path != "/db-vm" || got[0].Items[0] != "ab" {
 		t.Errorf("MS-65: %+v", d.last)
 	}
-	d.step(manager.Chunk{App: "app", Path: "/db-vm", Data: &message.BlobChunk{SHA256: "ab", Total: 1, Data: []byte("x")}})
+	d.step(manager.Chunk{
+		App:  "app",
+		Path: "/db-vm",
+		Data: &message.BlobChunk{SHA256: "ab", Total: 1, Data: []byte("x")},
+	})
 	if got := sent[*message.BlobChunk](d); len(got) != 1 || len(d.last) != 1 {
 		t.Errorf("MS-65: %+v", d.last)
 	}
@@ -143,7 +165,8 @@ func TestReturnedRequestsWaitAgain(t *testing.T) {
 		d.step(r)
 	}
 	list := d.m.Pendings("app")
-	if len(list) != 2 || list[0].State != lifecycle.DeployedStarted || list[0].Sent || list[0].ID != "do" || list[1].State != lifecycle.DeployedStopped {
+	if len(list) != 2 || list[0].State != lifecycle.DeployedStarted || list[0].Sent ||
+		list[0].ID != "do" || list[1].State != lifecycle.DeployedStopped {
 		t.Errorf("MG-62: %+v", list)
 	}
 	d.step(fsm.Woken{Timer: "flush"})

@@ -43,8 +43,8 @@ func (a *app) runsProgram(i int32) bool {
 	return n.used && !n.machine && n.state == lifecycle.DeployedStarted && a.reachable(n.host) && !a.isJob(i)
 }
 
-// recovers reports whether an instance may have no exporter of a prefix, or may restart without a drain. alone means that
-// no other instance serves in its place.
+// recovers reports whether an instance may have no exporter of a prefix, or may restart without a drain. alone means
+// that no other instance serves in its place.
 func (m *Manager) recovers(a *app, i int32, alone bool, exporters map[string]int) bool {
 	n := &a.nodes[i]
 	if n.regained || n.turn != nil && (alone || n.turn.phase == undrained) {
@@ -90,7 +90,8 @@ func (n *node) noteRegained(state lifecycle.State, imports []Import) {
 	}
 }
 
-// confirmRegained records that the instances of a machine have applied their imports, except those that wait for a restart.
+// confirmRegained records that the instances of a machine have applied their imports, except those that wait for a
+// restart.
 func (a *app) confirmRegained(machine string) {
 	if top, ok := a.paths[machine]; ok {
 		for _, i := range a.scope(a.nodes[top].host) {

@@ -42,7 +42,13 @@ func (m *Manager) startRefused(a *app, answer *message.Envelope) {
 		n.failure = m.failure(lifecycle.Start.String(), refusal.Words())
 		n.failure.Kind = lifecycle.Refused
 		m.do(Changed{
-			App: a.name, Path: n.path, From: n.state, To: n.state, Cause: "its start is refused", Failure: n.failure, ID: m.corr,
+			App:     a.name,
+			Path:    n.path,
+			From:    n.state,
+			To:      n.state,
+			Cause:   "its start is refused",
+			Failure: n.failure,
+			ID:      m.corr,
 		})
 	}
 

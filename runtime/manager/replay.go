@@ -65,7 +65,11 @@ func (m *Manager) diskFor(to message.Target, body message.Body) string {
 // are repeated at its next heartbeat.
 func (m *Manager) dismiss(a *app, k int32, epoch string) {
 	h := &a.hosts[k]
-	m.publish(a.agent(k), &message.AgentReset{Reason: "another agent has its machine", Epoch: epoch, Replaced: true}, "")
+	m.publish(a.agent(k), &message.AgentReset{
+		Reason:   "another agent has its machine",
+		Epoch:    epoch,
+		Replaced: true,
+	}, "")
 	if h.model == "" {
 		return
 	}

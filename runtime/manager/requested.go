@@ -58,14 +58,18 @@ func (a *app) askedOf(k int32) []string {
 			a.askedByHost[a.asked[id].host] = append(a.askedByHost[a.asked[id].host], id)
 		}
 	}
-	a.askedByHost[k] = slices.DeleteFunc(a.askedByHost[k], func(id string) bool { _, open := a.asked[id]; return !open })
+	a.askedByHost[k] = slices.DeleteFunc(a.askedByHost[k], func(id string) bool {
+		_, open := a.asked[id]
+		return !open
+	})
 	return a.askedByHost[k]
 }
 
 // isPending is pending for one instance.
 func (a *app) isPending(i int32) bool {
 	concerns := func(w waiting) bool { return w.about() == a.nodes[i].path }
-	if above := a.machineAbove(i); a.nodes[i].machine && above >= 0 && slices.ContainsFunc(a.hosts[above].waiting, concerns) {
+	if above := a.machineAbove(i); a.nodes[i].machine && above >= 0 &&
+		slices.ContainsFunc(a.hosts[above].waiting, concerns) {
 		return true
 	}
 	_, open := a.requested(i)

@@ -25,7 +25,8 @@ func (m *Manager) resetAgent(a *app, path string) error {
 	return nil
 }
 
-// cancelStarts cancels the open starts on a machine that is being undeployed, because one that hangs would hold that up.
+// cancelStarts cancels the open starts on a machine that is being undeployed, because one that hangs would hold that
+// up.
 func (m *Manager) cancelStarts(a *app, k int32) {
 	var ids []string
 	for id, r := range a.asked {

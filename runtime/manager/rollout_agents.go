@@ -82,7 +82,8 @@ func (m *Manager) prepareStart(a *app, k int32, request *message.InstanceRequest
 		m.askAhead(a, k, a.takeWeight(i), "", waiter{})
 	}
 	former := r.Former()
-	if !n.pinned || h.former || corr == r.Correlation() || r.Returning() || former.Graph == a.graph && len(former.Decls) == 0 {
+	if !n.pinned || h.former || corr == r.Correlation() ||
+		r.Returning() || former.Graph == a.graph && len(former.Decls) == 0 {
 		return
 	}
 	isNew := func(d int32) bool {

@@ -80,8 +80,10 @@ func (w *rolloutWorld) Count(count func(i int32, age spec.Age, serves, runs bool
 			n := &a.nodes[i]
 			r, open := requests[n.path]
 			starts := open && r.state == lifecycle.DeployedStarted
-			ends := ending && !n.machine || open && !starts || n.restarting && open && !a.keepsExports(i) || a.descends(n.path)
-			serves := n.state == lifecycle.DeployedStarted && !ends && a.reachable(n.host) && (n.weight == nil || *n.weight > 0)
+			ends := ending && !n.machine || open && !starts ||
+				n.restarting && open && !a.keepsExports(i) || a.descends(n.path)
+			serves := n.state == lifecycle.DeployedStarted && !ends &&
+				a.reachable(n.host) && (n.weight == nil || *n.weight > 0)
 			runs := starts || running(n.state) || n.state == lifecycle.Stopping ||
 				n.state != lifecycle.NotDeployed && (n.machine || failedAt(n.failure, lifecycle.Stop))
 			count(i, a.age(i), serves, runs)
@@ -117,7 +119,8 @@ func (w *rolloutWorld) Awaits(matches func(message.Body) bool) bool {
 		}
 	}
 	for k := range int32(len(w.a.hosts)) {
-		if slices.ContainsFunc(w.a.hosts[k].waiting, func(q waiting) bool { return matches(q.body) }) && w.a.reachable(k) {
+		if slices.ContainsFunc(w.a.hosts[k].waiting, func(q waiting) bool { return matches(q.body) }) &&
+			w.a.reachable(k) {
 			return true
 		}
 	}

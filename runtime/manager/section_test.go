@@ -16,7 +16,11 @@ func seedApp(f *testing.F) []byte {
 	m := New(Config{Epoch: "m", Pretend: true})
 	graph := model.NewGraph([]*model.Component{
 		{Name: "VM", Installer: model.Ref{Name: "target"}, Children: []model.Ref{{Name: "Db"}}},
-		{Name: "Db", Installer: model.Ref{Name: "script"}, Exports: []model.Variable{{Name: "port", Value: model.Text("1")}}},
+		{
+			Name:      "Db",
+			Installer: model.Ref{Name: "script"},
+			Exports:   []model.Variable{{Name: "port", Value: model.Text("1")}},
+		},
 	}, nil)
 	roots := []*model.Instance{
 		{Name: "vm", Component: "VM", Children: []*model.Instance{{Name: "db", Component: "Db"}}},
@@ -57,19 +61,33 @@ func FuzzApplication(f *testing.F) {
 		step(fsm.Connected{})
 		for _, s := range m.Statuses("app") {
 			step(fsm.Delivered{Msg: &message.Envelope{
-				ID: "y" + s.Path, Domain: "default", From: message.From{Kind: message.FromAgent, App: "app", Scope: s.Path, Epoch: "e2"},
-				Body: &message.AgentHeartbeat{ModelRequired: true},
+				ID:     "y" + s.Path,
+				Domain: "default",
+				From:   message.From{Kind: message.FromAgent, App: "app", Scope: s.Path, Epoch: "e2"},
+				Body:   &message.AgentHeartbeat{ModelRequired: true},
 			}})
 		}
 		m.Pendings("app")
-		for _, op := range []Op{StopAll{}, UndeployAll{}, DeployAndStart{}, Remove{Path: "/vm", Deferred: true}, SetGraph{Graph: a.graph}, Delete{}} {
+		for _, op := range []Op{
+			StopAll{},
+			UndeployAll{},
+			DeployAndStart{},
+			Remove{Path: "/vm", Deferred: true},
+			SetGraph{Graph: a.graph},
+			Delete{},
+		} {
 			step(Do{App: "app", Op: op})
 		}
 	})
 }
 
 func TestSuccessOfFormat13IsRead(t *testing.T) {
-	want := success{releases: []string{"r1"}, covered: 1, databases: []database{{path: "/db", binding: true}}, withheld: true}
+	want := success{
+		releases:  []string{"r1"},
+		covered:   1,
+		databases: []database{{path: "/db", binding: true}},
+		withheld:  true,
+	}
 	var got success
 	c := decoder([]byte("\x01\x02r1\x02\x01\x03/db\x00\x00\x01\x00\x00\x00\x02"), 13)
 	if c.success(&got); c.Err != nil || len(c.Data) > 0 || !reflect.DeepEqual(got, want) {

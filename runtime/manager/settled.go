@@ -37,13 +37,17 @@ func (m *Manager) judge(a *app) barrier.Result {
 	var last time.Time
 	lastStart := func() time.Time {
 		for i, known := 0, !last.IsZero(); !known && i < len(a.nodes); i++ {
-			if n := &a.nodes[i]; n.used && n.state == lifecycle.DeployedStarted && n.crashes == 0 && n.since.After(last) {
+			if n := &a.nodes[i]; n.used && n.state == lifecycle.DeployedStarted &&
+				n.crashes == 0 && n.since.After(last) {
 				last = n.since
 			}
 		}
 		return last
 	}
-	earlier := slices.ContainsFunc(a.hosts, func(h host) bool { return h.model != "" && h.protocol < message.SyncProtocol })
+	earlier := slices.ContainsFunc(a.hosts, func(h host) bool {
+		return h.model != "" &&
+			h.protocol < message.SyncProtocol
+	})
 	return barrier.Judge(func(yield func(barrier.Instance) bool) {
 		for i := range a.nodes {
 			if a.nodes[i].used && !yield(m.facts(a, int32(i), earlier)) {
@@ -53,11 +57,16 @@ func (m *Manager) judge(a *app) barrier.Result {
 	}, lastStart)
 }
 
-// facts describes an instance for the barrier. earlier means that an agent tells no versions, so exports may still arrive.
+// facts describes an instance for the barrier. earlier means that an agent tells no versions, so exports may still
+// arrive.
 func (m *Manager) facts(a *app, i int32, earlier bool) barrier.Instance {
 	n, h := &a.nodes[i], a.hostOf(i)
 	f := barrier.Instance{
-		Path: n.path, State: n.state, Failure: realFailure(n.failure), Outdated: n.outdated != "", Updating: n.turn != nil,
+		Path:     n.path,
+		State:    n.state,
+		Failure:  realFailure(n.failure),
+		Outdated: n.outdated != "",
+		Updating: n.turn != nil,
 	}
 	switch machine := &a.nodes[h.node]; {
 	case machine.state == lifecycle.Problem:
@@ -80,7 +89,8 @@ func (m *Manager) facts(a *app, i int32, earlier bool) barrier.Instance {
 	return f
 }
 
-// askAll asks the agents of an application that has nothing else to do: first for their exports, then for their imports.
+// askAll asks the agents of an application that has nothing else to do: first for their exports, then for their
+// imports.
 func (m *Manager) askAll(a *app) barrier.Result {
 	if last, open := m.barrier.LastOpen(); open && last.App == a.name && m.online && m.reachable(last) {
 		return barrier.Because(barrier.Updating, last.Machine)

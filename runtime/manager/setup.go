@@ -29,7 +29,11 @@ func (m *Manager) configured(a *app, k int32, text i18n.Text) {
 		m.moveMachine(a, h.node, lifecycle.Problem, "its machine could not be configured", failure)
 		m.finished(a, k, message.Failed, text)
 	case connected:
-		m.heartbeat(a, k, h.epoch, &message.AgentHeartbeat{Address: h.address, ModelRequired: true, Protocol: h.protocol})
+		m.heartbeat(a, k, h.epoch, &message.AgentHeartbeat{
+			Address:       h.address,
+			ModelRequired: true,
+			Protocol:      h.protocol,
+		})
 	}
 }
 

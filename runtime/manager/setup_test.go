@@ -54,7 +54,8 @@ func (d *tester) machineIs(t *testing.T, want lifecycle.State) manager.Status {
 	t.Helper()
 	s, _ := d.m.Status("app", dbMachine)
 	models, requests := len(sent[*message.ModelSet](d)), len(sent[*message.InstanceRequest](d))
-	if started := want == lifecycle.DeployedStarted; s.State != want || (models > 0) != started || (requests > 0) != started {
+	if started := want == lifecycle.DeployedStarted; s.State != want ||
+		(models > 0) != started || (requests > 0) != started {
 		t.Fatalf("the machine is %s, want %s; its agent got %d models, %d requests", s.State, want, models, requests)
 	}
 	return s
@@ -71,7 +72,10 @@ func TestNoRecipeBeforeSetup(t *testing.T) {
 
 // LC-81: a failed set-up is a problem until a request repeats it with success.
 func TestFailedSetupStaysAProblem(t *testing.T) {
-	for name, retry := range map[string]manager.Op{"push": manager.DeployAndStart{Path: dbMachine}, "start": start(dbMachine)} {
+	for name, retry := range map[string]manager.Op{
+		"push":  manager.DeployAndStart{Path: dbMachine},
+		"start": start(dbMachine),
+	} {
 		t.Run(name, func(t *testing.T) {
 			d := duringSetup(t)
 			d.agentConnects()

@@ -28,8 +28,11 @@ func (m *Manager) reachable(agent barrier.Agent) bool {
 }
 
 // awaitImporters continues the wait until the importers of some instances have applied their exports. It returns an
-// instance that is waited for; "" at the end. The result of the last call is passed as open. At the end it has all importers.
-func (m *Manager) awaitImporters(a *app, exporters []int32, importers func() []appNode, open []check) ([]check, string) {
+// instance that is waited for; "" at the end. The result of the last call is passed as open. At the end it has all
+// importers.
+func (m *Manager) awaitImporters(
+	a *app, exporters []int32, importers func() []appNode, open []check,
+) ([]check, string) {
 	if waits := m.lastUnanswered(open); waits != "" || !m.settings.since(formatBarriers) {
 		return open, waits
 	}
@@ -77,8 +80,9 @@ func (m *Manager) unanswered(c check) bool {
 	return open || a != nil && a.asked[c.ID].own
 }
 
-// question returns the id of the open question to an agent, which it asks if there is none. An agent of an earlier release
-// gets a dry run. It handles one message at a time, and the broker delivers what exporters have published before.
+// question returns the id of the open question to an agent, which it asks if there is none. An agent of an earlier
+// release gets a dry run. It handles one message at a time, and the broker delivers what exporters have published
+// before.
 func (m *Manager) question(a *app, k int32) string {
 	agent := a.member(k)
 	id := m.barrier.Question(agent)
@@ -115,7 +119,11 @@ func (a *app) importedTopics(k int32) (topics []barrier.Topic) {
 					from = a.bindings[imp.Prefix]
 				}
 				for _, name := range from {
-					if t := (barrier.Topic{App: name, Prefix: imp.Prefix, External: imp.External}); !slices.Contains(topics, t) {
+					if t := (barrier.Topic{
+						App:      name,
+						Prefix:   imp.Prefix,
+						External: imp.External,
+					}); !slices.Contains(topics, t) {
 						topics = append(topics, t)
 					}
 				}

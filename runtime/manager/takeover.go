@@ -106,7 +106,9 @@ func (m *Manager) holdAutomation(a *app) {
 	}
 	for _, ended := range a.auto.DropCommands(a.name, m.now) {
 		m.do(ended)
-		m.do(TakeoverNote{a.name, i18n.Textf("the command %s ran at the time of the backup, and is not continued", ended.Command)})
+		m.do(TakeoverNote{
+			a.name, i18n.Textf("the command %s ran at the time of the backup, and is not continued", ended.Command),
+		})
 	}
 }
 

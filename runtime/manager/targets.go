@@ -26,7 +26,8 @@ type place struct {
 type template struct{ prefix string }
 
 func (o owner) compare(p owner) int {
-	return cmp.Or(cmp.Compare(o.app, p.app), cmp.Compare(o.template.Name, p.template.Name), cmp.Compare(o.template.Version, p.template.Version))
+	return cmp.Or(cmp.Compare(o.app, p.app), cmp.Compare(o.template.Name, p.template.Name),
+		cmp.Compare(o.template.Version, p.template.Version))
 }
 
 func (p place) compare(q place) int {
@@ -264,7 +265,11 @@ func (m *Manager) choose(a *app, i int32) (*choice, error) {
 	for _, element := range []string{n.path, "@" + n.decl.Component, ""} {
 		if id := m.associations[place{owner{app: a.name}, element}]; id != "" {
 			t := m.targets[id]
-			return &choice{target: id, handler: strings.ToLower(strings.TrimSpace(t.Properties["handler"])), properties: a.effective(i, t)}, nil
+			return &choice{
+				target:     id,
+				handler:    strings.ToLower(strings.TrimSpace(t.Properties["handler"])),
+				properties: a.effective(i, t),
+			}, nil
 		}
 	}
 	if m.settings.pretend {
@@ -332,7 +337,8 @@ func (m *Manager) Possible(name string) []Target {
 	}
 	return slices.DeleteFunc(m.Targets(), func(t Target) bool {
 		hints := m.hints[t.ID]
-		return len(hints) > 0 && !slices.Contains(hints, owner{app: name}) && !slices.Contains(hints, owner{template: a.template})
+		return len(hints) > 0 && !slices.Contains(hints, owner{app: name}) &&
+			!slices.Contains(hints, owner{template: a.template})
 	})
 }
 

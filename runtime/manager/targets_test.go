@@ -74,7 +74,8 @@ func TestChoiceOfTarget(t *testing.T) {
 			continue
 		}
 		d.must(t, start("/db-vm"))
-		if made := effects[manager.CreateMachine](d); len(made) != 1 || made[0].Target != want || made[0].Handler != "local" || made[0].Gen != 1 {
+		if made := effects[manager.CreateMachine](d); len(made) != 1 ||
+			made[0].Target != want || made[0].Handler != "local" || made[0].Gen != 1 {
 			t.Errorf("MG-45: associations %03b choose %+v, want %s", bits, made, want)
 		}
 	}
@@ -93,20 +94,29 @@ func TestTargetIsFrozen(t *testing.T) {
 	d := newTesterWithTargets(t, app)
 	d.must(t, manager.Associate{Target: "a"})
 	d.must(t, start(path))
-	want := map[string]string{"handler": " Local ", "endpoint": "tcp://:4243 {{x}} {{ip}", "size": "large", "disk": "{{ ip }}"}
+	want := map[string]string{
+		"handler":  " Local ",
+		"endpoint": "tcp://:4243 {{x}} {{ip}",
+		"size":     "large",
+		"disk":     "{{ ip }}",
+	}
 	made := effects[manager.CreateMachine](d)[0]
 	if !reflect.DeepEqual(made.Properties, want) {
 		t.Errorf("TG-20: the properties are %v", made.Properties)
 	}
 	d.refused(t, manager.Associate{Element: path, Target: "b"}, "it is DEPLOYING; undeploy it first")
 	d.must(t, manager.Associate{Target: "b"})
-	d.must(t, manager.SetTarget{Target: manager.Target{ID: "a", Properties: map[string]string{"handler": "other"}}, Change: true})
+	d.must(t, manager.SetTarget{
+		Target: manager.Target{ID: "a", Properties: map[string]string{"handler": "other"}},
+		Change: true,
+	})
 	d.refused(t, manager.RemoveTarget{ID: "a", Force: true}, "uses it; undeploy that first")
 	d.step(manager.MachineCreated{App: "app", Path: path, Gen: 1, MachineID: "i-1"})
 	d.beat(path, "e1", 0, message.AgentHeartbeat{ModelRequired: true})
 	d.must(t, manager.Request{Path: path, State: lifecycle.NotDeployed})
 	ended := effects[manager.TerminateMachine](d)
-	if len(ended) != 1 || ended[0].Target != "a" || ended[0].Handler != "local" || !reflect.DeepEqual(ended[0].Properties, want) || ended[0].MachineID != "i-1" {
+	if len(ended) != 1 || ended[0].Target != "a" || ended[0].Handler != "local" ||
+		!reflect.DeepEqual(ended[0].Properties, want) || ended[0].MachineID != "i-1" {
 		t.Errorf("MG-47: the end is asked of %+v", ended)
 	}
 	d.step(manager.MachineTerminated{App: "app", Path: path, Gen: 1})
@@ -122,14 +132,16 @@ func TestTargetIsFrozen(t *testing.T) {
 // TG-20: for a machine without an address, {{ ip }} is the address of its root.
 func TestAddressInProperties(t *testing.T) {
 	d := newTesterWithTargets(t, &model.Application{
-		Graph: fsmtest.Graph("Host target", "Box < Host target"), Instances: fsmtest.Tree("/host Host", "/host/box Box"),
+		Graph:     fsmtest.Graph("Host target", "Box < Host target"),
+		Instances: fsmtest.Tree("/host Host", "/host/box Box"),
 	})
 	d.must(t, manager.Associate{Target: "a"})
 	d.must(t, start("/host"))
 	d.step(manager.MachineCreated{App: "app", Path: "/host", Gen: 1, MachineID: "i-1"})
 	d.beat("/host", "e1", 0, message.AgentHeartbeat{ModelRequired: true, Address: "10.9.8.7"})
 	d.must(t, start("/host/box"))
-	if made := effects[manager.CreateMachine](d); len(made) != 1 || made[0].Properties["endpoint"] != "tcp://10.9.8.7:4243 {{x}} {{ip}" || made[0].Below != "10.9.8.7" {
+	if made := effects[manager.CreateMachine](d); len(made) != 1 ||
+		made[0].Properties["endpoint"] != "tcp://10.9.8.7:4243 {{x}} {{ip}" || made[0].Below != "10.9.8.7" {
 		t.Errorf("TG-20: %+v", made)
 	}
 }
@@ -145,7 +157,10 @@ func TestTargetRefusals(t *testing.T) {
 	d.refused(t, with(".x", "x"), "an id has up to 64")
 	d.refused(t, with("x", " "), "REC_TARGET_NO_HANDLER")
 	d.refused(t, with("a", "x"), "there is one of that id already")
-	d.refused(t, manager.SetTarget{Target: manager.Target{ID: "z", Properties: map[string]string{"handler": "x"}}, Change: true}, "no such target")
+	d.refused(t, manager.SetTarget{
+		Target: manager.Target{ID: "z", Properties: map[string]string{"handler": "x"}},
+		Change: true,
+	}, "no such target")
 	d.refused(t, manager.RemoveTarget{ID: "z"}, "no such target")
 	d.refused(t, manager.Associate{Target: "z"}, "no such target")
 	d.refused(t, manager.Associate{Element: "@Tomcat", Target: "a"}, "no machine component")
@@ -198,20 +213,26 @@ func TestTemplates(t *testing.T) {
 	load.Again = true
 	d.must(t, load)
 	d.must(t, manager.LoadTemplate{ID: manager.TemplateID{Name: "lamp", Version: "2"}, Prefix: "Lamp"})
-	d.refused(t, manager.LoadTemplate{ID: manager.TemplateID{Name: "other"}, Prefix: "Lamp"}, "is used by the template lamp - 1")
+	d.refused(t, manager.LoadTemplate{
+		ID:     manager.TemplateID{Name: "other"},
+		Prefix: "Lamp",
+	}, "is used by the template lamp - 1")
 	d.must(t, manager.Associate{Template: id, Target: "mine"})
 	d.must(t, manager.Associate{Template: id, Element: "/nobody", Target: "mine"})
 
 	app := fsmtest.Lamp()
 	app.Descriptor = model.Descriptor{Name: "lamp", Version: "1", ExportsPrefix: "Lamp"}
 	d.must(t, manager.Create{Template: app})
-	if got := d.m.Associations("app"); !reflect.DeepEqual(got, []manager.Association{{Target: "mine"}, {Element: "@VM", Target: "new"}}) {
+	if got := d.m.Associations("app"); !reflect.DeepEqual(got, []manager.Association{
+		{Target: "mine"}, {Element: "@VM", Target: "new"},
+	}) {
 		t.Errorf("TG-13: %v", got)
 	}
 	foreign := fsmtest.Lamp()
 	foreign.Descriptor = model.Descriptor{Name: "stranger", ExportsPrefix: "Lamp"}
 	d.step(manager.Do{App: "second", Op: manager.Create{Template: foreign}})
-	if a := effects[manager.Answer](d); len(a) != 1 || len(a[0].Errors) != 1 || !strings.Contains(a[0].Errors[0].Error(), "another template") {
+	if a := effects[manager.Answer](d); len(a) != 1 || len(a[0].Errors) != 1 ||
+		!strings.Contains(a[0].Errors[0].Error(), "another template") {
 		t.Errorf("MG-11: %v", a)
 	}
 	foreign.Descriptor.ExportsPrefix = ""
@@ -249,7 +270,8 @@ func TestLateAnswersOfAnEarlierMachine(t *testing.T) {
 		manager.MachineSeen{App: "app", Path: "/db-vm", Gen: 1, Running: manager.NotRunning},
 	} {
 		d.step(late)
-		if s, _ := d.m.Status("app", "/db-vm"); s.State != lifecycle.Deploying || s.MachineID != "i" || len(d.last) != 0 {
+		if s, _ := d.m.Status("app", "/db-vm"); s.State != lifecycle.Deploying ||
+			s.MachineID != "i" || len(d.last) != 0 {
 			t.Errorf("%T of an earlier machine: it is %s, %v", late, s.State, d.last)
 		}
 	}
@@ -259,7 +281,8 @@ func TestLateAnswersOfAnEarlierMachine(t *testing.T) {
 // as it exists. This is tried until it is gone. Until then no other machine is created for its path.
 func TestStrayMachineIsEnded(t *testing.T) {
 	d := newTester(t, &model.Application{
-		Graph: fsmtest.Graph("Host target", "Box < Host target"), Instances: fsmtest.Tree("/host Host", "/host/box Box"),
+		Graph:     fsmtest.Graph("Host target", "Box < Host target"),
+		Instances: fsmtest.Tree("/host Host", "/host/box Box"),
 	})
 	d.step(fsm.Connected{})
 	up := func(gen int) {

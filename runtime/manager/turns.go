@@ -82,7 +82,9 @@ func (m *Manager) continueTurn(a *app, i int32) {
 		return
 	case t.phase <= queued, !a.reachable(n.host):
 	case t.phase == covering:
-		t.checks, waits = m.awaitImporters(a, a.othersInService(i), func() []appNode { return m.importers(a, i) }, t.checks)
+		t.checks, waits = m.awaitImporters(a, a.othersInService(i), func() []appNode {
+			return m.importers(a, i)
+		}, t.checks)
 		n.turn = &t
 		if waits == "" || m.timedOut(t.wait) {
 			m.askRestart(a, i, leaving, message.RestartWithdraw)
@@ -125,8 +127,9 @@ type replicas struct {
 	least        int // must serve
 }
 
-// beginTurns begins the restarts that leave enough instances in service. If there is nothing to wait for, one begins all
-// the same, because its former imports may be gone. The last one that serves is not drained: that would stop its importers.
+// beginTurns begins the restarts that leave enough instances in service. If there is nothing to wait for, one begins
+// all the same, because its former imports may be gone. The last one that serves is not drained: that would stop its
+// importers.
 func (m *Manager) beginTurns(a *app) {
 	counts := map[string]*replicas{}
 	a.turns = false
@@ -206,7 +209,8 @@ func (m *Manager) replicasOf(a *app, waiting int32) *replicas {
 		case d != nil && m.restarts(d.checks): // it may wait for this very restart
 		case a.isDrained(i), a.aboutToStart(i), (n.state.Transitive() || n.restarting) && n.failure == nil:
 			c.returning++
-		case m.settings.since(formatLookahead) && n.state == lifecycle.DeployedStopped && n.failure == nil && a.mayExport(i):
+		case m.settings.since(formatLookahead) &&
+			n.state == lifecycle.DeployedStopped && n.failure == nil && a.mayExport(i):
 			c.returning++ // it is between its deployment and its start
 		}
 	}
@@ -226,7 +230,9 @@ func (a *app) importsItself(top int32) bool {
 	for k := 0; k < len(withdrawn); k++ {
 		prefixes := bind.Prefixes(g, withdrawn[k])
 		for _, c := range g.Components() {
-			imports := slices.ContainsFunc(bind.Needs(g, c), func(n bind.Need) bool { return slices.Contains(prefixes, n.Prefix) })
+			imports := slices.ContainsFunc(bind.Needs(g, c), func(n bind.Need) bool {
+				return slices.Contains(prefixes, n.Prefix)
+			})
 			if imports && c == own {
 				return true
 			}

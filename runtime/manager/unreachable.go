@@ -12,7 +12,8 @@ import (
 // message waited longer than the interval of the checks, heartbeats have expired in the same queue. The next check
 // then counts no missed heartbeats.
 func (m *Manager) messageReceived(h *host, sent time.Time) {
-	h.missed = min(h.missed, 0) // the message may be older than an absence of the broker, so the extra time of allowReconnect stays
+	// the message may be older than an absence of the broker, so the extra time of allowReconnect stays
+	h.missed = min(h.missed, 0)
 	m.behind = m.behind || m.now.Sub(sent) > m.cfg.CheckEvery
 }
 
@@ -109,7 +110,8 @@ func (m *Manager) Undecided() bool {
 			if a.hosts[k].replays.held && m.ready(a, int32(k)) {
 				return true
 			}
-			if h := &a.hosts[k]; m.online && !m.cutOff && h.node >= 0 && a.nodes[h.node].state == lifecycle.Problem && h.withdrawable() {
+			if h := &a.hosts[k]; m.online && !m.cutOff && h.node >= 0 &&
+				a.nodes[h.node].state == lifecycle.Problem && h.withdrawable() {
 				return true
 			}
 		}

@@ -34,11 +34,13 @@ func (m *Manager) upgrade(a *app, id TemplateID) error {
 // target for the application. Existing machines keep their targets (MG-47).
 func (m *Manager) followAssociations(a *app, id TemplateID) {
 	for _, x := range m.associationsOf(owner{template: id}) {
-		if i, ok := a.paths[x.Element]; strings.HasPrefix(x.Element, "/") && (!ok || !a.nodes[i].machine || a.nodes[i].state != lifecycle.NotDeployed) {
+		if i, ok := a.paths[x.Element]; strings.HasPrefix(x.Element, "/") &&
+			(!ok || !a.nodes[i].machine || a.nodes[i].state != lifecycle.NotDeployed) {
 			continue
 		}
 		own := place{owner{app: a.name}, x.Element}
-		if now := m.associations[own]; now == "" || now == m.associations[place{owner{template: a.template}, x.Element}] {
+		if now := m.associations[own]; now == "" ||
+			now == m.associations[place{owner{template: a.template}, x.Element}] {
 			m.associations[own] = x.Target
 		}
 	}

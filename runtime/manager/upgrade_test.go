@@ -17,7 +17,10 @@ func TestUpgrade(t *testing.T) {
 	load := func(v, prefix string, targets ...string) manager.LoadTemplate {
 		op := manager.LoadTemplate{ID: version(v), Prefix: prefix}
 		for _, id := range targets {
-			op.Targets = append(op.Targets, manager.Brought{Target: manager.Target{ID: id, Properties: map[string]string{"handler": "local", "of": v}}, Component: "VM"})
+			op.Targets = append(op.Targets, manager.Brought{
+				Target:    manager.Target{ID: id, Properties: map[string]string{"handler": "local", "of": v}},
+				Component: "VM",
+			})
 		}
 		return op
 	}
@@ -45,19 +48,25 @@ func TestUpgrade(t *testing.T) {
 	d.refused(t, manager.DeleteTemplate{ID: version("2")}, "is made from it")
 
 	d.must(t, manager.Upgrade{Template: version("3")})
-	if got := d.m.Associations("app"); !reflect.DeepEqual(got, []manager.Association{{Element: "@VM", Target: "larger"}}) {
+	if got := d.m.Associations("app"); !reflect.DeepEqual(got, []manager.Association{
+		{Element: "@VM", Target: "larger"},
+	}) {
 		t.Errorf("MG-16: machines to come are from %v", got)
 	}
 	d.must(t, manager.Associate{Element: "@VM", Target: "machines"})
 	d.must(t, manager.Upgrade{Template: version("2")})
 	d.must(t, manager.Upgrade{Template: version("3")})
-	if got := d.m.Associations("app"); !reflect.DeepEqual(got, []manager.Association{{Element: "@VM", Target: "larger"}}) {
+	if got := d.m.Associations("app"); !reflect.DeepEqual(got, []manager.Association{
+		{Element: "@VM", Target: "larger"},
+	}) {
 		t.Errorf("MG-16: what is as the earlier version had it follows the next: %v", got)
 	}
 	d.must(t, manager.SetTarget{Target: manager.Target{ID: "mine", Properties: map[string]string{"handler": "local"}}})
 	d.must(t, manager.Associate{Element: "@VM", Target: "mine"})
 	d.must(t, manager.Upgrade{Template: version("2")})
-	if got := d.m.Associations("app"); !reflect.DeepEqual(got, []manager.Association{{Element: "@VM", Target: "mine"}}) {
+	if got := d.m.Associations("app"); !reflect.DeepEqual(got, []manager.Association{
+		{Element: "@VM", Target: "mine"},
+	}) {
 		t.Errorf("MG-16: the choice of a person went: %v", got)
 	}
 }

@@ -148,7 +148,8 @@ func (a *app) restarted(top int32) []int32 {
 
 // Broken reports whether a deployed instance does not run because of a failure.
 func Broken(s lifecycle.State, f *lifecycle.Failure) bool {
-	return (s == lifecycle.DeployedStopped || s.Waits()) && f != nil && !failedAt(f, lifecycle.Stop) && !failedAt(f, lifecycle.Undeploy) &&
+	return (s == lifecycle.DeployedStopped || s.Waits()) && f != nil &&
+		!failedAt(f, lifecycle.Stop) && !failedAt(f, lifecycle.Undeploy) &&
 		!failedAt(f, lifecycle.Update)
 }
 

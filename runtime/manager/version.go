@@ -66,7 +66,8 @@ func (vs *Versions) Of(path string, find model.Finder) message.InstanceVersion {
 func (vs *Versions) ofComponent(c *model.Component) message.InstanceVersion {
 	policy, files := vs.graph.Policy(c.Name), inherited(vs.graph, vs.recipes, c)
 	scripts := strings.EqualFold(vs.graph.Installer(c), "script")
-	deploys := slices.ContainsFunc(files, func(f message.File) bool { // whether something runs that may read files and values
+	// whether something runs that may read files and values
+	deploys := slices.ContainsFunc(files, func(f message.File) bool {
 		return !scripts || serves(f.Name, lifecycle.Deploy) || f.Name == defaultScript
 	})
 	installer := model.InstallerFile(vs.graph.Installer(c))
@@ -137,7 +138,9 @@ func namesLater(file string) bool {
 		return false
 	}
 	name, _, _ = strings.Cut(name, ".")
-	return slices.ContainsFunc([]lifecycle.Operation{lifecycle.Start, lifecycle.Update, lifecycle.Stop, lifecycle.Undeploy},
+	return slices.ContainsFunc([]lifecycle.Operation{
+		lifecycle.Start, lifecycle.Update, lifecycle.Stop, lifecycle.Undeploy,
+	},
 		func(op lifecycle.Operation) bool { return name == op.String() })
 }
 

@@ -175,8 +175,9 @@ func (m *Manager) hand(a *app, k int32, w waiting) {
 	m.ask(a, k, w)
 }
 
-// tooNewFor returns why the agent of a machine must not get a request; "" if it may. An agent of an earlier release would
-// publish the exports of an instance with the property "for" to all importers, and take a reference for a password.
+// tooNewFor returns why the agent of a machine must not get a request; "" if it may. An agent of an earlier release
+// would publish the exports of an instance with the property "for" to all importers, and take a reference for a
+// password.
 func (m *Manager) tooNewFor(a *app, k int32, r *message.InstanceRequest) i18n.Text {
 	i, ok := a.paths[r.Path]
 	if !ok || a.hosts[k].protocol > 1 || r.DryRun {
@@ -207,7 +208,9 @@ func (m *Manager) getsSecret(a *app, path, component string) bool {
 	for _, i := range imports {
 		for _, name := range a.bindings[i.Prefix] {
 			if other := m.apps[name]; other != nil {
-				reaches := func(u model.SecretUse) bool { return u.ReachesExternal(i.Prefix, other.descriptor.Exports, imports) }
+				reaches := func(u model.SecretUse) bool {
+					return u.ReachesExternal(i.Prefix, other.descriptor.Exports, imports)
+				}
 				if slices.ContainsFunc(model.SecretUses(other.graph, m.Instances(name)), reaches) {
 					return true
 				}
@@ -333,7 +336,13 @@ func (m *Manager) cancel(a *app, op Cancel) error {
 				continue
 			}
 			found = true
-			m.do(Finished{ID: op.ID, App: a.name, Path: w.about(), Outcome: message.Cancelled, Reason: "cancelled before it was sent"})
+			m.do(Finished{
+				ID:      op.ID,
+				App:     a.name,
+				Path:    w.about(),
+				Outcome: message.Cancelled,
+				Reason:  "cancelled before it was sent",
+			})
 		}
 		stopGone := h.drain != nil && a.nodes[h.node].state != lifecycle.Undeploying &&
 			(len(kept) == 0 || kept[0].order != h.waiting[0].order)
@@ -343,7 +352,8 @@ func (m *Manager) cancel(a *app, op Cancel) error {
 	}
 	for _, id := range a.open() {
 		r := a.asked[id]
-		if b, ok := r.body.(*message.InstanceRequest); ok && !r.own && r.corr == op.ID && (op.Path == "" || op.Path == b.Path) {
+		if b, ok := r.body.(*message.InstanceRequest); ok && !r.own &&
+			r.corr == op.ID && (op.Path == "" || op.Path == b.Path) {
 			found = true
 			m.publish(a.agent(r.host), &message.OperationCancel{Request: id}, m.corr)
 		}

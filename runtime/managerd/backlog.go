@@ -8,7 +8,8 @@ import (
 // backlogTime is how long after the first connection the broker may still deliver what waited for the manager.
 const backlogTime = 5 * time.Second
 
-// backlog recognises heartbeats that waited in the queue while no manager ran, because their agent may have ended since.
+// backlog recognises heartbeats that waited in the queue while no manager ran, because their agent may have ended
+// since.
 type backlog struct {
 	opened time.Time // with the precision of the times of messages
 	end    atomic.Pointer[time.Time]

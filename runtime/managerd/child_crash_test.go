@@ -267,7 +267,8 @@ func chapters() []chapter {
 		{manager.Add{Instance: more}, anything},
 		{manager.DeployAndStart{Path: "/vm3"}, grown},
 		{manager.Request{Path: "/db/mysql", State: lifecycle.DeployedStopped}, func(a App) bool {
-			return states(a, lifecycle.DeployedStopped, "/db/mysql") && states(a, lifecycle.Unresolved, "/app/tomcat/web", "/vm3/tomcat/web")
+			return states(a, lifecycle.DeployedStopped, "/db/mysql") &&
+				states(a, lifecycle.Unresolved, "/app/tomcat/web", "/vm3/tomcat/web")
 		}},
 		{manager.Request{Path: "/db/mysql", State: lifecycle.DeployedStarted}, allStarted},
 		{manager.UndeployAll{Path: "/vm3"}, anything},
@@ -316,7 +317,9 @@ func (s *story) play(ctx context.Context) error {
 }
 
 func (s *story) asked(op manager.Op) bool {
-	return slices.ContainsFunc(s.records("operation"), func(r store.Record) bool { return r.Text.String() == operationWords(op) })
+	return slices.ContainsFunc(s.records("operation"), func(r store.Record) bool {
+		return r.Text.String() == operationWords(op)
+	})
 }
 
 // records returns the history, the oldest record first.
@@ -353,7 +356,8 @@ func (s *story) check() {
 	for _, r := range s.records("operation") {
 		got = append(got, r.Text.String())
 	}
-	for len(got) > 1 && got[0] == want[0] && got[1] != want[1] { // the process was killed between the step and its record in the history
+	// the process was killed between the step and its record in the history
+	for len(got) > 1 && got[0] == want[0] && got[1] != want[1] {
 		got = slices.Delete(got, 0, 1)
 		if got[0] == operationWords(manager.DeleteTemplate{}) {
 			got = got[1:]

@@ -12,7 +12,8 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// LC-82: the instances of a machine are stopped before its end, children first. Where the host stays, they are undeployed too.
+// LC-82: the instances of a machine are stopped before its end, children first. Where the host stays, they are
+// undeployed too.
 func TestInstancesLeaveBeforeTheirMachine(t *testing.T) {
 	const child, parent = "/app1/tomcat/guestbook", "/app1/tomcat"
 	all := []string{"stop " + child, "stop " + parent, "undeploy " + child, "undeploy " + parent}
@@ -29,7 +30,12 @@ func TestInstancesLeaveBeforeTheirMachine(t *testing.T) {
 		{name: "the host stays", stays: true, recipes: all},
 		{name: "a stop fails", stays: true, fails: all[0], recipes: all},
 		{name: "an undeploy fails", stays: true, fails: all[3], recipes: all, said: "may still have " + parent},
-		{name: "the agent has just died", stays: true, dead: true, said: "/app1 is ended although its agent does not answer"},
+		{
+			name:  "the agent has just died",
+			stays: true,
+			dead:  true,
+			said:  "/app1 is ended although its agent does not answer",
+		},
 		{name: "the agent is silent", stays: true, dead: true, checkEvery: time.Second, said: "does not answer"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -51,7 +57,9 @@ func TestInstancesLeaveBeforeTheirMachine(t *testing.T) {
 				from := len(w.machines.ran())
 				w.do(t, "lamp", manager.UndeployAll{Path: "/app1"})
 				w.awaitState(t, "/app1", lifecycle.NotDeployed)
-				got := slices.DeleteFunc(w.machines.ran()[from:], func(r string) bool { return !slices.Contains(all, r) })
+				got := slices.DeleteFunc(w.machines.ran()[from:], func(r string) bool {
+					return !slices.Contains(all, r)
+				})
 				if !slices.Equal(got, c.recipes) {
 					t.Errorf("recipes are %q, want %q", got, c.recipes)
 				}

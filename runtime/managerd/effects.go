@@ -95,7 +95,8 @@ func (m *Manager) publish(p fsm.Publish) {
 	switch {
 	case err == nil || errors.Is(err, bus.ErrClosed):
 	case errors.As(err, &cannot):
-		m.log.Error("a message is invalid and cannot be sent", "type", p.Msg.Type, "app", p.To.App, "instance", p.To.Path, "error", err)
+		m.log.Error("a message is invalid and cannot be sent", "type",
+			p.Msg.Type, "app", p.To.App, "instance", p.To.Path, "error", err)
 	default:
 		m.log.Warn("the outbox is full", "type", p.Msg.Type, "app", p.To.App, "instance", p.To.Path)
 		m.loop.Post(fsm.Returned(p))
@@ -121,8 +122,13 @@ func (m *Manager) supply(ctx context.Context, s manager.Supply) {
 				return
 			}
 			if err := m.send(s, digest); err != nil {
-				m.log.Warn("an agent requested a file that does not exist", "app", s.App, "instance", s.Path, "error", err)
-				m.loop.Post(manager.Chunk{App: s.App, Path: s.Path, Data: &message.BlobChunk{SHA256: digest, Missing: true}})
+				m.log.Warn("an agent requested a file that does not exist",
+					"app", s.App, "instance", s.Path, "error", err)
+				m.loop.Post(manager.Chunk{
+					App:  s.App,
+					Path: s.Path,
+					Data: &message.BlobChunk{SHA256: digest, Missing: true},
+				})
 			}
 		}
 	})
@@ -135,7 +141,11 @@ func (m *Manager) send(s manager.Supply, digest string) error {
 		if err != nil {
 			return err
 		}
-		m.loop.Post(manager.Chunk{App: s.App, Path: s.Path, Data: &message.BlobChunk{SHA256: digest, Offset: offset, Total: total, Data: piece}})
+		m.loop.Post(manager.Chunk{
+			App:  s.App,
+			Path: s.Path,
+			Data: &message.BlobChunk{SHA256: digest, Offset: offset, Total: total, Data: piece},
+		})
 		if offset += int64(len(piece)); offset >= total || s.Length > 0 && offset-s.Offset >= s.Length {
 			return nil
 		}
@@ -166,10 +176,19 @@ func (m *Manager) notice(e fsm.Effect) {
 	case manager.Changed:
 		reason := e.Reason()
 		m.feed.Publish(feed.Event{
-			What: whatOf(e), App: e.App, Path: e.Path, From: e.From, To: e.To, Cause: reason, Failure: e.Failure, Op: e.ID,
-			Why: e.Why.Kind, Reported: e.Said,
+			What:     whatOf(e),
+			App:      e.App,
+			Path:     e.Path,
+			From:     e.From,
+			To:       e.To,
+			Cause:    reason,
+			Failure:  e.Failure,
+			Op:       e.ID,
+			Why:      e.Why.Kind,
+			Reported: e.Said,
 		})
-		m.log.Debug("instance", "app", e.App, "instance", e.Path, "from", e.From.String(), "to", e.To.String(), "cause", reason)
+		m.log.Debug("instance", "app", e.App, "instance", e.Path,
+			"from", e.From.String(), "to", e.To.String(), "cause", reason)
 	case manager.Finished:
 		m.answered(e)
 		m.feed.Publish(feed.Event{
@@ -206,7 +225,12 @@ func (m *Manager) notice(e fsm.Effect) {
 	case manager.Ponged:
 		m.feed.Publish(feed.Event{What: feed.Said, App: e.App, Machine: e.Machine, Text: i18n.Raw(e.Text), Op: e.Nonce})
 	case manager.Probed:
-		m.feed.Publish(feed.Event{What: feed.Said, App: e.App, Machine: e.Machine, Text: i18n.Raw(e.Event + ": " + e.Info)})
+		m.feed.Publish(feed.Event{
+			What:    feed.Said,
+			App:     e.App,
+			Machine: e.Machine,
+			Text:    i18n.Raw(e.Event + ": " + e.Info),
+		})
 	}
 }
 

@@ -26,7 +26,8 @@ import (
 
 // shop is an application of two machines with nested software. A third machine is added and removed.
 var shop = map[string]string{
-	"descriptor/application.properties": "name = Shop\nversion = 1.0\ndsl-id = roboconf-1.0\ngraph-entry-point = main.graph\ninstance-entry-point = model.instances\n",
+	"descriptor/application.properties": "name = Shop\nversion = 1.0\ndsl-id = roboconf-1.0\n" +
+		"graph-entry-point = main.graph\ninstance-entry-point = model.instances\n",
 	"graph/main.graph": `VM {
 	installer: target;
 	children: Tomcat, MySQL;
@@ -94,7 +95,9 @@ var recipesOf = func() map[string]int {
 // and a history without gaps (LC-110 to LC-113, MS-74).
 func TestTheProcessIsKilledAtEveryMoment(t *testing.T) {
 	source := writeShop(t)
-	for _, kind := range []string{beforeRecord, afterRecord, beforeCall, afterCall, beforePublish, afterPublish, beforeAck, afterAck} {
+	for _, kind := range []string{
+		beforeRecord, afterRecord, beforeCall, afterCall, beforePublish, afterPublish, beforeAck, afterAck,
+	} {
 		t.Run(kind, func(t *testing.T) {
 			t.Parallel()
 			stride := 1
@@ -153,7 +156,8 @@ func live(t *testing.T, source string, plan []death) (deaths int) {
 		deaths++
 	}
 	o.judge(t, words)
-	if left, err := os.ReadDir(filepath.Join(dir, "applications")); err != nil && !errors.Is(err, fs.ErrNotExist) || len(left) > 0 {
+	if left, err := os.ReadDir(filepath.Join(dir, "applications")); err != nil && !errors.Is(err, fs.ErrNotExist) ||
+		len(left) > 0 {
 		t.Errorf("%s: readable copies are left: %v, %v", words, left, err)
 	}
 	return deaths
@@ -262,7 +266,8 @@ func writeShop(t *testing.T) string {
 	dir := filepath.Join(t.TempDir(), "shop")
 	for name, text := range shop {
 		file := filepath.Join(dir, name)
-		if err := errors.Join(os.MkdirAll(filepath.Dir(file), 0o755), os.WriteFile(file, []byte(text), 0o600)); err != nil {
+		if err := errors.Join(os.MkdirAll(filepath.Dir(file), 0o755),
+			os.WriteFile(file, []byte(text), 0o600)); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -278,8 +283,19 @@ func TestAProcessThatLives(t *testing.T) {
 func TestTheProcessIsKilledAgainAndAgain(t *testing.T) {
 	from := seed.First(t)
 	source := writeShop(t)
-	kinds := []string{beforeRecord, afterRecord, beforeCall, afterCall, beforePublish, afterPublish, beforeAck, afterAck}
-	most := map[string]int{beforeRecord: 12, afterRecord: 12, beforeCall: 6, afterCall: 6, beforePublish: 6, afterPublish: 6, beforeAck: 15, afterAck: 15}
+	kinds := []string{
+		beforeRecord, afterRecord, beforeCall, afterCall, beforePublish, afterPublish, beforeAck, afterAck,
+	}
+	most := map[string]int{
+		beforeRecord:  12,
+		afterRecord:   12,
+		beforeCall:    6,
+		afterCall:     6,
+		beforePublish: 6,
+		afterPublish:  6,
+		beforeAck:     15,
+		afterAck:      15,
+	}
 	stories := 8
 	if testing.Short() {
 		stories = 2

@@ -42,7 +42,8 @@ func (m *Manager) gather(ctx context.Context, to Other, list, missed []machine) 
 		list = slices.DeleteFunc(speak, func(x machine) bool {
 			err := m.prepareAgent(ctx, brokerAccess{to.Broker, to.Accounts}, x)
 			if err != nil {
-				m.log.Warn("create the account of an agent on the new broker", "app", x.app, "instance", x.path, "error", err)
+				m.log.Warn("create the account of an agent on the new broker",
+					"app", x.app, "instance", x.path, "error", err)
 			}
 			return err != nil
 		})

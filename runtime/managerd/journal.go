@@ -47,7 +47,12 @@ func openJournal(c Config) (*journal, fsm.Event, error) {
 	for _, what := range loaded.Damaged {
 		c.Log.Error("the store is damaged", "what", what)
 	}
-	j := &journal{Store: s, state: manager.Restore(c.stateMachineConfig(), loaded.Journal), log: c.Log, busy: make(chan struct{}, 1)}
+	j := &journal{
+		Store: s,
+		state: manager.Restore(c.stateMachineConfig(), loaded.Journal),
+		log:   c.Log,
+		busy:  make(chan struct{}, 1),
+	}
 	if loaded.Empty() { // a replay must start with the random values of this process
 		if err := s.Compact(j.state.Journal(), s.Mark()); err != nil {
 			return nil, nil, errors.Join(err, s.Close())
@@ -65,7 +70,11 @@ func (j *journal) record(steps []eventloop.Step) error {
 	var keep []store.Step
 	for _, s := range steps {
 		if s.Saves {
-			keep = append(keep, store.Step{At: s.At, Event: manager.JournalEvent(s.Event, s.Effects), History: history(s)})
+			keep = append(keep, store.Step{
+				At:      s.At,
+				Event:   manager.JournalEvent(s.Event, s.Effects),
+				History: history(s),
+			})
 		}
 	}
 	if keep == nil {
@@ -319,8 +328,13 @@ func Peek(dir string, log *slog.Logger) ([]App, error) {
 		return nil, errors.Join(err, s.Close())
 	}
 	m := &Manager{
-		cfg: c, log: c.Log, store: &journal{Store: s, state: manager.Restore(c.stateMachineConfig(), loaded.Journal)},
-		views: map[string]App{}, changed: make(chan struct{}), written: map[string]uint64{}, exports: make(chan copies, 1),
+		cfg:     c,
+		log:     c.Log,
+		store:   &journal{Store: s, state: manager.Restore(c.stateMachineConfig(), loaded.Journal)},
+		views:   map[string]App{},
+		changed: make(chan struct{}),
+		written: map[string]uint64{},
+		exports: make(chan copies, 1),
 	}
 	for _, step := range loaded.Steps {
 		m.store.state.Step(step.At.Local(), step.Event)

@@ -22,8 +22,14 @@ func TestBulkOperationsAreRefusedOnlyInPart(t *testing.T) {
 }
 
 func TestFailureIsSaidOnce(t *testing.T) {
-	for cause, want := range map[string]string{"it is silent": "it is silent", "lost": "lost; heartbeat: it is silent"} {
-		e := manager.Changed{Cause: i18n.Raw(cause), Failure: &lifecycle.Failure{Operation: "heartbeat", Message: "it is silent"}}
+	for cause, want := range map[string]string{
+		"it is silent": "it is silent",
+		"lost":         "lost; heartbeat: it is silent",
+	} {
+		e := manager.Changed{
+			Cause:   i18n.Raw(cause),
+			Failure: &lifecycle.Failure{Operation: "heartbeat", Message: "it is silent"},
+		}
 		if got := changeWords(e); got.String() != want {
 			t.Errorf("%q, want %q", got, want)
 		}

@@ -149,12 +149,24 @@ func (w *machineWorkers) create(life context.Context, m manager.Machine) {
 		handler, spec, h, err := w.spec(m)
 		progress := func(id string, err error) {
 			switch {
-			case ctx.Err() != nil && err != nil && context.Cause(ctx) != errGivenUp: // the manager stops, or the machine is to be terminated; the next job continues
+			case ctx.Err() != nil && err != nil && context.Cause(ctx) != errGivenUp:
+				// the manager stops, or the machine is to be terminated; the next job continues
 			case !known:
 				known = err == nil
-				w.post(manager.MachineCreated{App: m.App, Path: m.Path, Gen: m.Gen, MachineID: id, Error: h.hide(reason(err))})
+				w.post(manager.MachineCreated{
+					App:       m.App,
+					Path:      m.Path,
+					Gen:       m.Gen,
+					MachineID: id,
+					Error:     h.hide(reason(err)),
+				})
 			case err != nil:
-				w.post(manager.MachineConfigured{App: m.App, Path: m.Path, Gen: m.Gen, Error: h.hide(i18n.FromError(err))})
+				w.post(manager.MachineConfigured{
+					App:   m.App,
+					Path:  m.Path,
+					Gen:   m.Gen,
+					Error: h.hide(i18n.FromError(err)),
+				})
 			}
 		}
 		if err == nil && w.permit != nil {
@@ -202,7 +214,8 @@ func (w *machineWorkers) observed(ctx context.Context, m manager.Machine, h hidd
 		}
 		w.seen.advance(w.key(m), p, time.Now())
 		advanced = advanced || p.Act == target.ActAdvance
-		w.log.Debug("machine", "app", m.App, "instance", m.Path, "act", p.Act.String(), "phase", p.Machine.Phase.String(), "why", h.mask(p.Why))
+		w.log.Debug("machine", "app", m.App, "instance", m.Path, "act",
+			p.Act.String(), "phase", p.Machine.Phase.String(), "why", h.mask(p.Why))
 		if p.Failed != nil && ctx.Err() == nil {
 			w.post(manager.MachineDelayed{App: m.App, Path: m.Path, Gen: m.Gen, Error: h.hide(reason(p.Failed))})
 		}
@@ -222,7 +235,13 @@ func (w *machineWorkers) reportEnded(m manager.Machine, seen target.Machine, h h
 // spec finds the handler of a machine and resolves the secrets in its properties (TG-161). h masks these secrets in
 // texts.
 func (w *machineWorkers) spec(m manager.Machine) (handler target.Handler, spec target.Spec, h hidden, err error) {
-	spec = target.Spec{Key: w.key(m), Component: m.Component, ID: m.MachineID, Properties: maps.Clone(m.Properties), SurgeOf: m.SurgeOf}
+	spec = target.Spec{
+		Key:        w.key(m),
+		Component:  m.Component,
+		ID:         m.MachineID,
+		Properties: maps.Clone(m.Properties),
+		SurgeOf:    m.SurgeOf,
+	}
 	if w.targets == nil {
 		return nil, spec, nil, i18n.Errorf("this manager has no target handlers")
 	}
@@ -282,8 +301,8 @@ func (w *machineWorkers) userData(ctx context.Context, key target.Key) (string, 
 	return w.settings(ctx, key)
 }
 
-// settings returns the user data of a machine (MS-43). If agents have their own broker accounts, it creates that account
-// first.
+// settings returns the user data of a machine (MS-43). If agents have their own broker accounts, it creates that
+// account first.
 func (w *machineWorkers) settings(ctx context.Context, key target.Key) (string, error) {
 	to := w.brokerAccess()
 	if err := w.admit(ctx, to, key); err != nil {
@@ -334,7 +353,8 @@ func (w *machineWorkers) admit(ctx context.Context, to brokerAccess, key target.
 		again := time.NewTimer(pause)
 		select {
 		case <-again.C:
-			w.log.Info("retry to create the broker account of an agent", "app", key.App, "instance", key.Scope, "error", err)
+			w.log.Info("retry to create the broker account of an agent",
+				"app", key.App, "instance", key.Scope, "error", err)
 		case <-ctx.Done():
 			again.Stop()
 			return i18n.Errorf("create the broker account of %s: %w", key.Scope, err)
@@ -440,11 +460,17 @@ func (w *machineWorkers) look(life context.Context, m manager.Machine, pause tim
 			o.Limits.Missing = lookPause // it was just seen, and the next query waits for this one
 			_, err := target.Converge(ctx, handler, spec, target.Up, o)
 			if err != nil && ctx.Err() == nil {
-				w.log.Warn("start a machine again", "app", m.App, "instance", m.Path, "error", h.hide(i18n.FromError(err)))
+				w.log.Warn("start a machine again", "app", m.App, "instance",
+					m.Path, "error", h.hide(i18n.FromError(err)))
 			}
 			if refusal, ok := errors.AsType[*target.Error](err); ok && refusal.Class == target.Conflict {
 				started = false // how it ended must not hide why it cannot start
-				w.post(manager.MachineDelayed{App: m.App, Path: m.Path, Gen: m.Gen, Error: h.hide(refusal.ReasonWords())})
+				w.post(manager.MachineDelayed{
+					App:   m.App,
+					Path:  m.Path,
+					Gen:   m.Gen,
+					Error: h.hide(refusal.ReasonWords()),
+				})
 			}
 		}
 	})

@@ -65,14 +65,20 @@ func newBench(t testing.TB, infra *fake.Infra) *bench {
 	}
 	b := &bench{users: map[string]bus.Account{}}
 	b.machineWorkers = &machineWorkers{
-		domain: "d", targets: targets, broker: brokerAccess{accounts: b}, seed: []byte("seed"), log: slog.New(slog.DiscardHandler),
+		domain:  "d",
+		targets: targets,
+		broker:  brokerAccess{accounts: b},
+		seed:    []byte("seed"),
+		log:     slog.New(slog.DiscardHandler),
 		scripts: func(manager.Machine) string { return "" },
 		failing: func() bool { return false },
 
 		properties: func(target.Key) map[string]string { return nil },
 
 		silent: func(manager.Machine) bool { return b.missed.Load() },
-		making: make(chan struct{}, 4), ending: make(chan struct{}, 4), jobs: map[target.Key]*job{},
+		making: make(chan struct{}, 4),
+		ending: make(chan struct{}, 4),
+		jobs:   map[target.Key]*job{},
 		queue: func(_ context.Context, app, scope string) error {
 			b.mu.Lock()
 			defer b.mu.Unlock()
@@ -89,7 +95,15 @@ func newBench(t testing.TB, infra *fake.Infra) *bench {
 }
 
 func vm(path string, gen int) manager.Machine {
-	return manager.Machine{App: "shop", Path: path, Component: "VM", Gen: gen, Target: "t", Handler: fake.Name, Properties: map[string]string{"handler": fake.Name, "fake.image": "debian"}}
+	return manager.Machine{
+		App:        "shop",
+		Path:       path,
+		Component:  "VM",
+		Gen:        gen,
+		Target:     "t",
+		Handler:    fake.Name,
+		Properties: map[string]string{"handler": fake.Name, "fake.image": "debian"},
+	}
 }
 
 // within runs a test in virtual time.
@@ -119,7 +133,9 @@ func TestAMachineIsMadeOnce(t *testing.T) { // LC-81, LC-135, MG-47
 		if got := infra.Left(); len(got) != 1 {
 			t.Errorf("there are %v", got)
 		}
-		if got := b.told(); len(got) != 100 || !strings.HasPrefix(got[0], "MachineCreated{App:shop Path:/a Gen:1 MachineID:") || !strings.HasPrefix(got[1], "MachineConfigured") {
+		if got := b.told(); len(got) != 100 ||
+			!strings.HasPrefix(got[0], "MachineCreated{App:shop Path:/a Gen:1 MachineID:") ||
+			!strings.HasPrefix(got[1], "MachineConfigured") {
 			t.Errorf("%d events: %v", len(got), got[:min(3, len(got))])
 		}
 		if len(b.users) != 1 {
@@ -136,7 +152,10 @@ func TestAMachineIsMadeOnce(t *testing.T) { // LC-81, LC-135, MG-47
 
 // If the broker does not create an account at once, the manager tries again. If it never does, the error says why.
 func TestAnAccountIsAskedForAgain(t *testing.T) {
-	for busy, want := range map[int]string{3: "MachineConfigured{App:shop Path:/a Gen:1 Error:}", 1000: "short of breath"} {
+	for busy, want := range map[int]string{
+		3:    "MachineConfigured{App:shop Path:/a Gen:1 Error:}",
+		1000: "short of breath",
+	} {
 		within(t, fake.Script{}, func(ctx context.Context, b *bench, _ *fake.Infra) {
 			b.busy = busy
 			b.create(ctx, vm("/a", 1))
@@ -160,13 +179,15 @@ func TestEndingCancelsConfiguration(t *testing.T) { // TG-34
 		b.terminate(ctx, manager.TerminateMachine{Machine: vm("/a", 1)})
 		settle()
 		got := b.told()
-		if last := got[len(got)-1]; len(infra.Left()) != 0 || !strings.HasPrefix(last, "MachineTerminated") || !strings.HasSuffix(last, "Error:}") {
+		if last := got[len(got)-1]; len(infra.Left()) != 0 ||
+			!strings.HasPrefix(last, "MachineTerminated") || !strings.HasSuffix(last, "Error:}") {
 			t.Errorf("left %v, told %v", infra.Left(), got)
 		}
 	})
 }
 
-func TestCreationThatIsGivenUpIsTold(t *testing.T) { // no later operation concerns this machine, so its end must be reported here
+// no later operation concerns this machine, so its end must be reported here
+func TestCreationThatIsGivenUpIsTold(t *testing.T) {
 	within(t, fake.Script{}, func(ctx context.Context, b *bench, infra *fake.Infra) {
 		infra.Fail(fake.Failure{Op: "create", Class: target.Unavailable, Retry: true})
 		for n := range 2 * cap(b.making) { // some of them wait for a free worker
@@ -200,7 +221,12 @@ func TestWhatCannotBeMadeIsTold(t *testing.T) { // LC-81 step 6, LC-141
 		b.query(ctx, unknown)
 		settle()
 		all := strings.Join(b.told(), "\n")
-		for _, want := range []string{"Path:/a Gen:1 MachineID: Error:", `no handler is called "docker"; known ones: fake`, "secrets such as \"aws\" are not available here", "MachineSeen{App:shop Path:/b Gen:1 Running:0}"} {
+		for _, want := range []string{
+			"Path:/a Gen:1 MachineID: Error:",
+			`no handler is called "docker"; known ones: fake`,
+			"secrets such as \"aws\" are not available here",
+			"MachineSeen{App:shop Path:/b Gen:1 Running:0}",
+		} {
 			if !strings.Contains(all, want) {
 				t.Errorf("nobody says %q in\n%s", want, all)
 			}
@@ -216,7 +242,8 @@ func TestCreationIsTriedLessAndLessOften(t *testing.T) {
 		b.create(ctx, vm("/a", 1))
 		time.Sleep(300 * time.Millisecond) // the first pause is 375 ms at least
 		synctest.Wait()
-		if got := b.told(); len(got) != 1 || !strings.HasPrefix(got[0], "MachineDelayed{App:shop Path:/a Gen:1 Error:") {
+		if got := b.told(); len(got) != 1 ||
+			!strings.HasPrefix(got[0], "MachineDelayed{App:shop Path:/a Gen:1 Error:") {
 			t.Errorf("after the first failure: %v", got)
 		}
 		settle()
@@ -227,7 +254,8 @@ func TestCreationIsTriedLessAndLessOften(t *testing.T) {
 			}
 		}
 		got := b.told()
-		if last := got[len(got)-1]; tries < 5 || tries > 40 || !strings.HasPrefix(last, "MachineCreated") || !strings.Contains(last, "gave up after") {
+		if last := got[len(got)-1]; tries < 5 || tries > 40 ||
+			!strings.HasPrefix(last, "MachineCreated") || !strings.Contains(last, "gave up after") {
 			t.Errorf("%d tries, then %s", tries, last)
 		}
 	})
@@ -305,7 +333,8 @@ func TestMachineThatIsDeletedDuringItsRestartIsReported(t *testing.T) {
 		synctest.Wait()
 		infra.Kill(b.key(made), target.Absent, "")
 		time.Sleep(longestPause)
-		if told := strings.Join(b.told(), "\n"); !strings.Contains(told, fmt.Sprintf("Running:%v", manager.NotRunning)) {
+		if told := strings.Join(b.told(), "\n"); !strings.Contains(told,
+			fmt.Sprintf("Running:%v", manager.NotRunning)) {
 			t.Errorf("the manager is told:\n%s", told)
 		}
 	})
@@ -318,7 +347,8 @@ func TestNobodyRepeatsASecret(t *testing.T) { // TG-161
 		m.Properties["wait.creating"] = "${secret:wrong}"
 		b.create(ctx, m)
 		settle()
-		if all := strings.Join(b.told(), "\n"); strings.Contains(all, "hunter2") || !strings.Contains(all, target.Masked) {
+		if all := strings.Join(b.told(), "\n"); strings.Contains(all, "hunter2") ||
+			!strings.Contains(all, target.Masked) {
 			t.Errorf("what is wrong is told as\n%s", all)
 		}
 	})
@@ -393,7 +423,12 @@ func TestAccountsOfAgents(t *testing.T) {
 
 func TestScriptsOfTargets(t *testing.T) {
 	for _, c := range []struct{ name, text, want, print string }{
-		{"fine", "#!/bin/sh\necho $IP_ADDRESS $APPLICATION_NAME $SCOPED_INSTANCE_PATH $DOMAIN $USER_DATA $PWD $SECRET\n", "", "10.0.0.1 shop /a d user data"},
+		{
+			"fine",
+			"#!/bin/sh\necho $IP_ADDRESS $APPLICATION_NAME $SCOPED_INSTANCE_PATH $DOMAIN $USER_DATA $PWD $SECRET\n",
+			"",
+			"10.0.0.1 shop /a d user data",
+		},
 		{"fails", "#!/bin/sh\necho no disk >&2\nexit 3\n", "exit status 3: no disk", ""},
 		{"binary", "#!/nowhere/sh\n", "no such file", ""},
 	} {
@@ -404,8 +439,13 @@ func TestScriptsOfTargets(t *testing.T) {
 			}
 			t.Setenv("SECRET", "of the manager")
 			var log strings.Builder
-			w := &machineWorkers{domain: "d", log: slog.New(slog.NewTextHandler(&log, nil)), scripts: func(manager.Machine) string { return dir }}
-			err := w.configure(t.Context(), vm("/a", 1), target.Spec{UserData: "user data"}, target.Machine{Address: "10.0.0.1"})
+			w := &machineWorkers{
+				domain:  "d",
+				log:     slog.New(slog.NewTextHandler(&log, nil)),
+				scripts: func(manager.Machine) string { return dir },
+			}
+			err := w.configure(t.Context(), vm("/a", 1),
+				target.Spec{UserData: "user data"}, target.Machine{Address: "10.0.0.1"})
 			if (err == nil) != (c.want == "") || err != nil && !strings.Contains(err.Error(), c.want) {
 				t.Errorf("%v, want %q", err, c.want)
 			}
@@ -419,7 +459,8 @@ func TestScriptsOfTargets(t *testing.T) {
 func TestAScriptThatHangsIsEnded(t *testing.T) { // PL-71
 	dir := t.TempDir()
 	file := filepath.Join(dir, "x")
-	if err := os.WriteFile(file, []byte("#!/bin/sh\ntrap '' TERM\nsleep 1000 &\necho $! > pid\nwhile :; do sleep 0.05; done\n"), 0o755); err != nil {
+	if err := os.WriteFile(file, []byte(
+		"#!/bin/sh\ntrap '' TERM\nsleep 1000 &\necho $! > pid\nwhile :; do sleep 0.05; done\n"), 0o755); err != nil {
 		t.Fatal(err)
 	}
 	ctx, cancel := context.WithCancel(t.Context())
@@ -459,7 +500,8 @@ func TestConsoleOfASilentMachine(t *testing.T) {
 		m.Properties["fake.image"] = "${secret:image}"
 		b.create(ctx, m)
 		time.Sleep(SilentAfter - time.Second)
-		if seen := b.seen.of(b.key(m)); seen.Activity.String() != AwaitingAgent || seen.Address == "" || reads.Load() != 0 {
+		if seen := b.seen.of(b.key(m)); seen.Activity.String() != AwaitingAgent ||
+			seen.Address == "" || reads.Load() != 0 {
 			t.Errorf("before two minutes: %+v, %d reads", seen, reads.Load())
 		}
 		settle()

@@ -43,8 +43,8 @@ type Config struct {
 	Targets  *target.Registry
 	// Agent returns the settings of the agents of an application, by name; nil for none.
 	Agent func(app string) map[string]string
-	// Invite returns what a new machine gets instead of its user data, when it fetches those itself, see Manager.UserData.
-	// When nil, machines get their user data.
+	// Invite returns what a new machine gets instead of its user data, when it fetches those itself, see
+	// Manager.UserData. When nil, machines get their user data.
 	Invite func(key target.Key) (string, error)
 	// Secret returns the value of ${secret:name} in the properties of targets. When nil, there are no secrets.
 	Secret func(app, name string) (string, error)
@@ -62,10 +62,11 @@ type Config struct {
 	HostStays func(properties map[string]string) bool
 	// Console returns what a machine printed while it booted, see target.ConsoleReader. When nil, none has a console.
 	Console func(ctx context.Context, s target.Spec) (string, error)
-	// BeforeStop is called before an agent is asked to end the process of an instance. It may take half a minute, and may
-	// be nil.
+	// BeforeStop is called before an agent is asked to end the process of an instance. It may take half a minute, and
+	// may be nil.
 	BeforeStop func(ctx context.Context, app, path string)
-	// BeforeStart is called before an agent is asked to start an instance. An error makes that start fail. It may be nil.
+	// BeforeStart is called before an agent is asked to start an instance. An error makes that start fail. It may be
+	// nil.
 	BeforeStart func(ctx context.Context, app, path string) error
 	// NoScripts disables the scripts that templates contain for their targets, which would run on this host.
 	NoScripts bool

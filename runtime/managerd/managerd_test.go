@@ -44,7 +44,8 @@ func TestALampStartsGrowsShrinksGoes(t *testing.T) { // LC-65, LC-70, MG-20, MG-
 		return !there && allStarted(a)
 	})
 	runs := w.machines.ran()
-	if updates := slices.DeleteFunc(runs, func(r string) bool { return r != "update /front/haproxy" }); len(updates) < 2 {
+	if updates := slices.DeleteFunc(runs,
+		func(r string) bool { return r != "update /front/haproxy" }); len(updates) < 2 {
 		t.Errorf("the front was not told of both changes: %v", updates)
 	}
 
@@ -79,7 +80,8 @@ func TestTemplatesAreRefusedWhole(t *testing.T) { // MG-11, MG-13, MG-15
 		"graph/VM/target.properties":        "id = hello-target\nname = x\nhandler = goroutine\n",
 	} {
 		file = filepath.Join(dir, file)
-		if err := errors.Join(os.MkdirAll(filepath.Dir(file), 0o755), os.WriteFile(file, []byte(text), 0o600)); err != nil {
+		if err := errors.Join(os.MkdirAll(filepath.Dir(file), 0o755),
+			os.WriteFile(file, []byte(text), 0o600)); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -108,7 +110,10 @@ func TestTemplatesAreRefusedWhole(t *testing.T) { // MG-11, MG-13, MG-15
 }
 
 func TestAFailureIsSeen(t *testing.T) { // LC-140, LC-142
-	for restart, state := range map[string]lifecycle.State{"no": lifecycle.DeployedStopped, "on-failure": lifecycle.Unresolved} {
+	for restart, state := range map[string]lifecycle.State{
+		"no":         lifecycle.DeployedStopped,
+		"on-failure": lifecycle.Unresolved,
+	} {
 		t.Run("restart = "+restart, func(t *testing.T) {
 			w := newWorld(t, nil)
 			w.machines.fail["start /vm/server"] = true
@@ -160,22 +165,28 @@ func TestNoticesInOrder(t *testing.T) { // MG-70, MG-73
 func TestPeopleCanReadWhatRuns(t *testing.T) { // MG-50, TG-161
 	w := newWorld(t, nil)
 	w.do(t, "", manager.SetTarget{Target: manager.Target{
-		ID: "cloud", Text: "handler = goroutine\npassword = hunter2\n", Properties: map[string]string{"handler": "goroutine", "password": "hunter2"},
+		ID:         "cloud",
+		Text:       "handler = goroutine\npassword = hunter2\n",
+		Properties: map[string]string{"handler": "goroutine", "password": "hunter2"},
 	}})
 	w.sample(t, "hello")
 	w.do(t, "hello", manager.DeployAndStart{})
 	w.reach(t, "hello", "everything started", allStarted)
 	w.close(t)
 	text, err := os.ReadFile(filepath.Join(w.config.Dir, "applications", "hello", "instances", "current.instances"))
-	if err != nil || strings.Count(string(text), "instance-state: DEPLOYED_STARTED;") != 2 || !strings.Contains(string(text), "machine.id = ") {
+	if err != nil || strings.Count(string(text), "instance-state: DEPLOYED_STARTED;") != 2 ||
+		!strings.Contains(string(text), "machine.id = ") {
 		t.Errorf("%s, %v", text, err)
 	}
-	if text, err := os.ReadFile(filepath.Join(w.config.Dir, "targets", "cloud", "target.properties")); err != nil || !strings.Contains(string(text), "password = ••••") {
+	if text, err := os.ReadFile(filepath.Join(w.config.Dir, "targets", "cloud", "target.properties")); err != nil ||
+		!strings.Contains(string(text), "password = ••••") {
 		t.Errorf("%s, %v", text, err)
 	}
 	target := filepath.Join(w.config.Dir, "targets", "hello-target")
 	for file, want := range map[string]string{ // the readable copies of the state
-		"target.properties": "handler = goroutine", "associations.properties": `hello\:\:null\:\:@VM`, "usage.properties": `hello\:\:null\:\:/vm = hello-target`,
+		"target.properties":       "handler = goroutine",
+		"associations.properties": `hello\:\:null\:\:@VM`,
+		"usage.properties":        `hello\:\:null\:\:/vm = hello-target`,
 	} {
 		if text, err := os.ReadFile(filepath.Join(target, file)); err != nil || !strings.Contains(string(text), want) {
 			t.Errorf("%s: %s, %v", file, text, err)
@@ -192,7 +203,8 @@ func TestPeopleCanReadWhatRuns(t *testing.T) { // MG-50, TG-161
 func TestReportsFollow(t *testing.T) { // MG-80, MG-83
 	dir := t.TempDir()
 	in, out := filepath.Join(dir, "in"), filepath.Join(dir, "out")
-	if err := errors.Join(os.Mkdir(in, 0o755), os.WriteFile(filepath.Join(in, "state.tpl"), []byte("{{#all}}{{path}} {{status}}\n{{/all}}"), 0o600)); err != nil {
+	if err := errors.Join(os.Mkdir(in, 0o755), os.WriteFile(filepath.Join(in, "state.tpl"),
+		[]byte("{{#all}}{{path}} {{status}}\n{{/all}}"), 0o600)); err != nil {
 		t.Fatal(err)
 	}
 	w := newWorld(t, func(c *Config) { c.Reports = Reports{Templates: in, Output: out, Every: time.Millisecond} })
@@ -201,7 +213,8 @@ func TestReportsFollow(t *testing.T) { // MG-80, MG-83
 	w.reach(t, "hello", "everything started", allStarted)
 	w.close(t)
 	file := filepath.Join(out, "hello", "state")
-	if text, err := os.ReadFile(file); err != nil || string(text) != "/vm DEPLOYED_STARTED\n/vm/server DEPLOYED_STARTED\n" {
+	if text, err := os.ReadFile(file); err != nil ||
+		string(text) != "/vm DEPLOYED_STARTED\n/vm/server DEPLOYED_STARTED\n" {
 		t.Errorf("%q, %v", text, err)
 	}
 	w.open(t)

@@ -47,8 +47,14 @@ func (c Config) filled() Config {
 // stateMachineConfig returns the configuration of the state machine.
 func (c Config) stateMachineConfig() manager.Config {
 	return manager.Config{
-		Domain: c.Domain, Epoch: epoch(), CheckEvery: c.CheckEvery, Tolerated: c.Tolerated, Boot: c.Boot, Adopt: c.Adopt,
-		Takeover: c.Takeover, Restarts: c.Restarts,
+		Domain:     c.Domain,
+		Epoch:      epoch(),
+		CheckEvery: c.CheckEvery,
+		Tolerated:  c.Tolerated,
+		Boot:       c.Boot,
+		Adopt:      c.Adopt,
+		Takeover:   c.Takeover,
+		Restarts:   c.Restarts,
 	}
 }
 
@@ -125,10 +131,30 @@ func start(ctx context.Context, c Config, j *journal, restored fsm.Event) (*Mana
 func (m *Manager) newMachineWorkers(seed []byte) *machineWorkers {
 	c := m.cfg
 	return &machineWorkers{
-		domain: c.Domain, targets: c.Targets, broker: brokerAccess{c.Broker, c.Accounts}, route: c.Route, agent: c.Agent, invite: c.Invite, seed: seed, secret: c.Secret, permit: c.Permit, origin: c.Origin,
-		scripts: m.scriptsOf, options: target.Options{Limits: c.Limits}, log: c.Log, post: m.loop.Post, queue: m.bus.DeleteAgent, failing: m.failing, silent: m.silent,
-		making: make(chan struct{}, c.Workers), ending: make(chan struct{}, c.Workers), jobs: map[target.Key]*job{},
-		clearHost: m.clearHost, console: c.Console, properties: m.propertiesOf, restarts: c.Restarts,
+		domain:     c.Domain,
+		targets:    c.Targets,
+		broker:     brokerAccess{c.Broker, c.Accounts},
+		route:      c.Route,
+		agent:      c.Agent,
+		invite:     c.Invite,
+		seed:       seed,
+		secret:     c.Secret,
+		permit:     c.Permit,
+		origin:     c.Origin,
+		scripts:    m.scriptsOf,
+		options:    target.Options{Limits: c.Limits},
+		log:        c.Log,
+		post:       m.loop.Post,
+		queue:      m.bus.DeleteAgent,
+		failing:    m.failing,
+		silent:     m.silent,
+		making:     make(chan struct{}, c.Workers),
+		ending:     make(chan struct{}, c.Workers),
+		jobs:       map[target.Key]*job{},
+		clearHost:  m.clearHost,
+		console:    c.Console,
+		properties: m.propertiesOf,
+		restarts:   c.Restarts,
 	}
 }
 
@@ -141,7 +167,11 @@ func (m *Manager) propertiesOf(key target.Key) map[string]string {
 		return nil
 	}
 	properties, _ := m.cfg.Permit(manager.Machine{ // the creation reports what is refused
-		App: key.App, Path: st.Path, Component: st.Component, MachineID: st.MachineID, Properties: app.Requested[st.Path],
+		App:        key.App,
+		Path:       st.Path,
+		Component:  st.Component,
+		MachineID:  st.MachineID,
+		Properties: app.Requested[st.Path],
 	})
 	return properties
 }

@@ -50,7 +50,8 @@ func (m *Manager) Load(ctx context.Context, source string, again bool) (*templat
 // LoadApart is Load for a template whose targets may have the ids of others: apart is added to them.
 func (m *Manager) LoadApart(ctx context.Context, source string, again bool, apart string) (*template.Template, error) {
 	how := template.Loading{Replace: again, Keep: func(t *template.Template) error { return m.keep(ctx, t, apart) }}
-	if info, err := os.Stat(source); err == nil && info.Mode().IsRegular() && strings.HasSuffix(strings.ToLower(source), ".zip") {
+	if info, err := os.Stat(source); err == nil && info.Mode().IsRegular() &&
+		strings.HasSuffix(strings.ToLower(source), ".zip") {
 		return m.templates.LoadArchive(ctx, source, how)
 	}
 	return m.templates.Load(ctx, source, how)
@@ -91,7 +92,9 @@ func (m *Manager) putBlob(content io.ReadCloser, digest string) error {
 func loading(t *template.Template, apart string) manager.LoadTemplate {
 	op := manager.LoadTemplate{ID: manager.TemplateID(t.ID), Prefix: t.App.Descriptor.ExportsPrefix, Again: true}
 	for _, found := range t.Targets {
-		b := manager.Brought{Target: manager.Target{ID: found.ID + apart, Text: found.Text, Properties: found.Properties()}}
+		b := manager.Brought{
+			Target: manager.Target{ID: found.ID + apart, Text: found.Text, Properties: found.Properties()},
+		}
 		if found.Default {
 			b.Component = found.Component
 		}

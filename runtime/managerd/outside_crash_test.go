@@ -58,7 +58,13 @@ func newOutside(t *testing.T) *outside {
 	if err != nil {
 		t.Fatal(err)
 	}
-	o := &outside{broker: b, machines: map[target.Key]*machineOf{}, made: map[target.Key]int{}, runs: map[string]int{}, users: map[string]bool{}}
+	o := &outside{
+		broker:   b,
+		machines: map[target.Key]*machineOf{},
+		made:     map[target.Key]int{},
+		runs:     map[string]int{},
+		users:    map[string]bool{},
+	}
 	listener := listen(t)
 	o.address = listener.Addr().String()
 	o.serving.Go(func() { _ = b.Serve(listener) }) // ends with the broker
@@ -208,10 +214,21 @@ func (o *outside) boot(s target.Spec) (*machineOf, error) {
 	}
 	m := &machineOf{o: o, key: s.Key, acks: map[*message.Envelope]func(){}}
 	core := agent.New(agent.Config{
-		Domain: d.Domain, App: d.App, Scope: d.Scope, Address: "127.0.0.1", Epoch: epoch(), BootID: "b", Heartbeat: beatEvery, AnswerEvery: -1,
+		Domain:      d.Domain,
+		App:         d.App,
+		Scope:       d.Scope,
+		Address:     "127.0.0.1",
+		Epoch:       epoch(),
+		BootID:      "b",
+		Heartbeat:   beatEvery,
+		AnswerEvery: -1,
 	}, nil)
 	m.loop = eventloop.New(core, m, eventloop.Options{Start: core.Start})
-	if m.bus, err = amqp.Open(wired(d.Broker), bus.Identity{Domain: d.Domain, App: d.App, Scope: d.Scope}, m); err != nil {
+	if m.bus, err = amqp.Open(wired(d.Broker), bus.Identity{
+		Domain: d.Domain,
+		App:    d.App,
+		Scope:  d.Scope,
+	}, m); err != nil {
 		return nil, err
 	}
 	ctx, stop := context.WithCancel(context.Background()) // it ends with the machine
@@ -224,7 +241,11 @@ func (o *outside) boot(s target.Spec) (*machineOf, error) {
 func wired(s bus.Settings) amqp.Config {
 	return amqp.Config{
 		Settings: s, Retry: 100 * time.Millisecond,
-		Pace: reconnect.Backoff{First: 5 * time.Millisecond, Longest: 50 * time.Millisecond, Failing: 100 * time.Millisecond},
+		Pace: reconnect.Backoff{
+			First:   5 * time.Millisecond,
+			Longest: 50 * time.Millisecond,
+			Failing: 100 * time.Millisecond,
+		},
 	}
 }
 

@@ -65,7 +65,8 @@ email ops@example.org with Subject: Done\nIt is.
 			t.Errorf("%s: got %q, %v", name, text, err)
 		}
 	}
-	if len(letters.sent) != 1 || strings.Join(letters.sent[0].To, " ") != "ops@example.org all@example.org" || letters.sent[0].Text != "Subject: Done\nIt is." {
+	if len(letters.sent) != 1 || strings.Join(letters.sent[0].To, " ") != "ops@example.org all@example.org" ||
+		letters.sent[0].Text != "Subject: Done\nIt is." {
 		t.Errorf("sent %+v", letters.sent)
 	}
 
@@ -107,7 +108,9 @@ func TestOptionalMail(t *testing.T) {
 		}
 	})
 	w.sample(t, "hello")
-	w.do(t, "hello", manager.SetScripts{Scripts: []model.Script{{Name: "commands/report.commands", Text: "email ops@example.org with Done\n"}}})
+	w.do(t, "hello", manager.SetScripts{
+		Scripts: []model.Script{{Name: "commands/report.commands", Text: "email ops@example.org with Done\n"}},
+	})
 	events := w.Feed().Subscribe(w.Feed().Revision(), 0)
 	defer events.Close()
 	w.do(t, "hello", manager.RunCommand{Command: "report"})
@@ -140,27 +143,42 @@ func TestWritingStaysInside(t *testing.T) {
 	w, folder, _ := outsideWorld(t)
 	elsewhere := t.TempDir()
 	if err := errors.Join(
-		os.MkdirAll(filepath.Join(folder, "output"), 0o755), os.Symlink(elsewhere, filepath.Join(folder, "output/link")),
-		os.Symlink(filepath.Join(elsewhere, "file"), filepath.Join(folder, "output/file")), os.Symlink(elsewhere, filepath.Join(os.TempDir(), "link")),
+		os.MkdirAll(filepath.Join(folder, "output"), 0o755),
+		os.Symlink(elsewhere, filepath.Join(folder, "output/link")),
+		os.Symlink(filepath.Join(elsewhere, "file"), filepath.Join(folder, "output/file")),
+		os.Symlink(elsewhere, filepath.Join(os.TempDir(), "link")),
 		syscall.Mkfifo(filepath.Join(folder, "output/pipe"), 0o600),
 	); err != nil {
 		t.Fatal(err)
 	}
 	for _, file := range []string{
-		"log.txt", "output", "output/../graph/main.graph", "/etc/x", filepath.Join(elsewhere, "x"), "%TMP%/../x", "%TMP%",
+		"log.txt", "output", "output/../graph/main.graph", "/etc/x", filepath.Join(elsewhere, "x"), "%TMP%/../x",
+		"%TMP%",
 		"output/link/x", "output/file", "%TMP%/link/x", "output/pipe", "",
 	} {
-		if err := w.executeOnce(t.Context(), manager.Outside{ID: file, App: "a", Kind: "write", Text: "x", File: file}); err == nil {
+		if err := w.executeOnce(t.Context(), manager.Outside{
+			ID:   file,
+			App:  "a",
+			Kind: "write",
+			Text: "x",
+			File: file,
+		}); err == nil {
 			t.Errorf("%s was written", file)
 		}
 	}
 	if entries, _ := os.ReadDir(elsewhere); len(entries) > 0 {
 		t.Errorf("written elsewhere: %v", entries)
 	}
-	if err := errors.Join(os.RemoveAll(filepath.Join(folder, "output")), os.Symlink(elsewhere, filepath.Join(folder, "output"))); err != nil {
+	if err := errors.Join(os.RemoveAll(filepath.Join(folder, "output")),
+		os.Symlink(elsewhere, filepath.Join(folder, "output"))); err != nil {
 		t.Fatal(err)
 	}
-	if err := w.executeOnce(t.Context(), manager.Outside{ID: "l", App: "a", Kind: "write", File: "output/x"}); err == nil {
+	if err := w.executeOnce(t.Context(), manager.Outside{
+		ID:   "l",
+		App:  "a",
+		Kind: "write",
+		File: "output/x",
+	}); err == nil {
 		t.Error("the folder may be a link")
 	}
 }

@@ -62,7 +62,13 @@ func (m *Manager) WriteReports() {
 	var apps []report.App
 	for _, a := range m.Apps() {
 		apps = append(apps, report.App{
-			Name: a.Name, Description: a.Description, Version: a.Version, Graph: a.Graph, Instances: a.Instances, Statuses: a.Statuses, Damaged: a.Damaged != "",
+			Name:        a.Name,
+			Description: a.Description,
+			Version:     a.Version,
+			Graph:       a.Graph,
+			Instances:   a.Instances,
+			Statuses:    a.Statuses,
+			Damaged:     a.Damaged != "",
 		})
 	}
 	for _, err := range m.reports.Refresh(apps) {

@@ -71,21 +71,24 @@ func (w *world) template(t testing.TB, descriptor, graph, instances string) *mod
 	t.Helper()
 	dir := t.TempDir()
 	files := map[string]string{
-		"descriptor/application.properties": descriptor + "\nversion = 1.0\ndsl-id = roboconf-1.0\ngraph-entry-point = main.graph\ninstance-entry-point = model.instances\n",
-		"graph/main.graph":                  graph, "instances/model.instances": instances,
+		"descriptor/application.properties": descriptor + "\nversion = 1.0\ndsl-id = roboconf-1.0\n" +
+			"graph-entry-point = main.graph\ninstance-entry-point = model.instances\n",
+		"graph/main.graph": graph, "instances/model.instances": instances,
 	}
 	for line := range strings.Lines(graph) {
 		switch name := strings.Fields(line); {
 		case len(name) != 2 || name[1] != "{":
 		case strings.HasPrefix(name[0], "VM"):
-			files["graph/"+name[0]+"/target.properties"] = fmt.Sprintf("id = %s-%s\nname = of the test\nhandler = goroutine\n", strings.Fields(descriptor)[2], name[0])
+			files["graph/"+name[0]+"/target.properties"] = fmt.Sprintf(
+				"id = %s-%s\nname = of the test\nhandler = goroutine\n", strings.Fields(descriptor)[2], name[0])
 		default:
 			files["graph/"+name[0]+"/scripts/start.sh"] = "#!/bin/sh\n"
 		}
 	}
 	for name, text := range files {
 		file := filepath.Join(dir, name)
-		if err := errors.Join(os.MkdirAll(filepath.Dir(file), 0o755), os.WriteFile(file, []byte(text), 0o600)); err != nil {
+		if err := errors.Join(os.MkdirAll(filepath.Dir(file), 0o755),
+			os.WriteFile(file, []byte(text), 0o600)); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -144,7 +147,9 @@ func TestWhatWaitsIsDeliveredAfterARestart(t *testing.T) { // LC-83, LC-112
 	}
 	mu.Unlock()
 	w.reach(t, "hello", "everything started", allStarted)
-	if want := []string{"initialize /vm/server", "deploy /vm/server", "start /vm/server"}; !slices.Equal(w.machines.ran(), want) {
+	if want := []string{
+		"initialize /vm/server", "deploy /vm/server", "start /vm/server",
+	}; !slices.Equal(w.machines.ran(), want) {
 		t.Errorf("ran %q, want %q", w.machines.ran(), want)
 	}
 }
@@ -221,7 +226,8 @@ func TestMachinesOnMachinesEndFromWithin(t *testing.T) { // LC-82, D-18, D-19
 		return w.machines.Destroy(ctx, s)
 	}
 	w.reopen(t, watched)
-	w.template(t, "name = Nested", "VM {\n\tinstaller: target;\n\tchildren: VMBox;\n}\nVMBox {\n\tinstaller: target;\n\tchildren: Db;\n}\nDb {\n\tinstaller: script;\n}\n",
+	w.template(t, "name = Nested", "VM {\n\tinstaller: target;\n\tchildren: VMBox;\n}\nVMBox {\n\tinstaller: target;\n"+
+		"\tchildren: Db;\n}\nDb {\n\tinstaller: script;\n}\n",
 		"instance of VM {\n\tname: vm;\n\tinstance of VMBox {\n\t\tname: box;\n\t\tinstance of Db {\n\t\t\tname: db;\n\t\t}\n\t}\n}\n")
 	w.create(t, "nested")
 	w.do(t, "nested", manager.DeployAndStart{})
@@ -241,7 +247,10 @@ func TestFiftyAskForOneMachine(t *testing.T) { // LC-81, LC-135
 	var all sync.WaitGroup
 	for range 50 {
 		all.Go(func() {
-			if _, err := w.Do(t.Context(), "hello", manager.Request{Path: "/vm", State: lifecycle.DeployedStarted}); err != nil {
+			if _, err := w.Do(t.Context(), "hello", manager.Request{
+				Path:  "/vm",
+				State: lifecycle.DeployedStarted,
+			}); err != nil {
 				t.Error(err)
 			}
 		})
@@ -256,11 +265,14 @@ func TestFiftyAskForOneMachine(t *testing.T) { // LC-81, LC-135
 
 func TestApplicationsOfOneTemplateAreIndependent(t *testing.T) { // MG-20, MG-30, MG-45
 	w := newWorld(t, nil)
-	w.template(t, "name = Twin", "VM {\n\tinstaller: target;\n\tchildren: Db;\n}\nDb {\n\tinstaller: script;\n\texports: ip, random[port] port;\n}\n",
+	w.template(t, "name = Twin", "VM {\n\tinstaller: target;\n\tchildren: Db;\n}\nDb {\n\tinstaller: script;\n"+
+		"\texports: ip, random[port] port;\n}\n",
 		"instance of VM {\n\tname: vm;\n\tinstance of Db {\n\t\tname: db;\n\t}\n}\n")
 	w.create(t, "twin1")
 	w.create(t, "twin2")
-	w.do(t, "", manager.SetTarget{Target: manager.Target{ID: "other", Properties: map[string]string{"handler": "goroutine"}}})
+	w.do(t, "", manager.SetTarget{
+		Target: manager.Target{ID: "other", Properties: map[string]string{"handler": "goroutine"}},
+	})
 	w.do(t, "twin1", manager.Associate{Element: "/vm", Target: "other"})
 	w.do(t, "twin1", manager.Add{Parent: "/vm", Instance: &model.Instance{Name: "db2", Component: "Db"}})
 	w.do(t, "twin1", manager.DeployAndStart{})
@@ -303,7 +315,8 @@ func TestAHandlerComesLater(t *testing.T) { // MG-54, LC-112
 	w.do(t, "hello", manager.UndeployAll{})
 	w.reach(t, "hello", "the end fails, everything is as before", func(a App) bool {
 		s, _ := a.Status("/vm")
-		return s.State == lifecycle.DeployedStarted && s.Failure != nil && s.MachineID != "" && strings.Contains(s.Failure.Message, "goroutine")
+		return s.State == lifecycle.DeployedStarted && s.Failure != nil &&
+			s.MachineID != "" && strings.Contains(s.Failure.Message, "goroutine")
 	})
 	w.reopen(t, w.machines)
 	w.do(t, "hello", manager.UndeployAll{})
@@ -336,7 +349,13 @@ func TestOddDataSurvive(t *testing.T) { // MG-51
 	w := newWorld(t, nil)
 	w.sample(t, "hello")
 	data := map[string]string{
-		"comma": "a, b,c", "quote": `"it's"`, "lines": "one\r\ntwo\n", "tab": "\t x ", "unicode": "é 日本 \u2028 🦊", "syntax": "{ ; } # = $(rm) ${x}", "empty": "",
+		"comma":   "a, b,c",
+		"quote":   `"it's"`,
+		"lines":   "one\r\ntwo\n",
+		"tab":     "\t x ",
+		"unicode": "é 日本 \u2028 🦊",
+		"syntax":  "{ ; } # = $(rm) ${x}",
+		"empty":   "",
 	}
 	w.do(t, "hello", manager.Add{Instance: &model.Instance{Name: "odd", Component: "VM", Data: data}})
 	for range 2 {
@@ -352,13 +371,17 @@ func TestOddDataSurvive(t *testing.T) { // MG-51
 func TestApplicationsBoundInACircle(t *testing.T) { // MG-22
 	w := newWorld(t, nil)
 	graph := func(component, imports string) string {
-		return "VM" + component + " {\n\tinstaller: target;\n\tchildren: " + component + ";\n}\n" + component + " {\n\tinstaller: script;\n\texports: ip;\n\timports: " + imports + ";\n}\n"
+		return "VM" + component + " {\n\tinstaller: target;\n\tchildren: " + component + ";\n}\n" +
+			component + " {\n\tinstaller: script;\n\texports: ip;\n\timports: " + imports + ";\n}\n"
 	}
 	instances := func(component string) string {
-		return "instance of VM" + component + " {\n\tname: vm;\n\tinstance of " + component + " {\n\t\tname: soft;\n\t}\n}\n"
+		return "instance of VM" + component + " {\n\tname: vm;\n\tinstance of " +
+			component + " {\n\t\tname: soft;\n\t}\n}\n"
 	}
-	w.template(t, "name = Mail\nexports-prefix = Lmail\nexports = Post.ip as ip", graph("Post", "external Lshop.ip (optional)"), instances("Post"))
-	w.template(t, "name = Shop\nexports-prefix = Lshop\nexports = Web.ip as ip", graph("Web", "external Lmail.ip"), instances("Web"))
+	w.template(t, "name = Mail\nexports-prefix = Lmail\nexports = Post.ip as ip",
+		graph("Post", "external Lshop.ip (optional)"), instances("Post"))
+	w.template(t, "name = Shop\nexports-prefix = Lshop\nexports = Web.ip as ip",
+		graph("Web", "external Lmail.ip"), instances("Web"))
 	for _, app := range []string{"mail1", "mail2", "shop"} {
 		w.create(t, app)
 	}
@@ -420,7 +443,8 @@ func TestARestartIsNoNews(t *testing.T) { // MG-70, MG-73
 	back := w.Feed().Subscribe(last, 0)
 	defer back.Close()
 	if !back.Missed || back.From < last {
-		t.Errorf("MG-73: who knows revision %d of the process before is not told to look again: from %d, missed %v", last, back.From, back.Missed)
+		t.Errorf("MG-73: who knows revision %d of the process before is not told to look again: from %d, missed %v",
+			last, back.From, back.Missed)
 	}
 	w.do(t, "hello", manager.Add{Instance: &model.Instance{Name: "more", Component: "VM"}})
 	w.events.For(t, 0, "the new machine", func(e feedtest.Event) bool {
@@ -461,7 +485,8 @@ func readUnderLoad(t testing.TB) (took []time.Duration) {
 		}
 		text.WriteString("}\n")
 	}
-	w.template(t, "name = Large", "VM {\n\tinstaller: target;\n\tchildren: Soft;\n}\nSoft {\n\tinstaller: script;\n}\n", text.String())
+	w.template(t, "name = Large",
+		"VM {\n\tinstaller: target;\n\tchildren: Soft;\n}\nSoft {\n\tinstaller: script;\n}\n", text.String())
 	w.create(t, "large")
 	w.do(t, "large", manager.DeployAndStart{})
 	w.reach(t, "large", "1,000 instances started, a heartbeat of 100 agents each 100 ms", allStarted)
@@ -471,7 +496,10 @@ func readUnderLoad(t testing.TB) (took []time.Duration) {
 		all.Go(func() {
 			for round := range 4 {
 				path := fmt.Sprintf("/vm%d/soft%d", c, round)
-				if _, err := w.Do(t.Context(), "large", manager.Request{Path: path, State: lifecycle.DeployedStopped}); err != nil {
+				if _, err := w.Do(t.Context(), "large", manager.Request{
+					Path:  path,
+					State: lifecycle.DeployedStopped,
+				}); err != nil {
 					t.Error(err)
 				}
 				begun := time.Now()
@@ -480,7 +508,8 @@ func readUnderLoad(t testing.TB) (took []time.Duration) {
 				mu.Lock()
 				took = append(took, time.Since(begun))
 				mu.Unlock()
-				if total := count[lifecycle.DeployedStarted] + count[lifecycle.Stopping] + count[lifecycle.DeployedStopped]; total != hosts*(each+1) {
+				if total := count[lifecycle.DeployedStarted] + count[lifecycle.Stopping] +
+					count[lifecycle.DeployedStopped]; total != hosts*(each+1) {
 					t.Errorf("%d instances of %d are somewhere else: %v", hosts*(each+1)-total, hosts*(each+1), count)
 				}
 			}

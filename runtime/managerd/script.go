@@ -25,7 +25,9 @@ const (
 
 // configure runs the configuration script of the target for a new machine (LC-81 step 8). It runs the first script by
 // name, in the script's folder. Undeploying the machine cancels it.
-func (w *machineWorkers) configure(ctx context.Context, m manager.Machine, spec target.Spec, made target.Machine) error {
+func (w *machineWorkers) configure(
+	ctx context.Context, m manager.Machine, spec target.Spec, made target.Machine,
+) error {
 	dir := w.scripts(m)
 	if dir == "" {
 		return nil
@@ -35,17 +37,20 @@ func (w *machineWorkers) configure(ctx context.Context, m manager.Machine, spec 
 		return i18n.Errorf("look for the script of the target %s: %w", m.Target, err)
 	}
 	for _, e := range entries {
-		if !e.Type().IsRegular() || textfile.IsStray(e.Name()) || !strings.Contains(strings.ToLower(e.Name()), scriptWord) {
+		if !e.Type().IsRegular() || textfile.IsStray(e.Name()) ||
+			!strings.Contains(strings.ToLower(e.Name()), scriptWord) {
 			continue
 		}
 		ctx, cancel := context.WithTimeout(ctx, scriptLimit)
 		defer cancel()
 		out, err := runScript(ctx, filepath.Join(dir, e.Name()), []string{
 			"PATH=" + os.Getenv("PATH"), "HOME=" + os.Getenv("HOME"), "LANG=" + os.Getenv("LANG"),
-			"IP_ADDRESS=" + made.Address, "APPLICATION_NAME=" + m.App, "SCOPED_INSTANCE_PATH=" + m.Path, "DOMAIN=" + w.domain,
+			"IP_ADDRESS=" + made.Address, "APPLICATION_NAME=" + m.App,
+			"SCOPED_INSTANCE_PATH=" + m.Path, "DOMAIN=" + w.domain,
 			"USER_DATA=" + spec.UserData,
 		})
-		w.log.Info("script of a target", "app", m.App, "instance", m.Path, "script", e.Name(), "output", out, "error", err)
+		w.log.Info("script of a target", "app", m.App, "instance",
+			m.Path, "script", e.Name(), "output", out, "error", err)
 		if err != nil {
 			return i18n.Errorf("run %s of the target %s: %w%s", e.Name(), m.Target, err, lastLine(out))
 		}

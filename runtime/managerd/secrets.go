@@ -62,7 +62,8 @@ func (s *secretServer) answer(request *message.Envelope) {
 		}
 		if err != nil {
 			sealed.Refused = err.Error()
-			m.log.Warn("an agent gets no secret", "app", from.App, "instance", from.Scope, "secret", id.Ref, "error", err)
+			m.log.Warn("an agent gets no secret", "app", from.App,
+				"instance", from.Scope, "secret", id.Ref, "error", err)
 		}
 		give.Secrets = append(give.Secrets, sealed)
 	}
@@ -121,7 +122,9 @@ func needs(app App, machine string, owner App, u model.SecretUse) bool {
 			bound && u.ReachesExternal(owner.ExportsPrefix, owner.Exports, g.Imports(c)):
 			return true
 		}
-		return slices.ContainsFunc(i.Children, func(child *model.Instance) bool { return below(path+"/"+child.Name, child) })
+		return slices.ContainsFunc(i.Children, func(child *model.Instance) bool {
+			return below(path+"/"+child.Name, child)
+		})
 	}
 	root := model.Find(app.Instances, machine)
 	return root != nil && below(machine, root)

@@ -141,7 +141,8 @@ func (w *machineWorkers) readConsole(ctx context.Context, m manager.Machine) []s
 		text, err = w.console(ctx, spec)
 	}
 	if err != nil {
-		w.log.Warn("read the console of a machine", "app", m.App, "instance", m.Path, "error", h.hide(i18n.FromError(err)))
+		w.log.Warn("read the console of a machine", "app", m.App,
+			"instance", m.Path, "error", h.hide(i18n.FromError(err)))
 	}
 	return lastLines(h.mask(text))
 }
@@ -160,7 +161,9 @@ func lastLines(console string) (lines []string) {
 		return r
 	}
 	plain := escapes.ReplaceAllString(strings.ToValidUTF8(console, ""), "")
-	for _, line := range slices.Backward(strings.FieldsFunc(plain, func(r rune) bool { return r == '\n' || r == '\r' })) {
+	for _, line := range slices.Backward(strings.FieldsFunc(plain, func(r rune) bool {
+		return r == '\n' || r == '\r'
+	})) {
 		if text := []rune(strings.TrimSpace(strings.Map(printable, line))); len(text) > 0 {
 			lines = append(lines, string(text[:min(len(text), consoleColumns)]))
 		}

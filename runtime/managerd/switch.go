@@ -178,7 +178,11 @@ func (m *Manager) machine(a App, s manager.Status) machine {
 
 // begin creates the accounts of the agents on the new broker and stores the settings that each agent will get.
 func (m *Manager) begin(ctx context.Context, to brokerAccess, list []machine) error {
-	mv := &brokerSwitch{settings: map[message.Target]map[string]string{}, ended: map[string]manager.Finished{}, news: make(chan struct{}, 1)}
+	mv := &brokerSwitch{
+		settings: map[message.Target]map[string]string{},
+		ended:    map[string]manager.Finished{},
+		news:     make(chan struct{}, 1),
+	}
 	m.mu.Lock()
 	busy := m.move != nil
 	if !busy {
@@ -224,7 +228,9 @@ func (m *Manager) done() {
 
 // switchAgents informs agents of the new broker, then waits until they connect. It returns those that did not
 // connect. told is false when there were agents but none could be informed.
-func (m *Manager) switchAgents(ctx context.Context, list []machine, within time.Duration) (missed []machine, told bool) {
+func (m *Manager) switchAgents(
+	ctx context.Context, list []machine, within time.Duration,
+) (missed []machine, told bool) {
 	deadline := time.Now().Add(within)
 	waits, missed := m.announce(ctx, list, deadline)
 	told = len(waits) > 0 || len(list) == 0
@@ -235,7 +241,9 @@ func (m *Manager) switchAgents(ctx context.Context, list []machine, within time.
 }
 
 // announce informs every agent over the old broker. lost are those that could not be informed.
-func (m *Manager) announce(ctx context.Context, list []machine, deadline time.Time) (waits map[string]machine, lost []machine) {
+func (m *Manager) announce(
+	ctx context.Context, list []machine, deadline time.Time,
+) (waits map[string]machine, lost []machine) {
 	waits = map[string]machine{}
 	for _, x := range list {
 		id, err := m.Do(ctx, x.app, manager.MoveAgent{Path: x.path, Kind: userdata.RabbitMQ, Deadline: deadline})

@@ -57,8 +57,14 @@ func (h *host) Create(_ context.Context, s target.Spec) (target.Machine, error) 
 	h.agents[s.Key] = stop
 	h.work.Go(func() {
 		_ = agentd.Run(ctx, agentd.Config{
-			Domain: d.Domain, App: d.App, Scope: d.Scope, Address: "127.0.0.1", Dir: filepath.Join(h.dir, s.Key.Name(40)), Bus: open,
-			NoSync: true, Environ: []string{},
+			Domain:  d.Domain,
+			App:     d.App,
+			Scope:   d.Scope,
+			Address: "127.0.0.1",
+			Dir:     filepath.Join(h.dir, s.Key.Name(40)),
+			Bus:     open,
+			NoSync:  true,
+			Environ: []string{},
 			Any: mock.New("any", mock.Options{Ran: func(c *plugin.Call) {
 				h.mu.Lock()
 				defer h.mu.Unlock()
@@ -119,8 +125,10 @@ func (u *users) Remove(context.Context, string) error { return nil }
 func moving(t *testing.T) (*world, *host) {
 	t.Helper()
 	h := &host{
-		dir: t.TempDir(), brokers: map[string]*local.Broker{"old:1": local.New(), "new:1": local.New()}, deaf: map[string]bool{},
-		agents: map[target.Key]func(){},
+		dir:     t.TempDir(),
+		brokers: map[string]*local.Broker{"old:1": local.New(), "new:1": local.New()},
+		deaf:    map[string]bool{},
+		agents:  map[target.Key]func(){},
 	}
 	t.Cleanup(func() { // runs after the manager is closed
 		h.mu.Lock()
@@ -147,7 +155,10 @@ func moving(t *testing.T) (*world, *host) {
 
 func (h *host) other(u *users) Other {
 	return Other{
-		Bus: h.brokers["new:1"].Opener(local.Config{}), Broker: bus.Settings{Addresses: []string{"new:1"}}, Accounts: u, Within: wait.Limit,
+		Bus:      h.brokers["new:1"].Opener(local.Config{}),
+		Broker:   bus.Settings{Addresses: []string{"new:1"}},
+		Accounts: u,
+		Within:   wait.Limit,
 	}
 }
 
@@ -245,7 +256,8 @@ func TestSwitchLosesAnAgent(t *testing.T) {
 	w.reach(t, "lamp", "the machine in trouble", func(a App) bool {
 		s, _ := a.Status("/app1")
 		f, _ := a.Status("/front")
-		return s.State == lifecycle.Problem && s.Failure != nil && s.Failure.Message == "messaging" && f.State == lifecycle.DeployedStarted
+		return s.State == lifecycle.Problem && s.Failure != nil &&
+			s.Failure.Message == "messaging" && f.State == lifecycle.DeployedStarted
 	})
 }
 

@@ -19,7 +19,9 @@ func TestUsageOfTheAgentsThatAnswer(t *testing.T) {
 			return manager.Status{Path: path, Machine: true, State: lifecycle.DeployedStarted, Protocol: protocol}
 		}
 		app := App{Statuses: []manager.Status{
-			machine("/lb", message.Protocol), machine("/silent", message.Protocol), machine("/old", 8), {Path: "/old/web"},
+			machine("/lb", message.Protocol), machine("/silent", message.Protocol),
+			machine("/old", 8),
+			{Path: "/old/web"},
 		}}
 		var u usageQueries
 		var asked []string

@@ -52,9 +52,16 @@ func (m *Manager) show() {
 			same = false
 			summary, _ := m.store.state.Summary(name)
 			old = App{
-				Summary: summary, Version: version, Graph: m.store.state.Graph(name), Instances: m.store.state.Instances(name),
-				Statuses: m.store.state.Statuses(name), Recipes: m.store.state.Recipes(name), Automation: m.store.state.Automation(name),
-				Rollout: m.store.state.Rollout(name), Barrier: m.store.state.Barrier(name), Recovering: m.store.state.Recovering(name),
+				Summary:    summary,
+				Version:    version,
+				Graph:      m.store.state.Graph(name),
+				Instances:  m.store.state.Instances(name),
+				Statuses:   m.store.state.Statuses(name),
+				Recipes:    m.store.state.Recipes(name),
+				Automation: m.store.state.Automation(name),
+				Rollout:    m.store.state.Rollout(name),
+				Barrier:    m.store.state.Barrier(name),
+				Recovering: m.store.state.Recovering(name),
 			}
 			old.Requested = m.requested(name, old.Statuses)
 			if old.Barrier.State == settling.Settled {
@@ -239,7 +246,8 @@ func (m *Manager) public(t manager.Target) map[string]string {
 func retargets(s eventloop.Step) bool {
 	return slices.ContainsFunc(s.Effects, func(e fsm.Effect) bool {
 		switch e.(type) {
-		case manager.TargetChanged, manager.TemplateChanged, manager.AppChanged, manager.CreateMachine, manager.TerminateMachine:
+		case manager.TargetChanged, manager.TemplateChanged,
+			manager.AppChanged, manager.CreateMachine, manager.TerminateMachine:
 			return true
 		case manager.Changed:
 			_, machine := s.Event.(manager.MachineTerminated)

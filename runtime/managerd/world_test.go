@@ -177,12 +177,22 @@ func (m *machines) Create(_ context.Context, s target.Spec) (target.Machine, err
 		ctx, stop := context.WithCancel(context.Background())
 		h.stop = stop
 		core := agent.New(agent.Config{
-			Domain: s.Key.Domain, App: s.Key.App, Scope: s.Key.Scope, Address: "127.0.0.1", Epoch: fmt.Sprint("agent ", m.born), BootID: "b",
-			Heartbeat: m.heartbeat, AnswerEvery: -1,
+			Domain:      s.Key.Domain,
+			App:         s.Key.App,
+			Scope:       s.Key.Scope,
+			Address:     "127.0.0.1",
+			Epoch:       fmt.Sprint("agent ", m.born),
+			BootID:      "b",
+			Heartbeat:   m.heartbeat,
+			AnswerEvery: -1,
 		}, nil)
 		h.loop = eventloop.New(core, h, eventloop.Options{Start: core.Start})
 		var err error
-		if h.bus, err = m.wires.open(bus.Identity{Domain: s.Key.Domain, App: s.Key.App, Scope: s.Key.Scope}, h); err != nil {
+		if h.bus, err = m.wires.open(bus.Identity{
+			Domain: s.Key.Domain,
+			App:    s.Key.App,
+			Scope:  s.Key.Scope,
+		}, h); err != nil {
 			stop()
 			return target.Machine{}, err
 		}
@@ -369,7 +379,8 @@ func (w *world) sample(t testing.TB, name string, settings ...string) *model.App
 	}
 	files, _ := filepath.Glob(filepath.Join(dir, "graph", "*", "*.properties"))
 	for _, f := range files {
-		text := "id = " + name + "-" + strings.TrimSuffix(filepath.Base(f), ".properties") + "\nname = of the test\nhandler = goroutine\n"
+		text := "id = " + name + "-" + strings.TrimSuffix(filepath.Base(f), ".properties") +
+			"\nname = of the test\nhandler = goroutine\n"
 		if filepath.Base(f) == load.RecipeFile {
 			was, err := os.ReadFile(f)
 			if err != nil {
@@ -417,5 +428,8 @@ func (w *world) reach(t testing.TB, app, what string, holds func(App) bool) {
 // said waits for a notice of the manager.
 func (w *world) said(t testing.TB, from wait.Revision, text string) {
 	t.Helper()
-	w.events.For(t, from, text, func(e feedtest.Event) bool { return e.What == feed.Said && strings.Contains(e.Text.String(), text) })
+	w.events.For(t, from, text, func(e feedtest.Event) bool {
+		return e.What == feed.Said &&
+			strings.Contains(e.Text.String(), text)
+	})
 }

@@ -49,8 +49,8 @@ type (
 		// KeepVersions makes all deployed instances keep their values, imports and policy until they are upgraded, also
 		// while they are not started. Instances that are or become services always do.
 		KeepVersions bool
-		// Coordinated turns on what SyncProtocol adds, such as restarts in turn. Only agents of that protocol get it, so
-		// the journal of an older agent is replayed as it was written.
+		// Coordinated turns on what SyncProtocol adds, such as restarts in turn. Only agents of that protocol get it,
+		// so the journal of an older agent is replayed as it was written.
 		Coordinated bool
 	}
 	// Binding lists the applications that an external prefix can be imported from.
@@ -95,15 +95,15 @@ type (
 		Path string
 		Undo bool
 	}
-	// InstanceWeight makes an instance publish Weight for each of its exports with the local name "weight", until Reset.
-	// A started instance publishes again before the RequestResult (LC-161).
+	// InstanceWeight makes an instance publish Weight for each of its exports with the local name "weight", until
+	// Reset. A started instance publishes again before the RequestResult (LC-161).
 	InstanceWeight struct {
 		Path   string
 		Weight int // from 0 to MaxWeight
 		Reset  bool
 	}
-	// ProbeQuery asks what the checks of an instance have measured for an event within a time. The RequestResult is Done
-	// if its condition does not hold, Failed if it holds, and Rejected if there is no value (LC-162).
+	// ProbeQuery asks what the checks of an instance have measured for an event within a time. The RequestResult is
+	// Done if its condition does not hold, Failed if it holds, and Rejected if there is no value (LC-162).
 	ProbeQuery struct {
 		Path, Event string
 		Within      time.Duration
@@ -271,8 +271,8 @@ func (*Pong) Type() string            { return "pong" }
 func (*ImportRemove) Type() string    { return "import.remove" }
 func (*ImportRequest) Type() string   { return "import.request" }
 
-// importAddFor is the type of an ImportAdd with For. Agents that do not know that field ignore the whole message, so they
-// never import what is meant for others.
+// importAddFor is the type of an ImportAdd with For. Agents that do not know that field ignore the whole message, so
+// they never import what is meant for others.
 const importAddFor = "import.add-for"
 
 // Type returns "import.add", or "import.add-for" if only some types may import the variables.

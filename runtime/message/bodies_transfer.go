@@ -10,7 +10,8 @@ type (
 	ProbesSet struct {
 		Path  string
 		Files []File
-		// Version is set with changed files of a recipe. The instance has its Files now, Start and Config after its next start.
+		// Version is set with changed files of a recipe. The instance has its Files now, Start and Config after its
+		// next start.
 		Version InstanceVersion
 	}
 	// LogLevel changes the log level of an agent: error, warn, info, debug, trace or off.

@@ -12,8 +12,9 @@ import (
 
 var jsonBlock = regexp.MustCompile("(?s)```json\n(.*?)```")
 
-// TestReferenceExamples reads each JSON example of docs/reference/messages.md. The first one is a whole envelope, the others have a type and a
-// body. Written again, a body has the same fields with the same values, so the page shows no field that is ignored, and hides none.
+// TestReferenceExamples reads each JSON example of docs/reference/messages.md. The first one is a whole envelope, the
+// others have a type and a body. Written again, a body has the same fields with the same values, so the page shows no
+// field that is ignored, and hides none.
 func TestReferenceExamples(t *testing.T) {
 	page, err := os.ReadFile("../../docs/reference/messages.md")
 	if err != nil {

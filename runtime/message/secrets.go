@@ -54,8 +54,8 @@ func (id *SecretID) walk(c *coder) {
 // info binds an encrypted value to its secret. No field of a message contains a NUL.
 func (id *SecretID) info() []byte { return []byte(id.App + "\x00" + id.Ref) }
 
-// SecretKey is the key pair of one SecretWant. It exists only in the memory of the agent, because brokers write messages
-// to their disks and keep dead letters. The encryption is HPKE in base mode (RFC 9180).
+// SecretKey is the key pair of one SecretWant. It exists only in the memory of the agent, because brokers write
+// messages to their disks and keep dead letters. The encryption is HPKE in base mode (RFC 9180).
 type SecretKey struct{ private hpke.PrivateKey }
 
 // NewSecretKey generates a key pair.

@@ -22,7 +22,8 @@ func TestTargetNames(t *testing.T) {
 		{Exporters("other", "Lb", true), "rbc.default.interapp", "export.Lb", ""},
 	}
 	for _, test := range tests {
-		if e, k, q := test.to.Exchange("default"), test.to.Key(), test.to.Queue("default"); e != test.exchange || k != test.key || q != test.queue {
+		if e, k, q := test.to.Exchange("default"), test.to.Key(), test.to.Queue("default"); e != test.exchange ||
+			k != test.key || q != test.queue {
 			t.Errorf("%+v: %q, %q, %q", test.to, e, k, q)
 		}
 	}
@@ -96,7 +97,8 @@ func TestIDs(t *testing.T) {
 
 func TestWhyInWords(t *testing.T) {
 	kinds := []WhyKind{
-		WhyRequest, WhyModel, WhyImportAdded, WhyImportChanged, WhyImportLost, WhyMissing, WhyParentWaits, WhyParentStarted,
+		WhyRequest, WhyModel, WhyImportAdded, WhyImportChanged,
+		WhyImportLost, WhyMissing, WhyParentWaits, WhyParentStarted,
 		WhyAncestor, WhyRecipe, WhyFailed, WhyInterrupted, WhyReboot, WhyReset, WhyReport,
 	}
 	seen := map[string]bool{"": true}

@@ -12,7 +12,12 @@ const anyID = "00000000-0000-8000-8000-000000000000"
 
 func overTheWire[B Body](t *testing.T, body B) B {
 	t.Helper()
-	data, err := Encode(&Envelope{ID: anyID, Domain: "d", From: From{Kind: FromManager, Epoch: "e", Seq: 1}, Body: body})
+	data, err := Encode(&Envelope{
+		ID:     anyID,
+		Domain: "d",
+		From:   From{Kind: FromManager, Epoch: "e", Seq: 1},
+		Body:   body,
+	})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -44,7 +49,11 @@ func TestAnUnusableValueLeavesTheEnglish(t *testing.T) {
 }
 
 func TestReportsOfOlderAgentsGetKinds(t *testing.T) {
-	kinds := map[string]lifecycle.FailureKind{"interrupted": lifecycle.Interrupted, "cancelled": lifecycle.Cancelled, "exit 1": ""}
+	kinds := map[string]lifecycle.FailureKind{
+		"interrupted": lifecycle.Interrupted,
+		"cancelled":   lifecycle.Cancelled,
+		"exit 1":      "",
+	}
 	for text, want := range kinds {
 		got := overTheWire(t, &InstanceChanged{Path: "/vm", Problem: &lifecycle.Failure{Message: text}})
 		if got.Problem.Kind != want {

@@ -47,7 +47,12 @@ func TestRefusedTransfers(t *testing.T) {
 		{&BlobWant{Items: []string{file.SHA256}}, file.SHA256, "passwd", "not a SHA-256"},
 		{&LogLevel{Level: LevelTrace}, `"level":"trace"`, `"level":"all"`, "not one of off"},
 		{&LogsChunk{Request: other, File: "a", Total: 1}, `"file":"a"`, `"file":"../a"`, "body.file"},
-		{&MessagingSwitch{Kind: "x", Settings: map[string]string{"a": "b"}, Deadline: at}, `"a":"b"`, `"a":1`, "body.settings.a"},
+		{
+			&MessagingSwitch{Kind: "x", Settings: map[string]string{"a": "b"}, Deadline: at},
+			`"a":"b"`,
+			`"a":1`,
+			"body.settings.a",
+		},
 		{&ProbesSet{Path: "/a", Files: []File{file}}, "scripts/start.sh", "/etc/passwd", "is absolute"},
 		{&ProbeEvent{Path: "/a", Event: "e"}, `"event":"e"`, `"event":""`, "body.event: is empty"},
 	}

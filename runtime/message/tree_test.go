@@ -56,7 +56,8 @@ func TestDeepTrees(t *testing.T) {
 				t.Fatal(err)
 			}
 			if one, two := root(b), root(back.Body); !reflect.DeepEqual(one, two) {
-				t.Errorf("%d instances above each other changed on the way: %d came back of %d", height, count(two), count(one))
+				t.Errorf("%d instances above each other changed on the way: %d came back of %d",
+					height, count(two), count(one))
 			}
 		}
 	}
@@ -72,7 +73,8 @@ func TestDeepTreesRefused(t *testing.T) {
 	if spoilt == string(data) {
 		t.Fatalf("nothing stands beside the tree: %s", data)
 	}
-	if _, err := Decode([]byte(spoilt)); !errors.Is(err, ErrSchema) || !strings.Contains(err.Error(), "is not an instance of the tree") {
+	if _, err := Decode([]byte(spoilt)); !errors.Is(err, ErrSchema) ||
+		!strings.Contains(err.Error(), "is not an instance of the tree") {
 		t.Errorf("it is refused with %v", err)
 	}
 }

@@ -27,7 +27,10 @@ func (v Values) Digest() string {
 	var pairs [][2]string
 	for level, vars := range [][]model.Variable{v.Own, v.Machine} {
 		for _, x := range model.WithAddress(vars, "-") {
-			pairs = append(pairs, [2]string{strconv.Itoa(level) + x.Name, strconv.FormatBool(x.Value.Set) + x.Value.Text})
+			pairs = append(pairs, [2]string{
+				strconv.Itoa(level) + x.Name,
+				strconv.FormatBool(x.Value.Set) + x.Value.Text,
+			})
 		}
 	}
 	return Digest(pairs)

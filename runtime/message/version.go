@@ -17,9 +17,9 @@ const Protocol = 9
 // ListenProtocol is the first Protocol whose agents tell the services of a host where to listen.
 const ListenProtocol = 8
 
-// InstanceVersion identifies what an instance runs. It has one digest for each part of a recipe, so that two versions tell
-// the least that an upgrade has to do. The manager computes it; agents only compare and report it. The zero value is
-// an unknown version.
+// InstanceVersion identifies what an instance runs. It has one digest for each part of a recipe, so that two versions
+// tell the least that an upgrade has to do. The manager computes it; agents only compare and report it. The zero value
+// is an unknown version.
 type InstanceVersion struct {
 	Deploy  uint32 // packages, the user, and the files that a deploy recipe may read
 	Values  uint32 // the values that a deploy recipe got; 0 without such a recipe

@@ -43,13 +43,16 @@ type body interface {
 
 // newBodies contains, for each type of message, a function that returns an empty body.
 var newBodies = byType(
-	empty[ModelSet], empty[InstanceAdd], empty[InstanceRemove], empty[InstanceRequest], empty[OperationCancel], empty[InstancesSend],
-	empty[ExportsResync], empty[BindingChange], empty[Ping], empty[AgentReset], empty[ProbesSet], empty[LogLevel], empty[LogsGather],
+	empty[ModelSet], empty[InstanceAdd], empty[InstanceRemove],
+	empty[InstanceRequest], empty[OperationCancel], empty[InstancesSend],
+	empty[ExportsResync], empty[BindingChange], empty[Ping],
+	empty[AgentReset], empty[ProbesSet], empty[LogLevel], empty[LogsGather],
 	empty[MessagingSwitch], empty[BlobChunk], empty[InstanceDrain], empty[SecretGive], empty[JobsDone],
 	empty[InstanceWeight], empty[ProbeQuery], empty[FilesFetch], empty[ImportsSync], empty[InstanceRestart],
 	empty[UsageQuery],
 
-	empty[AgentHeartbeat], empty[AgentGoodbye], empty[InstanceChanged], empty[InstanceRemoved], empty[RequestResult], empty[RecipeOutput],
+	empty[AgentHeartbeat], empty[AgentGoodbye], empty[InstanceChanged],
+	empty[InstanceRemoved], empty[RequestResult], empty[RecipeOutput],
 	empty[Pong], empty[BlobWant], empty[LogsChunk], empty[ProbeEvent], empty[ProbeReport], empty[SecretWant],
 	empty[ImportsSynced], empty[UsageReport],
 
@@ -110,7 +113,11 @@ func (c Codec) Encode(e *Envelope) ([]byte, error) {
 	}
 	data := w.JSON()
 	if len(data) > c.limit() {
-		return nil, &Error{Reason: ErrSize, Type: head.Type, Detail: fmt.Sprintf("%d bytes, the limit is %d", len(data), c.limit())}
+		return nil, &Error{
+			Reason: ErrSize,
+			Type:   head.Type,
+			Detail: fmt.Sprintf("%d bytes, the limit is %d", len(data), c.limit()),
+		}
 	}
 	return data, nil
 }
@@ -180,7 +187,8 @@ func (f *From) walk(c *coder) {
 // isType reports whether s matches ^[a-z]+(\.[a-z-]+)*$. Only ping and pong have no dot.
 func isType(s string) bool {
 	for i, part := range strings.Split(s, ".") {
-		if part == "" || strings.Trim(part, "abcdefghijklmnopqrstuvwxyz-") != "" || i == 0 && strings.Contains(part, "-") {
+		if part == "" || strings.Trim(part, "abcdefghijklmnopqrstuvwxyz-") != "" ||
+			i == 0 && strings.Contains(part, "-") {
 			return false
 		}
 	}

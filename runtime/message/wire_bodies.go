@@ -152,7 +152,8 @@ func (b *InstanceRemoved) walk(c *coder) { c.path("path", &b.Path) }
 func (b *RequestResult) walk(c *coder) {
 	c.id("request", &b.Request)
 	c.Opt("path", &b.Path)
-	c.oneOf("outcome", (*string)(&b.Outcome), string(Done), string(Noop), string(Rejected), string(Failed), string(Cancelled))
+	c.oneOf("outcome", (*string)(&b.Outcome), string(Done),
+		string(Noop), string(Rejected), string(Failed), string(Cancelled))
 	c.sentence("reason", &b.Reason, &b.Text)
 	c.Flag("interrupted", &b.Interrupted, omitempty)
 	if c.Reading {

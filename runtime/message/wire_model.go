@@ -54,8 +54,8 @@ func (b *InstanceAdd) walk(c *coder) {
 	number(c, "revision", &b.Revision, optional)
 }
 
-// maxNested is the number of generations that are nested in the JSON text. Deeper instances are written in a list beside
-// the tree, because instances can be nested without limit, but messages only up to MaxDepth (MS-51).
+// maxNested is the number of generations that are nested in the JSON text. Deeper instances are written in a list
+// beside the tree, because instances can be nested without limit, but messages only up to MaxDepth (MS-51).
 const maxNested = 12
 
 // below is an instance whose parent is written before it. The path of the parent begins with the name of the root.
@@ -92,7 +92,9 @@ func (c *coder) node(p **model.Instance, parent string, generations int, rest *[
 	}
 	c.Text("component", &i.Component)
 	c.Texts("channels", &i.Channels, omitempty)
-	jsoncodec.Map(&c.Coder, "data", &i.Data, omitempty, func(key string, value *string) { c.String(key, value, optional) })
+	jsoncodec.Map(&c.Coder, "data", &i.Data, omitempty, func(key string, value *string) {
+		c.String(key, value, optional)
+	})
 	list(c, "overrides", &i.Overrides, omitempty, func(o *model.Override) {
 		c.Text("name", &o.Name)
 		c.String("value", &o.Value, optional)

@@ -29,18 +29,36 @@ func sampleGraph() *model.Graph {
 	return model.NewGraph([]*model.Component{
 		{Name: "VM", Installer: model.Ref{Name: "target"}, Children: []model.Ref{{Name: "Db"}}},
 		{
-			Name: "MySQL", Installer: model.Ref{Name: "script"}, Extends: model.Ref{Name: "Base"}, Facets: []model.Ref{{Name: "Db"}},
-			Exports: []model.Variable{{Name: "ip"}, {Name: "port", Random: true, Kind: "port"}, {Name: "v", Value: model.Text("")}},
-			Imports: []model.Import{{Prefix: "Peer", Name: "*", Optional: true}, {Prefix: "Lb", Name: "ip", External: true}},
+			Name:      "MySQL",
+			Installer: model.Ref{Name: "script"},
+			Extends:   model.Ref{Name: "Base"},
+			Facets:    []model.Ref{{Name: "Db"}},
+			Exports: []model.Variable{
+				{Name: "ip"}, {Name: "port", Random: true, Kind: "port"}, {Name: "v", Value: model.Text("")},
+			},
+			Imports: []model.Import{
+				{Prefix: "Peer", Name: "*", Optional: true},
+				{Prefix: "Lb", Name: "ip", External: true},
+			},
 		},
-	}, []*model.Facet{{Name: "Db", Extends: []model.Ref{{Name: "Any"}}, Exports: []model.Variable{{Name: "x", Value: model.Text("1")}}}})
+	}, []*model.Facet{
+		{
+			Name:    "Db",
+			Extends: []model.Ref{{Name: "Any"}},
+			Exports: []model.Variable{{Name: "x", Value: model.Text("1")}},
+		},
+	})
 }
 
 func sampleTree() *model.Instance {
 	return &model.Instance{
-		Name: "vm 1", Component: "VM", Channels: []string{"a"}, Data: map[string]string{"k": "v", "b": ""},
-		Overrides: []model.Override{{Name: "MySQL.port", Value: "1"}, {Name: "MySQL.port", Value: "2"}}, State: "NOT_DEPLOYED",
-		Children: []*model.Instance{{Name: "mysql", Component: "MySQL"}},
+		Name:      "vm 1",
+		Component: "VM",
+		Channels:  []string{"a"},
+		Data:      map[string]string{"k": "v", "b": ""},
+		Overrides: []model.Override{{Name: "MySQL.port", Value: "1"}, {Name: "MySQL.port", Value: "2"}},
+		State:     "NOT_DEPLOYED",
+		Children:  []*model.Instance{{Name: "mysql", Component: "MySQL"}},
 	}
 }
 
@@ -55,7 +73,13 @@ func samples() []Body {
 		},
 		&InstanceAdd{Parent: "/vm 1", Node: sampleTree(), Revision: 4},
 		&InstanceRemove{Path: "/vm 1/mysql", Revision: 5},
-		&InstanceRequest{Path: "/vm 1/mysql", Status: lifecycle.DeployedStarted, Files: []File{file}, DryRun: true, Timeout: time.Minute},
+		&InstanceRequest{
+			Path:    "/vm 1/mysql",
+			Status:  lifecycle.DeployedStarted,
+			Files:   []File{file},
+			DryRun:  true,
+			Timeout: time.Minute,
+		},
 		&InstanceRequest{Path: "/vm 1/mysql", Status: lifecycle.NotDeployed},
 		&OperationCancel{Request: other},
 		&InstancesSend{},
@@ -64,7 +88,14 @@ func samples() []Body {
 		&Ping{Text: "hello\n\"world\"\x01 é \u2028", Nonce: "1"},
 		&AgentReset{Reason: "recycled", Epoch: "e"},
 		&AgentHeartbeat{
-			Address: "10.0.0.1", ModelRequired: true, ModelRevision: 3, ModelDigest: "d", BootID: "b", Version: "1", Queue: 4, Busy: busy,
+			Address:       "10.0.0.1",
+			ModelRequired: true,
+			ModelRevision: 3,
+			ModelDigest:   "d",
+			BootID:        "b",
+			Version:       "1",
+			Queue:         4,
+			Busy:          busy,
 		},
 		&AgentHeartbeat{},
 		&AgentGoodbye{Reason: Released},
@@ -74,11 +105,34 @@ func samples() []Body {
 			Why:     Why{Kind: WhyFailed, Prefix: "p", Path: "/x", Detail: "start"},
 		},
 		&InstanceRemoved{Path: "/vm 1/mysql"},
-		&RequestResult{Request: other, Path: "/vm 1/mysql", Outcome: Failed, Reason: "no", ExitCode: 3, Took: 1500 * time.Millisecond},
-		&RecipeOutput{Request: other, Path: "/vm 1/mysql", Operation: lifecycle.Start, Stream: "err", Offset: 7, Text: "x", Truncated: true},
+		&RequestResult{
+			Request:  other,
+			Path:     "/vm 1/mysql",
+			Outcome:  Failed,
+			Reason:   "no",
+			ExitCode: 3,
+			Took:     1500 * time.Millisecond,
+		},
+		&RecipeOutput{
+			Request:   other,
+			Path:      "/vm 1/mysql",
+			Operation: lifecycle.Start,
+			Stream:    "err",
+			Offset:    7,
+			Text:      "x",
+			Truncated: true,
+		},
 		&Pong{Text: "t", Nonce: "n", Busy: busy},
 		&ImportAdd{App: "shop", Prefix: "MySQL", Path: "/db vm/mysql", Vars: vars, Gen: 1, Seq: 9},
-		&ImportRemove{App: "shop", Prefix: "MySQL", Path: "/db vm/mysql", Gen: 1, Seq: 10, Origin: FromManager, Final: true},
+		&ImportRemove{
+			App:    "shop",
+			Prefix: "MySQL",
+			Path:   "/db vm/mysql",
+			Gen:    1,
+			Seq:    10,
+			Origin: FromManager,
+			Final:  true,
+		},
 		&ImportRequest{App: "shop", Prefix: "MySQL"},
 		&ProbesSet{Path: "/vm 1/mysql", Files: []File{file}},
 		&LogLevel{Level: LevelDebug, Logger: "bus"},
@@ -91,8 +145,14 @@ func samples() []Body {
 		&LogsChunk{Request: other, File: "agent/log.1", Offset: 0, Total: 2, Data: []byte("ok")},
 		&ProbeEvent{Path: "/vm 1/mysql", Event: "load-high", Handler: "nagios", Info: "GET services", Value: "17"},
 		&ProbeReport{
-			Path: "/vm 1/mysql", Check: 1, Event: "load-high", Quantity: "load", Value: "17", Holds: true, Failure: "refused",
-			Every: 20 * time.Second,
+			Path:     "/vm 1/mysql",
+			Check:    1,
+			Event:    "load-high",
+			Quantity: "load",
+			Value:    "17",
+			Holds:    true,
+			Failure:  "refused",
+			Every:    20 * time.Second,
 		},
 		&ModelSet{Revision: 3, Gen: 2, Root: sampleTree(), Graph: sampleGraph().WithPolicies(map[string]model.Policy{
 			"MySQL": {Job: true, Retries: 3, Delay: 1500 * time.Millisecond, KeepLost: true},
@@ -108,12 +168,21 @@ func samples() []Body {
 			Version: InstanceVersion{1, 2, 3, 4, 5, 6, 7}, From: InstanceVersion{Files: 1 << 31},
 		},
 		&InstanceChanged{
-			Path: "/vm 1/mysql", Status: lifecycle.Unresolved, Imports: []Import{one}, Version: InstanceVersion{Files: 2}, Crashes: 3,
+			Path:    "/vm 1/mysql",
+			Status:  lifecycle.Unresolved,
+			Imports: []Import{one},
+			Version: InstanceVersion{Files: 2},
+			Crashes: 3,
 			Problem: &lifecycle.Failure{
-				Time: at, Operation: lifecycle.Crashed, Cause: lifecycle.Cause{Output: "no", File: "files/a.py", Line: 3},
+				Time:      at,
+				Operation: lifecycle.Crashed,
+				Cause:     lifecycle.Cause{Output: "no", File: "files/a.py", Line: 3},
 			},
 		},
-		&SecretWant{Key: []byte{1, 2, 0xff}, Secrets: []SecretID{{App: "shop", Ref: "${random:/db vm/mysql:password}"}}},
+		&SecretWant{
+			Key:     []byte{1, 2, 0xff},
+			Secrets: []SecretID{{App: "shop", Ref: "${random:/db vm/mysql:password}"}},
+		},
 		&SecretGive{Secrets: []SealedSecret{
 			{SecretID: SecretID{App: "shop", Ref: "${random:/db vm/mysql:password}"}, Sealed: []byte{0, 1}},
 			{SecretID: SecretID{App: "shop", Ref: "${secret:db}"}, Refused: "there is no such secret"},
@@ -122,13 +191,26 @@ func samples() []Body {
 		&InstanceWeight{Path: "/vm 1/mysql", Reset: true},
 		&InstanceRequest{Path: "/vm 1/schema", Status: lifecycle.DeployedStarted, Skip: true},
 		&JobsDone{Exports: []Import{
-			{App: "lamp", Prefix: "Schema", Path: "/vm 1/schema", Vars: []model.Variable{{Name: "Schema.v", Value: model.Text("2")}}},
+			{
+				App:    "lamp",
+				Prefix: "Schema",
+				Path:   "/vm 1/schema",
+				Vars:   []model.Variable{{Name: "Schema.v", Value: model.Text("2")}},
+			},
 		}},
 		&InstanceRestart{Path: "/vm 1/mysql", Step: RestartWithdraw},
-		&ImportsSync{Versions: []ExportVersion{{App: "lamp", Prefix: "MySQL", Path: "/vm 1/mysql", Gen: 2, Seq: 3, For: []string{"Web"}}}},
-		&ImportsSynced{Request: "00000000-0000-8000-8000-000000000001", Missing: []string{"/vm 2/mysql"}, Exports: []ExportVersion{
-			{App: "lamp", Prefix: "Lamp", Path: "/vm 1/mysql", Gen: 2, Seq: 4, Withdrawn: true, External: true},
-		}},
+		&ImportsSync{
+			Versions: []ExportVersion{
+				{App: "lamp", Prefix: "MySQL", Path: "/vm 1/mysql", Gen: 2, Seq: 3, For: []string{"Web"}},
+			},
+		},
+		&ImportsSynced{
+			Request: "00000000-0000-8000-8000-000000000001",
+			Missing: []string{"/vm 2/mysql"},
+			Exports: []ExportVersion{
+				{App: "lamp", Prefix: "Lamp", Path: "/vm 1/mysql", Gen: 2, Seq: 4, Withdrawn: true, External: true},
+			},
+		},
 		&ProbeQuery{Path: "/vm 1/mysql", Event: "errors", Within: 2 * time.Minute},
 		&FilesFetch{Path: "/vm 1/web", Files: []File{
 			{Name: "files/a.py", SHA256: strings.Repeat("0a", 32), Size: 10240, Mode: ModePack},
@@ -143,12 +225,22 @@ func samples() []Body {
 
 func wrapped(b Body) *Envelope {
 	return &Envelope{
-		ID: other, Type: b.Type(), Time: at, Domain: "default", Corr: "do-1", Cause: other, Trace: "00-1-2-01", Expires: at.Add(time.Second),
-		From: From{Kind: FromAgent, App: "shop", Scope: "/tc-vm-1", Epoch: "e-1", Seq: 418}, Body: b,
+		ID:      other,
+		Type:    b.Type(),
+		Time:    at,
+		Domain:  "default",
+		Corr:    "do-1",
+		Cause:   other,
+		Trace:   "00-1-2-01",
+		Expires: at.Add(time.Second),
+		From:    From{Kind: FromAgent, App: "shop", Scope: "/tc-vm-1", Epoch: "e-1", Seq: 418},
+		Body:    b,
 	}
 }
 
-var graphs = cmp.Transformer("graph", func(g *model.Graph) [3]any { return [3]any{g.Components(), g.Facets(), g.Policies()} })
+var graphs = cmp.Transformer("graph", func(g *model.Graph) [3]any {
+	return [3]any{g.Components(), g.Facets(), g.Policies()}
+})
 
 // Every body is decoded without a change.
 func TestRoundTrip(t *testing.T) {
@@ -239,7 +331,8 @@ func TestRefused(t *testing.T) {
 		t.Run(test.name, func(t *testing.T) {
 			_, err := Decode([]byte(test.data))
 			var refused *Error
-			if !errors.As(err, &refused) || !errors.Is(err, test.reason) || !strings.Contains(err.Error(), test.detail) {
+			if !errors.As(err, &refused) || !errors.Is(err, test.reason) ||
+				!strings.Contains(err.Error(), test.detail) {
 				t.Errorf("Decode says %v, want %v with %q", err, test.reason, test.detail)
 			}
 		})
@@ -266,7 +359,8 @@ func TestRefusedBodies(t *testing.T) {
 		{"IyE=", "IyE", "base64"},
 	}
 	for _, test := range tests {
-		if _, err := Decode(bytes.Replace(data, []byte(test[0]), []byte(test[1]), 1)); err == nil || !strings.Contains(err.Error(), test[2]) {
+		if _, err := Decode(bytes.Replace(data, []byte(test[0]), []byte(test[1]), 1)); err == nil ||
+			!strings.Contains(err.Error(), test[2]) {
 			t.Errorf("%s instead of %s: %v, want %q", test[1], test[0], err, test[2])
 		}
 	}
@@ -298,7 +392,10 @@ func TestEncodeRefuses(t *testing.T) {
 		{&Ping{Nonce: "1", Text: strings.Repeat("x", MaxBytes)}, ErrSize},
 		{&Ping{Nonce: "1", Text: "\xff"}, ErrSchema},
 		{&Ping{Nonce: "1", Text: "\x00"}, ErrSchema},
-		{&ImportAdd{App: "a", Prefix: "P", Path: "/a", Vars: []model.Variable{{Name: "P.x"}, {Name: "P.x"}}}, ErrSchema},
+		{
+			&ImportAdd{App: "a", Prefix: "P", Path: "/a", Vars: []model.Variable{{Name: "P.x"}, {Name: "P.x"}}},
+			ErrSchema,
+		},
 		{strange{}, ErrUnknownType},
 	}
 	for _, test := range tests {
@@ -358,7 +455,10 @@ func FuzzDecode(f *testing.F) {
 }
 
 func BenchmarkEncode(b *testing.B) {
-	for _, body := range []Body{&AgentHeartbeat{Address: "10.0.0.1", ModelRevision: 3}, &InstanceChanged{Path: "/vm/mysql", Imports: []Import{one}}} {
+	for _, body := range []Body{
+		&AgentHeartbeat{Address: "10.0.0.1", ModelRevision: 3},
+		&InstanceChanged{Path: "/vm/mysql", Imports: []Import{one}},
+	} {
 		b.Run(body.Type(), func(b *testing.B) {
 			e := wrapped(body)
 			b.ReportAllocs()
@@ -372,7 +472,10 @@ func BenchmarkEncode(b *testing.B) {
 }
 
 func BenchmarkDecode(b *testing.B) {
-	for _, body := range []Body{&AgentHeartbeat{Address: "10.0.0.1", ModelRevision: 3}, &InstanceChanged{Path: "/vm/mysql", Imports: []Import{one}}} {
+	for _, body := range []Body{
+		&AgentHeartbeat{Address: "10.0.0.1", ModelRevision: 3},
+		&InstanceChanged{Path: "/vm/mysql", Imports: []Import{one}},
+	} {
 		b.Run(body.Type(), func(b *testing.B) {
 			data, err := Encode(wrapped(body))
 			if err != nil {

@@ -82,8 +82,8 @@ type (
 		WithData bool
 	}
 	// Restart stops an instance and the software on it, children first, then starts them again. It leaves out those
-	// that a user has stopped. Those that keep their version are upgraded in between. Status.Restarting is set until their
-	// agent has answered.
+	// that a user has stopped. Those that keep their version are upgraded in between. Status.Restarting is set until
+	// their agent has answered.
 	Restart struct{ Path string }
 	// Reload brings changed templates and synced files to a started instance that keeps its version, without a stop.
 	Reload struct{ Path string }

@@ -15,10 +15,11 @@ import (
 // Kinds are the kinds of arguments in operations, faults and scenarios.
 var Kinds = phrase.Standard.With(phrase.Kinds{
 	"state": phrase.Of("a state is needed here, like started or not-deployed", ParseState, StateWord),
-	"operation": phrase.Of("a recipe is needed here: initialize, deploy, start, update, stop or undeploy", func(text string) (lifecycle.Operation, bool) {
-		op, err := lifecycle.ParseOperation(text)
-		return op, err == nil
-	}, lifecycle.Operation.String),
+	"operation": phrase.Of("a recipe is needed here: initialize, deploy, start, update, stop or undeploy",
+		func(text string) (lifecycle.Operation, bool) {
+			op, err := lifecycle.ParseOperation(text)
+			return op, err == nil
+		}, lifecycle.Operation.String),
 	"templateid": {
 		Placeholder: "TEMPLATE", Expected: "a template is needed here, like Shop - 1.0", Blanks: true,
 		Read: func(v reflect.Value, text string) bool {
@@ -46,7 +47,9 @@ var Kinds = phrase.Standard.With(phrase.Kinds{
 		Write: func(v reflect.Value) string { return strings.Join(v.Interface().([]string), ", ") },
 	},
 	"parameters": {
-		Placeholder: "NAME=VALUE, NAME=VALUE", Expected: "parameters are needed here, like path=/vm, count=2", Blanks: true,
+		Placeholder: "NAME=VALUE, NAME=VALUE",
+		Expected:    "parameters are needed here, like path=/vm, count=2",
+		Blanks:      true,
 		Read: func(v reflect.Value, text string) bool {
 			given := command.ParseParameters(text)
 			v.Set(reflect.ValueOf(given))

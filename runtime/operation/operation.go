@@ -21,18 +21,46 @@ var Table = sync.OnceValue(func() *phrase.Table {
 
 func forms() []phrase.Form {
 	return []phrase.Form{
-		{Text: "deploy all [{Path}]", Value: DeployAndStart{}, Does: "deploy and start everything, or an instance and everything below it"},
+		{
+			Text:  "deploy all [{Path}]",
+			Value: DeployAndStart{},
+			Does:  "deploy and start everything, or an instance and everything below it",
+		},
 		{Text: "start {Path}", Value: Request{State: lifecycle.DeployedStarted}, Does: "deploy and start an instance"},
-		{Text: "stop {Path}", Value: Request{State: lifecycle.DeployedStopped}, Does: "stop an instance; deploy it if it is not deployed"},
-		{Text: "stop all [{Path}]", Value: StopAll{}, Does: "stop everything but machines, or everything from an instance down"},
-		{Text: "undeploy {Path}", Value: Request{State: lifecycle.NotDeployed}, Does: "undeploy an instance and everything below it"},
-		{Text: "undeploy all [{Path}]", Value: UndeployAll{}, Does: "undeploy everything, or everything from an instance down"},
-		{Text: "undeploy at once [{Path}]", Value: UndeployAll{Now: true}, Does: "the same, without draining or stopping first"},
+		{
+			Text:  "stop {Path}",
+			Value: Request{State: lifecycle.DeployedStopped},
+			Does:  "stop an instance; deploy it if it is not deployed",
+		},
+		{
+			Text:  "stop all [{Path}]",
+			Value: StopAll{},
+			Does:  "stop everything but machines, or everything from an instance down",
+		},
+		{
+			Text:  "undeploy {Path}",
+			Value: Request{State: lifecycle.NotDeployed},
+			Does:  "undeploy an instance and everything below it",
+		},
+		{
+			Text:  "undeploy all [{Path}]",
+			Value: UndeployAll{},
+			Does:  "undeploy everything, or everything from an instance down",
+		},
+		{
+			Text:  "undeploy at once [{Path}]",
+			Value: UndeployAll{Now: true},
+			Does:  "the same, without draining or stopping first",
+		},
 		{
 			Text: "undeploy software [{Path}]", Value: UndeployAll{Software: true},
 			Does: "undeploy the software on machines, and keep the machines",
 		},
-		{Text: "request {State} {Path}", Value: Request{}, Does: "request any state; states that cannot be requested are refused"},
+		{
+			Text:  "request {State} {Path}",
+			Value: Request{},
+			Does:  "request any state; states that cannot be requested are refused",
+		},
 		{Text: "cancel {ID:word} [{Path}]", Value: Cancel{}, Does: "cancel what an operation has not finished"},
 		{Text: "resync", Value: Resync{}, Does: "every agent publishes its exports again"},
 
@@ -41,10 +69,18 @@ func forms() []phrase.Form {
 		{Text: "replicate {Path} as {Name}", Value: Replicate{}, Does: "copy a root instance with everything below it"},
 		{Text: "rename {Path} as {Name}", Value: Rename{}, Does: "rename an instance that is not deployed"},
 		{Text: "remove {Path}", Value: Remove{}, Does: "remove an instance that is not deployed"},
-		{Text: "remove {Path} later", Value: Remove{Deferred: true}, Does: "remove an instance as soon as it is not deployed"},
+		{
+			Text:  "remove {Path} later",
+			Value: Remove{Deferred: true},
+			Does:  "remove an instance as soon as it is not deployed",
+		},
 
 		{Text: "describe [{Description}]", Value: Describe{}, Does: "change the description of the application"},
-		{Text: "bind {Prefix:word} to {Apps:names}", Value: Bind{}, Does: "import what other applications export with a prefix"},
+		{
+			Text:  "bind {Prefix:word} to {Apps:names}",
+			Value: Bind{},
+			Does:  "import what other applications export with a prefix",
+		},
 		{Text: "unbind {Prefix:word}", Value: Bind{}, Does: "end such a binding"},
 		{Text: "delete the application", Value: Delete{}, Does: "delete the application, of which nothing is deployed"},
 		{Text: "create the application", Value: Create{}, WriteOnly: true},
@@ -62,7 +98,11 @@ func forms() []phrase.Form {
 
 		{Text: "define target {:target}", Value: SetTarget{}, WriteOnly: true},
 		{Text: "delete target {ID:word}", Value: RemoveTarget{}, Does: "delete a target that nothing uses"},
-		{Text: "delete target {ID:word} by force", Value: RemoveTarget{Force: true}, Does: "the same, with its associations"},
+		{
+			Text:  "delete target {ID:word} by force",
+			Value: RemoveTarget{Force: true},
+			Does:  "the same, with its associations",
+		},
 		{
 			Text: "associate {Element:element} with {Target:word}", Value: Associate{},
 			Does: "choose the target of an instance, of a @COMPONENT, or by default",
@@ -74,7 +114,11 @@ func forms() []phrase.Form {
 		{Text: "dissociate {Element:element}", Value: Associate{}, Does: "end such a choice"},
 		{Text: "dissociate {Element:element} in {Template}", Value: Associate{}, Does: "the same for a template"},
 		{Text: "hint {Target:word} to {App}", Value: Hint{}, Does: "offer a target to an application first"},
-		{Text: "hint {Target:word} to template {Template}", Value: Hint{}, Does: "offer a target to the applications of a template first"},
+		{
+			Text:  "hint {Target:word} to template {Template}",
+			Value: Hint{},
+			Does:  "offer a target to the applications of a template first",
+		},
 		{Text: "unhint {Target:word} to {App}", Value: Hint{Off: true}, Does: "end such an offer"},
 		{Text: "unhint {Target:word} to template {Template}", Value: Hint{Off: true}, Does: "the same for a template"},
 	}
@@ -82,11 +126,23 @@ func forms() []phrase.Form {
 
 func formsOfAgents() []phrase.Form {
 	return []phrase.Form{
-		{Text: "recheck machines [of {Handler:word}]", Value: Recheck{}, Does: "ask the targets again whether the machines run"},
+		{
+			Text:  "recheck machines [of {Handler:word}]",
+			Value: Recheck{},
+			Does:  "ask the targets again whether the machines run",
+		},
 		{Text: "ping [{Path}]", Value: Ping{}, Does: "ask an agent, or all agents, to answer"},
 		{Text: "ping with text", Value: Ping{}, WriteOnly: true},
-		{Text: "log level {Level:word} [{Path}]", Value: SetLogLevel{}, Does: "change the log level of an agent, or of all agents"},
-		{Text: "log level {Level:word} of {Logger:word} [{Path}]", Value: SetLogLevel{}, Does: "the same for one logger"},
+		{
+			Text:  "log level {Level:word} [{Path}]",
+			Value: SetLogLevel{},
+			Does:  "change the log level of an agent, or of all agents",
+		},
+		{
+			Text:  "log level {Level:word} of {Logger:word} [{Path}]",
+			Value: SetLogLevel{},
+			Does:  "the same for one logger",
+		},
 		{Text: "gather logs [{Path}]", Value: GatherLogs{}, Does: "get the logs of an agent, or of all agents"},
 		{Text: "gather some logs", Value: GatherLogs{}, WriteOnly: true},
 
@@ -120,13 +176,25 @@ func formsOfRules() []phrase.Form {
 	return []phrase.Form{
 		{Text: "change the commands and rules", Value: SetScripts{}, WriteOnly: true},
 		{Text: "execute {Command}", Value: RunCommand{}, Does: "run a command of the application"},
-		{Text: "execute {Command} with {Given:parameters}", Value: RunCommand{}, Does: "the same, with values for its variables"},
+		{
+			Text:  "execute {Command} with {Given:parameters}",
+			Value: RunCommand{},
+			Does:  "the same, with values for its variables",
+		},
 		{Text: "execute a command with values", Value: RunCommand{}, WriteOnly: true},
 		{Text: "raise {Event:word} at {Path}", Value: Raise{}, Does: "report an event as a probe would, to try a rule"},
 		{Text: "raise an event with a value", Value: Raise{}, WriteOnly: true},
 		{Text: "accept rules [{Name}]", Value: SetRule{Do: Accept}, Does: "let a rule run its commands, or all rules"},
-		{Text: "observe rules [{Name}]", Value: SetRule{Do: Observe}, Does: "let a rule, or all rules, only report when they would run"},
-		{Text: "continue rules [{Name}]", Value: SetRule{Do: Continue}, Does: "let a rule continue that stopped with a question"},
+		{
+			Text:  "observe rules [{Name}]",
+			Value: SetRule{Do: Observe},
+			Does:  "let a rule, or all rules, only report when they would run",
+		},
+		{
+			Text:  "continue rules [{Name}]",
+			Value: SetRule{Do: Continue},
+			Does:  "let a rule continue that stopped with a question",
+		},
 		{Text: "freeze rules", Value: SetRule{Do: Freeze}, Does: "no rule runs"},
 		{Text: "thaw rules", Value: SetRule{Do: Thaw}, Does: "rules run again"},
 		{
@@ -134,8 +202,16 @@ func formsOfRules() []phrase.Form {
 			Does: "no rule adds, removes or repairs instances, as during a push; for 30 minutes at most",
 		},
 		{Text: "release rules", Value: SetRule{Do: Release}, Does: "they do again as soon as all instances are stable"},
-		{Text: "suspend jobs [{Name}]", Value: SetJob{Suspend: true}, Does: "keep a schedule, or all schedules, from running"},
-		{Text: "resume jobs [{Name}]", Value: SetJob{}, Does: "let a schedule, or all schedules, run again from now on"},
+		{
+			Text:  "suspend jobs [{Name}]",
+			Value: SetJob{Suspend: true},
+			Does:  "keep a schedule, or all schedules, from running",
+		},
+		{
+			Text:  "resume jobs [{Name}]",
+			Value: SetJob{},
+			Does:  "let a schedule, or all schedules, run again from now on",
+		},
 		{
 			Text: "allow {Machines:int} machines of rules", Value: SetLimits{Limited: true},
 			Does: "limit how many machines rules may create, of all applications together",

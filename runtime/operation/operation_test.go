@@ -36,7 +36,10 @@ var lines = []struct {
 	{"delete template Shop with targets", DeleteTemplate{ID: TemplateID{Name: "Shop"}, Targets: true}},
 	{"delete target paris by force", RemoveTarget{ID: "paris", Force: true}},
 	{"associate default with paris", Associate{Target: "paris"}},
-	{"associate @VM with paris in Shop - 1", Associate{Element: "@VM", Target: "paris", Template: TemplateID{Name: "Shop", Version: "1"}}},
+	{
+		"associate @VM with paris in Shop - 1",
+		Associate{Element: "@VM", Target: "paris", Template: TemplateID{Name: "Shop", Version: "1"}},
+	},
 	{"dissociate /vm", Associate{Element: "/vm"}},
 	{"hint paris to My shop", Hint{Target: "paris", App: "My shop"}},
 	{"unhint paris to template Shop", Hint{Target: "paris", Template: TemplateID{Name: "Shop"}, Off: true}},

@@ -46,8 +46,8 @@ type (
 		Path    string
 		Upgrade bool
 	}
-	// Weigh replaces the exported weight of the old or the new instances of a type, also of later ones. Reset gives them
-	// their own. It has its effect when their importers have applied it.
+	// Weigh replaces the exported weight of the old or the new instances of a type, also of later ones. Reset gives
+	// them their own. It has its effect when their importers have applied it.
 	Weigh struct {
 		Subject rollout.Subject
 		Weight  int
@@ -66,7 +66,8 @@ type (
 type RolloutStep struct {
 	Op    Op    // nil for none
 	After []int // numbers of the earlier steps that must have had their effect, from 1
-	Gate  bool  // a DeployAndStart has its effect when everything is started and its importers have it; a stop, when done
+	// a DeployAndStart has its effect when everything is started and its importers have it; a stop, when done
+	Gate bool
 	// NoReturn becomes RolloutStatus.NoReturn when the step begins.
 	NoReturn     string
 	NoReturnText i18n.Text // NoReturn for translation; may be missing

@@ -22,7 +22,8 @@ func architecture(components, instances string) plan.Want {
 			tree = append(tree, machine+i)
 		}
 	}
-	g := fsmtest.Graph(strings.Split("VM target; DB < VM exports ip; Balancer < VM imports Web.*; "+components, "; ")...)
+	g := fsmtest.Graph(strings.Split("VM target; DB < VM exports ip; Balancer < VM imports Web.*; "+components,
+		"; ")...)
 	app := &model.Application{Graph: g, Instances: fsmtest.Tree(tree...)}
 	return withLines(plan.Want{App: app, Start: true, Resume: true}, "at least 1 Web")
 }
@@ -33,12 +34,21 @@ func TestChangesOfArchitecture(t *testing.T) {
 	old := architecture(server+web+"DB.ip", "/s Server; /s/web Web")
 	var text strings.Builder
 	for _, c := range [][3]string{
-		{"a cache in between", server + web + "Cache.ip; Cache < VM exports ip imports DB.ip", "/s Server; /s/web Web; /cache Cache"},
 		{
-			"a split on a changed parent", "Server < VM exports port=81; " + web + "API.ip; API < Server exports ip imports DB.ip",
+			"a cache in between",
+			server + web + "Cache.ip; Cache < VM exports ip imports DB.ip",
+			"/s Server; /s/web Web; /cache Cache",
+		},
+		{
+			"a split on a changed parent",
+			"Server < VM exports port=81; " + web + "API.ip; API < Server exports ip imports DB.ip",
 			"/s Server; /s/web Web; /s/api API",
 		},
-		{"another parent", "Jetty < VM exports port=80; Web < Jetty exports ip port=80 imports DB.ip", "/j Jetty; /j/web Web"},
+		{
+			"another parent",
+			"Jetty < VM exports port=80; Web < Jetty exports ip port=80 imports DB.ip",
+			"/j Jetty; /j/web Web",
+		},
 		{"another name", server + web + "DB.ip", "/s Server; /s/site Web"},
 	} {
 		b := fsmtest.New(old.App)

@@ -12,8 +12,8 @@ import (
 )
 
 // When a consumer gets another binding, the former one leaves first, because the consumer could not choose between two.
-// Its jobs are stopped before that and started after it. So they run with the new one, and their importers wait for that
-// (LC-175).
+// Its jobs are stopped before that and started after it. So they run with the new one, and their importers wait for
+// that (LC-175).
 
 // rerun is a job that runs again, because another exporter replaces the one that it has used.
 type rerun struct {
@@ -109,13 +109,17 @@ func (m *maker) rerunOf(path, component string) (r rerun, found bool) {
 	for _, need := range bind.Needs(g, g.Component(component)) {
 		from, to := m.exporters(path, component, need.Prefix)
 		stays := func(e exporter) bool {
-			return slices.ContainsFunc(to, func(o exporter) bool { return o.path == e.path && o.component == e.component })
+			return slices.ContainsFunc(to, func(o exporter) bool {
+				return o.path == e.path &&
+					o.component == e.component
+			})
 		}
 		if len(from) == 0 || len(to) == 0 || slices.ContainsFunc(from, stays) ||
 			!slices.ContainsFunc(slices.Concat(from, to), func(e exporter) bool { return e.binding }) {
 			continue
 		}
-		r.reason = cmp.Or(r.reason, i18n.Textf("it gets %s from %s instead of %s", need.Prefix, to[0].path, from[0].path))
+		r.reason = cmp.Or(r.reason, i18n.Textf("it gets %s from %s instead of %s",
+			need.Prefix, to[0].path, from[0].path))
 		r.path, r.from, r.to = path, append(r.from, from...), append(r.to, to...)
 	}
 	return r, r.path != ""
@@ -125,7 +129,8 @@ func (m *maker) rerunOf(path, component string) (r rerun, found bool) {
 func (m *maker) exporters(importer, component, prefix string) (before, after []exporter) {
 	add := func(list []exporter, g *model.Graph, path string, i *model.Instance) []exporter {
 		consumers := model.Consumers(g, i)
-		if path == importer || !bind.Publishes(g, g.Component(i.Component), prefix) || !g.Admits(consumers, component) ||
+		if path == importer || !bind.Publishes(g, g.Component(i.Component), prefix) ||
+			!g.Admits(consumers, component) ||
 			!model.Reaches(consumers, path, importer) {
 			return list
 		}

@@ -60,7 +60,8 @@ func (o *orderer) conflict(result search.Result) *Conflict {
 	if c.Lines == nil {
 		changing := slices.DeleteFunc(slices.Clone(o.groups), func(g *group) bool { return g.Change == search.Keep })
 		c.Reasons = []i18n.Text{
-			i18n.Textf("%d groups of instances change, in too many possible orders; one of them may still work", len(changing)),
+			i18n.Textf("%d groups of instances change, in too many possible orders; one of them may still work",
+				len(changing)),
 			"release fewer components at a time, or let fewer of them share a line",
 		}
 	}
@@ -124,8 +125,8 @@ func (o *orderer) notServing(s rollout.Subject) []i18n.Text {
 	return []i18n.Text{i18n.Textf("not serving now: %s", someInstances(paths))}
 }
 
-// irreversible returns a changed job among some instances, and the line that forbids the former release once the new job
-// has begun; nil for none.
+// irreversible returns a changed job among some instances, and the line that forbids the former release once the new
+// job has begun; nil for none.
 func (o *orderer) irreversible(parts []part) (job string, line *rollout.Line) {
 	former := func(s rollout.Subject) bool {
 		if o.want.Back {
@@ -138,7 +139,10 @@ func (o *orderer) irreversible(parts []part) (job string, line *rollout.Line) {
 			continue
 		}
 		isJob := func(s rollout.Subject) bool { return slices.Contains(o.typesOf(p.decl.Component), s.Type) }
-		excludes := func(job, other rollout.Subject) bool { return isJob(job) && job.Age != rollout.Old && former(other) }
+		excludes := func(job, other rollout.Subject) bool {
+			return isJob(job) &&
+				job.Age != rollout.Old && former(other)
+		}
 		for _, l := range o.problem.Lines {
 			l = o.written(l)
 			if l.Kind == rollout.NeverWith && (excludes(l.Subject, l.Other) || excludes(l.Other, l.Subject)) ||

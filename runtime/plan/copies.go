@@ -152,11 +152,15 @@ func (m *maker) originalOf(path string, i *model.Instance, files map[string]*mod
 	return nil
 }
 
-// asCopy returns what the files want of a copy: the values and children of its original. Its name and data stay, because
-// the manager copies no data.
+// asCopy returns what the files want of a copy: the values and children of its original. Its name and data stay,
+// because the manager copies no data.
 func asCopy(original, old *model.Instance) *model.Instance {
 	c := &model.Instance{
-		Name: old.Name, Component: original.Component, Channels: original.Channels, Overrides: original.Overrides, Data: old.Data,
+		Name:      old.Name,
+		Component: original.Component,
+		Channels:  original.Channels,
+		Overrides: original.Overrides,
+		Data:      old.Data,
 	}
 	there := byName(old.Children)
 	for _, child := range original.Children {

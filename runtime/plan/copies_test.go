@@ -21,7 +21,11 @@ func tier(count int) []*model.Instance {
 	}
 	var all []*model.Instance
 	for n := range count {
-		all = append(all, &model.Instance{Name: fmt.Sprintf("web%0*d", len(fmt.Sprint(count)), n+1), Component: "VM", Count: count})
+		all = append(all, &model.Instance{
+			Name:      fmt.Sprintf("web%0*d", len(fmt.Sprint(count)), n+1),
+			Component: "VM",
+			Count:     count,
+		})
 	}
 	return all
 }
@@ -46,10 +50,20 @@ func TestAnotherCountKeepsCopies(t *testing.T) {
 		for _, count := range c.counts[1:] {
 			var statuses []manager.Status
 			for _, i := range have {
-				statuses = append(statuses, manager.Status{Path: "/" + i.Name, Component: "VM", Machine: true, State: lifecycle.DeployedStarted})
+				statuses = append(statuses, manager.Status{
+					Path:      "/" + i.Name,
+					Component: "VM",
+					Machine:   true,
+					State:     lifecycle.DeployedStarted,
+				})
 			}
 			now := tier(count)
-			p := plan.Make(plan.Want{App: &model.Application{Graph: graph, Instances: now}}, plan.Have{Graph: graph, Instances: have, Statuses: statuses, Files: files})
+			p := plan.Make(plan.Want{App: &model.Application{Graph: graph, Instances: now}}, plan.Have{
+				Graph:     graph,
+				Instances: have,
+				Statuses:  statuses,
+				Files:     files,
+			})
 			var steps []string
 			for _, s := range p.Steps {
 				switch s.Kind {

@@ -39,7 +39,8 @@ func TestCommandsThatNameACopyOfAnotherCount(t *testing.T) {
 func TestCopiesHaveTheirDeployedNames(t *testing.T) {
 	api := []*model.Instance{{Name: "api", Component: "Api"}}
 	files := []*model.Instance{
-		{Name: "web1", Component: "VM", Count: 2, Children: api}, {Name: "web2", Component: "VM", Count: 2, Children: api},
+		{Name: "web1", Component: "VM", Count: 2, Children: api},
+		{Name: "web2", Component: "VM", Count: 2, Children: api},
 	}
 	var paths []string
 	for path := range model.Walk(plan.AsDeployed(files, []manager.Status{{Path: "/web", Component: "VM"}})) {

@@ -34,7 +34,8 @@ func TestStoppedInstanceStartsFirst(t *testing.T) {
 // R31: a push or a save waits for the instance that the last one is still starting.
 func TestStartingInstanceIsPartOfTheBatch(t *testing.T) {
 	for _, next := range []plan.Want{
-		release("b", 80, 2), release("c", 80, 2), live(release("b", 80, 2), "at least 1 Worker"), live(release("c", 80, 2)),
+		release("b", 80, 2), release("c", 80, 2),
+		live(release("b", 80, 2), "at least 1 Worker"), live(release("c", 80, 2)),
 	} {
 		s := newSite(t, release("a", 80, 2))
 		s.Hold = true
@@ -114,7 +115,10 @@ func TestOnlyDatabaseIsUpgradedOutermostFirst(t *testing.T) {
 func TestImportersThatKeepRunningAreNotStopped(t *testing.T) {
 	lasting := func(code string) plan.Want {
 		w := tiers(code, 2, "at least 2 Worker")
-		w.App.Graph = w.App.Graph.WithPolicies(map[string]model.Policy{"Schema": {Job: true}, "Worker": {KeepRunning: true}})
+		w.App.Graph = w.App.Graph.WithPolicies(map[string]model.Policy{
+			"Schema": {Job: true},
+			"Worker": {KeepRunning: true},
+		})
 		return w
 	}
 	s := newSite(t, lasting("aaa"))
@@ -126,7 +130,8 @@ func TestImportersThatKeepRunningAreNotStopped(t *testing.T) {
 func TestLiveReloadKeepsAtLeastWithoutGates(t *testing.T) {
 	lines := []string{"at least 7 Worker", "canary Worker at 1", "surge Worker by 1"}
 	s := newSite(t, withLines(release("a", 80, 8), lines...))
-	if p := s.push(live(release("b", 80, 8), lines...)); len(p.Steps) != 9 || !slices.Equal(p.Steps[2].After, []int{2}) {
+	if p := s.push(live(release("b", 80, 8), lines...)); len(p.Steps) != 9 ||
+		!slices.Equal(p.Steps[2].After, []int{2}) {
 		t.Errorf("the plan is\n%s", p)
 	}
 	s.expect(manager.RolloutDone, "bbbbbbbb")

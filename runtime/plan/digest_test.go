@@ -24,13 +24,16 @@ func TestDigest(t *testing.T) {
 			t.Fatalf("replay with ROBOCONF_SEED=%d: planned again, %s became %s:\n%s", first+n, digest, again, p)
 		}
 		for k := range p.Steps {
-			worded := edited(p, k, func(s *plan.Step) { s.Reason, s.Detail, s.Destroy = "another reason", "more", !s.Destroy })
+			worded := edited(p, k, func(s *plan.Step) {
+				s.Reason, s.Detail, s.Destroy = "another reason", "more", !s.Destroy
+			})
 			if worded.Digest() != digest {
 				t.Fatalf("replay with ROBOCONF_SEED=%d: the words of step %d count:\n%s", first+n, k+1, p)
 			}
 			for what, other := range changes(p, k) {
 				if other.Digest() == digest {
-					t.Fatalf("replay with ROBOCONF_SEED=%d: step %d with another %s has the same digest:\n%s", first+n, k+1, what, p)
+					t.Fatalf("replay with ROBOCONF_SEED=%d: step %d with another %s has the same digest:\n%s",
+						first+n, k+1, what, p)
 				}
 			}
 		}
@@ -43,14 +46,22 @@ func randomPlan(seed uint64) plan.Plan {
 	old, now := random(chance), random(chance)
 	var statuses []manager.Status
 	for path, i := range model.Walk(old.Instances) {
-		state := []lifecycle.State{lifecycle.NotDeployed, lifecycle.DeployedStarted, lifecycle.DeployedStopped}[chance.IntN(3)]
+		state := []lifecycle.State{
+			lifecycle.NotDeployed, lifecycle.DeployedStarted, lifecycle.DeployedStopped,
+		}[chance.IntN(3)]
 		statuses = append(statuses, manager.Status{Path: path, Component: i.Component, State: state})
 	}
 	have := plan.Have{Graph: old.Graph, Instances: old.Instances, Statuses: statuses, Recipes: recipes(chance, old)}
 	if chance.IntN(10) == 0 {
 		have = plan.Have{}
 	}
-	return plan.Make(plan.Want{App: now, Recipes: recipes(chance, now), Start: true, Resume: true, Context: "here"}, have)
+	return plan.Make(plan.Want{
+		App:     now,
+		Recipes: recipes(chance, now),
+		Start:   true,
+		Resume:  true,
+		Context: "here",
+	}, have)
 }
 
 // edited returns a plan with one changed step.
@@ -104,7 +115,8 @@ func otherContent(op manager.Op) manager.Op {
 	case manager.SetGraph:
 		last := *op.Graph.Components()[len(op.Graph.Components())-1]
 		last.Exports = append(slices.Clone(last.Exports), model.Variable{Name: last.Name + ".more"})
-		op.Graph = model.NewGraph(append(slices.Clone(op.Graph.Components()[:len(op.Graph.Components())-1]), &last), nil)
+		op.Graph = model.NewGraph(append(slices.Clone(op.Graph.Components()[:len(op.Graph.Components())-1]), &last),
+			nil)
 		return op
 	case manager.SetRecipes:
 		op.Recipes = append(slices.Clone(op.Recipes), files("Db/more.sh=a")...)
@@ -133,7 +145,12 @@ func TestDigestOfContext(t *testing.T) {
 		w := plan.Want{App: a, Context: context, Recipes: files("Tomcat/start.sh=" + content)}
 		return plan.Make(w, plan.Have{Graph: fsmtest.Graph("VM target"), Recipes: files("Tomcat/start.sh=a")}).Digest()
 	}
-	seen := map[string]bool{digest("here", "b"): true, digest("there", "b"): true, digest("here", "c"): true, digest("here", "a"): true}
+	seen := map[string]bool{
+		digest("here", "b"):  true,
+		digest("there", "b"): true,
+		digest("here", "c"):  true,
+		digest("here", "a"):  true,
+	}
 	if len(seen) != 4 || len(digest("here", "b")) != 16 {
 		t.Errorf("four plans have the digests %v", seen)
 	}

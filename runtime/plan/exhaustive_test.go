@@ -63,7 +63,11 @@ func newPuzzle(chance *rand.Rand) (z puzzle) {
 		return rollout.Subject{Age: age, Type: types[max(0, chance.IntN(len(types)+1)-1)]}
 	}
 	for range 10 {
-		l := rollout.Line{Kind: rollout.Kind(1 + chance.IntN(4)), Subject: subject(1), Amount: rollout.Amount{N: 1 + chance.IntN(4)}}
+		l := rollout.Line{
+			Kind:    rollout.Kind(1 + chance.IntN(4)),
+			Subject: subject(1),
+			Amount:  rollout.Amount{N: 1 + chance.IntN(4)},
+		}
 		if l.Kind >= rollout.NeverWith {
 			l.Subject, l.Other = subject(3), subject(3)
 		}
@@ -92,7 +96,8 @@ func (z puzzle) all(release int) (at position) {
 
 func (z puzzle) count(at position, s rollout.Subject) (n int) {
 	for k, p := range z.pieces {
-		if at[k].runs && p.is(s.Type) && (s.Age == rollout.AnyAge || p.changes && (s.Age == rollout.New) == (at[k].release == 1)) {
+		if at[k].runs && p.is(s.Type) &&
+			(s.Age == rollout.AnyAge || p.changes && (s.Age == rollout.New) == (at[k].release == 1)) {
 			n++
 		}
 	}
@@ -107,7 +112,8 @@ func (z puzzle) valid(at position, lines []rollout.Line) bool {
 		}
 	}
 	applies := func(s rollout.Subject) bool {
-		return s.Age == rollout.AnyAge || slices.ContainsFunc(z.pieces, func(p piece) bool { return p.is(s.Type) && p.changes })
+		return s.Age == rollout.AnyAge ||
+			slices.ContainsFunc(z.pieces, func(p piece) bool { return p.is(s.Type) && p.changes })
 	}
 	return !slices.ContainsFunc(lines, func(l rollout.Line) bool {
 		a, b := z.count(at, l.Subject), z.count(at, l.Other)
@@ -149,7 +155,8 @@ func (z puzzle) files(release int) plan.Want {
 		if k > 0 && z.pieces[k-1] == p {
 			continue
 		}
-		c := fsmtest.Component(strings.TrimSuffix(p.component+" exports ip imports "+p.imports[release]+".ip", " imports .ip"))
+		c := fsmtest.Component(strings.TrimSuffix(p.component+" exports ip imports "+p.imports[release]+".ip",
+			" imports .ip"))
 		if p.facet {
 			c.Facets = []model.Ref{{Name: "F"}}
 		}
@@ -160,7 +167,10 @@ func (z puzzle) files(release int) plan.Want {
 	for _, l := range z.lines {
 		text = append(text, l.String())
 	}
-	app := &model.Application{Graph: model.NewGraph(components, []*model.Facet{{Name: "F"}}), Instances: fsmtest.Tree(tree...)}
+	app := &model.Application{
+		Graph:     model.NewGraph(components, []*model.Facet{{Name: "F"}}),
+		Instances: fsmtest.Tree(tree...),
+	}
 	return withLines(plan.Want{App: app, Recipes: files(recipes...), Start: true, Resume: true}, text...)
 }
 
@@ -190,7 +200,8 @@ func TestPlannerAgreesWithExhaustiveSearch(t *testing.T) {
 			}
 		}
 	}
-	if t.Logf("%d have an order, %d none", answers[true], answers[false]); min(answers[true], answers[false]) < count/10 {
+	if t.Logf("%d have an order, %d none",
+		answers[true], answers[false]); min(answers[true], answers[false]) < count/10 {
 		t.Error("one of the answers is too rare")
 	}
 }

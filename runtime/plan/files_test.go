@@ -66,7 +66,8 @@ func TestFilesTravelBeforeAnythingStops(t *testing.T) {
 				}
 			case *message.InstanceDrain:
 				if len(fetched) != 2 {
-					t.Fatalf("killed after %d events: %s is drained when only %v have their files", events, b.Path, fetched)
+					t.Fatalf("killed after %d events: %s is drained when only %v have their files",
+						events, b.Path, fetched)
 				}
 			}
 		}

@@ -60,7 +60,10 @@ func (o *orderer) rankOf(u *unit) rank {
 		return rankUnreachable
 	case len(u.after) == 0:
 		return rankRemoval
-	case slices.ContainsFunc(u.before, func(p part) bool { return p.old && (p.idle || o.status[p.path].UpdateFailed()) }):
+	case slices.ContainsFunc(u.before, func(p part) bool {
+		return p.old &&
+			(p.idle || o.status[p.path].UpdateFailed())
+	}):
 		return rankBroken
 	}
 	return rankUpgrade
@@ -87,7 +90,10 @@ func (o *orderer) findGroups() {
 		}
 		g := byKey[string(key)]
 		if g == nil {
-			g = &group{rank: o.rankOf(u), Group: search.Group{Change: o.change(u), First: u.first, Temporary: u.surgeOf != ""}}
+			g = &group{
+				rank:  o.rankOf(u),
+				Group: search.Group{Change: o.change(u), First: u.first, Temporary: u.surgeOf != ""},
+			}
 			g.Early = g.rank == rankSurplus && g.Change == search.Remove
 			g.Before, g.After = o.addMembers(g, u.before, false, membersAt), o.addMembers(g, u.after, true, membersAt)
 			byKey[string(key)], o.groups = g, append(o.groups, g)
@@ -185,7 +191,9 @@ func (o *orderer) linkImports() map[*group][]*group {
 // sortGroups sorts the groups by rank, but puts exporters before their importers.
 func (o *orderer) sortGroups(uses map[*group][]*group) {
 	byRank := func(list []*group) []*group {
-		return slices.SortedStableFunc(slices.Values(list), func(x, y *group) int { return cmp.Compare(x.rank, y.rank) })
+		return slices.SortedStableFunc(slices.Values(list), func(x, y *group) int {
+			return cmp.Compare(x.rank, y.rank)
+		})
 	}
 	var sorted []*group
 	seen := map[*group]bool{}
@@ -197,7 +205,8 @@ func (o *orderer) sortGroups(uses map[*group][]*group) {
 		seen[g] = true
 		for _, used := range byRank(uses[g]) {
 			// A new machine cannot start without its imports, and an image has no Needs that say so.
-			if (g.rank > rankBroken || g.units[0].replaces) && (used.rank <= rankUpgrade || used.Change == search.Keep) {
+			if (g.rank > rankBroken || g.units[0].replaces) &&
+				(used.rank <= rankUpgrade || used.Change == search.Keep) {
 				visit(used)
 			}
 		}

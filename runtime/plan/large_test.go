@@ -33,9 +33,18 @@ func large(machines int, more ...string) (plan.Want, plan.Have) {
 	app := &model.Application{Graph: fsmtest.Graph(graph...), Instances: fsmtest.Tree(tree...)}
 	h := plan.Have{Graph: app.Graph, Instances: app.Instances, Recipes: files(old...)}
 	for path, i := range model.Walk(app.Instances) {
-		h.Statuses = append(h.Statuses, manager.Status{Path: path, Component: i.Component, State: lifecycle.DeployedStarted})
+		h.Statuses = append(h.Statuses, manager.Status{
+			Path:      path,
+			Component: i.Component,
+			State:     lifecycle.DeployedStarted,
+		})
 	}
-	return withLines(plan.Want{App: app, Recipes: files(now...), Start: true, Resume: true}, append(lines, more...)...), h
+	return withLines(plan.Want{
+		App:     app,
+		Recipes: files(now...),
+		Start:   true,
+		Resume:  true,
+	}, append(lines, more...)...), h
 }
 
 const mixed = "never old C7 with new C7"

@@ -65,8 +65,10 @@ func compare(want Want, have Have) *maker {
 	}
 	for k, s := range have.Statuses {
 		m.state[s.Path], m.status[s.Path] = s.State, &have.Statuses[k]
-		m.failed[s.Path] = s.State != lifecycle.DeployedStarted && s.Failure != nil && s.Failure.Operation == lifecycle.Start.String()
-		for at := len(s.Path); s.State != lifecycle.NotDeployed && at > 0; at = strings.LastIndexByte(s.Path[:at], '/') {
+		m.failed[s.Path] = s.State != lifecycle.DeployedStarted &&
+			s.Failure != nil && s.Failure.Operation == lifecycle.Start.String()
+		for at := len(s.Path); s.State != lifecycle.NotDeployed &&
+			at > 0; at = strings.LastIndexByte(s.Path[:at], '/') {
 			m.busy[s.Path[:at]] = true
 		}
 	}
@@ -87,8 +89,8 @@ func compare(want Want, have Have) *maker {
 // allInPlace reports whether all components are upgraded in place.
 func (m *maker) allInPlace() bool { return m.want.Restart || m.want.App.Rollout }
 
-// inPlace reports whether the instances of a component keep their version until their turn, and are never undeployed for
-// a change.
+// inPlace reports whether the instances of a component keep their version until their turn, and are never undeployed
+// for a change.
 func (m *maker) inPlace(component string) bool {
 	return m.allInPlace() || m.want.App.Graph.Policy(component).Service() || m.have.Graph.Policy(component).Service()
 }
@@ -159,7 +161,11 @@ func (m *maker) refuse(kind Kind, path string, text, reason i18n.Text) {
 
 // create creates the application and starts it.
 func (m *maker) create() {
-	k := m.step(Step{Kind: Create, Reason: "it does not exist", Op: manager.Create{Template: m.want.App, Recipes: m.want.Recipes}})
+	k := m.step(Step{
+		Kind:   Create,
+		Reason: "it does not exist",
+		Op:     manager.Create{Template: m.want.App, Recipes: m.want.Recipes},
+	})
 	if m.want.Start {
 		m.start("", "new instances are started", k)
 	}
@@ -174,14 +180,19 @@ func (m *maker) descriptor() {
 		m.refuse(Rename, "", i18n.Textf("change the name to %s", now.Name),
 			i18n.Textf("the name of an application cannot change, it is %s; %s", old.Name, again))
 	}
-	same := old.ExportsPrefix == now.ExportsPrefix && slices.EqualFunc(old.Exports, now.Exports, func(a, b model.Export) bool {
-		return a.Variable == b.Variable && a.Alias == b.Alias
-	})
+	same := old.ExportsPrefix == now.ExportsPrefix &&
+		slices.EqualFunc(old.Exports, now.Exports, func(a, b model.Export) bool {
+			return a.Variable == b.Variable && a.Alias == b.Alias
+		})
 	if !same {
 		m.refuse(Describe, "", "change the external exports", "other applications may hold them; "+again)
 	}
 	if old.Description != now.Description {
-		m.step(Step{Kind: Describe, Reason: "changed in the descriptor", Op: manager.Describe{Description: now.Description}})
+		m.step(Step{
+			Kind:   Describe,
+			Reason: "changed in the descriptor",
+			Op:     manager.Describe{Description: now.Description},
+		})
 	}
 }
 
@@ -204,7 +215,9 @@ func (m *maker) level(above string, parent *model.Component, have, want, files [
 		case now == nil && (copied || (m.have.Files == nil || said != nil) && old.Data[manager.ByRule] == ""):
 			m.gone = append(m.gone, gone{path, "not in the files", old, parent})
 		case now == nil && !m.fits(parent, old):
-			m.gone = append(m.gone, gone{path, "added while the application ran; the new graph does not allow it at this place", old, parent})
+			m.gone = append(m.gone, gone{
+				path, "added while the application ran; the new graph does not allow it at this place", old, parent,
+			})
 		case now == nil && original != nil:
 			m.kept = append(m.kept, path)
 			now = m.want.Revisions.inTree(path, asCopy(original, old))

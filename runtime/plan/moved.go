@@ -17,7 +17,8 @@ func (o *orderer) stopBeforeMoves(moved []part) {
 		return p.old && slices.ContainsFunc(moved, func(b part) bool { return o.consumes(p, b) })
 	}
 	for _, u := range o.units {
-		holdsRerun := u.replaces && slices.ContainsFunc(o.reruns, func(r rerun) bool { return model.Within(r.path, u.top().path) })
+		holdsRerun := u.replaces &&
+			slices.ContainsFunc(o.reruns, func(r rerun) bool { return model.Within(r.path, u.top().path) })
 		if holdsRerun || !u.keeps && slices.ContainsFunc(u.before, moves) {
 			u.first, u.moves, u.restart = true, true, nil
 		}
@@ -41,7 +42,8 @@ func (m *maker) movedBindings() (moved []part) {
 			return slices.ContainsFunc(r.from, func(e exporter) bool { return e.path == path })
 		}
 		replaced := func(g gone) bool { return model.Within(path, g.path) && m.rebound(g) }
-		if slices.ContainsFunc(m.reruns, left) || slices.ContainsFunc(m.gone, replaced) || m.upgraded[path] && !m.goes(path) &&
+		if slices.ContainsFunc(m.reruns, left) ||
+			slices.ContainsFunc(m.gone, replaced) || m.upgraded[path] && !m.goes(path) &&
 			manager.DataOf(m.have.Graph, path, before) != manager.DataOf(m.want.App.Graph, path, after) {
 			moved = append(moved, part{path: path, decl: i})
 		}

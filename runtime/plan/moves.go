@@ -160,7 +160,11 @@ func (w *writer) move(move search.Move) {
 			w.removeUnits(g, units)
 		}
 		if move.Down && units[0].replaces {
-			w.phase(entry{verb: verbUndeploy, of: member{group: g}, reason: units[0].reason}, units, func() { w.undeployMachines(units) })
+			w.phase(entry{
+				verb:   verbUndeploy,
+				of:     member{group: g},
+				reason: units[0].reason,
+			}, units, func() { w.undeployMachines(units) })
 		}
 		added := move.Whole && g.Change == search.Add && len(units[0].added) > 0
 		if move.Up {
@@ -208,7 +212,10 @@ func (w *writer) startMembers(actions []search.Action, gate bool) {
 	for _, a := range actions {
 		m := w.members[a.Member]
 		e := entry{verb: verbStart, of: m}
-		upgrades := func(p part) bool { return m.after && !w.started[p.path] && (w.upgraded[p.path] || w.stale[p.path]) }
+		upgrades := func(p part) bool {
+			return m.after &&
+				!w.started[p.path] && (w.upgraded[p.path] || w.stale[p.path])
+		}
 		switch {
 		case !gate:
 			e.reason = "it will wait for an import"
@@ -238,7 +245,11 @@ func (w *writer) startMembers(actions []search.Action, gate bool) {
 }
 
 func (w *writer) restartUnits(g *group, units []*unit) {
-	verb := map[search.Change]verb{search.Replace: verbUpgrade, search.Reload: verbReload, search.Rerun: verbRun}[g.Change]
+	verb := map[search.Change]verb{
+		search.Replace: verbUpgrade,
+		search.Reload:  verbReload,
+		search.Rerun:   verbRun,
+	}[g.Change]
 	if g.Change == search.Rerun && w.want.Back { // the job only gets its former files
 		verb = verbUpgrade
 	}

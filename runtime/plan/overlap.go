@@ -134,7 +134,10 @@ func AsksForCopies(want Want, have Have, component string) bool {
 
 // CopyServes reports whether a temporary copy of a machine takes requests while the plan replaces that machine.
 func (p Plan) CopyServes(machine string) bool {
-	return slices.ContainsFunc(p.Steps, func(s Step) bool { return p.Surge[s.Path] == machine && s.Kind == Add && !addsTrial(s) })
+	return slices.ContainsFunc(p.Steps, func(s Step) bool {
+		return p.Surge[s.Path] == machine &&
+			s.Kind == Add && !addsTrial(s)
+	})
 }
 
 // HasTrial reports whether the plan starts a temporary copy that gets no requests.

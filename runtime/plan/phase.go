@@ -112,7 +112,8 @@ func (w *writer) phase(e entry, units []*unit, write func()) {
 			o := &d.entries[at]
 			o.paths, o.batches, o.batch = append(o.paths, e.paths...), o.batches+1, max(o.batch, len(units))
 			for _, later := range w.drafts[k+1:] {
-				d.entries, d.gates = append(d.entries, later.entries...), slices.Compact(append(d.gates, later.gates...))
+				d.entries, d.gates = append(d.entries, later.entries...),
+					slices.Compact(append(d.gates, later.gates...))
 			}
 			d.Last, w.drafts = len(w.steps), w.drafts[:k+1]
 			return
@@ -126,7 +127,8 @@ func (w *writer) phase(e entry, units []*unit, write func()) {
 	e.batches, e.batch = 1, len(units)
 	d.entries = []entry{e}
 	if job, l := w.irreversible(e.started); l != nil && !w.noReturn && !w.want.Back {
-		d.NoReturn, w.noReturn = i18n.Textf("nothing undoes the job %s, and %s forbids the way back", job, l.Cite()), true
+		d.NoReturn, w.noReturn = i18n.Textf("nothing undoes the job %s, and %s forbids the way back",
+			job, l.Cite()), true
 		w.steps[first].noReturn = d.NoReturn
 	}
 }

@@ -27,8 +27,8 @@ type Have struct {
 	Recipes    []manager.Recipe   // Manager.Recipes
 	Scripts    []model.Script     // of Manager.Automation
 	// Files are the instances in the files before the change. Instances that were never in the files were added while
-	// the application ran, so they stay. If Files is nil, all instances that are not in the new files are removed, except
-	// those that a rule, a job or a command created.
+	// the application ran, so they stay. If Files is nil, all instances that are not in the new files are removed,
+	// except those that a rule, a job or a command created.
 	Files []*model.Instance
 }
 
@@ -61,8 +61,8 @@ type Want struct {
 	// First are the paths of removed or replaced machines that must end before anything starts, because another one
 	// gets their port or their volume.
 	First []string
-	// Context identifies the application, and contains what the caller uses to execute the steps, such as targets. Plans
-	// with different contexts have different digests.
+	// Context identifies the application, and contains what the caller uses to execute the steps, such as targets.
+	// Plans with different contexts have different digests.
 	Context string
 
 	phased bool // the plan gets Phases
@@ -81,16 +81,17 @@ const (
 	Graph                // change the graph
 	Recipes              // change the files of recipes
 	Scripts              // change commands, rules, jobs and probes
-	Files                // tell which files of a running instance change; they are used by its next recipe, and there is no operation
-	Upgrade              // change the template version of the application (MG-16)
-	Add                  // add an instance and everything below it
-	Start                // start an instance that was started before, or is new
-	Values               // change the overrides of an instance that stays
-	Restart              // stop an instance and the software on it, then start them again; nothing is undeployed
-	Reload               // bring templates or synced files to an instance that keeps running
-	Stop                 // stop an instance, which a later step starts again or removes
-	Weigh                // set the weight of the old or the new instances of a type
-	Watch                // wait at a gate
+	// tell which files of a running instance change; they are used by its next recipe, and there is no operation
+	Files
+	Upgrade // change the template version of the application (MG-16)
+	Add     // add an instance and everything below it
+	Start   // start an instance that was started before, or is new
+	Values  // change the overrides of an instance that stays
+	Restart // stop an instance and the software on it, then start them again; nothing is undeployed
+	Reload  // bring templates or synced files to an instance that keeps running
+	Stop    // stop an instance, which a later step starts again or removes
+	Weigh   // set the weight of the old or the new instances of a type
+	Watch   // wait at a gate
 )
 
 // kinds has the name of each kind in the API, and its text for users.
@@ -164,11 +165,13 @@ func (r Refusal) Change() i18n.Text { return i18n.Join(" ", r.Text, i18n.Raw(r.P
 
 // Plan contains the steps for a change. The zero value means that nothing changed.
 type Plan struct {
-	Steps     []Step
-	Refused   []Refusal
-	Kept      []string // paths of instances that are not in the files, because they were added while the application ran
-	Unchanged int      // number of instances that no step concerns
-	// Outdated are the paths of the started instances that keep an earlier recipe, because they are not upgraded in place.
+	Steps   []Step
+	Refused []Refusal
+	// paths of instances that are not in the files, because they were added while the application ran
+	Kept      []string
+	Unchanged int // number of instances that no step concerns
+	// Outdated are the paths of the started instances that keep an earlier recipe, because they are not upgraded in
+	// place.
 	Outdated []string
 	// Replaced are the paths of the deployed instances that are undeployed only because their values changed.
 	Replaced []string
@@ -179,7 +182,8 @@ type Plan struct {
 	// Phases divide the steps for a rollout file with lines, for Want.AtOnce and for Want.Replace. Other plans are
 	// shown step by step.
 	Phases []Phase
-	// Invariants are the written ones of a plan with Phases, without percentages. Their ages are those of manager.Status.
+	// Invariants are the written ones of a plan with Phases, without percentages. Their ages are those of
+	// manager.Status.
 	Invariants []rollout.Line
 	// Conflict is set if no order was found. There are no steps then.
 	Conflict *Conflict

@@ -21,8 +21,12 @@ import (
 // have returns the application as known to the manager of a harness.
 func have(b *fsmtest.Harness, files []*model.Instance) plan.Have {
 	return plan.Have{
-		Graph: b.Manager.Graph(fsmtest.App), Instances: b.Manager.Instances(fsmtest.App), Statuses: b.Manager.Statuses(fsmtest.App),
-		Recipes: b.Manager.Recipes(fsmtest.App), Files: files, Scripts: b.Manager.Automation(fsmtest.App).Scripts,
+		Graph:     b.Manager.Graph(fsmtest.App),
+		Instances: b.Manager.Instances(fsmtest.App),
+		Statuses:  b.Manager.Statuses(fsmtest.App),
+		Recipes:   b.Manager.Recipes(fsmtest.App),
+		Files:     files,
+		Scripts:   b.Manager.Automation(fsmtest.App).Scripts,
 	}
 }
 
@@ -91,7 +95,12 @@ func files(contents ...string) []manager.Recipe {
 	for _, c := range contents {
 		component, file, _ := strings.Cut(c, "/")
 		name, content, _ := strings.Cut(file, "=")
-		byComponent[component] = append(byComponent[component], message.File{Name: name, SHA256: strings.Repeat(content, 64), Size: 1, Mode: "0644"})
+		byComponent[component] = append(byComponent[component], message.File{
+			Name:   name,
+			SHA256: strings.Repeat(content, 64),
+			Size:   1,
+			Mode:   "0644",
+		})
 	}
 	var list []manager.Recipe
 	for _, c := range slices.Sorted(maps.Keys(byComponent)) {
@@ -100,12 +109,16 @@ func files(contents ...string) []manager.Recipe {
 	return list
 }
 
-var everything = []string{"/db-vm VM", "/db-vm/mysql MySQL", "/tc-vm-1 VM", "/tc-vm-1/tomcat Tomcat", "/lb-vm VM", "/lb-vm/apache Apache"}
+var everything = []string{
+	"/db-vm VM", "/db-vm/mysql MySQL", "/tc-vm-1 VM", "/tc-vm-1/tomcat Tomcat", "/lb-vm VM", "/lb-vm/apache Apache",
+}
 
 // The text of the plan for each kind of change, while all instances run.
 func TestPlans(t *testing.T) {
 	graph := func(texts ...string) *model.Graph { return fsmtest.Graph(append([]string{"VM target"}, texts...)...) }
-	mysql, tomcat, apache := "MySQL < VM exports ip port=3306", "Tomcat < VM exports ip portAJP=8009 imports MySQL.ip MySQL.port", "Apache < VM imports Tomcat.ip Tomcat.portAJP"
+	mysql, tomcat, apache := "MySQL < VM exports ip port=3306",
+		"Tomcat < VM exports ip portAJP=8009 imports MySQL.ip MySQL.port",
+		"Apache < VM imports Tomcat.ip Tomcat.portAJP"
 	for _, c := range []struct {
 		name   string
 		change func(w *plan.Want, h *plan.Have)
@@ -120,7 +133,8 @@ func TestPlans(t *testing.T) {
 		}, ``},
 		{"one more", func(w *plan.Want, _ *plan.Have) {
 			w.Start = true
-			w.App.Instances = fsmtest.Tree(append(everything, "/tc-vm-2 VM", "/tc-vm-2/tomcat Tomcat", "/db-vm/tomcat Tomcat")...)
+			w.App.Instances = fsmtest.Tree(append(everything, "/tc-vm-2 VM",
+				"/tc-vm-2/tomcat Tomcat", "/db-vm/tomcat Tomcat")...)
 		}, `
 1           add instance /db-vm/tomcat  new
 2  after 1  start /db-vm/tomcat         new instances are started
@@ -130,14 +144,16 @@ func TestPlans(t *testing.T) {
 1           undeploy /lb-vm         not in the files
 2  after 1  remove instance /lb-vm  not in the files`},
 		{"another name", func(w *plan.Want, _ *plan.Have) {
-			w.App.Instances = fsmtest.Tree("/db-vm VM", "/db-vm/mysql MySQL", "/tc-vm-1 VM", "/tc-vm-1/tc Tomcat", "/lb-vm VM", "/lb-vm/apache Apache")
+			w.App.Instances = fsmtest.Tree("/db-vm VM", "/db-vm/mysql MySQL",
+				"/tc-vm-1 VM", "/tc-vm-1/tc Tomcat", "/lb-vm VM", "/lb-vm/apache Apache")
 		}, `
 1           undeploy /tc-vm-1/tomcat         renamed to tc: a name cannot change while its machine is deployed
 2  after 1  remove instance /tc-vm-1/tomcat  renamed to tc: a name cannot change while its machine is deployed
 3           add instance /tc-vm-1/tc         was /tc-vm-1/tomcat
 4  after 3  start /tc-vm-1/tc                it was started before`},
 		{"another component", func(w *plan.Want, _ *plan.Have) {
-			w.App.Instances = fsmtest.Tree("/db-vm VM", "/db-vm/mysql Tomcat", "/tc-vm-1 VM", "/tc-vm-1/tomcat Tomcat", "/lb-vm VM", "/lb-vm/apache Apache")
+			w.App.Instances = fsmtest.Tree("/db-vm VM", "/db-vm/mysql Tomcat",
+				"/tc-vm-1 VM", "/tc-vm-1/tomcat Tomcat", "/lb-vm VM", "/lb-vm/apache Apache")
 		}, `
 1           undeploy /db-vm/mysql         was MySQL, is Tomcat
 2  after 1  remove instance /db-vm/mysql  was MySQL, is Tomcat
@@ -153,7 +169,10 @@ func TestPlans(t *testing.T) {
 4  after 3  add instance /lb-vm/nginx      new`},
 		{"another installer", func(w *plan.Want, _ *plan.Have) {
 			w.App.Graph = graph(mysql, tomcat, apache)
-			*w.App.Graph.Component("Apache") = func(c model.Component) model.Component { c.Installer.Name = "puppet"; return c }(*w.App.Graph.Component("Apache"))
+			*w.App.Graph.Component("Apache") = func(c model.Component) model.Component {
+				c.Installer.Name = "puppet"
+				return c
+			}(*w.App.Graph.Component("Apache"))
 			w.App.Graph = model.NewGraph(w.App.Graph.Components(), nil)
 		}, `
 1                 undeploy /lb-vm/apache         the installer of Apache was script, is puppet
@@ -185,7 +204,8 @@ func TestPlans(t *testing.T) {
 3  after 1  update files /lb-vm/apache        update.sh changed: used by its next recipe, without a restart`},
 		{"probes", func(w *plan.Want, h *plan.Have) {
 			h.Recipes = files("Tomcat/Tomcat.measures=a", "Tomcat/Tomcat.measures.json=a", "Apache/start.sh=a")
-			w.Recipes = files("Tomcat/Tomcat.measures=b", "Tomcat/Tomcat.measures.json=b", "Apache/start.sh=a", "Apache/Apache.measures.json=a")
+			w.Recipes = files("Tomcat/Tomcat.measures=b", "Tomcat/Tomcat.measures.json=b",
+				"Apache/start.sh=a", "Apache/Apache.measures.json=a")
 		}, `
 1           change recipes of Tomcat      files changed
 2  after 1  update files /tc-vm-1/tomcat  Tomcat.measures changed: its probes change, without a restart`},
@@ -197,7 +217,10 @@ func TestPlans(t *testing.T) {
 !  cannot change the name to shop   the name of an application cannot change, it is lamp; create the application again from its files
 !  cannot change the external exports  other applications may hold them; create the application again from its files`},
 		{"another version", func(w *plan.Want, h *plan.Have) {
-			h.Template, w.Template = manager.TemplateID{Name: "lamp", Version: "1"}, manager.TemplateID{Name: "lamp", Version: "2"}
+			h.Template, w.Template = manager.TemplateID{
+				Name:    "lamp",
+				Version: "1",
+			}, manager.TemplateID{Name: "lamp", Version: "2"}
 			w.App.Instances = fsmtest.Tree(append(everything, "/tc-vm-2 VM")...)
 			w.Recipes = files("Tomcat/start.sh=b")
 		}, `
@@ -206,7 +229,10 @@ func TestPlans(t *testing.T) {
 3  after 1        move to lamp - 2              it was made from lamp - 1
 4  after 1 and 3  add instance /tc-vm-2       new`},
 		{"a version that cannot be reached", func(w *plan.Want, h *plan.Have) {
-			h.Template, w.Template = manager.TemplateID{Name: "lamp", Version: "1"}, manager.TemplateID{Name: "lamp", Version: "2"}
+			h.Template, w.Template = manager.TemplateID{
+				Name:    "lamp",
+				Version: "1",
+			}, manager.TemplateID{Name: "lamp", Version: "2"}
 			w.App.Instances = fsmtest.Tree(everything...)
 			w.App.Instances[0].Data = map[string]string{"size": "large"}
 		}, `
@@ -224,7 +250,8 @@ func TestPlans(t *testing.T) {
 4  after 3  start /db-vm/mysql            it was started before`},
 		{"added while it ran", func(_ *plan.Want, h *plan.Have) {
 			h.Files = fsmtest.Tree(everything...)
-			h.Instances = fsmtest.Tree(append(everything, "/tc-vm-2 VM", "/tc-vm-2/tomcat Tomcat", "/db-vm/tomcat Tomcat")...)
+			h.Instances = fsmtest.Tree(append(everything, "/tc-vm-2 VM",
+				"/tc-vm-2/tomcat Tomcat", "/db-vm/tomcat Tomcat")...)
 		}, `
 =  keep instance /db-vm/tomcat    added while the application ran, not in its files
 =  keep instance /tc-vm-2         added while the application ran, not in its files
@@ -277,7 +304,10 @@ func TestColumns(t *testing.T) {
 // If an instance is not deployed, a new name only renames it.
 func TestRename(t *testing.T) {
 	b := fsmtest.New(lamp())
-	w := plan.Want{App: lamp("/db VM", "/db/mysql MySQL", "/tc-vm-1 VM", "/tc-vm-1/tc Tomcat", "/lb-vm VM", "/lb-vm/apache Apache")}
+	w := plan.Want{
+		App: lamp("/db VM", "/db/mysql MySQL", "/tc-vm-1 VM",
+			"/tc-vm-1/tc Tomcat", "/lb-vm VM", "/lb-vm/apache Apache"),
+	}
 	p := plan.Make(w, have(b, nil))
 	want := `
 1  rename instance /db-vm to db           only the name changed
@@ -286,7 +316,8 @@ func TestRename(t *testing.T) {
 		t.Errorf("the plan is\n%s", got)
 	}
 	apply(t, b, p)
-	if got, want := canonical(w.App.Graph, b.Manager.Instances(fsmtest.App)), canonical(w.App.Graph, w.App.Instances); got != want {
+	if got, want := canonical(w.App.Graph, b.Manager.Instances(fsmtest.App)),
+		canonical(w.App.Graph, w.App.Instances); got != want {
 		t.Errorf("it became\n%s\nwant\n%s", got, want)
 	}
 }
@@ -322,9 +353,13 @@ func change(t *testing.T, seed uint64, adapt func(*plan.Want)) {
 			b.Do(manager.Request{Path: path, State: lifecycle.DeployedStopped})
 		}
 	}
-	if roots := b.Manager.Instances(fsmtest.App); len(roots) > 0 && chance.IntN(2) == 0 { // an instance added by a user, not in the files
+	// an instance added by a user, not in the files
+	if roots := b.Manager.Instances(fsmtest.App); len(roots) > 0 && chance.IntN(2) == 0 {
 		children := old.Graph.Children(old.Graph.Component("VM"))
-		b.Do(manager.Add{Parent: "/" + roots[chance.IntN(len(roots))].Name, Instance: &model.Instance{Name: "extra", Component: children[chance.IntN(len(children))].Name}})
+		b.Do(manager.Add{
+			Parent:   "/" + roots[chance.IntN(len(roots))].Name,
+			Instance: &model.Instance{Name: "extra", Component: children[chance.IntN(len(children))].Name},
+		})
 	}
 	settle(b)
 	w := plan.Want{App: now, Recipes: recipes(chance, now)}
@@ -340,13 +375,16 @@ func change(t *testing.T, seed uint64, adapt func(*plan.Want)) {
 	}
 	apply(t, b, p)
 	after := have(b, now.Instances)
-	if got, want := canonical(now.Graph, after.Instances, p.Kept...), canonical(now.Graph, now.Instances); got != want && len(p.Refused) == 0 {
+	if got, want := canonical(now.Graph, after.Instances, p.Kept...),
+		canonical(now.Graph, now.Instances); got != want && len(p.Refused) == 0 {
 		t.Errorf("seed %d:\n%s\ngave\n%s\nwant\n%s", seed, p, got, want)
 	}
 	for _, s := range before.Statuses {
 		is, there := b.Manager.Status(fsmtest.App, s.Path)
-		if !within(touched, s.Path) && (!there || (is.State == lifecycle.NotDeployed) != (s.State == lifecycle.NotDeployed)) {
-			t.Errorf("seed %d: %s was %s, is %s (there: %v), though no step is about it:\n%s", seed, s.Path, s.State, is.State, there, p)
+		if !within(touched, s.Path) &&
+			(!there || (is.State == lifecycle.NotDeployed) != (s.State == lifecycle.NotDeployed)) {
+			t.Errorf("seed %d: %s was %s, is %s (there: %v), though no step is about it:\n%s",
+				seed, s.Path, s.State, is.State, there, p)
 		}
 	}
 	if rest := plan.Make(w, after); len(rest.Steps) > 0 {
@@ -367,7 +405,10 @@ func within(touched map[string]bool, path string) bool {
 // random returns a small application with few names, so that two of them have much in common.
 func random(chance *rand.Rand) *model.Application {
 	one := func(words ...string) string { return words[chance.IntN(len(words))] }
-	texts := []string{"VM target", "Db < VM " + one("exports ip port=3306", "exports ip port=random"), "App < VM Docker imports Db." + one("ip", "port")}
+	texts := []string{
+		"VM target", "Db < VM " + one("exports ip port=3306", "exports ip port=random"),
+		"App < VM Docker imports Db." + one("ip", "port"),
+	}
 	if chance.IntN(2) == 0 {
 		texts = append(texts, "Docker < VM target")
 	} else {
@@ -456,7 +497,11 @@ func TestInstancesOfRulesStay(t *testing.T) {
 		data map[string]string
 		want bool
 	}{{map[string]string{manager.ByRule: "true"}, true}, {nil, false}} {
-		p := plan.Make(plan.Want{App: app}, plan.Have{Descriptor: app.Descriptor, Graph: app.Graph, Instances: add(tt.data)})
+		p := plan.Make(plan.Want{App: app}, plan.Have{
+			Descriptor: app.Descriptor,
+			Graph:      app.Graph,
+			Instances:  add(tt.data),
+		})
 		if p.Empty() != tt.want {
 			t.Errorf("%v: %s", tt.data, p)
 		}

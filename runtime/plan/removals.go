@@ -19,15 +19,17 @@ func (m *maker) competes(n added, g gone) bool {
 		return false
 	}
 	used, needed := ports(m.have.Graph, g.old), ports(now, n.decl)
-	return used == nil || needed == nil || slices.ContainsFunc(used, func(p string) bool { return slices.Contains(needed, p) })
+	return used == nil || needed == nil ||
+		slices.ContainsFunc(used, func(p string) bool { return slices.Contains(needed, p) })
 }
 
 // takesPort reports whether a new instance asks for a port of a removed one. The manager would draw another one as long
 // as that is in the model (MOD-122).
 func (m *maker) takesPort(n added, g gone) bool {
-	return m.machineOf(n.parent) == m.machineOf(g.path) && slices.ContainsFunc(m.chosenPorts(n.decl), func(p string) bool {
-		return slices.Contains(m.chosenPorts(g.old), p)
-	})
+	return m.machineOf(n.parent) == m.machineOf(g.path) &&
+		slices.ContainsFunc(m.chosenPorts(n.decl), func(p string) bool {
+			return slices.Contains(m.chosenPorts(g.old), p)
+		})
 }
 
 // chosenPorts returns the values that a tree of instances gives to random ports.

@@ -40,7 +40,13 @@ func (w *writer) replaceUnits(g *group, units []*unit, starts []search.Action) {
 			w.batch(func() {
 				for _, u := range m.group.units[a.From:a.To] {
 					path := m.in(u).path
-					w.step(Step{Kind: Start, Path: path, Reason: u.reason, Gate: true, Op: manager.StartAlone{Path: path, Upgrade: true}})
+					w.step(Step{
+						Kind:   Start,
+						Path:   path,
+						Reason: u.reason,
+						Gate:   true,
+						Op:     manager.StartAlone{Path: path, Upgrade: true},
+					})
 					w.started[path] = true
 				}
 			})
@@ -70,7 +76,13 @@ func (w *writer) restartClients() {
 		for _, u := range w.units {
 			if p := u.top(); u.keeps && isImage(p) && w.serves(p.path) {
 				const reason = "it may have ended with another instance"
-				w.step(Step{Kind: Start, Path: p.path, Reason: reason, Gate: true, Op: manager.StartAlone{Path: p.path}})
+				w.step(Step{
+					Kind:   Start,
+					Path:   p.path,
+					Reason: reason,
+					Gate:   true,
+					Op:     manager.StartAlone{Path: p.path},
+				})
 			}
 		}
 	})

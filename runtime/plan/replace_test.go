@@ -46,7 +46,8 @@ func TestMachinesAreReplacedInTurn(t *testing.T) {
 	s := newSite(t, release("a", 80, 2))
 	front, web := s.generation("/front"), s.generation("/web2")
 	p := s.push(replacing(release("b", 80, 2), false, "/web1", "/web2"))
-	if want := "replace /web1, then /web2: its image changed"; !strings.Contains(p.String(), want) || p.Destroys() != 2 {
+	if want := "replace /web1, then /web2: its image changed"; !strings.Contains(p.String(), want) ||
+		p.Destroys() != 2 {
 		t.Errorf("the plan lacks %q:\n%s", want, p)
 	}
 	s.expect(manager.RolloutDone, "bb")
@@ -115,7 +116,8 @@ func TestMachineThatHandsOverEndsFirst(t *testing.T) {
 		s.Effects, next.First = nil, []string{"/web1"}
 		p := s.push(next)
 		settle(s.Harness)
-		if s.rollout().State != manager.RolloutDone || s.Effects[0] != "terminate /web1" || !slices.Contains(s.Effects, "create /web2") {
+		if s.rollout().State != manager.RolloutDone || s.Effects[0] != "terminate /web1" ||
+			!slices.Contains(s.Effects, "create /web2") {
 			t.Errorf("%s: the rollout is %+v after %q:\n%s", name, s.rollout(), s.Effects, p)
 		}
 		next.Replace, next.First = nil, nil
@@ -177,7 +179,8 @@ func TestTrialCopyProtectsAnImageThatIsCalledByName(t *testing.T) {
 	files := func(code string) plan.Want { return asImages(release(code, 80, 1), "Worker", "Balancer") }
 	s := newSite(t, files("a"))
 	generation := s.generation("/web1")
-	if callers := plan.CallersOf(files("a").App.Graph, "Worker", s.Manager.Statuses(fsmtest.App)); callers != plan.CallersByName {
+	if callers := plan.CallersOf(files("a").App.Graph, "Worker",
+		s.Manager.Statuses(fsmtest.App)); callers != plan.CallersByName {
 		t.Fatalf("the callers are %v", callers)
 	}
 

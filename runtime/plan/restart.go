@@ -59,9 +59,14 @@ type restartFinder struct {
 // findRestarts fills m.restarts. It needs the complete list of the instances that leave.
 func (m *maker) findRestarts() {
 	f := restartFinder{
-		maker: m, was: manager.NewVersions(m.have.Graph, m.have.Recipes), is: manager.NewVersions(m.want.App.Graph, m.want.Recipes),
-		decls: map[string]*model.Instance{}, visited: map[string]*model.Instance{}, outdated: map[string]string{},
-		behind: map[string]bool{}, working: map[string]bool{},
+		maker:    m,
+		was:      manager.NewVersions(m.have.Graph, m.have.Recipes),
+		is:       manager.NewVersions(m.want.App.Graph, m.want.Recipes),
+		decls:    map[string]*model.Instance{},
+		visited:  map[string]*model.Instance{},
+		outdated: map[string]string{},
+		behind:   map[string]bool{},
+		working:  map[string]bool{},
 	}
 	for _, r := range m.revalued {
 		f.decls[r.path] = r.decl

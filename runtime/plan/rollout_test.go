@@ -35,7 +35,8 @@ func release(code string, port, workers int) plan.Want {
 	for n := 1; n <= workers; n++ {
 		lines = append(lines, fmt.Sprintf("/web%d VM", n), fmt.Sprintf("/web%d/worker Worker", n))
 	}
-	g := fsmtest.Graph("VM target", "Balancer < VM imports Worker.*", fmt.Sprintf("Worker < VM exports ip port=%d", port))
+	g := fsmtest.Graph("VM target", "Balancer < VM imports Worker.*",
+		fmt.Sprintf("Worker < VM exports ip port=%d", port))
 	return plan.Want{
 		App:     &model.Application{Graph: g, Instances: fsmtest.Tree(lines...), Rollout: true},
 		Recipes: files("Worker/scripts/deploy.sh=a", "Worker/scripts/start.sh=a", "Worker/files/app.py="+code),
@@ -141,7 +142,9 @@ func TestRolloutWaitsForUpdates(t *testing.T) {
 	s := newSite(t, release("a", 80, 2))
 	s.Hold = true
 	s.push(release("b", 80, 2))
-	for _, want := range []string{"update /front/lb", "stop", "initialize", "deploy", "start", "update /front/lb", "update /front/lb"} {
+	for _, want := range []string{
+		"update /front/lb", "stop", "initialize", "deploy", "start", "update /front/lb", "update /front/lb",
+	} {
 		s.Advance(10 * time.Second)
 		machine := "/front"
 		if !strings.Contains(want, " ") {
@@ -150,7 +153,8 @@ func TestRolloutWaitsForUpdates(t *testing.T) {
 		if got := s.Running("/front") + s.Running("/web1") + s.Running("/web2"); got != want {
 			t.Fatalf("%q runs, not only %q", got, want)
 		}
-		if st, _ := s.Manager.Status(fsmtest.App, "/web1/worker"); len(s.Runs) == 1 && fmt.Sprint(st.Draining) != "[/front/lb]" {
+		if st, _ := s.Manager.Status(fsmtest.App, "/web1/worker"); len(s.Runs) == 1 &&
+			fmt.Sprint(st.Draining) != "[/front/lb]" {
 			t.Errorf("its drain waits for %q", st.Draining)
 		}
 		s.End(machine, agent.Ended{})
@@ -215,7 +219,11 @@ func (s *site) restartManager(lose bool) {
 	if err != nil || stored.Damaged() != nil {
 		s.t.Fatal(err, stored.Damaged())
 	}
-	s.KillManager(manager.Restore(manager.Config{Epoch: "next", Pretend: true, CheckEvery: 5 * time.Second}, stored), lose)
+	s.KillManager(manager.Restore(manager.Config{
+		Epoch:      "next",
+		Pretend:    true,
+		CheckEvery: 5 * time.Second,
+	}, stored), lose)
 	s.InjectManager(s.Manager.Restored())
 	s.InjectManager(fsm.Connected{})
 }
@@ -264,7 +272,8 @@ func TestBadVersionAndWayBack(t *testing.T) {
 	op.OrBack = true
 	s.Do(op)
 	s.expect(manager.RolloutPaused, "aa")
-	if r := s.rollout(); !r.Failed || !r.Back || !strings.HasPrefix(r.Reason, "/web1/worker: start: exit code 1") || len(r.Waiting) != 2 {
+	if r := s.rollout(); !r.Failed || !r.Back ||
+		!strings.HasPrefix(r.Reason, "/web1/worker: start: exit code 1") || len(r.Waiting) != 2 {
 		t.Fatalf("the rollout is %+v", r)
 	}
 	if st, _ := s.Manager.Status(fsmtest.App, "/web2/worker"); st.Upgrade != message.Redeploy {
@@ -277,8 +286,8 @@ func TestBadVersionAndWayBack(t *testing.T) {
 	s.expectUpToDate(good)
 }
 
-// After a version has failed, a push of other changes does not bring it to the workers that still serve. That also holds
-// while the broken worker is tried again without a limit, as a service is.
+// After a version has failed, a push of other changes does not bring it to the workers that still serve. That also
+// holds while the broken worker is tried again without a limit, as a service is.
 func TestBadVersionStaysWithOneWorker(t *testing.T) {
 	retried := func(code string) plan.Want {
 		w := release(code, 80, 2)
@@ -353,7 +362,8 @@ func TestDrainThatFails(t *testing.T) {
 	s.Hold = true
 	s.push(release("b", 80, 2))
 	s.expect(manager.RolloutPaused, "aa")
-	if r := s.rollout(); !strings.Contains(r.Reason, "timeout while /web1/worker was drained: no answer for /front/lb") {
+	if r := s.rollout(); !strings.Contains(r.Reason,
+		"timeout while /web1/worker was drained: no answer for /front/lb") {
 		t.Errorf("the rollout is %+v", r)
 	}
 	s.Do(manager.ContinueRollout{})
@@ -361,7 +371,8 @@ func TestDrainThatFails(t *testing.T) {
 	if s.Advance(59 * time.Second); s.Running("/web1")+s.Running("/web2") != "" {
 		t.Fatalf("too early: %q", s.Runs)
 	}
-	if s.Advance(2 * time.Second); s.Running("/web1") != "stop /web1/worker" || s.Running("/web2") != "stop /web2/worker" {
+	if s.Advance(2 * time.Second); s.Running("/web1") != "stop /web1/worker" ||
+		s.Running("/web2") != "stop /web2/worker" {
 		t.Errorf("the stops still wait: %q", s.Runs)
 	}
 }
@@ -372,7 +383,8 @@ func TestRolloutStalls(t *testing.T) {
 	s.push(release("b", 80, 3))
 	journal := s.Kill("/web3")
 	s.Advance(5 * time.Minute)
-	if r := s.rollout(); r.State != manager.RolloutStalled || r.Reason != "the agent of /web3 does not answer" || r.Upgraded != 2 {
+	if r := s.rollout(); r.State != manager.RolloutStalled ||
+		r.Reason != "the agent of /web3 does not answer" || r.Upgraded != 2 {
 		t.Fatalf("the rollout is %+v", r)
 	}
 	s.Boot(fsmtest.App, "/web3", "boot-1", journal)
@@ -390,7 +402,8 @@ func TestCopiesFollow(t *testing.T) {
 	next := release("a", 80, 1)
 	next.App.Instances[1].Children[0].Overrides = []model.Override{{Name: "port", Value: "82"}}
 	p := plan.Make(next, have(s.Harness, w.App.Instances))
-	if outline(p) != "change values /web1/worker; change values /web2/worker; restart /web1/worker; restart /web2/worker" {
+	if outline(p) !=
+		"change values /web1/worker; change values /web2/worker; restart /web1/worker; restart /web2/worker" {
 		t.Fatalf("the plan is\n%s", p)
 	}
 	s.Do(p.Rollout())
@@ -461,7 +474,8 @@ func TestLeastUpgrade(t *testing.T) {
 		"files/app.py":       {message.Restart, message.Redeploy},
 	} {
 		for k, others := range [][]string{nil, {"Web/scripts/deploy.sh=a"}} {
-			was, is := version(service, append(others, "Web/"+file+"=a")...), version(service, append(others, "Web/"+file+"=b")...)
+			was, is := version(service, append(others, "Web/"+file+"=a")...),
+				version(service, append(others, "Web/"+file+"=b")...)
 			if got := was.To(is); got != want[k] {
 				t.Errorf("%s beside %q needs %q, not %q", file, others, got, want[k])
 			}

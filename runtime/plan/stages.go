@@ -100,16 +100,18 @@ func (o *orderer) countStages(s *strategy) {
 			n = max(n, s.copies+min(all-1, o.abandoned(s.gate.Type)))
 		}
 		n = unchanged + max(1, n)
-		s.counts, o.problem.Stages = append(s.counts, n), append(o.problem.Stages, search.Stage{Subject: subject, Count: n})
+		s.counts, o.problem.Stages = append(s.counts, n),
+			append(o.problem.Stages, search.Stage{Subject: subject, Count: n})
 	}
 }
 
-// abandoned counts the canaries of a replaced rollout that are upgraded again. That comes before the first gate, because
-// they would get the weight of the old instances.
+// abandoned counts the canaries of a replaced rollout that are upgraded again. That comes before the first gate,
+// because they would get the weight of the old instances.
 func (o *orderer) abandoned(typ string) (n int) {
 	for _, u := range o.units {
 		for _, p := range u.before {
-			if s := o.status[p.path]; len(u.after) > 0 && o.matches(p, oldOf(typ)) && s.Age == rollout.New && s.Weight != nil {
+			if s := o.status[p.path]; len(u.after) > 0 &&
+				o.matches(p, oldOf(typ)) && s.Age == rollout.New && s.Weight != nil {
 				n++
 			}
 		}
@@ -149,8 +151,10 @@ func (o *orderer) takeOverWeights() {
 		}
 		o.reweigh = append(o.reweigh, manager.Weigh{Subject: newOf(c), Weight: fullWeight})
 		silenced[c] = o.want.Back && !slices.ContainsFunc(o.problem.Lines, func(l rollout.Line) bool {
-			return l.Kind == rollout.AtLeast && l.Amount.N > staying[c] && slices.Contains(o.typesOf(c), l.Subject.Type) ||
-				l.Kind == rollout.NeverWithout && l.Other.Age == rollout.Old && slices.Contains(o.typesOf(c), l.Other.Type)
+			return l.Kind == rollout.AtLeast && l.Amount.N > staying[c] &&
+				slices.Contains(o.typesOf(c), l.Subject.Type) ||
+				l.Kind == rollout.NeverWithout && l.Other.Age == rollout.Old &&
+					slices.Contains(o.typesOf(c), l.Other.Type)
 		})
 		if silenced[c] {
 			o.reweigh = append(o.reweigh, manager.Weigh{Subject: oldOf(c)})
@@ -182,8 +186,8 @@ func (w *writer) weighStage(s *strategy) {
 	w.setWeights(s, next)
 }
 
-// setWeights writes the steps that change weights. Their order avoids that all have the weight 0, and that new instances
-// outweigh old ones whose own weight is small.
+// setWeights writes the steps that change weights. Their order avoids that all have the weight 0, and that new
+// instances outweigh old ones whose own weight is small.
 func (w *writer) setWeights(s *strategy, next weights) {
 	own, was := next == weights{}, s.weights
 	both := own != (was == weights{})
@@ -245,7 +249,8 @@ func (w *writer) writeStages(s *strategy) (some bool) {
 func (w *writer) writeGates(s *strategy) {
 	if !w.writeStages(s) && s.gate.For > 0 {
 		typ := s.gate.Type
-		w.watch(s, i18n.Textf("new %s on %d of %d instances", typ, w.running[newOf(typ)], w.running[rollout.Subject{Type: typ}]))
+		w.watch(s, i18n.Textf("new %s on %d of %d instances",
+			typ, w.running[newOf(typ)], w.running[rollout.Subject{Type: typ}]))
 		w.remark(s.condition())
 	}
 }

@@ -47,8 +47,11 @@ func (m *maker) rename() {
 			n.again, n.takes = m.state[g.path], true
 		case m.fitsBelow(g.parent, g.old):
 			m.step(Step{
-				Kind: Rename, Path: g.path, Detail: i18n.Textf("[[new name]]to %s", n.decl.Name), Reason: "only the name changed",
-				Op: manager.Rename{Path: g.path, Name: n.decl.Name},
+				Kind:   Rename,
+				Path:   g.path,
+				Detail: i18n.Textf("[[new name]]to %s", n.decl.Name),
+				Reason: "only the name changed",
+				Op:     manager.Rename{Path: g.path, Name: n.decl.Name},
 			})
 			goneDone, newDone = append(goneDone, p[0][0]), append(newDone, p[1][0])
 		}
@@ -61,7 +64,8 @@ func (m *maker) rename() {
 // fixed in the files.
 func (m *maker) alike(old, now *model.Instance) bool {
 	before, after, wanted := values(old), values(now), byName(now.Children)
-	if !m.sameSettings(old, now) || slices.ContainsFunc(m.randoms(now), func(name string) bool { return after[name] != "" && after[name] != before[name] }) {
+	if !m.sameSettings(old, now) || slices.ContainsFunc(m.randoms(now),
+		func(name string) bool { return after[name] != "" && after[name] != before[name] }) {
 		return false
 	}
 	return !slices.ContainsFunc(old.Children, func(c *model.Instance) bool { return !m.alike(c, wanted[c.Name]) })
@@ -114,7 +118,9 @@ func (m *maker) like(b *strings.Builder, i *model.Instance, name string) {
 		}
 		b.WriteString("|")
 	}
-	for _, c := range slices.SortedFunc(slices.Values(i.Children), func(x, y *model.Instance) int { return strings.Compare(x.Name, y.Name) }) {
+	for _, c := range slices.SortedFunc(slices.Values(i.Children), func(x, y *model.Instance) int {
+		return strings.Compare(x.Name, y.Name)
+	}) {
 		m.like(b, c, c.Name)
 	}
 	b.WriteString(")")
@@ -155,7 +161,13 @@ func (m *maker) arrives(path string) bool {
 
 // drop removes an instance that is undeployed by then.
 func (m *maker) drop(g gone, after ...int) {
-	k := m.step(Step{Kind: Remove, Path: g.path, Reason: g.reason, Destroy: m.deployed(g.path), Op: manager.Remove{Path: g.path, Deferred: true}}, after...)
+	k := m.step(Step{
+		Kind:    Remove,
+		Path:    g.path,
+		Reason:  g.reason,
+		Destroy: m.deployed(g.path),
+		Op:      manager.Remove{Path: g.path, Deferred: true},
+	}, after...)
 	m.removed[g.path] = k
 	if !m.fitsBelow(g.parent, g.old) {
 		m.misfits = append(m.misfits, k)
@@ -224,7 +236,12 @@ func (m *maker) recipes() {
 	if components := slices.Sorted(maps.Keys(changed)); len(components) > 0 {
 		detail = i18n.Textf("of %s", strings.Join(components, ", "))
 	}
-	k := m.step(Step{Kind: Recipes, Detail: detail, Reason: "files changed", Op: manager.SetRecipes{Recipes: m.want.Recipes}}, m.before...)
+	k := m.step(Step{
+		Kind:   Recipes,
+		Detail: detail,
+		Reason: "files changed",
+		Op:     manager.SetRecipes{Recipes: m.want.Recipes},
+	}, m.before...)
 	m.before = append(m.before, k)
 	for path, i := range model.Walk(m.have.Instances) {
 		files := changed[i.Component]
@@ -314,7 +331,12 @@ func (m *maker) add(n added) {
 		after = append(after, k)
 	}
 	after = append(after, m.predecessors(n)...)
-	k := m.step(Step{Kind: Add, Path: n.path(), Reason: n.reason, Op: manager.Add{Parent: n.parent, Instance: n.decl}}, after...)
+	k := m.step(Step{
+		Kind:   Add,
+		Path:   n.path(),
+		Reason: n.reason,
+		Op:     manager.Add{Parent: n.parent, Instance: n.decl},
+	}, after...)
 	g := m.want.App.Graph
 	switch {
 	case n.takes && m.failed[n.path()]:
@@ -340,7 +362,8 @@ func (m *maker) hosted(path string) bool {
 	return state != lifecycle.NotDeployed && state != lifecycle.Undeploying
 }
 
-// machineOf returns the path of the machine of an existing instance: its own, or that of its nearest parent that is one.
+// machineOf returns the path of the machine of an existing instance: its own, or that of its nearest parent that is
+// one.
 func (m *maker) machineOf(path string) string {
 	if m.machines == nil {
 		m.machines = map[string]bool{}
@@ -366,5 +389,7 @@ func (m *maker) start(path string, reason i18n.Text, after ...int) {
 }
 
 func sameRecipes(a, b []manager.Recipe) bool {
-	return maps.EqualFunc(filesOf(a), filesOf(b), func(x, y map[string]message.File) bool { return maps.EqualFunc(x, y, sameFile) })
+	return maps.EqualFunc(filesOf(a), filesOf(b), func(x, y map[string]message.File) bool {
+		return maps.EqualFunc(x, y, sameFile)
+	})
 }

@@ -19,8 +19,8 @@ import (
 	"github.com/roboconf/workbench/runtime/plan"
 )
 
-// tiers returns the files of a site with weights, a database, a schema job, a probe and rules. code has a letter each for
-// the workers, the job and the database. The port of the workers follows their letter.
+// tiers returns the files of a site with weights, a database, a schema job, a probe and rules. code has a letter each
+// for the workers, the job and the database. The port of the workers follows their letter.
 func tiers(code string, workers int, lines ...string) plan.Want {
 	w := release(code[:1], 80, workers)
 	w.App.Graph = fsmtest.Graph("VM target", "Balancer < VM imports Worker.*", "DB < VM exports ip",
@@ -30,7 +30,8 @@ func tiers(code string, workers int, lines ...string) plan.Want {
 	w.App.Instances = append(w.App.Instances, fsmtest.Tree("/back VM", "/back/db DB", "/back/schema Schema")...)
 	w.Recipes = append(w.Recipes, files("Schema/scripts/start.sh="+code[1:2], "DB/scripts/start.sh="+code[2:])...)
 	rule := func(event, command string) model.Script {
-		text := fmt.Sprintf("rule %q\nsleep period is 1s\nwhen\n%s\nthen\n%s\nend\n", strings.Trim(command, "@"), event, command)
+		text := fmt.Sprintf("rule %q\nsleep period is 1s\nwhen\n%s\nthen\n%s\nend\n",
+			strings.Trim(command, "@"), event, command)
 		return model.Script{Name: "rules.autonomic/" + command + ".drl", Text: text}
 	}
 	w.App.Scripts = []model.Script{
@@ -126,13 +127,16 @@ func TestPlansOfStrategies(t *testing.T) {
 	var text strings.Builder
 	for _, w := range []plan.Want{
 		tiers("baa", 2, gated...), tiers("baa", 2, "blue-green Worker"), tiers("baa", 12, "at least 10 Worker"),
-		tiers("baa", 12, "canary Worker at 1, 50%", "roll Worker by 4"), tiers("baa", 3, "never old Worker with new Worker"),
+		tiers("baa", 12, "canary Worker at 1, 50%", "roll Worker by 4"),
+		tiers("baa", 3, "never old Worker with new Worker"),
 		tiers("bba", 2, "never old Worker with new Schema"), tiers("aab", 2, "at most 1 DB"), atOnce,
 		tiers("bba", 2, "never old Worker with new Schema", "at least 1 Worker"),
-		moved, tiers("baa", 2, "canary Worker at 5"), tiers("bba", 2, "blue-green Worker", "never old Worker with new Schema"),
+		moved, tiers("baa", 2, "canary Worker at 5"),
+		tiers("bba", 2, "blue-green Worker", "never old Worker with new Schema"),
 		tiers("baa", 2, "at least 2 Worker"), tiers("aab", 2, gated...),
 		tiers("baa", 2, "at least 2 Worker", "at most 2 Worker", "surge Worker by 1"),
-		tiers("bba", 2, "at least 1 Worker", "at most 1 DB", "never old Worker with new Schema", "never new Worker without new Schema"),
+		tiers("bba", 2, "at least 1 Worker", "at most 1 DB",
+			"never old Worker with new Schema", "never new Worker without new Schema"),
 	} {
 		file := w.App.Scripts[len(w.App.Scripts)-1].Text
 		s := newTiers(t, len(w.App.Instances)-2, file)
@@ -203,7 +207,9 @@ func TestGateAborts(t *testing.T) {
 			s.must(manager.Raise{Event: "errors", Path: "/web1/worker"}) // an old one does not count
 			s.must(manager.Raise{Event: "errors", Path: worker, Value: "7"})
 		},
-		"raised errors: 9": func(s *tieredSite) { s.Probes = &agent.ProbesRead{Measured: true, Holds: true, Reason: "9"} },
+		"raised errors: 9": func(s *tieredSite) {
+			s.Probes = &agent.ProbesRead{Measured: true, Holds: true, Reason: "9"}
+		},
 		"start: exit code 1": func(s *tieredSite) {
 			s.fails = func(r agent.Run) bool { return r.Op == lifecycle.Start && r.View.Path == worker }
 		},
@@ -261,7 +267,8 @@ func TestRolloutIsReplacedAtAnyMoment(t *testing.T) {
 				weighed := func(st manager.Status) bool { return st.Weight != nil }
 				if s.rollout().Open() || p.Conflict != nil || s.lost != nil ||
 					slices.ContainsFunc(s.Manager.Statuses(fsmtest.App), weighed) {
-					t.Errorf("%q to %s after %d events: %q %s\n%s%v", lines, code, events, s.lost, s.rollout().Reason, p, p.Conflict)
+					t.Errorf("%q to %s after %d events: %q %s\n%s%v",
+						lines, code, events, s.lost, s.rollout().Reason, p, p.Conflict)
 					break
 				}
 				s.expect(manager.RolloutDone, code+code)
@@ -319,12 +326,17 @@ func TestStagesSurviveTheirManager(t *testing.T) {
 				if err != nil || stored.Damaged() != nil {
 					t.Fatal(err, stored.Damaged())
 				}
-				s.KillManager(manager.Restore(manager.Config{Epoch: "next", Pretend: true, CheckEvery: 5 * time.Second}, stored), lose)
+				s.KillManager(manager.Restore(manager.Config{
+					Epoch:      "next",
+					Pretend:    true,
+					CheckEvery: 5 * time.Second,
+				}, stored), lose)
 				s.InjectManager(s.Manager.Restored())
 				s.InjectManager(fsm.Connected{})
 			}
 			s.expect(manager.RolloutDone, "bb")
-			if s.expectUpToDate(next); s.runs("start /back/schema") != 1 || s.runs("start /web") != 3 || s.shares[1] != 5 {
+			if s.expectUpToDate(next); s.runs("start /back/schema") != 1 ||
+				s.runs("start /web") != 3 || s.shares[1] != 5 {
 				t.Fatalf("killed after %d records: shares %v, %q", records, s.shares, s.Runs)
 			}
 		}
@@ -383,13 +395,15 @@ func TestPointOfNoReturn(t *testing.T) {
 	s.fails = func(r agent.Run) bool { return r.View.Component == "Schema" && r.Op == lifecycle.Start }
 	s.push(tiers("bba", 2, lines[:2]...))
 	s.expect(manager.RolloutPaused, "bb")
-	if errs := s.Do(manager.AbortRollout{}); !strings.Contains(fmt.Sprint(errs), "nothing undoes the job /back/schema") {
+	if errs := s.Do(manager.AbortRollout{}); !strings.Contains(fmt.Sprint(errs),
+		"nothing undoes the job /back/schema") {
 		t.Fatalf("the abort gives %v", errs)
 	}
 	s.fails = nil
 	s.must(manager.ContinueRollout{})
 	s.expect(manager.RolloutDone, "bb")
-	if c := plan.Make(back(tiers("aaa", 2)), have(s.Harness, nil)).Conflict; c == nil || c.Lines[0].String() != lines[0] {
+	if c := plan.Make(back(tiers("aaa", 2)), have(s.Harness, nil)).Conflict; c == nil ||
+		c.Lines[0].String() != lines[0] {
 		t.Errorf("the way back has the conflict %+v", c)
 	}
 }
@@ -469,7 +483,8 @@ func TestRulesKeepInvariants(t *testing.T) {
 	} {
 		s := newTiers(t, 2, c.line)
 		s.must(manager.Raise{Event: c.event, Path: "/front/lb"})
-		if s.Advance(time.Minute); len(s.Manager.Instances(fsmtest.App)) != c.machines || len(s.Machines()) != c.machines {
+		if s.Advance(time.Minute); len(s.Manager.Instances(fsmtest.App)) != c.machines ||
+			len(s.Machines()) != c.machines {
 			t.Errorf("%s, %s: %s", c.line, c.event, s.States())
 		}
 	}

@@ -12,8 +12,8 @@ import (
 // statelessVariable is the export by which an instance says that it keeps no data on its disk.
 const statelessVariable = "stateless"
 
-// addSuccessors adds a temporary copy beside the only instance of a stateless service, which serves while that restarts.
-// A save gets none, because it would take twice as long.
+// addSuccessors adds a temporary copy beside the only instance of a stateless service, which serves while that
+// restarts. A save gets none, because it would take twice as long.
 func (o *orderer) addSuccessors() {
 	if o.want.Live || o.want.AtOnce {
 		return

@@ -59,9 +59,9 @@ func (o *orderer) addSurge(l rollout.Line) (instances int) {
 	return instances
 }
 
-// branch copies the instances of a type in a tree, with those above and below them; nil if it has none. Their neighbours
-// are left out, because a second database would be empty and a job would run twice. Machines lose their data, such as
-// published ports and volumes.
+// branch copies the instances of a type in a tree, with those above and below them; nil if it has none. Their
+// neighbours are left out, because a second database would be empty and a job would run twice. Machines lose their
+// data, such as published ports and volumes.
 func (o *orderer) branch(i *model.Instance, typ string, inside bool) *model.Instance {
 	g := o.want.App.Graph
 	c := &model.Instance{Name: i.Name, Component: i.Component, Channels: i.Channels, Overrides: i.Overrides}
@@ -92,7 +92,8 @@ func (o *orderer) surgesFor(g *group) (numbers []int) {
 	}
 	for k, other := range o.groups {
 		if other.Temporary && slices.ContainsFunc(o.lines, func(l rollout.Line) bool {
-			return isSurge(l) && o.countIn(g.units[0].before, l.Subject) > 0 && o.countIn(other.units[0].after, l.Subject) > 0
+			return isSurge(l) && o.countIn(g.units[0].before, l.Subject) > 0 &&
+				o.countIn(other.units[0].after, l.Subject) > 0
 		}) {
 			numbers = append(numbers, k)
 		}

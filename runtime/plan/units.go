@@ -120,7 +120,11 @@ func (f unitFinder) visit(above string, children []*model.Instance, covering *un
 			continue
 		}
 		if f.replaces(path) && f.active(path) {
-			u = f.newUnit(unit{replaces: true, first: slices.Contains(f.want.First, path), reason: f.want.Replace[path].Reason})
+			u = f.newUnit(unit{
+				replaces: true,
+				first:    slices.Contains(f.want.First, path),
+				reason:   f.want.Replace[path].Reason,
+			})
 		} else if u == nil && f.restartAt[path] && f.active(path) {
 			u = f.newUnit(unit{restart: f.upgrades[path], reason: f.upgrades[path].reason})
 		}
@@ -170,7 +174,12 @@ func (f unitFinder) existing(path string, i *model.Instance, u *unit) {
 		f.newUnit(unit{after: []part{is}, reason: unstarted})
 	case !f.active(path):
 	case f.upgrades[path] != nil:
-		f.newUnit(unit{before: []part{was}, after: []part{is}, restart: f.upgrades[path], reason: f.upgrades[path].reason})
+		f.newUnit(unit{
+			before:  []part{was},
+			after:   []part{is},
+			restart: f.upgrades[path],
+			reason:  f.upgrades[path].reason,
+		})
 	default:
 		is.idle = silent || s.State != lifecycle.DeployedStarted && s.Failure != nil
 		is.waiting = !is.idle && s.State.Waits()
@@ -189,7 +198,8 @@ func (m *maker) serves(path string) bool {
 // ends reports whether an instance is requested to stop, or its machine is being undeployed.
 func (m *maker) ends(path string) bool {
 	requested := m.status[path].Requested
-	return requested != nil && *requested != lifecycle.DeployedStarted || m.state[m.machineOf(path)] == lifecycle.Undeploying
+	return requested != nil && *requested != lifecycle.DeployedStarted ||
+		m.state[m.machineOf(path)] == lifecycle.Undeploying
 }
 
 // removal adds a removal to the restart that stops it, or else to a unit of its own.

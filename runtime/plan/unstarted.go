@@ -53,7 +53,8 @@ func (m *maker) resume() (unchanged int) {
 		for at := len(s.Path); at > 0; at = strings.LastIndexByte(s.Path[:at], '/') {
 			for kind, number := range steps[s.Path[:at]] {
 				switch {
-				case number == 0 || Kind(kind) == Files || Kind(kind) == Values: // nothing changes before the next recipe
+				case number == 0 || Kind(kind) == Files || Kind(kind) == Values:
+					// nothing changes before the next recipe
 				case Kind(kind) == Add:
 					added = append(added, number)
 				default:
@@ -85,7 +86,8 @@ func (m *maker) holdsUpRestarts(s manager.Status) bool {
 
 // retrying reports whether an instance has failed, and its agent keeps trying to start it.
 func retrying(s manager.Status) bool {
-	return s.Failure != nil && (s.State == lifecycle.Starting || manager.Broken(s.State, s.Failure) && !s.Failure.Next.IsZero())
+	return s.Failure != nil &&
+		(s.State == lifecycle.Starting || manager.Broken(s.State, s.Failure) && !s.Failure.Next.IsZero())
 }
 
 // adds reports whether a step adds an instance at a path.

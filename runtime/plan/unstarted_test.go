@@ -64,7 +64,11 @@ func TestResume(t *testing.T) {
 7           start /db-vm/mysql               it is stopped
 8  after 6  start /lb-vm                     it is not deployed after a failure (create machine: port 80 of this host is in use)
 9  after 6  start /lb-vm/apache              it is not deployed`
-	p := plan.Make(plan.Want{App: now, Resume: true}, plan.Have{Graph: old.Graph, Instances: old.Instances, Statuses: statuses})
+	p := plan.Make(plan.Want{App: now, Resume: true}, plan.Have{
+		Graph:     old.Graph,
+		Instances: old.Instances,
+		Statuses:  statuses,
+	})
 	if got := p.String(); words(got) != words(strings.TrimPrefix(want, "\n")) || p.Unchanged != 2 {
 		t.Errorf("%d instances stay; the plan is\n%s", p.Unchanged, got)
 	}

@@ -8,7 +8,8 @@ import (
 	"github.com/roboconf/workbench/runtime/lifecycle"
 )
 
-// share is the part of the instances of a component that are replaced or restarted at the same time: one in four, at least one.
+// share is the part of the instances of a component that are replaced or restarted at the same time: one in four, at
+// least one.
 const share = 4
 
 // inWaves returns the plan for a change that needs no search: nothing is upgraded in place, or nothing takes over from
@@ -33,8 +34,14 @@ func (m *maker) inWaves() Plan {
 	unchanged := m.resume()
 	m.restartInWaves(turns)
 	return Plan{
-		Steps: m.steps, Refused: m.refused, Kept: m.kept, Unchanged: unchanged, Outdated: m.outdated, Replaced: m.replaced,
-		inPlace: m.allInPlace(), context: m.want.Context,
+		Steps:     m.steps,
+		Refused:   m.refused,
+		Kept:      m.kept,
+		Unchanged: unchanged,
+		Outdated:  m.outdated,
+		Replaced:  m.replaced,
+		inPlace:   m.allInPlace(),
+		context:   m.want.Context,
 	}
 }
 
@@ -44,8 +51,8 @@ type replacement struct {
 	now added
 }
 
-// waves takes the replacements that need not happen at once out of the lists of removed and added instances, when a component
-// has several: the others go on meanwhile. An instance must fit the graph until its turn.
+// waves takes the replacements that need not happen at once out of the lists of removed and added instances, when a
+// component has several: the others go on meanwhile. An instance must fit the graph until its turn.
 func (m *maker) waves() (waves [][]replacement) {
 	var components []string
 	all := map[string][]replacement{}
@@ -75,7 +82,8 @@ func (m *maker) waves() (waves [][]replacement) {
 	return waves
 }
 
-// keeps reports whether an instance can stay until its turn, and whether it can be seen to run again: all of it is started.
+// keeps reports whether an instance can stay until its turn, and whether it can be seen to run again: all of it is
+// started.
 func (m *maker) keeps(g gone, n added) bool {
 	if g.old.Component != n.decl.Component || !m.fitsBelow(g.parent, g.old) {
 		return false
@@ -138,7 +146,8 @@ func (m *maker) turns() (turns []*turn) {
 		for _, n := range m.new {
 			t := &turn{added: &n}
 			t.exported, t.imported = m.prefixes(n.decl)
-			n.gate = !n.takes && slices.ContainsFunc(turns, func(o *turn) bool { return o.added == nil && o.follows(t) })
+			n.gate = !n.takes &&
+				slices.ContainsFunc(turns, func(o *turn) bool { return o.added == nil && o.follows(t) })
 			if !n.takes && slices.ContainsFunc(turns, t.follows) {
 				turns = append(turns, t)
 			} else {
@@ -189,7 +198,8 @@ func (m *maker) awaitGates(from int) {
 	for k := from; k < len(m.steps); k++ {
 		s := &m.steps[k]
 		if st := m.status[s.Path]; s.Kind == Start && st != nil && st.Failure != nil && !m.goes(s.Path) {
-			s.Gate = s.Gate || slices.ContainsFunc(m.restarts, func(r restart) bool { return r.old.Component == st.Component })
+			s.Gate = s.Gate ||
+				slices.ContainsFunc(m.restarts, func(r restart) bool { return r.old.Component == st.Component })
 		}
 		if s.Kind == Start && s.Gate {
 			m.before = append(m.before, s.Number)

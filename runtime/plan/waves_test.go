@@ -73,7 +73,8 @@ func TestWaves(t *testing.T) {
 func TestWavesWithOtherRecipes(t *testing.T) {
 	b := started(many(2, ""))
 	p := plan.Make(plan.Want{App: many(2, "8010"), Recipes: files("Tomcat/undeploy.sh=a")}, have(b, nil))
-	if got := outline(p); !strings.Contains(got, "start /db-vm/tomcat1; undeploy /db-vm/tomcat2") || len(p.Replaced) != 2 {
+	if got := outline(p); !strings.Contains(got, "start /db-vm/tomcat1; undeploy /db-vm/tomcat2") ||
+		len(p.Replaced) != 2 {
 		t.Errorf("the plan is\n%s", p)
 	}
 	apply(t, b, p)

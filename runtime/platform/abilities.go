@@ -166,8 +166,8 @@ func (r Registry) VolumeStore(environment map[string]string) (store VolumeStore,
 	return nil, nil
 }
 
-// Access gives the manager on another host what it needs for targets, with the rights of the user. key is the public SSH
-// key of that manager.
+// Access gives the manager on another host what it needs for targets, with the rights of the user. key is the public
+// SSH key of that manager.
 type Access interface {
 	// Admit lets the key use a target. It returns the identities of its hosts, as lines of a known_hosts file.
 	Admit(ctx context.Context, properties map[string]string, key string) (knownHosts string, err error)
@@ -175,7 +175,9 @@ type Access interface {
 	Dismiss(ctx context.Context, targets []map[string]string, admitted []string, key string) error
 	// Relocate changes the properties that name files of this host. keys is the folder with the files key and
 	// known_hosts there. bring sends a file for a property, and returns its path there.
-	Relocate(properties map[string]string, keys string, bring func(property string, content []byte) (string, error)) error
+	Relocate(
+		properties map[string]string, keys string, bring func(property string, content []byte) (string, error),
+	) error
 	// Relocates reports whether Relocate may change or add a property.
 	Relocates(property string) bool
 }

@@ -51,7 +51,10 @@ const FixTargets = "check .roboconf/targets"
 
 // Probe returns whether a target at a place answers. It passes the properties to probe with their secrets.
 func (c Check) Probe(place i18n.Text, probe func(properties map[string]string) error) api.Requirement {
-	need := api.Requirement{Name: i18n.Join(" ", "target", i18n.Raw(c.Element)), Found: i18n.Textf("%s: everything answers", place)}
+	need := api.Requirement{
+		Name:  i18n.Join(" ", "target", i18n.Raw(c.Element)),
+		Found: i18n.Textf("%s: everything answers", place),
+	}
 	for _, value := range c.Properties {
 		if !c.Named && len(secret.References(value)) > 0 {
 			need.Unchecked, need.Problem = true, "not checked, because its secrets are not read here"
@@ -77,10 +80,14 @@ func (r Registry) CheckTargets(
 	exists := func(name string) bool { _, err := secrets.Value(name); return err == nil }
 	for _, t := range targets {
 		properties := t.Properties()
-		n := api.Requirement{Name: i18n.Textf("%s %s", t.Component, t.ID), Found: i18n.Textf("handler %s", HandlerOf(properties))}
+		n := api.Requirement{
+			Name:  i18n.Textf("%s %s", t.Component, t.ID),
+			Found: i18n.Textf("handler %s", HandlerOf(properties)),
+		}
 		for _, r := range secret.References(t.Text) {
 			if r.Kind == secret.Kept && !exists(r.Name) {
-				n.Problem, n.Fix = i18n.Textf("the secret %s does not exist", r.Name), i18n.Textf("run: roboconf secret set %s", r.Name)
+				n.Problem, n.Fix = i18n.Textf("the secret %s does not exist",
+					r.Name), i18n.Textf("run: roboconf secret set %s", r.Name)
 			}
 			if _, set := env(r.Name); r.Kind == secret.Variable && !set {
 				n.Problem, n.Fix = i18n.Textf("the variable %s is not set", r.Name),

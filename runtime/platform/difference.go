@@ -32,7 +32,8 @@ func Difference(has, wanted map[string]string, declared []string) i18n.Text {
 	if from != to && wanted[model.DockerImage] == "" {
 		return i18n.Textf("its system changes from %s to %s", from.String(), to.String())
 	}
-	if held := VariablePrefix + program.HeldVariable; has[held] == "" && wanted[held] != "" { // a needless relay may stay
+	// a needless relay may stay
+	if held := VariablePrefix + program.HeldVariable; has[held] == "" && wanted[held] != "" {
 		return describe(model.DockerPorts)
 	}
 	if len(changed) > 0 {

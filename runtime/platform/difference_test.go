@@ -8,8 +8,13 @@ import (
 
 func TestDifference(t *testing.T) {
 	has := map[string]string{
-		"docker.image": "web:1", "docker.image-id": "sha256:1", "docker.ports": "80:80, 443:443", "docker.packages": "curl, git",
-		"docker.agent": "/old", "docker.option.env.ROBOCONF_PEERS": "db", "docker.option.env.ROBOCONF_PROGRAM_57": "a",
+		"docker.image":                          "web:1",
+		"docker.image-id":                       "sha256:1",
+		"docker.ports":                          "80:80, 443:443",
+		"docker.packages":                       "curl, git",
+		"docker.agent":                          "/old",
+		"docker.option.env.ROBOCONF_PEERS":      "db",
+		"docker.option.env.ROBOCONF_PROGRAM_57": "a",
 	}
 	for _, c := range []struct{ key, value, want string }{
 		{"docker.image", "web:latest", ""},
@@ -33,17 +38,24 @@ func TestDifference(t *testing.T) {
 	if got := Difference(has, has, []string{"jq"}); got.String() != ImageChanged {
 		t.Errorf("with another declared package: %q", got)
 	}
-	if got := Difference(map[string]string{}, map[string]string{"docker.image": "own"}, nil); got.String() != ImageChanged {
+	if got := Difference(map[string]string{},
+		map[string]string{"docker.image": "own"}, nil); got.String() != ImageChanged {
 		t.Errorf("with an image in the target: %q", got)
 	}
 }
 
 func TestLeftVolumes(t *testing.T) {
 	has := map[string]string{
-		"machine.volumes": "cache:/cache, db:/db", "docker.mount./a": "old:/a", "docker.mount./b": "b:/b", "docker.mount./c": "/src:/c",
+		"machine.volumes": "cache:/cache, db:/db",
+		"docker.mount./a": "old:/a",
+		"docker.mount./b": "b:/b",
+		"docker.mount./c": "/src:/c",
 	}
 	wanted := map[string]string{
-		"docker.volumes": "cache:/cache", "docker.mount./db": "pg:/db", "docker.mount./a": "new:/a", "docker.mount./b": "b:/b:ro",
+		"docker.volumes":   "cache:/cache",
+		"docker.mount./db": "pg:/db",
+		"docker.mount./a":  "new:/a",
+		"docker.mount./b":  "b:/b:ro",
 	}
 	if got := strings.Join(LeftVolumes(has, wanted), " "); got != "db:/db old:/a" {
 		t.Errorf("left: %s", got)

@@ -19,8 +19,8 @@ func (d Deployment) Say(text i18n.Text) {
 	}
 }
 
-// RemoveLeftovers removes what the deployment left in a target, except for what is kept. It tries until nothing is left,
-// because one resource may hold on to another one for a while.
+// RemoveLeftovers removes what the deployment left in a target, except for what is kept. It tries until nothing is
+// left, because one resource may hold on to another one for a while.
 func (d Deployment) RemoveLeftovers(ctx context.Context, c target.Cleaner, properties map[string]string) error {
 	p, err := d.Secrets.Resolve(properties)
 	if err != nil {

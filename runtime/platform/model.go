@@ -53,8 +53,8 @@ func Variables(own map[string]string, recipes string) map[string]string {
 	return variables
 }
 
-// ModelProperties returns the properties of template.InheritedTarget. The packages of the recipes that such a machine may get are
-// added to those of its image, so that machines which rules add have them too.
+// ModelProperties returns the properties of template.InheritedTarget. The packages of the recipes that such a machine
+// may get are added to those of its image, so that machines which rules add have them too.
 func ModelProperties(g *model.Graph, targets []template.Target, component string) map[string]string {
 	properties := model.WithDockerNames(template.InheritedTarget(g, targets, component).Properties())
 	properties[declaredKey] = properties[model.DockerPackages]

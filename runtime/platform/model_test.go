@@ -15,7 +15,11 @@ import (
 // of them make programs run others.
 func TestMachinesAreGivenVariables(t *testing.T) {
 	t.Parallel()
-	own := map[string]string{"docker.option.env.PLAIN": "x", "docker.option.env.PASSWORD": "${secret:p}", "docker.image": "i"}
+	own := map[string]string{
+		"docker.option.env.PLAIN":    "x",
+		"docker.option.env.PASSWORD": "${secret:p}",
+		"docker.image":               "i",
+	}
 	for _, c := range []struct {
 		place          platform.Platform
 		recipes        string
@@ -26,7 +30,14 @@ func TestMachinesAreGivenVariables(t *testing.T) {
 		{process.Platform(), platform.Run, "env.PLAIN", "env.PASSWORD", true, true},
 		{process.Platform(), platform.Simulated, "env.PLAIN", "env.PASSWORD", false, false},
 		{container.Platform(), platform.Run, "docker.option.env.PLAIN", "docker.option.env.PASSWORD", true, true},
-		{container.Platform(), platform.Simulated, "docker.option.env.PLAIN", "docker.option.env.PASSWORD", true, false},
+		{
+			container.Platform(),
+			platform.Simulated,
+			"docker.option.env.PLAIN",
+			"docker.option.env.PASSWORD",
+			true,
+			false,
+		},
 	} {
 		p := c.place.Open(platform.Deployment{Recipes: c.recipes}).Properties(manager.Machine{Properties: own}, nil)
 		if _, has := p[c.secret]; (p[c.plain] == "x") != c.wantsItsPlain || has != c.wantsItsSecret {

@@ -92,8 +92,10 @@ type Line struct {
 
 // Result is the result of an operation.
 type Result struct {
-	ExitCode int    // of the program; 0 after a success and when no program ran
-	Error    string // reason of a failure: "exit code 3", "killed by SIGKILL", "timeout after 15m0s", "interpreter not found: ..."; "" after a success
+	ExitCode int // of the program; 0 after a success and when no program ran
+	// reason of a failure: "exit code 3", "killed by SIGKILL", "timeout after 15m0s", "interpreter not found: ..."; ""
+	// after a success
+	Error string
 	// Cause is set for a failure that no script explains, such as that of a template.
 	Cause lifecycle.Cause
 	// NeedsRestart is that of agent.Ended.

@@ -12,8 +12,8 @@ import (
 	"github.com/roboconf/workbench/model/measure"
 )
 
-// Monitor decides when the checks of the instances of a machine run, and what is reported about their results. The caller
-// has the clock and runs the checks. The zero value is ready to use.
+// Monitor decides when the checks of the instances of a machine run, and what is reported about their results. The
+// caller has the clock and runs the checks. The zero value is ready to use.
 type Monitor struct {
 	// Mask hides secrets in a text; nil if there are none. It gets whole texts, because it misses parts of secrets.
 	Mask func(string) string
@@ -101,8 +101,8 @@ func (m *Monitor) find(id uint64) *monitored {
 	return &m.list[i]
 }
 
-// Due returns the checks to run now, and when to ask again; zero when there are no checks. A check whose last run has not
-// returned is left out.
+// Due returns the checks to run now, and when to ask again; zero when there are no checks. A check whose last run has
+// not returned is left out.
 func (m *Monitor) Due(now time.Time) (runs []Run, next time.Time) {
 	for i := range m.list {
 		w := &m.list[i]
@@ -209,11 +209,18 @@ func (m *Monitor) masked(text string) string {
 
 // newReport returns the report of a run; nil if it is too early for another one with this result.
 func (w *monitored) newReport(now time.Time, value, failure string) *Report {
-	r := Report{Check: w.position, Value: value, Holds: w.Raised, Failure: failure, Every: max(w.Check.Every, time.Second)}
+	r := Report{
+		Check:   w.position,
+		Value:   value,
+		Holds:   w.Raised,
+		Failure: failure,
+		Every:   max(w.Check.Every, time.Second),
+	}
 	if !w.begun.IsZero() { // a slow check skips runs
 		r.Every = max(r.Every, min(now.Sub(w.begun), w.Check.Timeout))
 	}
-	if now.Sub(w.reported) < reportInterval && r.Holds == w.report.Holds && (failure == "") == (w.report.Failure == "") {
+	if now.Sub(w.reported) < reportInterval && r.Holds == w.report.Holds &&
+		(failure == "") == (w.report.Failure == "") {
 		return nil
 	}
 	w.report, w.reported = r, now

@@ -40,9 +40,21 @@ func TestSteps(t *testing.T) {
 		{"the threshold itself", "", "n >= 200", "199.9 200", "- busy"},
 		{"for a duration", "", "n > 200 for 20s", "250 250 100 250 250 250 250", "- - - - - busy busy"},
 		{"clear has its own threshold", "", "n > 200 clear < 150", "160 250 160 150 149 160", "- busy busy busy - -"},
-		{"for below the threshold starts again", "", "n > 200 clear < 150 for 10s", "250 160 250 250 160", "- - - busy busy"},
+		{
+			"for below the threshold starts again",
+			"",
+			"n > 200 clear < 150 for 10s",
+			"250 160 250 250 160",
+			"- - - busy busy",
+		},
 		{"on change", " on change", "n > 200", "100 250 250 150 150 250", "- busy - busy-cleared - busy"},
-		{"on change, both thresholds, a duration", " on change", "n > 200 clear < 150 for 10s", "250 250 160 100 250 100", "- busy - busy-cleared - -"},
+		{
+			"on change, both thresholds, a duration",
+			" on change",
+			"n > 200 clear < 150 for 10s",
+			"250 250 160 100 250 100",
+			"- busy - busy-cleared - -",
+		},
 		{"texts are equal or different", "", "n = up", `up "up" down 5`, "busy busy - -"},
 		{"texts have no size", "", "n > 5", "many 6", "- busy"},
 		{"numbers are equal", "", "n == 200", "200.0 2e2 201", "busy busy -"},
@@ -78,8 +90,12 @@ func TestNumbersOfLoadCurves(t *testing.T) {
 		t.Errorf("got %+v, %v", e, raised)
 	}
 	for text, n := range map[string]float64{
-		"[EVENT file e]\n/x": 1, "[EVENT file e]\nNotify if not exists /x": 0, "[EVENT docker e]": 0, "[EVENT nagios e]\nGET hosts": 1,
-		"[EVENT tcp e]\nCheck h:1 THAT refuses": 1, "[EVENT log e]\nCheck x THAT ERROR": 3,
+		"[EVENT file e]\n/x":                      1,
+		"[EVENT file e]\nNotify if not exists /x": 0,
+		"[EVENT docker e]":                        0,
+		"[EVENT nagios e]\nGET hosts":             1,
+		"[EVENT tcp e]\nCheck h:1 THAT refuses":   1,
+		"[EVENT log e]\nCheck x THAT ERROR":       3,
 	} {
 		w := Watch{Check: check(t, text)}
 		if _, raised := w.Step(time.Time{}, Number(w.Check.Name, 1-min(n, 1))); raised {
@@ -93,7 +109,8 @@ func TestNumbersOfLoadCurves(t *testing.T) {
 
 // A changed section starts anew; the same one continues (AU-4: files are read again at each run).
 func TestUse(t *testing.T) {
-	one, other := check(t, "[EVENT rest e on change]\nCheck http://h THAT n > 1"), check(t, "[EVENT rest e on change]\nCheck http://h THAT n > 2")
+	one, other := check(t, "[EVENT rest e on change]\nCheck http://h THAT n > 1"),
+		check(t, "[EVENT rest e on change]\nCheck http://h THAT n > 2")
 	w := Watch{Check: one}
 	w.Step(time.Unix(1, 0), Number("n", 5))
 	if w.Use(one); !w.Raised {
@@ -108,7 +125,13 @@ func TestUse(t *testing.T) {
 }
 
 func TestForemost(t *testing.T) {
-	for condition, want := range map[string]string{"n > 5": "9", "n <= 5": "1", "n = 3": "3", "n != 1": "9", "n = 4": "1"} {
+	for condition, want := range map[string]string{
+		"n > 5":  "9",
+		"n <= 5": "1",
+		"n = 3":  "3",
+		"n != 1": "9",
+		"n = 4":  "1",
+	} {
 		c := check(t, "[EVENT nagios e]\nGET hosts\nNotify if "+condition)
 		all := []Measurement{Text("", "1"), Text("", "9"), Text("", "x"), Text("", "3")}
 		if m, ok := c.Foremost(all); !ok || m.Value() != want {

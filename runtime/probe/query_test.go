@@ -23,7 +23,10 @@ func TestQuery(t *testing.T) {
 		{fail, Reading{Reason: "the check failed: refused"}},
 		{func() { measure(0) }, Reading{true, false, "failed is 0 (raised if > 2)"}},
 		{start, Reading{true, false, "failed is 0 (raised if > 2)"}},
-		{func() { c.now = c.now.Add(6 * second) }, Reading{Reason: "the check has given no value for 5s; it runs every 20s"}},
+		{
+			func() { c.now = c.now.Add(6 * second) },
+			Reading{Reason: "the check has given no value for 5s; it runs every 20s"},
+		},
 		{func() { measure(0); fail() }, Reading{Reason: "the check failed: refused"}},
 		{func() { measure(3) }, Reading{true, true, "failed is 3 (raised if > 2)"}},
 		{fail, Reading{true, true, "failed is 3 (raised if > 2)"}},

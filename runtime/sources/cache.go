@@ -54,7 +54,9 @@ func (s source) openCache(parts []Part, listed time.Time) *cache {
 	}
 	name := fmt.Sprintf("%x.json", sha256.Sum256(fmt.Appendf(nil, "%d %q %q", cacheFormat, s.model, s.dir)))
 	c := &cache{
-		file: filepath.Join(dir, "roboconf", "sources", name), settled: listed.Add(-timePrecision), now: map[string]content{},
+		file:    filepath.Join(dir, "roboconf", "sources", name),
+		settled: listed.Add(-timePrecision),
+		now:     map[string]content{},
 	}
 	if text, err := os.ReadFile(c.file); err != nil || json.Unmarshal(text, &c.former) != nil {
 		c.former = nil

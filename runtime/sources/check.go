@@ -81,7 +81,10 @@ func (s source) walkPlain() (names []string, size int64, found []diag.Problem) {
 			name = strings.TrimPrefix(name, s.name+"/")
 			names, size = append(names, name), size+info.Size()
 			if !recipe.ValidName(name) && len(found) < mostRefused {
-				found = append(found, diag.Problem{Code: diag.XRecipeFileName, Details: []diag.Detail{s.fileDetail(name)}})
+				found = append(found, diag.Problem{
+					Code:    diag.XRecipeFileName,
+					Details: []diag.Detail{s.fileDetail(name)},
+				})
 			}
 		}
 		return nil

@@ -114,7 +114,8 @@ func benchmarkUnchanged(b *testing.B, count int) {
 	top := filepath.Dir(app)
 	git(b, top, "init", "-q")
 	git(b, top, "add", ".")
-	git(b, top, "-c", "user.name=Test", "-c", "user.email=test@example.org", "-c", "gc.auto=0", "commit", "-qm", "first")
+	git(b, top, "-c", "user.name=Test", "-c", "user.email=test@example.org",
+		"-c", "gc.auto=0", "commit", "-qm", "first")
 	sources.SetTimePrecision(b, 0)
 	read := func(b *testing.B) {
 		_, err := template.Read(app)

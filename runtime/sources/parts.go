@@ -94,7 +94,8 @@ func (s source) divide(files []gitfiles.File) (parts []Part) {
 			open[class] = len(parts)
 			parts = append(parts, Part{Name: f.Name, Mode: message.ModePack, dir: s.dir, files: one})
 		}
-		if sum := sha256.Sum256([]byte(f.Name)); int64(binary.BigEndian.Uint32(sum[:])%packSize) < f.Info.Size()+fileWeight {
+		if sum := sha256.Sum256([]byte(f.Name)); int64(binary.BigEndian.Uint32(sum[:])%packSize) < f.Info.Size()+
+			fileWeight {
 			delete(open, class)
 		}
 	}

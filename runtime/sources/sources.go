@@ -92,7 +92,10 @@ func (s source) list(ctx context.Context) (files []gitfiles.File, refused []diag
 	files = slices.DeleteFunc(files, s.ofModel())
 	for _, f := range files {
 		if !recipe.ValidName(load.SourceFiles+"/"+f.Name) || strings.ContainsFunc(f.Name, unicode.IsControl) {
-			refused = append(refused, diag.Problem{Code: diag.XRecipeFileName, Details: []diag.Detail{s.fileDetail(f.Name)}})
+			refused = append(refused, diag.Problem{
+				Code:    diag.XRecipeFileName,
+				Details: []diag.Detail{s.fileDetail(f.Name)},
+			})
 		} else if target, leaves := s.leaves(f); leaves {
 			refused = append(refused, diag.Problem{Code: diag.XSourceLink, Details: []diag.Detail{
 				s.fileDetail(f.Name), {Kind: diag.KindValue, Text: escaped(target)},
@@ -158,7 +161,8 @@ func Uses(app string, names []string) (uses []trust.Use) {
 		s := open(app, loaded, name)
 		if _, inside := below(project, s.dir); !inside {
 			uses = append(uses, trust.Use{
-				What: i18n.Textf("send the files of %s, which is outside of the project", s.dir), Line: load.KeySource + " = " + s.dir,
+				What:  i18n.Textf("send the files of %s, which is outside of the project", s.dir),
+				Line:  load.KeySource + " = " + s.dir,
 				Where: load.RecipeFile,
 			})
 		}

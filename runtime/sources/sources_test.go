@@ -150,7 +150,8 @@ func TestTheSourceIsWhatGitSees(t *testing.T) {
 	} {
 		t.Run(layout.model+" "+layout.project, func(t *testing.T) {
 			top := t.TempDir()
-			app, project := writeModel(t, filepath.Join(top, layout.model), layout.settings), filepath.Join(top, layout.project)
+			app, project := writeModel(t, filepath.Join(top, layout.model), layout.settings),
+				filepath.Join(top, layout.project)
 			write(t, app, ".rbcignore=*.md\n!README.md", "commands/note.commands=write a into output/note.txt\n")
 			write(t, top, ".gitignore=.env*\n*.log\n*.lock\nenv/\ntmp/", ".env=secret")
 			write(t, project, ".env.local=secret", "dev.log=secret", "env/python->/usr/bin/python3", "tmp/x=secret",
@@ -177,7 +178,8 @@ func TestTheSourceIsWhatGitSees(t *testing.T) {
 					name, _, _ = strings.Cut(name, ":")
 					if dir == app {
 						break
-					} else if text, _ := os.ReadFile(filepath.Join(dir, name)); strings.Contains(string(text), "secret") {
+					} else if text, _ := os.ReadFile(filepath.Join(dir, name)); strings.Contains(string(text),
+						"secret") {
 						t.Errorf("the copy %s has %s", dir, name)
 					}
 				}

@@ -60,7 +60,8 @@ func Stored(model string) (map[string][]Part, error) {
 	}
 	for _, parts := range all.Sources { // any order: one error is enough
 		for i, p := range parts {
-			if !isDigest(p.SHA256) || !recipe.ValidName(load.SourceFiles+"/"+p.Name) || !message.IsMode(p.Mode) || p.Size < 0 {
+			if !isDigest(p.SHA256) || !recipe.ValidName(load.SourceFiles+"/"+p.Name) ||
+				!message.IsMode(p.Mode) || p.Size < 0 {
 				return nil, i18n.Errorf("read %s: the entry %q is damaged", file, p.Name)
 			}
 			parts[i].dir = dir
@@ -119,7 +120,8 @@ func storeContents(ctx context.Context, parts []Part, dir, former string) error 
 	done := map[string]bool{}
 	parts = slices.DeleteFunc(parts, func(p Part) bool {
 		there := done[p.SHA256] ||
-			former != "" && os.Link(filepath.Join(former, load.StoredSources, p.SHA256), filepath.Join(dir, p.SHA256)) == nil
+			former != "" &&
+				os.Link(filepath.Join(former, load.StoredSources, p.SHA256), filepath.Join(dir, p.SHA256)) == nil
 		done[p.SHA256] = true
 		return there
 	})

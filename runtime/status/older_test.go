@@ -11,11 +11,14 @@ import (
 
 func TestCausesOfAnOlderManager(t *testing.T) {
 	for data, want := range map[string]RolloutCause{
-		`{}`:                                              {},
-		`{"reason":"on request"}`:                         {Kind: CauseRequest},
-		`{"reason":"/vm/a: stop: exit code 1"}`:           {Kind: CauseFailure, Path: "/vm/a", Operation: "stop"},
-		`{"reason":"/vm/a: start: stop: no"}`:             {Kind: CauseUnknown},
-		`{"reason":"s: waits for promote","stage":"s"}`:   {Kind: CausePromotion, Detail: i18n.Raw("waits for promote")},
+		`{}`:                                    {},
+		`{"reason":"on request"}`:               {Kind: CauseRequest},
+		`{"reason":"/vm/a: stop: exit code 1"}`: {Kind: CauseFailure, Path: "/vm/a", Operation: "stop"},
+		`{"reason":"/vm/a: start: stop: no"}`:   {Kind: CauseUnknown},
+		`{"reason":"s: waits for promote","stage":"s"}`: {
+			Kind:   CausePromotion,
+			Detail: i18n.Raw("waits for promote"),
+		},
 		`{"reason":"on request","cause":{"kind":"wait"}}`: {Kind: CauseWait},
 	} {
 		var r RolloutStatus

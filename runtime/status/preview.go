@@ -32,7 +32,8 @@ func Preview(files []model.Script, name string, c command.Context) (list []Outco
 	f := c.Scripts[name]
 	for _, w := range result.Doubtful {
 		if !command.Writable(w.File) {
-			return nil, i18n.Errorf("line %d: write %s: %w", LineOf(f, w.By.Line.Start), w.File, command.ErrForbiddenFile)
+			return nil, i18n.Errorf("line %d: write %s: %w",
+				LineOf(f, w.By.Line.Start), w.File, command.ErrForbiddenFile)
 		}
 	}
 	for _, in := range result.Instructions {

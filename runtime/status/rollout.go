@@ -43,7 +43,8 @@ type RolloutStatus struct {
 	Back bool `json:"back,omitempty"`
 	// Waiting are the instances whose upgrade has not begun.
 	Waiting []string `json:"waiting,omitempty"`
-	// StageText describes the gate that it waits at, such as "Web at 5%, stage 1 of 2"; "" for none. PromoteRollout passes it.
+	// StageText describes the gate that it waits at, such as "Web at 5%, stage 1 of 2"; "" for none. PromoteRollout
+	// passes it.
 	StageText i18n.Text `json:"stage,omitempty"`
 	// StageTexts describes all gates of an open rollout in their order, and Passed counts those that are behind it.
 	StageTexts []i18n.Text `json:"stages,omitempty"`

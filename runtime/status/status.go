@@ -34,7 +34,8 @@ type Status struct {
 	Replay time.Time `json:"replay,omitzero"`
 	// Outdated is the digest of the values that it runs with, if the model has others (LC-63); see message.Values.
 	Outdated string `json:"outdated,omitempty"`
-	// Version is what a deployed instance runs, and Upgrade what it needs to have the version and the values of the model.
+	// Version is what a deployed instance runs, and Upgrade what it needs to have the version and the values of the
+	// model.
 	Version message.InstanceVersion `json:"version,omitzero"`
 	Upgrade message.Upgrade         `json:"upgrade,omitempty"`
 	// Service is set if the agent keeps a process running for it. Crashes counts how often that ended by itself.

@@ -70,7 +70,8 @@ func Converge(ctx context.Context, h Handler, s Spec, goal Goal, o Options) (Mac
 			return c.Seen, i18n.Errorf("%s the machine of %s: %w", d.Act, s.Key.Scope, err)
 		}
 		r = call(ctx, h, s, d.Act, c.Seen)
-		there := r.Err == nil && r.Machine.Phase != Absent // a handler may return the id of a machine that does not exist yet
+		// a handler may return the id of a machine that does not exist yet
+		there := r.Err == nil && r.Machine.Phase != Absent
 		if there && r.Machine.ID != "" && r.Machine.ID != told && goal == Up {
 			told, s.ID = r.Machine.ID, r.Machine.ID
 			if o.Created == nil {
@@ -116,8 +117,11 @@ func (o Options) filled(s Spec) (Options, error) {
 	}
 	if problems != nil {
 		return o, &Error{
-			Op: i18n.Key("read the limits of"), Scope: s.Key.Scope, Class: Invalid,
-			Err: fmt.Errorf("the property %s %s", problems[0].Key, problems[0].Text), Advice: i18n.Key("correct the target's properties"),
+			Op:     i18n.Key("read the limits of"),
+			Scope:  s.Key.Scope,
+			Class:  Invalid,
+			Err:    fmt.Errorf("the property %s %s", problems[0].Key, problems[0].Text),
+			Advice: i18n.Key("correct the target's properties"),
 		}
 	}
 	return o, nil

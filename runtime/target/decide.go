@@ -192,7 +192,8 @@ func (d *decider) failed() Decision {
 	if passed := d.now.Add(after).Sub(d.c.First); passed > d.l.Unknown {
 		tries := i18n.Plural(d.c.Fails, "%d try", "%d tries")
 		why := i18n.Textf("gave up after %s, %s", short(d.now.Sub(d.c.First)), tries)
-		return d.giveUp(ClassOf(err), why, i18n.Errorf("%s%w", i18n.Aside(i18n.Textf("gave up after %s: ", tries)), err))
+		return d.giveUp(ClassOf(err), why, i18n.Errorf("%s%w",
+			i18n.Aside(i18n.Textf("gave up after %s: ", tries)), err))
 	}
 	act := ActLook
 	if d.c.Goal == Gone && d.r.Act == ActDestroy {

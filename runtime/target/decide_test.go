@@ -26,7 +26,11 @@ func seen(p target.Phase) target.Result {
 var key = target.Key{Domain: "default", App: "lamp", Scope: "/apache-vm", Gen: 2}
 
 func failing(a target.Act, c target.Class) target.Result {
-	return target.Result{Any: true, Act: a, Err: &target.Error{Op: a.String(), Scope: "/apache-vm", Class: c, Err: errors.New("no")}}
+	return target.Result{
+		Any: true,
+		Act: a,
+		Err: &target.Error{Op: a.String(), Scope: "/apache-vm", Class: c, Err: errors.New("no")},
+	}
 }
 
 // TG-111: the next action follows from the observed state.
@@ -42,12 +46,46 @@ func TestDecide(t *testing.T) {
 		{"nothing was done: look", target.ConvergeState{}, target.Result{}, target.ActLook, 0},
 		{"nothing was done: destroy", target.ConvergeState{Goal: target.Gone}, target.Result{}, target.ActDestroy, 0},
 		{"wanted, absent", target.ConvergeState{}, seen(target.Absent), target.ActCreate, 0},
-		{"made, absent: lists may lag behind", target.ConvergeState{Made: true}, seen(target.Absent), target.ActLook, 0},
-		{"made, gone for a known reason", target.ConvergeState{Made: true}, target.Result{Any: true, Act: target.ActLook, Machine: target.Machine{Phase: target.Absent, Reason: "no capacity"}}, target.ActGiveUp, target.NotFound},
-		{"made, absent for long", target.ConvergeState{Made: true, Since: start.Add(-time.Hour), Seen: target.Machine{Phase: target.Absent}}, seen(target.Absent), target.ActGiveUp, target.NotFound},
+		{
+			"made, absent: lists may lag behind",
+			target.ConvergeState{Made: true},
+			seen(target.Absent),
+			target.ActLook,
+			0,
+		},
+		{
+			"made, gone for a known reason",
+			target.ConvergeState{Made: true},
+			target.Result{
+				Any:     true,
+				Act:     target.ActLook,
+				Machine: target.Machine{Phase: target.Absent, Reason: "no capacity"},
+			},
+			target.ActGiveUp,
+			target.NotFound,
+		},
+		{
+			"made, absent for long",
+			target.ConvergeState{Made: true, Since: start.Add(-time.Hour), Seen: target.Machine{Phase: target.Absent}},
+			seen(target.Absent),
+			target.ActGiveUp,
+			target.NotFound,
+		},
 		{"creating", target.ConvergeState{}, seen(target.Creating), target.ActAdvance, 0},
-		{"creating for long", target.ConvergeState{Since: start.Add(-time.Hour), Seen: target.Machine{Phase: target.Creating}}, seen(target.Creating), target.ActGiveUp, target.Timeout},
-		{"creating after something else for long", target.ConvergeState{Since: start.Add(-time.Hour), Seen: target.Machine{Phase: target.Stopped}}, seen(target.Creating), target.ActAdvance, 0},
+		{
+			"creating for long",
+			target.ConvergeState{Since: start.Add(-time.Hour), Seen: target.Machine{Phase: target.Creating}},
+			seen(target.Creating),
+			target.ActGiveUp,
+			target.Timeout,
+		},
+		{
+			"creating after something else for long",
+			target.ConvergeState{Since: start.Add(-time.Hour), Seen: target.Machine{Phase: target.Stopped}},
+			seen(target.Creating),
+			target.ActAdvance,
+			0,
+		},
 		{"running", target.ConvergeState{}, seen(target.Running), target.ActAdvance, 0},
 		{"stopped", target.ConvergeState{}, seen(target.Stopped), target.ActAdvance, 0},
 		{"failing", target.ConvergeState{}, seen(target.Failing), target.ActGiveUp, target.Other},
@@ -55,23 +93,82 @@ func TestDecide(t *testing.T) {
 		{"unknown: look again", target.ConvergeState{Made: true}, seen(target.Unknown), target.ActLook, 0},
 		{"unknown: never created again", target.ConvergeState{}, seen(target.Unknown), target.ActLook, 0},
 		{"created: look", target.ConvergeState{}, target.Result{Any: true, Act: target.ActCreate}, target.ActLook, 0},
-		{"ready", target.ConvergeState{Seen: target.Machine{Phase: target.Running}}, target.Result{Any: true, Act: target.ActAdvance, Done: true}, target.ActDone, 0},
-		{"ready, they say, but not seen running", target.ConvergeState{Seen: target.Machine{Phase: target.Creating}}, target.Result{Any: true, Act: target.ActAdvance, Done: true}, target.ActLook, 0},
-		{"not ready", target.ConvergeState{Seen: target.Machine{Phase: target.Running}}, target.Result{Any: true, Act: target.ActAdvance}, target.ActLook, 0},
+		{
+			"ready",
+			target.ConvergeState{Seen: target.Machine{Phase: target.Running}},
+			target.Result{Any: true, Act: target.ActAdvance, Done: true},
+			target.ActDone,
+			0,
+		},
+		{
+			"ready, they say, but not seen running",
+			target.ConvergeState{Seen: target.Machine{Phase: target.Creating}},
+			target.Result{Any: true, Act: target.ActAdvance, Done: true},
+			target.ActLook,
+			0,
+		},
+		{
+			"not ready",
+			target.ConvergeState{Seen: target.Machine{Phase: target.Running}},
+			target.Result{Any: true, Act: target.ActAdvance},
+			target.ActLook,
+			0,
+		},
 		{"gone", target.ConvergeState{Goal: target.Gone}, seen(target.Absent), target.ActDone, 0},
 		{"going", target.ConvergeState{Goal: target.Gone}, seen(target.Deleting), target.ActLook, 0},
-		{"still running: ask again", target.ConvergeState{Goal: target.Gone}, seen(target.Running), target.ActDestroy, 0},
+		{
+			"still running: ask again",
+			target.ConvergeState{Goal: target.Gone},
+			seen(target.Running),
+			target.ActDestroy,
+			0,
+		},
 		{"unknown is not gone", target.ConvergeState{Goal: target.Gone}, seen(target.Unknown), target.ActLook, 0},
-		{"going for long", target.ConvergeState{Goal: target.Gone, Since: start.Add(-time.Hour), Seen: target.Machine{Phase: target.Deleting}}, seen(target.Deleting), target.ActGiveUp, target.Timeout},
+		{
+			"going for long",
+			target.ConvergeState{
+				Goal:  target.Gone,
+				Since: start.Add(-time.Hour),
+				Seen:  target.Machine{Phase: target.Deleting},
+			},
+			seen(target.Deleting),
+			target.ActGiveUp,
+			target.Timeout,
+		},
 		{"throttled", target.ConvergeState{}, failing(target.ActCreate, target.Throttled), target.ActLook, 0},
-		{"unavailable while destroying", target.ConvergeState{Goal: target.Gone}, failing(target.ActDestroy, target.Unavailable), target.ActDestroy, 0},
-		{"unavailable for long", target.ConvergeState{First: start.Add(-time.Hour), Fails: 9}, failing(target.ActLook, target.Unavailable), target.ActGiveUp, target.Unavailable},
-		{"credentials", target.ConvergeState{}, failing(target.ActLook, target.Credentials), target.ActGiveUp, target.Credentials},
-		{"invalid", target.ConvergeState{}, failing(target.ActCreate, target.Invalid), target.ActGiveUp, target.Invalid},
+		{
+			"unavailable while destroying",
+			target.ConvergeState{Goal: target.Gone},
+			failing(target.ActDestroy, target.Unavailable),
+			target.ActDestroy,
+			0,
+		},
+		{
+			"unavailable for long",
+			target.ConvergeState{First: start.Add(-time.Hour), Fails: 9},
+			failing(target.ActLook, target.Unavailable),
+			target.ActGiveUp,
+			target.Unavailable,
+		},
+		{
+			"credentials",
+			target.ConvergeState{},
+			failing(target.ActLook, target.Credentials),
+			target.ActGiveUp,
+			target.Credentials,
+		},
+		{
+			"invalid",
+			target.ConvergeState{},
+			failing(target.ActCreate, target.Invalid),
+			target.ActGiveUp,
+			target.Invalid,
+		},
 		{"quota", target.ConvergeState{}, failing(target.ActCreate, target.Quota), target.ActGiveUp, target.Quota},
 	} {
 		d := target.Decide(start, c.course, c.result, l, never)
-		if d.Act != c.want || d.Act == target.ActGiveUp && target.ClassOf(d.Err) != c.class || d.Why == "" || (d.Err != nil) != (d.Act == target.ActGiveUp) {
+		if d.Act != c.want || d.Act == target.ActGiveUp && target.ClassOf(d.Err) != c.class ||
+			d.Why == "" || (d.Err != nil) != (d.Act == target.ActGiveUp) {
 			t.Errorf("%s: %s (%s, %v), want %s (class %s)", c.name, d.Act, d.Why, d.Err, c.want, c.class)
 		}
 	}
@@ -82,7 +179,11 @@ func TestGivingUpNamesTheReason(t *testing.T) {
 	stopped := target.Machine{Phase: target.Stopped, Reason: "application.name is missing"}
 	now := time.Now()
 	c := target.ConvergeState{Since: now.Add(-time.Hour), Seen: stopped}
-	d := target.Decide(now, c, target.Result{Any: true, Act: target.ActLook, Machine: stopped}, target.DefaultLimits(), func() float64 { return 0 })
+	d := target.Decide(now, c, target.Result{
+		Any:     true,
+		Act:     target.ActLook,
+		Machine: stopped,
+	}, target.DefaultLimits(), func() float64 { return 0 })
 	if d.Err == nil || !strings.Contains(d.Err.Error(), stopped.Reason) {
 		t.Errorf("%+v", d)
 	}
@@ -100,7 +201,11 @@ func TestPauses(t *testing.T) {
 	if got := fmt.Sprint(pauses); got != "[1ns 2ns 4ns 8ns 8ns 8ns]" {
 		t.Errorf("pauses in seconds: %s", got)
 	}
-	half := target.Decide(start, c, target.Result{Any: true, Act: target.ActAdvance, Again: 4 * time.Second}, l, func() float64 { return 0.5 })
+	half := target.Decide(start, c, target.Result{
+		Any:   true,
+		Act:   target.ActAdvance,
+		Again: 4 * time.Second,
+	}, l, func() float64 { return 0.5 })
 	if half.After != 3500*time.Millisecond {
 		t.Errorf("spread by half of a quarter, 4s are %s", half.After)
 	}
@@ -109,7 +214,8 @@ func TestPauses(t *testing.T) {
 	if d := target.Decide(start, target.ConvergeState{}, slow, l, never); d.After != time.Minute {
 		t.Errorf("asked to stay away for a minute, it comes after %s", d.After)
 	}
-	if d := target.Decide(start, target.ConvergeState{Fails: 3, First: start}, seen(target.Running), l, never); d.Course.Fails != 0 || !d.Course.First.IsZero() {
+	if d := target.Decide(start, target.ConvergeState{Fails: 3, First: start},
+		seen(target.Running), l, never); d.Course.Fails != 0 || !d.Course.First.IsZero() {
 		t.Errorf("after a success the failures count on: %+v", d.Course)
 	}
 }
@@ -130,7 +236,8 @@ func TestFailuresCountAcrossLooks(t *testing.T) {
 	if got := fmt.Sprint(pauses); got != "[1ns 2ns 4ns 8ns 8ns 8ns 8ns 8ns 8ns]" {
 		t.Errorf("pauses in seconds: %s", got)
 	}
-	if d := target.Decide(now, c, target.Result{Any: true, Act: target.ActCreate}, l, never); d.Course.Fails != 0 || d.Course.Acted {
+	if d := target.Decide(now, c, target.Result{Any: true, Act: target.ActCreate}, l, never); d.Course.Fails != 0 ||
+		d.Course.Acted {
 		t.Errorf("after a success the failures count on: %+v", d.Course)
 	}
 }
@@ -141,8 +248,14 @@ func TestFailuresCountAcrossLooks(t *testing.T) {
 func TestDecideProperties(t *testing.T) {
 	chance := seed.Rand(t)
 	l := target.Limits{
-		Creating: time.Minute, Stopped: time.Minute, Deleting: time.Minute, Missing: time.Minute, Unknown: time.Minute, Finish: time.Minute,
-		First: time.Second, Longest: 10 * time.Second,
+		Creating: time.Minute,
+		Stopped:  time.Minute,
+		Deleting: time.Minute,
+		Missing:  time.Minute,
+		Unknown:  time.Minute,
+		Finish:   time.Minute,
+		First:    time.Second,
+		Longest:  10 * time.Second,
 	}
 	for range 3000 {
 		now, c := start, target.ConvergeState{Goal: target.Goal(chance.IntN(2)), Made: chance.IntN(2) == 0}
@@ -151,7 +264,12 @@ func TestDecideProperties(t *testing.T) {
 			if n > 100_000 {
 				t.Fatal("it never ends")
 			}
-			r := target.Result{Any: true, Act: d.Act, Done: chance.IntN(9) == 0, Again: time.Duration(chance.IntN(20)) * time.Second}
+			r := target.Result{
+				Any:   true,
+				Act:   d.Act,
+				Done:  chance.IntN(9) == 0,
+				Again: time.Duration(chance.IntN(20)) * time.Second,
+			}
 			if d.Act == target.ActLook {
 				r.Machine = target.Machine{Key: key, Phase: target.Phase(chance.IntN(7))}
 				if n > 50 { // from here on the state does not change any more
@@ -166,7 +284,8 @@ func TestDecideProperties(t *testing.T) {
 			switch {
 			case d.After < 0 || d.After > 20*time.Second:
 				t.Fatalf("a pause of %s", d.After)
-			case d.Act == target.ActCreate && (r.Err != nil || r.Act != target.ActLook || r.Machine.Phase != target.Absent || before.Course.Made || c.Goal == target.Gone):
+			case d.Act == target.ActCreate && (r.Err != nil || r.Act != target.ActLook ||
+				r.Machine.Phase != target.Absent || before.Course.Made || c.Goal == target.Gone):
 				t.Fatalf("created after %+v, %+v", before, r)
 			case d.Act == target.ActDestroy && c.Goal == target.Up:
 				t.Fatalf("destroyed what is wanted, after %+v", r)
@@ -194,7 +313,8 @@ func TestNames(t *testing.T) {
 	} {
 		for _, limit := range []int{9, 10, 15, 24, 63} {
 			name := k.Name(limit)
-			if len(name) > limit || name != strings.Trim(name, "-") || strings.ContainsFunc(name, odd) || name[0] < 'a' || name[0] > 'z' {
+			if len(name) > limit || name != strings.Trim(name, "-") ||
+				strings.ContainsFunc(name, odd) || name[0] < 'a' || name[0] > 'z' {
 				t.Errorf("%s within %d: %q", k, limit, name)
 			}
 		}

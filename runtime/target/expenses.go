@@ -64,8 +64,8 @@ type Usage struct {
 // Cleaner is implemented by handlers that create more than machines: volumes, addresses, network cards, security
 // groups, networks (TG-143). The key of what several machines share has no Scope.
 type Cleaner interface {
-	// Leftovers returns what has the labels of a domain, or of any when domain is "", but belongs to no machine that exists, the last one of each kind
-	// to be removed last.
+	// Leftovers returns what has the labels of a domain, or of any when domain is "", but belongs to no machine that
+	// exists, the last one of each kind to be removed last.
 	Leftovers(ctx context.Context, properties map[string]string, domain string) ([]Leftover, error)
 	// Remove removes one of them, if it still has the labels of its key. It succeeds if it does not exist.
 	// It may only begin the removal, which is complete when Leftovers no longer returns it.

@@ -65,7 +65,10 @@ const (
 	Plug                       // reconnects the network, with the same address
 )
 
-var faultNames = [...]string{"end the agent", "kill the agent", "switch the machine off", "suspend the machine", "resume the machine", "unplug the machine", "plug the machine in"}
+var faultNames = [...]string{
+	"end the agent", "kill the agent", "switch the machine off", "suspend the machine",
+	"resume the machine", "unplug the machine", "plug the machine in",
+}
 
 // String returns the action for users.
 func (h FaultKind) String() string { return faultNames[h] }

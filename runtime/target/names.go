@@ -40,7 +40,11 @@ const hashed = 8
 // Labels returns the labels that identify a machine.
 func (k Key) Labels() map[string]string {
 	return map[string]string{
-		LabelDomain: k.Domain, LabelApp: k.App, LabelScope: k.Scope, LabelGen: strconv.Itoa(k.Gen), LabelToken: k.Token(),
+		LabelDomain: k.Domain,
+		LabelApp:    k.App,
+		LabelScope:  k.Scope,
+		LabelGen:    strconv.Itoa(k.Gen),
+		LabelToken:  k.Token(),
 	}
 }
 
@@ -61,12 +65,16 @@ type Origin struct {
 	HostKey string `json:"-"`
 }
 
-// Labels returns the labels of a new machine and of everything that is created for it. Those without a value are left out.
+// Labels returns the labels of a new machine and of everything that is created for it. Those without a value are left
+// out.
 func (s Spec) Labels() map[string]string {
 	all := s.Key.Labels()
 	for label, value := range map[string]string{
-		LabelManager: s.Origin.Manager, LabelEnvironment: s.Origin.Environment, LabelBegan: formatTime(s.Origin.Began), LabelExpires: formatTime(s.Origin.Expires),
-		LabelHostKey: s.Origin.HostKey,
+		LabelManager:     s.Origin.Manager,
+		LabelEnvironment: s.Origin.Environment,
+		LabelBegan:       formatTime(s.Origin.Began),
+		LabelExpires:     formatTime(s.Origin.Expires),
+		LabelHostKey:     s.Origin.HostKey,
 	} {
 		if value != "" {
 			all[label] = value

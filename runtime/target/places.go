@@ -11,8 +11,9 @@ import (
 	"github.com/roboconf/workbench/model/scalar"
 )
 
-// The properties of an environment are those of its target, and its own. Some elements may have another target: "@VM" for the machines of
-// a component, "/back" for one machine. Its properties are in the same map, with the element and a space before each key.
+// The properties of an environment are those of its target, and its own. Some elements may have another target: "@VM"
+// for the machines of a component, "/back" for one machine. Its properties are in the same map, with the element and a
+// space before each key.
 
 // The properties of an environment itself.
 const (

@@ -164,9 +164,14 @@ func (r *Reader) Unknown() []Finding {
 	var all []Finding
 	for _, key := range slices.Sorted(maps.Keys(r.properties)) {
 		switch {
-		case slices.Contains([]string{"id", "handler", "name", "description", "machine.id", "ip.address", "target.acquired", "running.from", "last.problem", Expires, AddressKey, NetworkKey}, key):
-		case r.about.UserData > 0 && slices.Contains([]string{UserDataFormat, UserDataExtra, AgentInstall, ConnectKey, AllowKey}, key):
-		case strings.HasPrefix(key, "wait."), strings.HasPrefix(key, "application."), strings.HasPrefix(key, "machine."):
+		case slices.Contains([]string{
+			"id", "handler", "name", "description", "machine.id", "ip.address",
+			"target.acquired", "running.from", "last.problem", Expires, AddressKey, NetworkKey,
+		}, key):
+		case r.about.UserData > 0 &&
+			slices.Contains([]string{UserDataFormat, UserDataExtra, AgentInstall, ConnectKey, AllowKey}, key):
+		case strings.HasPrefix(key, "wait."),
+			strings.HasPrefix(key, "application."), strings.HasPrefix(key, "machine."):
 		case !r.about.knows(key):
 			all = append(all, Finding{Key: key, Text: "is not read by " + r.about.Handler})
 		}
@@ -215,7 +220,8 @@ func family(key string) string {
 func (d Description) find(key string) (Property, bool) {
 	for _, p := range d.Properties {
 		prefix := family(p.Key)
-		if p.Key == key || slices.Contains(p.Aliases, key) || prefix != "" && strings.HasPrefix(key, prefix) && len(key) > len(prefix) {
+		if p.Key == key || slices.Contains(p.Aliases, key) ||
+			prefix != "" && strings.HasPrefix(key, prefix) && len(key) > len(prefix) {
 			return p, true
 		}
 	}
@@ -238,7 +244,9 @@ func (d Description) Public(properties map[string]string) map[string]string {
 		p, known := d.find(key)
 		secret := p.Secret
 		if !known {
-			secret = slices.ContainsFunc(secretWords, func(w string) bool { return strings.Contains(strings.ToLower(key), w) })
+			secret = slices.ContainsFunc(secretWords, func(w string) bool {
+				return strings.Contains(strings.ToLower(key), w)
+			})
 		}
 		reference := strings.HasPrefix(value, "${") && strings.HasSuffix(value, "}") && strings.Count(value, "${") == 1
 		if secret && value != "" && !reference {
@@ -267,5 +275,9 @@ func (s Spec) Format(f fmt.State, _ rune) { _, _ = f.Write([]byte(s.String())) }
 // Waits returns the property that describes the time limits of Converge (TG-113). Every handler includes it in its
 // description.
 func Waits() Property {
-	return Property{Key: "wait.<phase>", Type: TypeSeconds, Help: "time limit of a phase: creating, stopped, deleting, missing, unknown, finish"}
+	return Property{
+		Key:  "wait.<phase>",
+		Type: TypeSeconds,
+		Help: "time limit of a phase: creating, stopped, deleting, missing, unknown, finish",
+	}
 }

@@ -34,7 +34,11 @@ func (s Mux) of(properties map[string]string) (Handler, error) {
 	if h := s[name]; h != nil {
 		return h, nil
 	}
-	return nil, &Error{Op: i18n.Key("create machines"), Class: Invalid, Err: i18n.Errorf("this roboconf has no handler %q", name)}
+	return nil, &Error{
+		Op:    i18n.Key("create machines"),
+		Class: Invalid,
+		Err:   i18n.Errorf("this roboconf has no handler %q", name),
+	}
 }
 
 // Describe implements Handler.

@@ -142,7 +142,9 @@ const (
 	Timeout
 )
 
-var classNames = [...]string{"unknown", "credentials", "quota", "not found", "conflict", "invalid", "throttled", "unavailable", "timeout"}
+var classNames = [...]string{
+	"unknown", "credentials", "quota", "not found", "conflict", "invalid", "throttled", "unavailable", "timeout",
+}
 
 // String returns the class for users.
 func (c Class) String() string { return classNames[c] }

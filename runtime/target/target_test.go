@@ -17,7 +17,13 @@ import (
 
 func about() target.Description {
 	return target.Description{Handler: "test", Properties: []target.Property{
-		{Key: "image", Type: target.TypeText, Required: true, Aliases: []string{"picture"}, Help: "what it is made from"},
+		{
+			Key:      "image",
+			Type:     target.TypeText,
+			Required: true,
+			Aliases:  []string{"picture"},
+			Help:     "what it is made from",
+		},
 		{Key: "count", Type: target.TypeInt, Default: "2"},
 		{Key: "fast", Type: target.TypeBool},
 		{Key: "limit", Type: target.TypeSeconds, Default: "1.5"},
@@ -31,9 +37,16 @@ func about() target.Description {
 // TG-110: properties are read by their types. All mistakes are reported at once, by key.
 func TestReader(t *testing.T) {
 	r := target.Read(about(), map[string]string{
-		"picture": " debian ", "fast": "TRUE", "zones": "a, ,b", "mode": "Hard", "key.one": "1", "key.two": "2", "key.": "none",
+		"picture": " debian ",
+		"fast":    "TRUE",
+		"zones":   "a, ,b",
+		"mode":    "Hard",
+		"key.one": "1",
+		"key.two": "2",
+		"key.":    "none",
 	})
-	got := fmt.Sprintln(r.Text("image"), r.Int("count", 1), r.Bool("fast"), r.Seconds("limit"), r.List("zones"), r.OneOf("mode", "soft", "hard"), r.Family("key.<v>"))
+	got := fmt.Sprintln(r.Text("image"), r.Int("count", 1), r.Bool("fast"), r.Seconds("limit"),
+		r.List("zones"), r.OneOf("mode", "soft", "hard"), r.Family("key.<v>"))
 	if want := "debian 2 true 1.5s [a b] hard map[one:1 two:2]\n"; got != want || r.Err("read", "/vm") != nil {
 		t.Errorf("read as %s, want %s; %v", got, want, r.Err("read", "/vm"))
 	}
@@ -51,7 +64,9 @@ func TestReader(t *testing.T) {
 		t.Errorf("findings: %s", got)
 	}
 	err := bad.Err("create the machine", "/vm")
-	for _, words := range []string{"create the machine /vm", "image is required", `"yes"`, `"NaN"`, "soft, hard", "at least 1"} {
+	for _, words := range []string{
+		"create the machine /vm", "image is required", `"yes"`, `"NaN"`, "soft, hard", "at least 1",
+	} {
 		if err == nil || !strings.Contains(err.Error(), words) {
 			t.Errorf("the error does not say %q: %v", words, err)
 		}
@@ -72,7 +87,15 @@ func TestReaderRefusesWhatIsNotDescribed(t *testing.T) {
 
 // TG-21: unknown keys are ignored, with a hint.
 func TestUnknownKeys(t *testing.T) {
-	r := target.Read(about(), map[string]string{"image": "x", "imag": "y", "handler": "test", "machine.id": "7", "wait.creating": "3", "key.a": "b", "picture": "z"})
+	r := target.Read(about(), map[string]string{
+		"image":         "x",
+		"imag":          "y",
+		"handler":       "test",
+		"machine.id":    "7",
+		"wait.creating": "3",
+		"key.a":         "b",
+		"picture":       "z",
+	})
 	if got := r.Unknown(); len(got) != 1 || got[0].Key != "imag" || got[0].Severe {
 		t.Errorf("unknown: %+v", got)
 	}
@@ -81,14 +104,21 @@ func TestUnknownKeys(t *testing.T) {
 // TG-161: secrets are masked wherever properties are shown; references to secrets are not.
 func TestSecretsAreMasked(t *testing.T) {
 	shown := about().Public(map[string]string{
-		"image": "debian", "password": "hunter2", "key.a": "hunter2", "Their.Secret.Key": "hunter2", "key.b": "${secret:name}", "key.c": "${secret:a}hunter2${secret:b}", "key.d": "",
+		"image":            "debian",
+		"password":         "hunter2",
+		"key.a":            "hunter2",
+		"Their.Secret.Key": "hunter2",
+		"key.b":            "${secret:name}",
+		"key.c":            "${secret:a}hunter2${secret:b}",
+		"key.d":            "",
 	})
 	want := "map[Their.Secret.Key:•••• image:debian key.a:•••• key.b:${secret:name} key.c:•••• key.d: password:••••]"
 	if got := fmt.Sprint(shown); got != want {
 		t.Errorf("shown as %s, want %s", got, want)
 	}
 	s := target.Spec{Key: key, Properties: map[string]string{"password": "hunter2"}, UserData: "hunter2"}
-	if all := fmt.Sprintf("%v %+v %#v %s %q", s, s, s, s, s); strings.Contains(all, "hunter2") || !strings.Contains(all, "default/lamp/apache-vm#2") {
+	if all := fmt.Sprintf("%v %+v %#v %s %q", s, s, s, s, s); strings.Contains(all, "hunter2") ||
+		!strings.Contains(all, "default/lamp/apache-vm#2") {
 		t.Errorf("a machine prints as %s", all)
 	}
 }
@@ -99,7 +129,8 @@ func TestLimitsOf(t *testing.T) {
 		"wait.creating": "90", "wait.deleting": "2m",
 		"wait.missing": "soon", "wait.unknown": "-1",
 	}, target.DefaultLimits())
-	if l.Creating != 90*time.Second || l.Deleting != 2*time.Minute || l.Missing != target.DefaultLimits().Missing || len(problems) != 2 {
+	if l.Creating != 90*time.Second || l.Deleting != 2*time.Minute ||
+		l.Missing != target.DefaultLimits().Missing || len(problems) != 2 {
 		t.Errorf("limits %+v, wrong %+v", l, problems)
 	}
 }
@@ -118,7 +149,8 @@ func TestRegistry(t *testing.T) {
 			t.Errorf("%q: %v", name, err)
 		}
 	}
-	if _, err := r.Handler("iaas-one"); target.ClassOf(err) != target.Invalid || !strings.Contains(err.Error(), "fake, iaas-two") {
+	if _, err := r.Handler("iaas-one"); target.ClassOf(err) != target.Invalid ||
+		!strings.Contains(err.Error(), "fake, iaas-two") {
 		t.Errorf("an unknown one: %v", err)
 	}
 	if _, err := target.NewRegistry(two, two); err == nil {
@@ -132,8 +164,15 @@ func TestRegistry(t *testing.T) {
 // TG-114: which errors allow another attempt.
 func TestMayRetry(t *testing.T) {
 	for class, want := range map[target.Class]bool{
-		target.Throttled: true, target.Unavailable: true, target.Timeout: true, target.Credentials: false, target.Invalid: false,
-		target.NotFound: false, target.Quota: false, target.Conflict: false, target.Other: false,
+		target.Throttled:   true,
+		target.Unavailable: true,
+		target.Timeout:     true,
+		target.Credentials: false,
+		target.Invalid:     false,
+		target.NotFound:    false,
+		target.Quota:       false,
+		target.Conflict:    false,
+		target.Other:       false,
 	} {
 		for _, says := range []bool{false, true} {
 			err := fmt.Errorf("somewhere: %w", &target.Error{Class: class, Retry: says, Err: errors.New("x")})
@@ -172,7 +211,9 @@ func TestConvergeOnRealTime(t *testing.T) {
 		}
 		s.Key.Gen++
 		full := errors.New("disk full")
-		_, err = target.Converge(t.Context(), i.Handler(), s, target.Up, target.Options{Created: func(target.Machine) error { return full }})
+		_, err = target.Converge(t.Context(), i.Handler(), s, target.Up, target.Options{
+			Created: func(target.Machine) error { return full },
+		})
 		after := i.Calls()
 		if !errors.Is(err, full) || after[len(after)-1].Op != "create" {
 			t.Errorf("an id that cannot be kept: %v; the last call was %s", err, after[len(after)-1])
@@ -208,7 +249,8 @@ func TestAnAbsentMachineIsNotCreated(t *testing.T) {
 			kill()
 		}
 	}
-	if _, err := target.Converge(ctx, named{i.Handler()}, s, target.Up, o); !errors.Is(err, context.Canceled) || s.ID != "" {
+	if _, err := target.Converge(ctx, named{i.Handler()}, s, target.Up, o); !errors.Is(err, context.Canceled) ||
+		s.ID != "" {
 		t.Errorf("killed before the machine is created: %v, the id is %q", err, s.ID)
 	}
 	o.Tell = nil
@@ -226,10 +268,12 @@ func TestWrongLimits(t *testing.T) {
 		t.Fatal(err)
 	}
 	s.Properties["wait.deleting"] = "for ever"
-	if _, err := target.Converge(t.Context(), i.Handler(), s, target.Up, i.Options()); target.ClassOf(err) != target.Invalid {
+	if _, err := target.Converge(t.Context(), i.Handler(), s, target.Up,
+		i.Options()); target.ClassOf(err) != target.Invalid {
 		t.Errorf("create: %v", err)
 	}
-	if _, err := target.Converge(t.Context(), i.Handler(), s, target.Gone, i.Options()); err != nil || len(i.Left()) != 0 {
+	if _, err := target.Converge(t.Context(), i.Handler(), s, target.Gone, i.Options()); err != nil ||
+		len(i.Left()) != 0 {
 		t.Errorf("destroy: %v, left %v", err, i.Left())
 	}
 }
@@ -240,7 +284,10 @@ func TestConvergeTells(t *testing.T) {
 	o := i.Options()
 	var told []string
 	o.Tell = func(p target.Progress) { told = append(told, p.Act.String()+": "+p.Why) }
-	if _, err := target.Converge(t.Context(), i.Handler(), target.Spec{Key: key, Properties: map[string]string{"fake.image": "x"}}, target.Up, o); err != nil {
+	if _, err := target.Converge(t.Context(), i.Handler(), target.Spec{
+		Key:        key,
+		Properties: map[string]string{"fake.image": "x"},
+	}, target.Up, o); err != nil {
 		t.Fatal(err)
 	}
 	want := []string{

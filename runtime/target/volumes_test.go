@@ -10,13 +10,22 @@ import (
 // TG-22: a kept volume belongs to an application, an environment and an instance.
 func TestChooseVolume(t *testing.T) {
 	machine := func(domain, app, environment, path string) target.Spec {
-		return target.Spec{Key: target.Key{Domain: domain, App: app, Scope: path, Gen: 1}, Origin: target.Origin{Environment: environment}}
+		return target.Spec{
+			Key:    target.Key{Domain: domain, App: app, Scope: path, Gen: 1},
+			Origin: target.Origin{Environment: environment},
+		}
 	}
 	of := func(id string, day int, s target.Spec) target.Volume {
-		return target.Volume{ID: id, Kept: true, Labels: s.Labels(), Created: time.Date(2026, 1, day, 0, 0, 0, 0, time.UTC)}
+		return target.Volume{
+			ID:      id,
+			Kept:    true,
+			Labels:  s.Labels(),
+			Created: time.Date(2026, 1, day, 0, 0, 0, 0, time.UTC),
+		}
 	}
 	s := machine("now", "shop", "live", "/db")
-	own, moved, movedAgain := of("own", 2, s), of("moved", 1, machine("a", "shop", "live", "/db")), of("again", 3, machine("b", "shop", "live", "/db"))
+	own, moved, movedAgain := of("own", 2, s), of("moved", 1, machine("a", "shop", "live", "/db")),
+		of("again", 3, machine("b", "shop", "live", "/db"))
 	scratch := own
 	scratch.Kept = false
 	s.Key.Gen++

@@ -25,7 +25,8 @@ func TwoRuleLamp(t testing.TB) fs.FS {
 		t.Fatal(err)
 	}
 	files := fstest.MapFS{}
-	if err := errors.Join(copyFiles(files, lamp.FS, "rules.autonomic", "scenarios"), copyFiles(files, rules)); err != nil {
+	if err := errors.Join(copyFiles(files, lamp.FS, "rules.autonomic", "scenarios"),
+		copyFiles(files, rules)); err != nil {
 		t.Fatal(err)
 	}
 	return files

@@ -148,9 +148,11 @@ func (s *Store) check(secret string) (entry, error) {
 	case strings.HasPrefix(secret, session.prefix()):
 		return entry{}, refusal.Errorf("the session has ended; log in again")
 	case found:
-		return entry{}, refusal.Errorf("the token %s expired on %s", e.Name, e.Expires.Format("2006-01-02 at 15:04 MST"))
+		return entry{}, refusal.Errorf("the token %s expired on %s",
+			e.Name, e.Expires.Format("2006-01-02 at 15:04 MST"))
 	}
-	return entry{}, refusal.Errorf("this manager does not know the token: it is incomplete, was removed, or is for another one")
+	return entry{},
+		refusal.Errorf("this manager does not know the token: it is incomplete, was removed, or is for another one")
 }
 
 // While returns a context that ends when the secret of a grant expires or is removed. Its cause is then an api.Error.

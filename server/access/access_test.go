@@ -125,7 +125,8 @@ func TestStoredFormats(t *testing.T) {
 			must(0, os.WriteFile(s.file, []byte(text), 0o600))
 			return Open(s.file)
 		}
-		if g := must(must(open(format1)).Check("abc")); g.Name != "ci" || g.Role != api.Reader || g.Application != "shop" {
+		if g := must(must(open(format1)).Check("abc")); g.Name != "ci" ||
+			g.Role != api.Reader || g.Application != "shop" {
 			t.Errorf("format 1 has %+v", g)
 		}
 		for text, want := range map[string]string{`{"version": 2, "entries": 1}`: "format 2", format1[:40]: "damaged"} {

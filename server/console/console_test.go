@@ -45,7 +45,8 @@ func TestEveryTextOfThePageHasItsFrench(t *testing.T) {
 	all := served(t)
 	_, table, _ := strings.Cut(all, "export const translations = ")
 	var words struct{ Fr map[string]string }
-	if err := json.NewDecoder(strings.NewReader(table)).Decode(&words); err != nil || words.Fr["Log in"] != "Se connecter" {
+	if err := json.NewDecoder(strings.NewReader(table)).Decode(&words); err != nil ||
+		words.Fr["Log in"] != "Se connecter" {
 		t.Fatal(words, err)
 	}
 	for english := range words.Fr {

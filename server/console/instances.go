@@ -70,7 +70,9 @@ func (p presenter) row(now *explain.Present, s manager.Status) api.InstanceRow {
 		tags = append(tags, p.Say("surge"))
 	}
 	row.Tag = strings.Join(tags, ", ")
-	details := slices.DeleteFunc([]string{s.Address, row.Tag, p.Say(sum.Reason())}, func(d string) bool { return d == "" })
+	details := slices.DeleteFunc([]string{
+		s.Address, row.Tag, p.Say(sum.Reason()),
+	}, func(d string) bool { return d == "" })
 	row.Details = sanitize.Plain(strings.Join(details, " · "))
 	return row
 }
@@ -89,7 +91,9 @@ func (p presenter) health(app api.App) api.Card {
 			outdated++
 		}
 	}
-	for _, t := range []api.Tone{api.ToneOK, api.ToneOff, api.ToneWaiting, api.ToneBusy, api.ToneUnknown, api.ToneFailed} {
+	for _, t := range []api.Tone{
+		api.ToneOK, api.ToneOff, api.ToneWaiting, api.ToneBusy, api.ToneUnknown, api.ToneFailed,
+	} {
 		if count[t] > 0 {
 			card.Shares, worst = append(card.Shares, api.Share{Tone: t, Count: count[t]}), t
 		}
@@ -107,7 +111,8 @@ func (p presenter) health(app api.App) api.Card {
 		card.Badges = append(card.Badges, p.badge(api.ToneFailed, i18n.Textf("alarms: %d", n)))
 	}
 	for _, f := range p.Faults() {
-		card.Badges = append(card.Badges, p.badge(api.ToneWaiting, i18n.Textf("injected fault: %s", fault.LineWords(f.Fault))))
+		card.Badges = append(card.Badges,
+			p.badge(api.ToneWaiting, i18n.Textf("injected fault: %s", fault.LineWords(f.Fault))))
 	}
 	return card
 }

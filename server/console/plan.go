@@ -35,7 +35,9 @@ func (p presenter) plan(ctx context.Context, q api.PlanQuery) ([]api.Section, er
 	}
 	switch {
 	case plan.Conflict != nil:
-		card.Badges, card.Output = []api.Badge{p.badge(api.ToneFailed, planRefused)}, p.lines(present.Conflict(*plan.Conflict))
+		card.Badges, card.Output = []api.Badge{
+			p.badge(api.ToneFailed, planRefused),
+		}, p.lines(present.Conflict(*plan.Conflict))
 	case plan.Rollout != nil && !plan.Settings: // these files are applied already
 		card.Badges = []api.Badge{p.rolloutBadge(*plan.Rollout)}
 		card.Links = []api.PageLink{p.linkTo("Show the rollout", url.Values{"view": {"rollout"}})}
@@ -55,7 +57,9 @@ func (p presenter) plan(ctx context.Context, q api.PlanQuery) ([]api.Section, er
 	if r, err := p.Rehearse(ctx, query); err == nil { // the plan does not depend on it
 		if section.Cards[0].Output = p.lines(slices.Concat(present.PlanLead(plan.Lines, r.Visitor))); !r.Quick {
 			section.Cards = append(section.Cards, api.Card{
-				Title: p.Say("Simulation"), Lines: p.lines(present.Rehearsal(r)), Output: present.Timeline(r, timelineWidth, p.Say),
+				Title:  p.Say("Simulation"),
+				Lines:  p.lines(present.Rehearsal(r)),
+				Output: present.Timeline(r, timelineWidth, p.Say),
 			})
 		}
 	}

@@ -46,7 +46,10 @@ func (p presenter) rule(r manager.RuleStatus, frozen bool) api.Card {
 	control := func(title i18n.Text, do manager.RuleControl) api.Act {
 		return p.operationAct(title, manager.SetRule{Name: r.Name, Do: do}, "", "")
 	}
-	card := api.Card{Title: sanitize.Plain(r.Name), Acts: []api.Act{control("Let the rule only observe", manager.Observe)}}
+	card := api.Card{
+		Title: sanitize.Plain(r.Name),
+		Acts:  []api.Act{control("Let the rule only observe", manager.Observe)},
+	}
 	state := p.badge(api.ToneOK, "accepted")
 	if !r.Accepted {
 		state, card.Acts[0] = p.badge(api.ToneOff, "only observes"), control("Accept the rule", manager.Accept)

@@ -26,7 +26,10 @@ func (p presenter) values(app api.App, s manager.Status) []api.Card {
 			shown := shownValue(v, redactor.Hides(i.Path, v, i.Vars))
 			lines = append(lines, p.Say(i18n.Textf("%s = %s", name, shown)))
 		}
-		imports.Facts = append(imports.Facts, api.Fact{Name: p.Say(i18n.Raw(i.Prefix)), Text: strings.Join(lines, "\n")})
+		imports.Facts = append(imports.Facts, api.Fact{
+			Name: p.Say(i18n.Raw(i.Prefix)),
+			Text: strings.Join(lines, "\n"),
+		})
 	}
 	if len(s.Imports) > mostImports {
 		imports.Lines = p.sayAll(i18n.Textf("The first %d of %d", mostImports, len(s.Imports)))

@@ -37,7 +37,8 @@ func TestArrowsPointFromImportersIntoExporters(t *testing.T) {
 			tail := ends[slices.IndexFunc(ends, func(e api.WireEnd) bool { return e.Imports })]
 			head := ends[slices.IndexFunc(ends, func(e api.WireEnd) bool { return e.Exports })]
 			from, to := l.Boxes[tail.Box], l.Boxes[head.Box]
-			if got := slices.Concat([]string{from.Path}, from.Hidden, []string{to.Path}, to.Hidden); !slices.Equal(got, want) {
+			if got := slices.Concat([]string{from.Path}, from.Hidden,
+				[]string{to.Path}, to.Hidden); !slices.Equal(got, want) {
 				t.Errorf("the wire connects %q, want %q", got, want)
 			}
 			if inwards := head.Angle == 90 && head.X == to.X || head.Angle == 180 && head.Y == to.Y; !inwards {
@@ -71,7 +72,9 @@ func TestOnePictureForEachModel(t *testing.T) {
 func TestServicesHaveCopiesAndLabels(t *testing.T) {
 	fixture.Run(t, func(t *testing.T) {
 		d := shop(t)
-		d.Write(fixture.Files{fixture.Instances: instances + "instance of VM { name: b; instance of Web { name: web; } }\n"})
+		d.Write(fixture.Files{
+			fixture.Instances: instances + "instance of VM { name: b; instance of Web { name: web; } }\n",
+		})
 		d.Up()
 		l := new(Cache).Of("shop", d.Manager().App).Services[0]
 		if web := l.Boxes[0]; len(l.Boxes) != 2 || web.Name != "web ×2" || len(web.Copies) != 2 || web.States != 2 ||

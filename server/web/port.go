@@ -125,8 +125,10 @@ func (s *Site) serve(p *port) {
 	server.ConnState = s.countConnection
 	if p.certificate != nil {
 		l = tls.NewListener(l, &tls.Config{
-			NextProtos:     []string{"h2", "http/1.1"},
-			GetCertificate: func(*tls.ClientHelloInfo) (*tls.Certificate, error) { return p.certificate.current(), nil },
+			NextProtos: []string{"h2", "http/1.1"},
+			GetCertificate: func(*tls.ClientHelloInfo) (*tls.Certificate, error) {
+				return p.certificate.current(), nil
+			},
 		})
 	}
 	s.work.Go(func() { _ = server.Serve(l) }) // until the listener is closed

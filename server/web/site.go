@@ -89,7 +89,9 @@ func (s *Site) resume() {
 	}
 	if err := s.open(s.settings); err != nil && err.Error() != last.Problem.String() {
 		s.log.Warn("listen on TCP", "error", err)
-		s.port.Store(&port{Listening: api.Listening{ListenSettings: s.settings.ListenSettings, Problem: i18n.FromError(err)}})
+		s.port.Store(&port{
+			Listening: api.Listening{ListenSettings: s.settings.ListenSettings, Problem: i18n.FromError(err)},
+		})
 	}
 }
 

@@ -111,7 +111,8 @@ func FuzzAReaderReachesOnlyItsRoutes(f *testing.F) {
 			var application, reached string
 			_, _ = fmt.Sscanf(body, "api %q %s", &application, &reached) // both stay empty after a refusal
 			for _, e := range api.Routes() {
-				if e.Method == req.Method && body == fmt.Sprintf("api %q %s", application, e.Path) && e.Role != api.Anyone &&
+				if e.Method == req.Method &&
+					body == fmt.Sprintf("api %q %s", application, e.Path) && e.Role != api.Anyone &&
 					(e.Role != api.Reader || s == one && application != "shop") {
 					t.Errorf("%s reaches %s", path, body)
 				}
@@ -182,7 +183,8 @@ func TestSettingsThatDoNotWorkKeepThePort(t *testing.T) {
 func TestAStoredPortThatIsTakenIsReportedAndTriedAgain(t *testing.T) {
 	other, dir := openSite(t, t.TempDir()), t.TempDir()
 	address := must(other.EnsureListening()).Address
-	format1 := fmt.Appendf(nil, `{"version":1,"listen":"127.0.0.1:%d","historical":true,"port":%[1]d}`, other.settings.Port)
+	format1 := fmt.Appendf(nil, `{"version":1,"listen":"127.0.0.1:%d","historical":true,"port":%[1]d}`,
+		other.settings.Port)
 	must(0, os.WriteFile(filepath.Join(dir, settingsFile), format1, 0o600))
 	s := openSite(t, dir)
 	if l := s.Listening(); l.Address != "" || !strings.Contains(l.Problem.String(), "in use") {
@@ -221,7 +223,8 @@ func TestLimitsOfLoginsAndRequests(t *testing.T) {
 			must(s.Admit(req, token, api.Reader))
 		}
 		_, login := s.Login(ctx, token)
-		if _, err := s.Admit(req, token, api.Reader); !errors.Is(err, api.ErrTooMany) || !errors.Is(login, api.ErrTooMany) {
+		if _, err := s.Admit(req, token, api.Reader); !errors.Is(err, api.ErrTooMany) ||
+			!errors.Is(login, api.ErrTooMany) {
 			t.Errorf("past the limits: %v, %v", login, err)
 		}
 		cancel()
@@ -233,7 +236,8 @@ func TestLimitsOfLoginsAndRequests(t *testing.T) {
 func TestStrangersCannotFloodTheAudit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := openSite(t, t.TempDir())
-		s.send(httptest.NewRequest("POST", "http://localhost/v1/down", nil), "Authorization", "Bearer "+s.token(api.Admin, ""))
+		s.send(httptest.NewRequest("POST", "http://localhost/v1/down", nil),
+			"Authorization", "Bearer "+s.token(api.Admin, ""))
 		full := filepath.Join(s.dir, string(otherRequests))
 		must(0, os.WriteFile(full, make([]byte, maxAuditSize), 0o600))
 		for range 1000 {

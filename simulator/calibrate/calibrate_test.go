@@ -29,7 +29,12 @@ func story(t *testing.T, text string) (list []Event) {
 			t.Fatal(err)
 		}
 		name := f[1][strings.LastIndexByte(f[1], '/')+1:]
-		e := Event{At: time.Time{}.Add(ms), Path: f[1], Component: strings.TrimRight(name, "0123456789"), Machine: strings.HasPrefix(name, "vm")}
+		e := Event{
+			At:        time.Time{}.Add(ms),
+			Path:      f[1],
+			Component: strings.TrimRight(name, "0123456789"),
+			Machine:   strings.HasPrefix(name, "vm"),
+		}
 		switch f[2] {
 		case "created":
 			e.What = Created
@@ -195,10 +200,25 @@ func TestStarted(t *testing.T) {
 		ok           bool
 	}{
 		{"nothing", "", 0, false},
-		{"all", "5 /a NOT_DEPLOYED DEPLOYING one\n9 /b STARTING DEPLOYED_STARTED one\n15 /a STARTING DEPLOYED_STARTED one", 10 * time.Millisecond, true},
+		{
+			"all",
+			"5 /a NOT_DEPLOYED DEPLOYING one\n9 /b STARTING DEPLOYED_STARTED one\n15 /a STARTING DEPLOYED_STARTED one",
+			10 * time.Millisecond,
+			true,
+		},
 		{"not all", "5 /a NOT_DEPLOYED DEPLOYING one\n9 /b STARTING DEPLOYED_STARTED one", 0, false},
-		{"started by something else", "5 /a NOT_DEPLOYED DEPLOYING one\n9 /a STARTING DEPLOYED_STARTED", 4 * time.Millisecond, true},
-		{"what comes later is another story", "5 /a STARTING DEPLOYED_STARTED one\n9 /a DEPLOYED_STARTED STOPPING two", 0, true},
+		{
+			"started by something else",
+			"5 /a NOT_DEPLOYED DEPLOYING one\n9 /a STARTING DEPLOYED_STARTED",
+			4 * time.Millisecond,
+			true,
+		},
+		{
+			"what comes later is another story",
+			"5 /a STARTING DEPLOYED_STARTED one\n9 /a DEPLOYED_STARTED STOPPING two",
+			0,
+			true,
+		},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			if got, ok := Started(story(t, tt.events)); got != tt.want || ok != tt.ok {

@@ -27,7 +27,10 @@ func Estimate(g *model.Graph, measured []Line) (lines []Line) {
 			continue
 		}
 		for _, op := range []lifecycle.Operation{lifecycle.Update, lifecycle.Stop, lifecycle.Undeploy} {
-			known := slices.ContainsFunc(measured, func(m Line) bool { return m.Subject == c.Name && m.What == op.String() })
+			known := slices.ContainsFunc(measured, func(m Line) bool {
+				return m.Subject == c.Name &&
+					m.What == op.String()
+			})
 			if known || op == lifecycle.Update && len(g.Imports(c)) == 0 {
 				continue
 			}

@@ -50,7 +50,8 @@ func (s *subject) singleRunStories() (list []story) {
 	for _, j := range job.Of(s.app.Scripts) {
 		at, some := j.Schedule.Next(simulator.Epoch.Add(s.start + time.Hour))
 		first := at.Sub(simulator.Epoch)
-		if !j.Enabled || !some || first > scenario.Longest || len(s.rareJobs) > 1 && slices.Contains(s.rareJobs, j.Name) ||
+		if !j.Enabled || !some || first > scenario.Longest ||
+			len(s.rareJobs) > 1 && slices.Contains(s.rareJobs, j.Name) ||
 			slices.ContainsFunc(s.jobs, func(o timedJob) bool { return o.ID == j.ID }) {
 			continue
 		}

@@ -39,7 +39,8 @@ var (
 		ownCommand: "stop all $(EVENT_INSTANCE)\nwait 1m\ndeploy and start all $(EVENT_INSTANCE)\n",
 	}
 	gated = files{
-		serverProbes: check("bad", "errors > 0 for 1m"), rolloutFile: "at least 1 Server\nwatch Server for 3m unless bad\n",
+		serverProbes: check("bad", "errors > 0 for 1m"),
+		rolloutFile:  "at least 1 Server\nwatch Server for 3m unless bad\n",
 	}
 	nightly = files{
 		nightJob: jobText("night", "0 1 * * *"), stopCommand: "stop all /s2\n",
@@ -50,9 +51,11 @@ var (
 	dump = files{
 		"graph/main.graph": strings.Replace(site["graph/main.graph"], "Database;", "Database, Dump;", 1) +
 			"Dump {\ninstaller: script;\n}\n",
-		"graph/Dump/recipe.properties": "job = true\n", "graph/Dump/scripts/start.sh": "#!/bin/sh\n",
-		instancesFile: instances(2, volume) + machine("d", "Dump", ""),
-		ownJob:        jobText("own", "0 * * * *"), ownCommand: "stop all /d/dump\nwait 1m\ndeploy and start all /d/dump\n",
+		"graph/Dump/recipe.properties": "job = true\n",
+		"graph/Dump/scripts/start.sh":  "#!/bin/sh\n",
+		instancesFile:                  instances(2, volume) + machine("d", "Dump", ""),
+		ownJob:                         jobText("own", "0 * * * *"),
+		ownCommand:                     "stop all /d/dump\nwait 1m\ndeploy and start all /d/dump\n",
 	}
 	zoned = files{
 		nightJob: jobText("night", "0 1 * * *"), stopCommand: "stop all /s2\n", rolloutFile: "at least 1 Server\n",
@@ -66,7 +69,9 @@ var (
 			"undeploy all $(EVENT_SCOPE)\ndelete $(EVENT_SCOPE)\n",
 	}
 	slowly = files{
-		proxyProbes: check("busy every 10m", "users > 50"), moreRule: elastic[moreRule], moreCommand: elastic[moreCommand],
+		proxyProbes: check("busy every 10m", "users > 50"),
+		moreRule:    elastic[moreRule],
+		moreCommand: elastic[moreCommand],
 	}
 	mailing = files{ownJob: jobText("own", "0 9 5 * *"), ownCommand: "append alive into output/log\n"}
 )
@@ -93,7 +98,15 @@ var slips = []struct {
 	{"at its limit", elastic, moreRule, "most 8", "most 2", Trigger, `raise "at most"`},
 	{"grows once", elastic, proxyProbes, "busy]", "busy on change]", Scaling, "on change"},
 	{"short window", elastic, moreRule, "when", "occurrences is 9\ntime window is 1m\nwhen", Scaling, "window of 3m"},
-	{"both ends", elastic, moreRule, "when\nbusy", "time window is 1m\nwhen\nbusy and idle", Trigger, "no value raises"},
+	{
+		"both ends",
+		elastic,
+		moreRule,
+		"when\nbusy",
+		"time window is 1m\nwhen\nbusy and idle",
+		Trigger,
+		"no value raises",
+	},
 	{"repair under load", scaled, serverProbes, "900", "40", Trigger, "the target of rule more"},
 	{"below zero", elastic, proxyProbes, "< 10", "< 0", Scaling, "never < 0"},
 	{"misspelt", watchdog, healRule, "hangs", "hang", Trigger, "write hangs"},

@@ -124,7 +124,8 @@ func (s *subject) unevenStories() (list []story) {
 			}
 			heavy := round(q.high()*float64(len(s.paths[q.component])), 6) // it lifts the mean too
 			list = append(list,
-				loadStory(q.load(q.low()), q.loadAt(path, q.high())), loadStory(q.load(q.high()), q.loadAt(path, q.low())),
+				loadStory(q.load(q.low()), q.loadAt(path, q.high())),
+				loadStory(q.load(q.high()), q.loadAt(path, q.low())),
 				loadStory(q.load(0), q.loadAt(path, q.high())), loadStory(q.load(0), q.loadAt(path, heavy)))
 		}
 	}

@@ -1,7 +1,7 @@
 // Package explore searches for stories in which the automation of an application does harm, or not its work.
 //
-// A story is a scenario of loads, faults, jobs and pushes. The expectations of the simulator judge it, so that a finding
-// can be played again from a file.
+// A story is a scenario of loads, faults, jobs and pushes. The expectations of the simulator judge it, so that a
+// finding can be played again from a file.
 package explore
 
 import (

@@ -111,7 +111,13 @@ var mistakes = []struct {
 		proxyProbes: thresholds(50, 40), lessRule: ruleText("less", "sleep period is 3h", "idle", "less"),
 	}},
 	{"no limit", Growth, "rule more has no limit", elastic, files{moreRule: ruleText("more", "", "busy", "more")}},
-	{"job that only adds", Growth, "schedule own", nil, files{ownJob: jobText("own", "0 8 * * *"), ownCommand: elastic[moreCommand]}},
+	{
+		"job that only adds",
+		Growth,
+		"schedule own",
+		nil,
+		files{ownJob: jobText("own", "0 8 * * *"), ownCommand: elastic[moreCommand]},
+	},
 	{"original removed", Recovery, "does not grow again", elastic, files{
 		lessRule:    ruleText("less", "sleep period is 2m\nat least 1 Server", "idle", "less"),
 		lessCommand: strings.Replace(elastic[lessCommand], "MAX > 2", "MIN", 1),
@@ -121,9 +127,12 @@ var mistakes = []struct {
 		ownCommand: "stop all /edge\nwait 1m\ndeploy and start all /edge\n",
 	}, files{ownCommand: "stop all /back\nwait 1m\ndeploy and start all /back\n"}},
 	{"job forgets the copies", Recovery, "schedule night stopped it", files{
-		proxyProbes: thresholds(50, 10), moreRule: "scale Server between 2 and 4 to keep users at 50",
-		"scheduler/night.properties": jobText("night", "0 22 * * *"), ownJob: jobText("own", "0 6 * * *"),
-		"commands/night.commands": "stop all instances of Server", ownCommand: "deploy and start all instances of Server",
+		proxyProbes:                  thresholds(50, 10),
+		moreRule:                     "scale Server between 2 and 4 to keep users at 50",
+		"scheduler/night.properties": jobText("night", "0 22 * * *"),
+		ownJob:                       jobText("own", "0 6 * * *"),
+		"commands/night.commands":    "stop all instances of Server",
+		ownCommand:                   "deploy and start all instances of Server",
 	}, files{ownCommand: "deploy and start all /s1\ndeploy and start all /s2\n"}},
 	{"no volume", Data, "rule heal undeploys /back/database", healing, files{instancesFile: instances(2, "")}},
 	{"deleted volume", Data, "deleted with its machine", healing, files{instancesFile: instances(2,
@@ -265,7 +274,10 @@ func TestIncompleteSearchPassesNothing(t *testing.T) {
 }
 
 func TestScenarioWithHeldRepair(t *testing.T) {
-	app := appOf(site, files{serverProbes: fmt.Sprintf(hanging, ""), healRule: ruleText("heal", "", "hangs", "@repair")})
+	app := appOf(site, files{
+		serverProbes: fmt.Sprintf(hanging, ""),
+		healRule:     ruleText("heal", "", "hangs", "@repair"),
+	})
 	story, err := scenario.Parse("", "accept rules\ndeploy all\nsettle\nload /s1/server status 500 until restarted\n"+
 		"load /s2/server status 500 until restarted\nexpect recovered 30m\n")
 	if err != nil {
@@ -273,7 +285,9 @@ func TestScenarioWithHeldRepair(t *testing.T) {
 	}
 	played := ScenarioOf("own.story", simulator.Run(app, simulator.Options{Scenario: story}))
 	text := Result{Report: Report{Directed: 1}, Scenarios: []Scenario{played}}.Text(English)
-	for _, want := range []string{"most instances of Server are sick", "skip  recovery: own.story fails", "ok    growth"} {
+	for _, want := range []string{
+		"most instances of Server are sick", "skip  recovery: own.story fails", "ok    growth",
+	} {
 		if !strings.Contains(text, want) {
 			t.Errorf("no %q in\n%s", want, text)
 		}
@@ -316,7 +330,8 @@ func TestOvertimeCompletesTheDirectedStories(t *testing.T) {
 	if r := Search(appOf(site, healing), o); r.Directed == 0 || r.Unplayed > 0 || r.Random > 0 {
 		t.Errorf("without a mistake: %+v", r)
 	}
-	if r := Search(appOf(site, healing, files{instancesFile: instances(2, "")}), o); len(r.Findings) != 1 || r.Unplayed == 0 {
+	if r := Search(appOf(site, healing, files{instancesFile: instances(2, "")}), o); len(r.Findings) != 1 ||
+		r.Unplayed == 0 {
 		t.Errorf("it must end at the first finding: %+v", r)
 	}
 }

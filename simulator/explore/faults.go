@@ -41,7 +41,8 @@ func (s *subject) covers(r reaction, path string) bool {
 		return false
 	}
 	for _, i := range model.Walk([]*model.Instance{s.instance(path)}) {
-		if !s.isMachine(i) && slices.ContainsFunc(r.named, func(named string) bool { return s.beside(named, i.Component) }) {
+		if !s.isMachine(i) &&
+			slices.ContainsFunc(r.named, func(named string) bool { return s.beside(named, i.Component) }) {
 			return true
 		}
 	}

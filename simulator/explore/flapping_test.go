@@ -42,21 +42,23 @@ func TestLampIsSteady(t *testing.T) {
 
 // A command that cannot do its work is reported.
 func TestFailures(t *testing.T) {
-	r := flapping(lamp(t, "replicate /app1", "wait until /app1/tomcat is deployed and stopped for at most 1m\nreplicate /app1"))
+	r := flapping(lamp(t, "replicate /app1",
+		"wait until /app1/tomcat is deployed and stopped for at most 1m\nreplicate /app1"))
 	if len(r.Failed) != 1 || !strings.Contains(r.Failed[0].String(), "/app1/tomcat is still started after 1m0s") {
 		t.Errorf("%q", r.Failed)
 	}
 }
 
-// Two thresholds that are too close make the rules undo each other's work. Another threshold ends it, and the found case is a
-// test of that.
+// Two thresholds that are too close make the rules undo each other's work. Another threshold ends it, and the found
+// case is a test of that.
 func TestCloseThresholds(t *testing.T) {
 	app := lamp(t, "few = 20", "few = 170")
 	r := flapping(app)
 	if r.Finding(Flapping) == nil {
 		t.Fatalf("nothing found in %d runs", r.Directed)
 	}
-	if got := strings.Join(r.Finding(Flapping).Unrest.By, " "); got != "add-app remove-app" || len(r.Finding(Flapping).Steps) != 1 {
+	if got := strings.Join(r.Finding(Flapping).Unrest.By, " "); got != "add-app remove-app" ||
+		len(r.Finding(Flapping).Steps) != 1 {
 		t.Errorf("%v", r.Finding(Flapping))
 	}
 	var remedies []string
@@ -79,13 +81,20 @@ func TestCloseThresholds(t *testing.T) {
 func withRule(t *testing.T, when, then string) *model.Application {
 	app := lamp(t)
 	app.Scripts = append(app.Scripts,
-		model.Script{Name: "rules.autonomic/own.drl", Text: "rule \"own\"\nsleep period is 600s\nwhen\n" + when + "\nthen\n" + then + "\nend\n"},
-		model.Script{Name: "commands/again.commands", Text: "stop all $(EVENT_INSTANCE)\ndeploy and start all $(EVENT_INSTANCE)\n"},
+		model.Script{
+			Name: "rules.autonomic/own.drl",
+			Text: "rule \"own\"\nsleep period is 600s\nwhen\n" + when + "\nthen\n" + then + "\nend\n",
+		},
+		model.Script{
+			Name: "commands/again.commands",
+			Text: "stop all $(EVENT_INSTANCE)\ndeploy and start all $(EVENT_INSTANCE)\n",
+		},
 	)
 	return app
 }
 
-// A rule adds machines as long as one is dead, and another one removes them under low load. Neither the crash nor the load does that alone.
+// A rule adds machines as long as one is dead, and another one removes them under low load. Neither the crash nor the
+// load does that alone.
 func TestCrashUnderLoad(t *testing.T) {
 	r := flapping(withRule(t, "@machine-dead", "add-app"))
 	const want = "[own remove-app] [load /front/haproxy sessions 5 crash /app1]"
@@ -155,7 +164,8 @@ func TestShortSleepPeriods(t *testing.T) {
 
 // R7: no remedy switches a rule off, or only makes the flapping slower.
 func TestNoFalseRemedy(t *testing.T) {
-	if f := flapping(appOf(site, elastic, files{proxyProbes: thresholds(0, 1)})).Finding(Flapping); f == nil || f.Remedies != nil {
+	if f := flapping(appOf(site, elastic, files{proxyProbes: thresholds(0, 1)})).Finding(Flapping); f == nil ||
+		f.Remedies != nil {
 		t.Errorf("%+v", f)
 	}
 }

@@ -49,7 +49,9 @@ func (s *search) omissions() (list []i18n.Text) {
 	add(Recovery, "recovery from the loss of %s: no rule replaces a dead machine there",
 		slices.DeleteFunc(s.machines(), func(m string) bool { return !s.destruction(m).hopeless }))
 	add(Recovery, "recovery from a failed start of %s: no rule repairs that",
-		slices.DeleteFunc(slices.Clone(s.software), func(c string) bool { return !s.failedStart(s.paths[c][0], 1).hopeless }))
+		slices.DeleteFunc(slices.Clone(s.software), func(c string) bool {
+			return !s.failedStart(s.paths[c][0], 1).hopeless
+		}))
 	if s.report.Unchecked[Data] == "" {
 		add(Data, "data of other components than %s (see --stateful), and what volumes contain", s.stateful)
 	}
@@ -69,7 +71,8 @@ func (s *search) omissions() (list []i18n.Text) {
 		}
 	}
 	if len(s.quantities) > 0 {
-		list = append(list, "whether the conditions of probes are right: the search only guesses which values are healthy")
+		list = append(list,
+			"whether the conditions of probes are right: the search only guesses which values are healthy")
 	}
 	return append(list, "loads that never stop changing, a crash of the manager, what recipes really do")
 }

@@ -78,7 +78,10 @@ func (st story) disturbed() bool {
 
 // hasOutage reports whether a story has a fault that ends.
 func (st story) hasOutage() bool {
-	return slices.ContainsFunc(st.episodes, func(e episode) bool { return storyOf(e).faulty() && storyOf(e).duration() > 0 })
+	return slices.ContainsFunc(st.episodes, func(e episode) bool {
+		return storyOf(e).faulty() &&
+			storyOf(e).duration() > 0
+	})
 }
 
 // heartbeat returns the longest period with which the manager notices the faults of a story in time; 0 for the usual
@@ -247,7 +250,8 @@ func (r *run) judge() {
 	r.over()
 	r.judgeEffects(scenario.Run{For: max(w.Now()-r.ended, time.Minute)})
 	r.judgeRollout()
-	if r.story.long || !slices.ContainsFunc(r.jobs, func(j timedJob) bool { return j.adds }) { // a later job may clean up
+	// a later job may clean up
+	if r.story.long || !slices.ContainsFunc(r.jobs, func(j timedJob) bool { return j.adds }) {
 		r.blame(Growth, w.GrowthWords(r.ended+(adapt+observe)/2), scenario.ExpectBounded{For: adapt + observe})
 	}
 	if w.Runaway() {

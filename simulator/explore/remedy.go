@@ -32,8 +32,8 @@ type edit struct {
 	content string
 }
 
-// remedies looks for the smallest change of a sleep period, and of a threshold, that ends the flapping of a story. For a
-// loop of repairs it also tries rule.Repair, which gives up.
+// remedies looks for the smallest change of a sleep period, and of a threshold, that ends the flapping of a story. For
+// a loop of repairs it also tries rule.Repair, which gives up.
 func (s *subject) remedies(st story, u simulator.Unrest) (list []Remedy) {
 	first := func(edits []edit) {
 		if k := slices.IndexFunc(edits, func(e edit) bool { return s.cures(e, st) }); k >= 0 {
@@ -151,7 +151,8 @@ func (s *subject) withLowerThreshold(q *quantity, c probe.Check) (list []edit) {
 		for _, section := range slices.Backward(f.Sections) {
 			for _, line := range slices.Backward(section.Content) { // its parameters have their values
 				if section.Event.Text == c.Event {
-					text = text[:line.Span.Start] + old.ReplaceAllLiteralString(line.Text, comparison) + text[line.Span.End:]
+					text = text[:line.Span.Start] +
+						old.ReplaceAllLiteralString(line.Text, comparison) + text[line.Span.End:]
 				}
 			}
 		}

@@ -88,11 +88,14 @@ func (s *subject) directionStories(r reaction) []story {
 		return nil
 	}
 	q := c.triggers[0].quantity
-	if q.sharer == "" || s.app.Graph.Policy(q.sharer).Job || !s.carries(q.sharer, q) && !s.together(r.copies, q.sharer) {
+	if q.sharer == "" || s.app.Graph.Policy(q.sharer).Job ||
+		!s.carries(q.sharer, q) && !s.together(r.copies, q.sharer) {
 		return nil
 	}
 	wrong := claim{
-		kind: Scaling, expect: scenario.ExpectAtMost{Count: s.floor(q.sharer), Component: q.sharer}, files: s.filesOf(r),
+		kind:   Scaling,
+		expect: scenario.ExpectAtMost{Count: s.floor(q.sharer), Component: q.sharer},
+		files:  s.filesOf(r),
 		cure: "exchange the events of the rules, or < and > in the condition. That is a guess from the names: " +
 			`a value that falls under load needs one such as "free" or "idle"`,
 	}
@@ -247,7 +250,8 @@ func (s *subject) growthStories(r reaction, c cause) (list []story) {
 	}
 	for _, other := range s.rules {
 		if _, wrong := s.inverted(other); wrong && other.shrinks() {
-			cure = i18n.Textf("rule %s removes instances under load: exchange < and > in its condition", other.Name.Text)
+			cure = i18n.Textf("rule %s removes instances under load: exchange < and > in its condition",
+				other.Name.Text)
 		}
 	}
 	if want > declared {
@@ -282,15 +286,21 @@ func (s *subject) returnStories(r reaction, grown trigger, component string, pea
 	}
 	declared, most := s.sizes(grown.quantity)
 	return []story{s.trial(claim{
-		kind: Scaling, expect: scenario.ExpectAtMost{Count: s.floor(component), Component: component}, rule: r.Name.Text,
-		text: i18n.Textf("rule %s does not return to %d %s after the load", r.Name.Text, s.floor(component), component),
-		cure: cure, files: s.filesOf(r),
+		kind:   Scaling,
+		expect: scenario.ExpectAtMost{Count: s.floor(component), Component: component},
+		rule:   r.Name.Text,
+		text: i18n.Textf("rule %s does not return to %d %s after the load",
+			r.Name.Text, s.floor(component), component),
+		cure:  cure,
+		files: s.filesOf(r),
 	}, peak, relief, pause(time.Duration(max(most-declared, 10)+2)*(s.pace+15*time.Minute)))}
 }
 
 // awaited reports whether a rule or a gate waits for an event.
 func (s *subject) awaited(event string) bool {
 	return slices.ContainsFunc(s.rules, func(r reaction) bool {
-		return slices.ContainsFunc(r.Events, func(e rule.Word) bool { return strings.TrimPrefix(e.Text, "all ") == event })
+		return slices.ContainsFunc(r.Events, func(e rule.Word) bool {
+			return strings.TrimPrefix(e.Text, "all ") == event
+		})
 	}) || slices.ContainsFunc(rollout.Of(s.app.Scripts), func(l rollout.Line) bool { return l.Event == event })
 }

@@ -136,7 +136,8 @@ func (s *subject) silentStories(ran []string) (list []story) {
 		}
 		raise := c.episode()
 		if !ok && len(s.software) > 0 { // it raises most events of the platform
-			raise = join(s.failedStart(s.paths[s.software[0]][0], always), pause(s.adaptation()), s.death(s.machines()[0]))
+			raise = join(s.failedStart(s.paths[s.software[0]][0], always),
+				pause(s.adaptation()), s.death(s.machines()[0]))
 		}
 		list = append(list, s.trial(silent, s.prelude(r), raise, pause(s.adaptation())))
 	}
@@ -158,7 +159,8 @@ func (s *subject) dependent(r reaction, c cause) bool {
 		s.addEffects(&all, name)
 	}
 	aboutAll := func(e rule.Word) bool { _, is := rule.ConditionOf(e.Text); return is }
-	return r.shrinks() && all.adds && len(s.scaling()) == 0 || r.restarts() && slices.ContainsFunc(r.Events, aboutAll) ||
+	return r.shrinks() && all.adds && len(s.scaling()) == 0 ||
+		r.restarts() && slices.ContainsFunc(r.Events, aboutAll) ||
 		slices.ContainsFunc(c.triggers, func(t trigger) bool {
 			return len(s.paths[t.component]) == 0 && slices.Contains(all.creates, t.component)
 		})

@@ -36,15 +36,22 @@ func TestSimulatedRecipesFollowTheProfile(t *testing.T) {
 		t.Fatal(err)
 	}
 	app := load.Dir(sample.FS, load.Options{}, nil).App
-	p, err := profile.Parse("profile", "* stop 1s\nTomcat start 2s..3s fails 5%\n/app1/tomcat start 4s fails first 2 exit 3 \"no room\"\n")
+	p, err := profile.Parse("profile",
+		"* stop 1s\nTomcat start 2s..3s fails 5%\n/app1/tomcat start 4s fails first 2 exit 3 \"no room\"\n")
 	if err != nil {
 		t.Fatal(err)
 	}
 	s := mockScript(p, app)
 	for key, want := range map[mock.Key]mock.Rule{
-		{Subject: "*", Operation: "stop"}:             {Min: time.Second, Max: time.Second},
-		{Subject: "Tomcat", Operation: "start"}:       {Min: 2 * time.Second, Max: 3 * time.Second, Rate: 0.05},
-		{Subject: "/app1/tomcat", Operation: "start"}: {Min: 4 * time.Second, Max: 4 * time.Second, First: 2, ExitCode: 3, Error: "no room"},
+		{Subject: "*", Operation: "stop"}:       {Min: time.Second, Max: time.Second},
+		{Subject: "Tomcat", Operation: "start"}: {Min: 2 * time.Second, Max: 3 * time.Second, Rate: 0.05},
+		{Subject: "/app1/tomcat", Operation: "start"}: {
+			Min:      4 * time.Second,
+			Max:      4 * time.Second,
+			First:    2,
+			ExitCode: 3,
+			Error:    "no room",
+		},
 	} {
 		if !reflect.DeepEqual(s[key], want) {
 			t.Errorf("%v: %+v, want %+v", key, s[key], want)

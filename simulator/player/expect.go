@@ -7,7 +7,8 @@ import (
 	"github.com/roboconf/workbench/simulator/scenario"
 )
 
-// expectation returns a function that reports how the application differs from what a step expects; an error if that cannot be known here.
+// expectation returns a function that reports how the application differs from what a step expects; an error if that
+// cannot be known here.
 func (p *play) expectation(s scenario.Step) (check func() error, err error) {
 	switch s := s.(type) {
 	case scenario.Expect:

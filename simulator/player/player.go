@@ -1,7 +1,7 @@
 // Package player runs scenarios on a real application.
 //
-// Steps mean the same as in the simulator. The simulator knows results at once; here they are awaited, up to a limit, and compared with
-// the state of the manager.
+// Steps mean the same as in the simulator. The simulator knows results at once; here they are awaited, up to a limit,
+// and compared with the state of the manager.
 package player
 
 import (
@@ -39,10 +39,11 @@ type Application interface {
 
 // Options configure Play.
 type Options struct {
-	// Quiet is how long nothing may happen before the application counts as settled. It must be longer than the manager needs to notice a silent agent; 5 s when zero.
+	// Quiet is how long nothing may happen before the application counts as settled. It must be longer than the manager
+	// needs to notice a silent agent; 5 s when zero.
 	Quiet time.Duration
-	// Limit is how long an expectation may take to become true, 30 s when zero. Settle is the same for a settle without its own limit,
-	// 10 minutes when zero.
+	// Limit is how long an expectation may take to become true, 30 s when zero. Settle is the same for a settle without
+	// its own limit, 10 minutes when zero.
 	Limit, Settle time.Duration
 	// Tell receives each step before it is executed.
 	Tell func(string)
@@ -92,7 +93,8 @@ func (p *play) take(e feed.Event) error {
 			return nil
 		}
 		p.moves++
-		// No recipe creates a machine, which is reported by the manager itself (LC-81); instances that follow their parent run none (LC-22, LC-23).
+		// No recipe creates a machine, which is reported by the manager itself (LC-81); instances that follow their
+		// parent run none (LC-22, LC-23).
 		if op, is := begins[e.To]; is && e.Why != "" && e.Why != message.WhyAncestor {
 			p.runs[run{e.Path, op}]++
 		}
@@ -116,9 +118,11 @@ func (p *play) resetCounts() {
 	clear(p.runs)
 }
 
-// Play runs a scenario to its end. It returns the steps that failed, with their reasons. It returns an error only if ctx ends.
+// Play runs a scenario to its end. It returns the steps that failed, with their reasons. It returns an error only if
+// ctx ends.
 func Play(ctx context.Context, story *scenario.Story, cast Application, o Options) (failed []string, err error) {
-	o.Quiet, o.Limit, o.Settle = cmp.Or(o.Quiet, 5*time.Second), cmp.Or(o.Limit, 30*time.Second), cmp.Or(o.Settle, 10*time.Minute)
+	o.Quiet, o.Limit, o.Settle = cmp.Or(o.Quiet, 5*time.Second),
+		cmp.Or(o.Limit, 30*time.Second), cmp.Or(o.Settle, 10*time.Minute)
 	p := &play{app: cast, o: o, runs: map[run]int{}, seen: cast.Feed().Revision()}
 	following, stop := context.WithCancel(ctx)
 	var work sync.WaitGroup
@@ -216,7 +220,8 @@ func (p *play) upToDate() error {
 	return nil
 }
 
-// notSettled returns what is still going on. Silence counts from since at the earliest, because an event may still be on its way.
+// notSettled returns what is still going on. Silence counts from since at the earliest, because an event may still be
+// on its way.
 func (p *play) notSettled(since time.Time) error {
 	if b := p.app.Barrier(); b.Progresses() && b.Path != "" { // without a path, a rollout may wait at a gate
 		p.noteActivity()

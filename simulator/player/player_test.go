@@ -85,7 +85,10 @@ func told(t *testing.T, text string) (failed []string, took time.Duration) {
 		t.Fatal(err)
 	}
 	synctest.Test(t, func(t *testing.T) {
-		a := &actor{feed: feed.New(0, feed.Ring), st: manager.Status{Path: "/vm", Imports: []manager.Import{{Prefix: "DB"}}}}
+		a := &actor{
+			feed: feed.New(0, feed.Ring),
+			st:   manager.Status{Path: "/vm", Imports: []manager.Import{{Prefix: "DB"}}},
+		}
 		began := time.Now()
 		if failed, err = Play(t.Context(), story, a, Options{Tell: func(string) {}}); err != nil {
 			t.Error(err)
@@ -113,12 +116,14 @@ run 1m`)
 	if len(failed) != 0 {
 		t.Errorf("in vain: %q", failed)
 	}
-	if took < time.Minute+28*time.Second || took > time.Minute+31*time.Second { // 20 s to start, 3 s and quiet to fail, 1 s to be refused
+	// 20 s to start, 3 s and quiet to fail, 1 s to be refused
+	if took < time.Minute+28*time.Second || took > time.Minute+31*time.Second {
 		t.Errorf("it took %s", took)
 	}
 }
 
-// The manager speaks of a machine itself, and no recipe makes one (LC-81); what follows its parent runs none (LC-22, LC-23).
+// The manager speaks of a machine itself, and no recipe makes one (LC-81); what follows its parent runs none (LC-22,
+// LC-23).
 func TestRecipesAreCounted(t *testing.T) {
 	p := &play{runs: map[run]int{}}
 	for n, e := range []feed.Event{
@@ -139,7 +144,11 @@ func TestRecipesAreCounted(t *testing.T) {
 // A manager whose broker was away gives silent agents the time to come back: nothing is settled before that.
 func TestSettlingWaitsForWhatIsNotNoticedYet(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		a := &actor{feed: feed.New(0, feed.Ring), st: manager.Status{Path: "/vm", State: lifecycle.DeployedStarted}, unnoticed: time.Now().Add(40 * time.Second)}
+		a := &actor{
+			feed:      feed.New(0, feed.Ring),
+			st:        manager.Status{Path: "/vm", State: lifecycle.DeployedStarted},
+			unnoticed: time.Now().Add(40 * time.Second),
+		}
 		time.AfterFunc(41*time.Second, func() { a.become(lifecycle.Problem) })
 		story, err := scenario.Parse("s", "expect /vm problem\nsettle")
 		if err != nil {
@@ -167,7 +176,8 @@ func TestSilenceBeginsAfterTheLastStep(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if _, err := Play(t.Context(), story, a, Options{Tell: func(string) {}}); err != nil || time.Since(began) < 24*time.Second {
+		if _, err := Play(t.Context(), story, a, Options{Tell: func(string) {}}); err != nil ||
+			time.Since(began) < 24*time.Second {
 			t.Errorf("%v, settled after %s", err, time.Since(began))
 		}
 	})
@@ -188,7 +198,10 @@ func TestWhatIsExpectedInVain(t *testing.T) {
 		"settle 1s":               "it does not come to rest, after 1s",
 	} {
 		failed, _ := told(t, "start /vm\nexpect /vm started\n"+line)
-		if !slices.ContainsFunc(failed, func(f string) bool { return strings.HasPrefix(f, "line 3: "+line) && strings.HasSuffix(f, want) }) {
+		if !slices.ContainsFunc(failed, func(f string) bool {
+			return strings.HasPrefix(f, "line 3: "+line) &&
+				strings.HasSuffix(f, want)
+		}) {
 			t.Errorf("%s: %q, want %q", line, failed, want)
 		}
 	}

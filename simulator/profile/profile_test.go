@@ -37,9 +37,27 @@ func TestMostPreciseLineWins(t *testing.T) {
 			lifecycle.Start,
 			Rule{Min: 3 * time.Second, Max: 3 * time.Second, First: 2, Exit: 3, Message: "port already used"},
 		},
-		{"path without that operation", "/tc vm/tomcat", []string{"Tomcat"}, lifecycle.Stop, Rule{Min: 2 * time.Second, Max: 2 * time.Second}},
-		{"component", "/x/tomcat", []string{"Tomcat"}, lifecycle.Start, Rule{Min: 20 * time.Second, Max: 30 * time.Second, Rate: 0.05}},
-		{"what it extends", "/x/tomcat", []string{"Tomcat8", "Tomcat"}, lifecycle.Update, Rule{Min: 2 * time.Second, Max: 2 * time.Second}},
+		{
+			"path without that operation",
+			"/tc vm/tomcat",
+			[]string{"Tomcat"},
+			lifecycle.Stop,
+			Rule{Min: 2 * time.Second, Max: 2 * time.Second},
+		},
+		{
+			"component",
+			"/x/tomcat",
+			[]string{"Tomcat"},
+			lifecycle.Start,
+			Rule{Min: 20 * time.Second, Max: 30 * time.Second, Rate: 0.05},
+		},
+		{
+			"what it extends",
+			"/x/tomcat",
+			[]string{"Tomcat8", "Tomcat"},
+			lifecycle.Update,
+			Rule{Min: 2 * time.Second, Max: 2 * time.Second},
+		},
 		{"star", "/x/mysql", []string{"MySQL"}, lifecycle.Deploy, Rule{Min: time.Second, Max: 2 * time.Second}},
 		{"default", "/x/mysql", []string{"MySQL"}, lifecycle.Start, defaultRecipes[lifecycle.Start]},
 	} {
@@ -138,7 +156,9 @@ func FuzzParse(f *testing.F) {
 		if p == nil {
 			t.Fatal("no profile")
 		}
-		for _, rules := range []Rule{p.Latency(), p.Recipe("/a", []string{"a"}, lifecycle.Start), p.Machine("/a", nil, Boot)} {
+		for _, rules := range []Rule{
+			p.Latency(), p.Recipe("/a", []string{"a"}, lifecycle.Start), p.Machine("/a", nil, Boot),
+		} {
 			if rules.Min < 0 || rules.Max < rules.Min || rules.Max > Longest || !(rules.Rate >= 0 && rules.Rate <= 1) {
 				t.Fatalf("impossible rule %+v", rules)
 			}

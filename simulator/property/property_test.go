@@ -13,12 +13,35 @@ import (
 func system() *System {
 	g := model.NewGraph([]*model.Component{
 		{Name: "VM", Installer: model.Ref{Name: "target"}, Children: []model.Ref{{Name: "Db"}, {Name: "App"}}},
-		{Name: "Db", Installer: model.Ref{Name: "script"}, Exports: []model.Variable{{Name: "ip"}, {Name: "port", Value: model.Text("3306")}}},
-		{Name: "App", Installer: model.Ref{Name: "script"}, Children: []model.Ref{{Name: "Mod"}}, Imports: []model.Import{{Prefix: "Db", Name: "ip"}}},
-		{Name: "Mod", Installer: model.Ref{Name: "script"}, Imports: []model.Import{{Prefix: "App", Name: "*", Optional: true}}},
+		{
+			Name:      "Db",
+			Installer: model.Ref{Name: "script"},
+			Exports:   []model.Variable{{Name: "ip"}, {Name: "port", Value: model.Text("3306")}},
+		},
+		{
+			Name:      "App",
+			Installer: model.Ref{Name: "script"},
+			Children:  []model.Ref{{Name: "Mod"}},
+			Imports:   []model.Import{{Prefix: "Db", Name: "ip"}},
+		},
+		{
+			Name:      "Mod",
+			Installer: model.Ref{Name: "script"},
+			Imports:   []model.Import{{Prefix: "App", Name: "*", Optional: true}},
+		},
 	}, nil)
-	vm1 := &Instance{Path: "/vm1", Machine: true, Address: "10.0.0.1", Declared: &model.Instance{Name: "vm1", Component: "VM"}}
-	vm2 := &Instance{Path: "/vm2", Machine: true, Address: "10.0.0.2", Declared: &model.Instance{Name: "vm2", Component: "VM"}}
+	vm1 := &Instance{
+		Path:     "/vm1",
+		Machine:  true,
+		Address:  "10.0.0.1",
+		Declared: &model.Instance{Name: "vm1", Component: "VM"},
+	}
+	vm2 := &Instance{
+		Path:     "/vm2",
+		Machine:  true,
+		Address:  "10.0.0.2",
+		Declared: &model.Instance{Name: "vm2", Component: "VM"},
+	}
 	db := &Instance{Path: "/vm1/db", Parent: vm1, Declared: &model.Instance{Name: "db", Component: "Db"}}
 	app := &Instance{Path: "/vm2/app", Parent: vm2, Declared: &model.Instance{Name: "app", Component: "App"}}
 	mod := &Instance{Path: "/vm2/app/mod", Parent: app, Declared: &model.Instance{Name: "mod", Component: "Mod"}}
@@ -26,7 +49,14 @@ func system() *System {
 	for _, i := range s.Instances {
 		i.State = lifecycle.DeployedStarted
 	}
-	app.Imports = []message.Import{{Prefix: "Db", App: "test", Path: "/vm1/db", Vars: []model.Variable{{Name: "Db.ip", Value: model.Text("10.0.0.1")}}}}
+	app.Imports = []message.Import{
+		{
+			Prefix: "Db",
+			App:    "test",
+			Path:   "/vm1/db",
+			Vars:   []model.Variable{{Name: "Db.ip", Value: model.Text("10.0.0.1")}},
+		},
+	}
 	return s
 }
 
@@ -81,9 +111,17 @@ func TestWhatIsBrokenIsFound(t *testing.T) {
 		{"deployed below nothing", func(s *System) {
 			s.Instances[3].State, s.Instances[4].State = lifecycle.NotDeployed, lifecycle.DeployedStopped
 		}, "LC-43: /vm2/app/mod is DEPLOYED_STOPPED"},
-		{"half done", func(s *System) { s.Instances[4].State = lifecycle.Starting }, "LC-5: /vm2/app/mod rests in STARTING"},
+		{
+			"half done",
+			func(s *System) { s.Instances[4].State = lifecycle.Starting },
+			"LC-5: /vm2/app/mod rests in STARTING",
+		},
 		{"import lost", func(s *System) { s.Instances[3].Imports = nil }, "LC-56: /vm2/app holds nothing of Db"},
-		{"import stale", func(s *System) { s.Instances[1].State = lifecycle.DeployedStopped }, "LC-56: /vm2/app holds /vm1/db{Db.ip=10.0.0.1}"},
+		{
+			"import stale",
+			func(s *System) { s.Instances[1].State = lifecycle.DeployedStopped },
+			"LC-56: /vm2/app holds /vm1/db{Db.ip=10.0.0.1}",
+		},
 		{"old value", func(s *System) { s.Instances[0].Address = "10.0.0.9" }, "published are /vm1/db{Db.ip=10.0.0.9}"},
 		{"too much", func(s *System) {
 			s.Instances[3].Imports[0].Vars = append(s.Instances[3].Imports[0].Vars, model.Variable{Name: "Db.port"})

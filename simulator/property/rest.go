@@ -49,7 +49,8 @@ func (s *System) AtRest() []Broken {
 	return all
 }
 
-// Applied checks that each started program uses exactly what is published for it. That must hold when a rollout is done.
+// Applied checks that each started program uses exactly what is published for it. That must hold when a rollout is
+// done.
 func (s *System) Applied(uses func(*Instance) []message.Import) (all []Broken) {
 	published := s.published()
 	for _, i := range s.Instances {
@@ -161,7 +162,8 @@ func (s *System) held(imports []message.Import, prefix string) []string {
 	var all []string
 	for _, imp := range imports {
 		from := s.find(imp.Path)
-		kept := from != nil && !s.reached(from) && from.Declared != nil && s.Graph.Policy(from.Declared.Component).KeepLost
+		kept := from != nil && !s.reached(from) && from.Declared != nil &&
+			s.Graph.Policy(from.Declared.Component).KeepLost
 		stored := from != nil && from.Succeeded && (!from.started() && from.Kept == nil || !s.reached(from))
 		if imp.Prefix == prefix && !kept && !stored {
 			all = append(all, text(imp.Path, imp.Vars))

@@ -42,7 +42,11 @@ func violations(c *census, x *execution, blamed blame) (list []api.Violation) {
 			}
 			at := slices.IndexFunc(causes, func(p property.Presence) bool { return c.concerns(l, p.Component) })
 			if found[k] = at >= 0; found[k] {
-				v := api.Violation{Invariant: i18n.Raw(l.Cite()), Number: shownNumber(x.plan, m.begun), Path: causes[at].Path}
+				v := api.Violation{
+					Invariant: i18n.Raw(l.Cite()),
+					Number:    shownNumber(x.plan, m.begun),
+					Path:      causes[at].Path,
+				}
 				list = append(list, v)
 			}
 		}
@@ -120,11 +124,13 @@ func serving(c *census, x *execution) (list []api.Series) {
 	return list
 }
 
-// servesNobody reports whether a type is the machine or the job of an image. Each new image replaces those, which is no outage.
+// servesNobody reports whether a type is the machine or the job of an image. Each new image replaces those, which is no
+// outage.
 func servesNobody(g *model.Graph, typ string) bool {
 	isImage := func(c *model.Component) bool { return g.Policy(c.Name).Image }
 	c := g.Component(typ)
-	return c != nil && (isImage(c) && g.Policy(typ).Job || g.IsMachine(c) && slices.ContainsFunc(g.Children(c), isImage))
+	return c != nil &&
+		(isImage(c) && g.Policy(typ).Job || g.IsMachine(c) && slices.ContainsFunc(g.Children(c), isImage))
 }
 
 // Refusal returns why a plan must not be applied; nil if it may. That is its conflict, with the cures whose simulation

@@ -113,7 +113,8 @@ func TestWrongPlanIsRefused(t *testing.T) {
 		"never Balancer without Web":       "roll Web by 3",
 	} {
 		c := Refusal(unguarded(release(t, planned, "Web", "Schema"), broken))
-		if c == nil || c.Headline.String() != fmt.Sprintf("the simulated rollout breaks \"%s\" (application.rollout:1)", broken) {
+		if c == nil ||
+			c.Headline.String() != fmt.Sprintf("the simulated rollout breaks \"%s\" (application.rollout:1)", broken) {
 			t.Errorf("%s: %+v", broken, c)
 		}
 	}
@@ -176,12 +177,19 @@ func TestPlansThatReplaceARolloutAreAccepted(t *testing.T) {
 			x.Settle(x.Now() + time.Hour)
 			now := api.App{Graph: x.Graph(), Instances: x.Instances(), Statuses: x.Statuses()}
 			now.Name, now.Automation.Scripts = first.New.Descriptor.Name, first.New.Scripts
-			for _, want := range []plan.Want{{App: first.Old, Back: true}, {App: first.New}, {App: first.New, AtOnce: true}} {
+			for _, want := range []plan.Want{
+				{App: first.Old, Back: true}, {App: first.New}, {App: first.New, AtOnce: true},
+			} {
 				want.Start, want.Resume = true, true
-				s := Scene{New: want.App, Plan: plan.Make(want, deployed.Have(now))}.From(now, simulator.Options{Seed: 1})
+				s := Scene{
+					New:  want.App,
+					Plan: plan.Make(want, deployed.Have(now)),
+				}.From(now, simulator.Options{Seed: 1})
 				r := simulate(s)
-				if s.Plan.Conflict != nil || r.Violations != nil || r.Unfinished != "" || r.Losses != nil || r.Started < r.Of {
-					t.Errorf("%q, step %d, back %t: %v\n%s", lines, step+1, want.Back, s.Plan.Conflict, report(s, r.Rehearsal))
+				if s.Plan.Conflict != nil || r.Violations != nil ||
+					r.Unfinished != "" || r.Losses != nil || r.Started < r.Of {
+					t.Errorf("%q, step %d, back %t: %v\n%s",
+						lines, step+1, want.Back, s.Plan.Conflict, report(s, r.Rehearsal))
 				}
 			}
 		}
@@ -268,7 +276,10 @@ func TestNewImagesHaveOldAndNewRows(t *testing.T) {
 	})
 	why := plan.Replacement{Reason: "its image changed"}
 	s := Between(app, simulator.Options{Seed: 1}, plan.Want{
-		App: app, Start: true, Resume: true, Replace: map[string]plan.Replacement{"/web1": why, "/web2": why, "/web3": why},
+		App:     app,
+		Start:   true,
+		Resume:  true,
+		Replace: map[string]plan.Replacement{"/web1": why, "/web2": why, "/web3": why},
 	})
 	r := simulate(s).Rehearsal
 	if !slices.ContainsFunc(r.Serving, func(of api.Series) bool {

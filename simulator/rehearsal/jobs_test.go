@@ -113,7 +113,9 @@ func TestUpgradeOfAJobStopsNoImporter(t *testing.T) {
 	for _, f := range []api.TrialFault{"", api.NetworkFault, api.AgentFault, api.ManagerFault} {
 		w, next, during := startedShop(t, shop("1", db...)), shop("2", db...), interruption{}
 		if f != "" {
-			during = interruption{api.RehearsedStep{Number: len(planFor(w, next).Steps), Lasts: api.Span(time.Minute)}, f}
+			during = interruption{
+				api.RehearsedStep{Number: len(planFor(w, next).Steps), Lasts: api.Span(time.Minute)}, f,
+			}
 		}
 		changes := push(t, w, next, during)
 		if slices.Contains(changes, "STOPPING "+web) || slices.Contains(changes, "STOPPING "+worker) ||
@@ -132,9 +134,11 @@ func TestFailedJobKeepsItsExports(t *testing.T) {
 	if r := w.Rollout(); r.State != manager.RolloutPaused {
 		t.Fatalf("the rollout is %+v", r)
 	}
-	play(t, w, "kill /work\nrun 1m\nheal\nsettle\nundeploy /web\nsettle\ndeploy all /web\nsettle\nexpect "+web+" started")
+	play(t, w, "kill /work\nrun 1m\nheal\nsettle\nundeploy /web\nsettle\ndeploy all /web\nsettle\nexpect "+
+		web+" started")
 	if !strings.HasSuffix(held(w, web), job+" 1") || w.Runs(worker, lifecycle.Stop) > 0 {
-		t.Errorf("a new web process holds %s; the worker stopped %d times", held(w, web), w.Runs(worker, lifecycle.Stop))
+		t.Errorf("a new web process holds %s; the worker stopped %d times",
+			held(w, web), w.Runs(worker, lifecycle.Stop))
 	}
 	play(t, w, "stop "+job+"\nsettle\nexpect "+web+" unresolved")
 	if push(t, w, shop("2", db...), interruption{}); !strings.HasSuffix(held(w, web), job+" 2") {
@@ -157,14 +161,20 @@ func TestJobRunsAgainWithAnotherBinding(t *testing.T) {
 		from, to *model.Application
 		source   string
 	}{
-		"the server stays":     {shop("1", first...), shop("1", slices.Concat(first[:2], second)...), "/db2/"},
-		"the server leaves":    {shop("1", first...), shop("1", second...), "/db2/"},
-		"the job changes too":  {shop("1", first...), shop("2", second...), "/db2/"},
-		"on the same server":   {shop("1", first...), shop("1", first[0], first[1], "/db/server/b Database for="+all), "/db/server/b"},
-		"others keep it":       {shop("1", first...), shop("1", slices.Concat(database("/db", "Other"), second)...), "/db2/"},
+		"the server stays":    {shop("1", first...), shop("1", slices.Concat(first[:2], second)...), "/db2/"},
+		"the server leaves":   {shop("1", first...), shop("1", second...), "/db2/"},
+		"the job changes too": {shop("1", first...), shop("2", second...), "/db2/"},
+		"on the same server": {
+			shop("1", first...), shop("1", first[0], first[1], "/db/server/b Database for="+all), "/db/server/b",
+		},
+		"others keep it": {
+			shop("1", first...), shop("1", slices.Concat(database("/db", "Other"), second)...), "/db2/",
+		},
 		"to a service outside": {shop("1", first...), bound("postgres://a.example/shop"), "/work/shop-at-a-example"},
-		"to another host":      {bound("postgres://a.example/shop"), bound("postgres://b.example/shop"), "/work/shop-at-b-example"},
-		"back from outside":    {bound("postgres://a.example/shop"), shop("1", first...), binding},
+		"to another host": {
+			bound("postgres://a.example/shop"), bound("postgres://b.example/shop"), "/work/shop-at-b-example",
+		},
+		"back from outside": {bound("postgres://a.example/shop"), shop("1", first...), binding},
 		"to one that runs": {
 			shop("1", slices.Concat(first, database("/db2", "Other"))...),
 			shop("1", slices.Concat(database("/db", "Other"), second)...), "/db2/",
@@ -181,7 +191,8 @@ func TestJobRunsAgainWithAnotherBinding(t *testing.T) {
 					t.Fatalf("%s did not start once, in its turn: %q\n%s", path, changes, p)
 				}
 			}
-			if !strings.HasPrefix(held(w, job), c.source) || w.Rollout().State != manager.RolloutDone || !planFor(w, c.to).Empty() {
+			if !strings.HasPrefix(held(w, job), c.source) ||
+				w.Rollout().State != manager.RolloutDone || !planFor(w, c.to).Empty() {
 				t.Errorf("the job holds %s, the rollout is %+v\n%s", held(w, job), w.Rollout(), p)
 			}
 			for cut := range p.Steps { // later plans complete one that was interrupted
@@ -230,7 +241,11 @@ func TestReplacedImageHasNoDataToLose(t *testing.T) {
 		app := shop("1", database("/db", "Release,Web")...)
 		app.Graph = app.Graph.WithPolicies(map[string]model.Policy{"Release": {Job: true}, "Web": policy})
 		w := startedShop(t, app)
-		p := plan.Make(plan.Want{App: app, Start: true, Replace: map[string]plan.Replacement{"/web": {Reason: "it changed"}}},
+		p := plan.Make(plan.Want{
+			App:     app,
+			Start:   true,
+			Replace: map[string]plan.Replacement{"/web": {Reason: "it changed"}},
+		},
 			plan.Have{Descriptor: app.Descriptor, Graph: w.Graph(), Instances: w.Instances(), Statuses: w.Statuses()})
 		fresh := func() World { return startedShop(t, app) }
 		r := Rehearse(Scene{Fresh: fresh, Plan: p, Old: app, New: app, Enough: func() bool { return true }})

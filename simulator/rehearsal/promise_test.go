@@ -107,7 +107,12 @@ func newStory(t *testing.T, n uint64) *story {
 	}
 	s.tiers[1].graph += s.oneOf("", "imports: Job.*;\n")
 	s.runs = s.files()
-	s.w = simulator.New(s.runs.App, simulator.Options{Seed: n + 1, Recipes: s.runs.Recipes, Strict: n%8 == 0, Wire: n%8 == 0})
+	s.w = simulator.New(s.runs.App, simulator.Options{
+		Seed:    n + 1,
+		Recipes: s.runs.Recipes,
+		Strict:  n%8 == 0,
+		Wire:    n%8 == 0,
+	})
 	s.w.Do(manager.DeployAndStart{})
 	s.w.Settle(whatif.Longest)
 	return s

@@ -71,7 +71,12 @@ func from(old, now *model.Application) Scene {
 	}
 	w := s.Fresh()
 	s.Plan = plan.Make(plan.Want{App: now, Start: true, Resume: true}, plan.Have{
-		Descriptor: old.Descriptor, Graph: w.Graph(), Instances: w.Instances(), Statuses: w.Statuses(), Files: old.Instances, Scripts: old.Scripts,
+		Descriptor: old.Descriptor,
+		Graph:      w.Graph(),
+		Instances:  w.Instances(),
+		Statuses:   w.Statuses(),
+		Files:      old.Instances,
+		Scripts:    old.Scripts,
 	})
 	return s
 }
@@ -85,9 +90,11 @@ func TestRehearse(t *testing.T) {
 		"one Tomcat more": {from(lamp(t), lamp(t, "count: 2", "count: 3")), `nothing that runs is stopped
 takes about 15s, the way back 4s; times are guesses, see roboconf calibrate
 if an agent is killed at step 2, check /app3/tomcat, /app3/tomcat/guestbook`},
-		"one Tomcat less": {from(lamp(t), lamp(t, "count: 2", "count: 1")), `! step 1 may lose the data of /app2 for good
+		"one Tomcat less": {
+			from(lamp(t), lamp(t, "count: 2", "count: 1")), `! step 1 may lose the data of /app2 for good
 takes about 6s, the way back 15s; times are guesses, see roboconf calibrate
-if network, agents or manager fail for a minute, the result is the same`},
+if network, agents or manager fail for a minute, the result is the same`,
+		},
 		"another database": {
 			from(lamp(t), lamp(t, "name: mysql", "name: mariadb")), `stops for about 16s: /front/haproxy
 stops for about 13s: /app1/tomcat/guestbook
@@ -97,7 +104,8 @@ takes about 16s, the way back 12s; times are guesses, see roboconf calibrate
 if network, agents or manager fail for a minute, the result is the same`,
 		},
 		"another default of the Tomcats": {
-			from(lamp(t), lamp(t, "port = 8080", "port = 8081")), `restarts in about 7s, unnoticed by visitors: /app1/tomcat
+			from(lamp(t), lamp(t, "port = 8080", "port = 8081")),
+			`restarts in about 7s, unnoticed by visitors: /app1/tomcat
 restarts in about 5s, unnoticed by visitors: /app2/tomcat
 takes about 14s, the way back 12s; times are guesses, see roboconf calibrate
 if network, agents or manager fail for a minute, the result is the same`,
@@ -160,7 +168,12 @@ func TestUnsafeSteps(t *testing.T) {
 	}
 	w := s.Fresh()
 	s.Plan = plan.Make(plan.Want{App: app, Start: true, Resume: true}, plan.Have{
-		Descriptor: app.Descriptor, Graph: w.Graph(), Instances: w.Instances(), Statuses: w.Statuses(), Files: app.Instances, Scripts: app.Scripts,
+		Descriptor: app.Descriptor,
+		Graph:      w.Graph(),
+		Instances:  w.Instances(),
+		Statuses:   w.Statuses(),
+		Files:      app.Instances,
+		Scripts:    app.Scripts,
 	})
 	r := Rehearse(s)
 	text := strings.Join(planline.Strings(present.Faults(r)), "\n")
@@ -190,7 +203,12 @@ func TestFaultsOfTrials(t *testing.T) {
 	fresh := s.Fresh
 	s.Fresh = func() World { return spy{fresh(), &faults} }
 	Rehearse(s)
-	for f, want := range map[fault.Fault]bool{fault.Partition{}: true, fault.StopBroker{}: true, fault.Kill{Machine: "/app3"}: true, fault.Kill{Machine: "/back"}: false} {
+	for f, want := range map[fault.Fault]bool{
+		fault.Partition{}:            true,
+		fault.StopBroker{}:           true,
+		fault.Kill{Machine: "/app3"}: true,
+		fault.Kill{Machine: "/back"}: false,
+	} {
 		if slices.Contains(faults, f.Fault()) != want {
 			t.Errorf("%s: want %v in %q", f.Fault(), want, faults)
 		}
@@ -199,11 +217,19 @@ func TestFaultsOfTrials(t *testing.T) {
 
 func TestJSON(t *testing.T) {
 	got, err := json.Marshal(api.Rehearsal{
-		Lasts: 1500e6, Started: 2, Of: 3, Steps: []api.RehearsedStep{{Number: 1, Lasts: 1500e6, Healthy: 1, Kept: 2, Waiting: []string{"/a/b"}}},
-		Cuts: 2, Safe: 1, Unsafe: []api.UnsafeStep{{Number: 1, Fault: api.AgentFault, Other: []string{"/a"}}},
-		Untried: 1, Back: 2e9, Lost: 1,
+		Lasts:   1500e6,
+		Started: 2,
+		Of:      3,
+		Steps:   []api.RehearsedStep{{Number: 1, Lasts: 1500e6, Healthy: 1, Kept: 2, Waiting: []string{"/a/b"}}},
+		Cuts:    2,
+		Safe:    1,
+		Unsafe:  []api.UnsafeStep{{Number: 1, Fault: api.AgentFault, Other: []string{"/a"}}},
+		Untried: 1,
+		Back:    2e9,
+		Lost:    1,
 	})
-	const want = `{"lasts":"1.500s","started":2,"of":3,"steps":[{"number":1,"begins":"0.000s","lasts":"1.500s","healthy":1,"kept":2,"waiting":["/a/b"]}],` +
+	const want = `{"lasts":"1.500s","started":2,"of":3,"steps":[{"number":1,"begins":"0.000s","lasts":"1.500s",` +
+		`"healthy":1,"kept":2,"waiting":["/a/b"]}],` +
 		`"cuts":2,"safe":1,"unsafe":[{"number":1,"fault":"agent","other":["/a"]}],"untried":1,"back":"2.000s","lost":1}`
 	if string(got) != want || err != nil {
 		t.Errorf("%s, %v", got, err)

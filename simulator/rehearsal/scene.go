@@ -61,7 +61,10 @@ func (s Scene) From(now api.App, o simulator.Options) Scene {
 	}
 	s.Old = &model.Application{
 		Descriptor: model.Descriptor{Name: now.Name, Description: now.Description},
-		Graph:      now.Graph, Instances: now.Instances, Scripts: now.Automation.Scripts, Traits: formerTraits(now, s.New),
+		Graph:      now.Graph,
+		Instances:  now.Instances,
+		Scripts:    now.Automation.Scripts,
+		Traits:     formerTraits(now, s.New),
 	}
 	s.OldRecipes, s.statuses, o.Recipes = now.Recipes, now.Statuses, now.Recipes
 	s.recovering = now.Recovering
@@ -119,7 +122,8 @@ func withKeptJobs(statuses []manager.Status) []manager.Status {
 	return list
 }
 
-// withoutRetiring completes the requested stops, and the undeployments of machines. Their software runs only until it is drained.
+// withoutRetiring completes the requested stops, and the undeployments of machines. Their software runs only until it
+// is drained.
 func withoutRetiring(statuses []manager.Status) []manager.Status {
 	list, retiring := slices.Clone(statuses), map[string]bool{}
 	for k, st := range list {
@@ -159,7 +163,8 @@ func withoutEarlyStarts(statuses []manager.Status, p plan.Plan) []manager.Status
 func failStarts(w World, statuses []manager.Status) {
 	broken := map[string]bool{}
 	for _, st := range statuses {
-		if !st.Machine && !st.Job && (manager.Broken(st.State, st.Failure) || st.State == lifecycle.Starting && st.Failure != nil) {
+		if !st.Machine && !st.Job &&
+			(manager.Broken(st.State, st.Failure) || st.State == lifecycle.Starting && st.Failure != nil) {
 			broken[st.Path] = true
 			_ = w.Break(fault.Fail{Path: st.Path, Op: lifecycle.Start, Times: 1}) // it exists
 			w.Do(manager.Request{Path: st.Path, State: lifecycle.DeployedStopped})
@@ -167,12 +172,14 @@ func failStarts(w World, statuses []manager.Status) {
 		}
 	}
 	pending := func(st manager.Status) bool { return broken[st.Path] && st.Requested != nil }
-	for end := w.Now() + outage; len(broken) > 0 && w.Now() < end && slices.ContainsFunc(w.Statuses(), pending) && w.Step(); {
+	for end := w.Now() + outage; len(broken) > 0 && w.Now() < end &&
+		slices.ContainsFunc(w.Statuses(), pending) && w.Step(); {
 		continue
 	}
 }
 
-// repeatStarts stops and starts the instances that do not serve yet, so that they are on their way when the plan begins.
+// repeatStarts stops and starts the instances that do not serve yet, so that they are on their way when the plan
+// begins.
 func repeatStarts(w World, statuses []manager.Status) {
 	var paths []string
 	for _, st := range statuses {

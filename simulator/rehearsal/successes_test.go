@@ -48,7 +48,8 @@ func expectRuns(t *testing.T, w *simulator.World, runs int, version string) {
 	t.Helper()
 	play(t, w, "settle\nexpect "+web+" started")
 	if got := w.Runs(job, lifecycle.Start); got != runs || !strings.HasSuffix(held(w, web), job+" "+version) {
-		t.Fatalf("the job has run %d times, not %d; the web process holds %s\n%+v", got, runs, held(w, web), w.Rollout())
+		t.Fatalf("the job has run %d times, not %d; the web process holds %s\n%+v",
+			got, runs, held(w, web), w.Rollout())
 	}
 }
 
@@ -202,7 +203,8 @@ func TestChangedAccountRunsNoJob(t *testing.T) {
 // LC-177: the former database may have a later schema, which the job would refuse.
 func TestReturnToAFormerDatabaseRunsNoJob(t *testing.T) {
 	eachForm(t, func(t *testing.T, f form) {
-		own, other := withURL(f.release("1", "/db"), "postgres://db/own"), withURL(f.release("1", "/db"), "postgres://db/other")
+		own, other := withURL(f.release("1", "/db"), "postgres://db/own"),
+			withURL(f.release("1", "/db"), "postgres://db/other")
 		w := startedShop(t, own)
 		perform(w, planFor(w, other), interruption{})
 		w.RestartManager()
@@ -218,7 +220,9 @@ func TestReturnToAFormerDatabaseRunsNoJob(t *testing.T) {
 // LC-175: a user tries a migration on another database, and returns.
 func TestProgramsMeetOnlyTheirOwnDatabase(t *testing.T) {
 	eachForm(t, func(t *testing.T, f form) {
-		for emptied, trial := range []*model.Application{withURL(f.release("2", "/db"), "postgres://db/trial"), f.release("2", "/db2")} {
+		for emptied, trial := range []*model.Application{
+			withURL(f.release("2", "/db"), "postgres://db/trial"), f.release("2", "/db2"),
+		} {
 			for _, before := range []string{"settle", "fail start " + job + " 1"} {
 				own := withURL(f.release("1", "/db"), "postgres://db/own")
 				w := startedShop(t, own)
@@ -238,7 +242,10 @@ func (f form) move(t *testing.T, w *simulator.World, runs *model.Application, wa
 	changed := []string{job}
 	if f.image {
 		changed = append(changed, web)
-		want.Replace = map[string]plan.Replacement{"/work": {Reason: "its image changed"}, "/web": {Reason: "its image changed"}}
+		want.Replace = map[string]plan.Replacement{
+			"/work": {Reason: "its image changed"},
+			"/web":  {Reason: "its image changed"},
+		}
 	}
 	from, p := w.Trace().Len(), plan.Make(want, have(w, runs, nil))
 	perform(w, p, interruption{})

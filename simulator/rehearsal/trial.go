@@ -82,7 +82,8 @@ func (r *result) neededMachine(c *census, s plan.Step) (machine string) {
 		p, rank := c.now[st.Path], 1
 		needs := func(l rollout.Line) bool { return l.Kind == rollout.AtLeast && c.concerns(&l, p.Component) }
 		for _, good := range []bool{
-			slices.ContainsFunc(r.scene.Plan.Invariants, needs), c.changing[p.Component], !model.Within(s.Path, p.Machine),
+			slices.ContainsFunc(r.scene.Plan.Invariants, needs),
+			c.changing[p.Component], !model.Within(s.Path, p.Machine),
 		} {
 			if rank *= 2; good {
 				rank++

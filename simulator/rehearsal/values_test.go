@@ -165,7 +165,8 @@ func editAndApply(t *testing.T, n uint64) {
 		}
 		for range 3 { // the manager may draw a port that the next plan can give back
 			next := planFor(w, app)
-			if file == "graph" && slices.ContainsFunc(next.Steps, func(s plan.Step) bool { return s.Kind == plan.Undeploy }) {
+			if file == "graph" &&
+				slices.ContainsFunc(next.Steps, func(s plan.Step) bool { return s.Kind == plan.Undeploy }) {
 				t.Errorf("an edit of the graph undeploys:\n%s", next)
 			}
 			perform(w, next, interruption{})

@@ -86,8 +86,10 @@ func TestWhatTheVisitorSees(t *testing.T) {
 		"the entry":          {same, func(s *shop) { s.front.version++ }, outage + "Front restarts"},
 		"no backend is left": {same, func(s *shop) { s.web.count = 0 }, "unavailable afterwards, because Web stops"},
 		"not published":      {same, newAdmin, "effect unknown, because requests may need .*"},
-		"outermost":          {func(s *shop) { s.front.machine = "" }, newAdmin, "some requests fail .* Admin restarts"},
-		"no reload":          {func(s *shop) { s.front.settings = restarts }, newWeb, outage + "Front restarts"},
+		"outermost": {
+			func(s *shop) { s.front.machine = "" }, newAdmin, "some requests fail .* Admin restarts",
+		},
+		"no reload": {func(s *shop) { s.front.settings = restarts }, newWeb, outage + "Front restarts"},
 		"no update script": {
 			func(s *shop) { s.web.settings, s.web.script, s.db.count = "", "start", 2 },
 			func(s *shop) { s.db.version++ }, ".* because DB restarts",
@@ -96,7 +98,12 @@ func TestWhatTheVisitorSees(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			s := shop{
 				tier{name: "Front", graph: listens + "imports: Web.* (optional);", settings: reloads, count: 1},
-				tier{name: "Web", graph: listens + "exports: weight = 1;\nimports: DB.*, Job.*;", settings: reloads, count: 2},
+				tier{
+					name:     "Web",
+					graph:    listens + "exports: weight = 1;\nimports: DB.*, Job.*;",
+					settings: reloads,
+					count:    2,
+				},
 				tier{name: "DB", graph: listens, settings: restarts, count: 1},
 				tier{name: "Job", graph: "exports: ip;", settings: "job = true", count: 1},
 				tier{name: "Admin", graph: listens + "imports: DB.*;", settings: restarts, count: 1},
@@ -151,7 +158,11 @@ func TestVisitorWithEarlierAgents(t *testing.T) {
 	}
 	for _, earlier := range []bool{false, true} {
 		old := files(1)
-		r := simulate(Between(old.App, simulator.Options{Seed: 1, Recipes: old.Recipes, EarlierAgents: earlier}, files(2)))
+		r := simulate(Between(old.App, simulator.Options{
+			Seed:          1,
+			Recipes:       old.Recipes,
+			EarlierAgents: earlier,
+		}, files(2)))
 		if r.Visitor.Interrupted != earlier || r.Started != r.Of {
 			t.Errorf("earlier agents: %v; it sees %q, and %d of %d start", earlier, r.Visitor, r.Started, r.Of)
 		}
@@ -167,7 +178,12 @@ func TestNoPromiseWithoutAPort(t *testing.T) {
 // Wherever a simulation is abandoned, it ends at once and promises nothing that it has not seen.
 func TestAbandonedSimulation(t *testing.T) {
 	files := func(version int) plan.Want {
-		return releaseOf(t, "roll DB by 1", tier{name: "Web", graph: listens + "imports: DB.*;", settings: reloads, count: 3},
+		return releaseOf(t, "roll DB by 1", tier{
+			name:     "Web",
+			graph:    listens + "imports: DB.*;",
+			settings: reloads,
+			count:    3,
+		},
 			tier{name: "DB", graph: listens, settings: restarts, count: 3, version: version})
 	}
 	old := files(1)

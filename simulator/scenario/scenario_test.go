@@ -25,7 +25,10 @@ var steps = []struct {
 	{"undeploy /a/x", Do{manager.Request{Path: "/a/x", State: lifecycle.NotDeployed}}},
 	{"undeploy all /a", Do{manager.UndeployAll{Path: "/a"}}},
 	{"request unresolved /a/x", Do{manager.Request{Path: "/a/x", State: lifecycle.Unresolved}}},
-	{"add /vm one/tomcat as Tomcat", Do{manager.Add{Parent: "/vm one", Instance: &model.Instance{Name: "tomcat", Component: "Tomcat"}}}},
+	{
+		"add /vm one/tomcat as Tomcat",
+		Do{manager.Add{Parent: "/vm one", Instance: &model.Instance{Name: "tomcat", Component: "Tomcat"}}},
+	},
 	{"add /vm as VM", Do{manager.Add{Instance: &model.Instance{Name: "vm", Component: "VM"}}}},
 	{"remove /a b", Do{manager.Remove{Path: "/a b"}}},
 	{"remove /a b later", Do{manager.Remove{Path: "/a b", Deferred: true}}},
@@ -63,7 +66,10 @@ var steps = []struct {
 	{"slow /vm/app x2.5", Break{fault.Slow{Path: "/vm/app", Factor: 2.5}}},
 	{"load /front/haproxy sessions 300", Load{Of: "/front/haproxy", Name: "sessions", Value: 300}},
 	{"load /a vm/b cpu 0.5 over 10m0s", Load{Of: "/a vm/b", Name: "cpu", Value: 0.5, Over: 10 * time.Minute}},
-	{"load @Tomcat sessions 0 shared by Tomcat over 1h0m0s", Load{Of: "@Tomcat", Name: "sessions", Shared: "Tomcat", Over: time.Hour}},
+	{
+		"load @Tomcat sessions 0 shared by Tomcat over 1h0m0s",
+		Load{Of: "@Tomcat", Name: "sessions", Shared: "Tomcat", Over: time.Hour},
+	},
 	{"run 40s", Run{40 * time.Second}},
 	{"settle", Settle{}},
 	{"settle 10m0s", Settle{10 * time.Minute}},
@@ -130,7 +136,8 @@ func TestBlocks(t *testing.T) {
 		t.Fatalf("got %+v, %v", s.Acts, err)
 	}
 	first, second, third := s.Acts[0], s.Acts[1], s.Acts[2]
-	if first.Golden != " 0.0s something # no comment\n 1.0s more\n" || !first.HasGolden || !second.HasGolden || second.Golden != "" || third.HasGolden {
+	if first.Golden != " 0.0s something # no comment\n 1.0s more\n" ||
+		!first.HasGolden || !second.HasGolden || second.Golden != "" || third.HasGolden {
 		t.Errorf("got %+v", s.Acts)
 	}
 	if third.Line != 9 || s.String() != text {

@@ -20,8 +20,16 @@ import (
 // others returns the steps that are neither an operation nor a fault.
 var others = sync.OnceValue(func() *phrase.Table {
 	return phrase.New(operation.Kinds.With(phrase.Kinds{"measured": measured, "float64": value}),
-		phrase.Form{Text: "load {Of:measured} {Name:word} {Value} [over {Over}]", Value: Load{}, Does: "set what probes measure, such as sessions; all at once, or evenly over a time"},
-		phrase.Form{Text: "load {Of:measured} {Name:word} {Value} shared by {Shared:word} [over {Over}]", Value: Load{}, Does: "the same, divided by the number of started instances of a component"},
+		phrase.Form{
+			Text:  "load {Of:measured} {Name:word} {Value} [over {Over}]",
+			Value: Load{},
+			Does:  "set what probes measure, such as sessions; all at once, or evenly over a time",
+		},
+		phrase.Form{
+			Text:  "load {Of:measured} {Name:word} {Value} shared by {Shared:word} [over {Over}]",
+			Value: Load{},
+			Does:  "the same, divided by the number of started instances of a component",
+		},
 		phrase.Form{
 			Text: "load {Of:measured} {Name:word} reads {Text:word}", Value: Load{},
 			Does: "let probes measure a text",
@@ -43,12 +51,28 @@ var others = sync.OnceValue(func() *phrase.Table {
 			Does: "begin to roll out another recipe of a component",
 		},
 		phrase.Form{Text: "run {For}", Value: Run{}, Does: "let time pass"},
-		phrase.Form{Text: "settle [{Limit}]", Value: Settle{}, Does: "let time pass until only heartbeats are left; an error when that takes longer"},
+		phrase.Form{
+			Text:  "settle [{Limit}]",
+			Value: Settle{},
+			Does:  "let time pass until only heartbeats are left; an error when that takes longer",
+		},
 		phrase.Form{Text: "expect {Path} {State}", Value: Expect{}, Does: "check the real state of an instance"},
 		phrase.Form{Text: "expect {Path} gone", Value: ExpectGone{}, Does: "check that an instance does not exist"},
-		phrase.Form{Text: "expect {Op} {Path} {Times}", Value: ExpectRuns{}, Does: "check how often a recipe ran since the last step that changed something"},
-		phrase.Form{Text: "expect imports {Path} {Prefix:word} {Count}", Value: ExpectImports{}, Does: "check the number of imports of a prefix"},
-		phrase.Form{Text: "expect quiet", Value: ExpectQuiet{}, Does: "check that no recipe ran and no state changed since then"},
+		phrase.Form{
+			Text:  "expect {Op} {Path} {Times}",
+			Value: ExpectRuns{},
+			Does:  "check how often a recipe ran since the last step that changed something",
+		},
+		phrase.Form{
+			Text:  "expect imports {Path} {Prefix:word} {Count}",
+			Value: ExpectImports{},
+			Does:  "check the number of imports of a prefix",
+		},
+		phrase.Form{
+			Text:  "expect quiet",
+			Value: ExpectQuiet{},
+			Does:  "check that no recipe ran and no state changed since then",
+		},
 		phrase.Form{
 			Text: "expect at least {Count} {Component:text}", Value: ExpectAtLeast{},
 			Does: "check the number of started instances of a component",
@@ -105,12 +129,18 @@ var others = sync.OnceValue(func() *phrase.Table {
 			Text: "expect aborted", Value: ExpectRollout{Aborted: true},
 			Does: "the same, and check that it is aborted",
 		},
-		phrase.Form{Text: "expect refused", Value: ExpectRefused{}, Does: "check that something was refused since then"},
+		phrase.Form{
+			Text:  "expect refused",
+			Value: ExpectRefused{},
+			Does:  "check that something was refused since then",
+		},
 	)
 })
 
 var measured = phrase.Kind{
-	Placeholder: "PATH|@COMPONENT", Expected: "write the path of an instance, or @COMPONENT for all of its instances", Blanks: true,
+	Placeholder: "PATH|@COMPONENT",
+	Expected:    "write the path of an instance, or @COMPONENT for all of its instances",
+	Blanks:      true,
 	Read: func(v reflect.Value, text string) bool {
 		v.SetString(text)
 		return len(text) > 1 && (text[0] == '/' || text[0] == '@')

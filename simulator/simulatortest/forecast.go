@@ -44,7 +44,8 @@ const (
 
 // Forecast is what the simulated runs of a story have in common when their durations are widely random.
 type Forecast struct {
-	// Recipes reports that the moves are recipes, not states. The manager misses states while the broker is away (MS-72).
+	// Recipes reports that the moves are recipes, not states. The manager misses states while the broker is away
+	// (MS-72).
 	Recipes bool
 
 	simulate func(t testing.TB, seed uint64) []trace.Move

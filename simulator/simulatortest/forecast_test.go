@@ -8,7 +8,8 @@ import (
 	"github.com/roboconf/workbench/simulator/trace"
 )
 
-// A machine that boots for long is no rest: of some hundred simulated worlds none may settle before everything is started.
+// A machine that boots for long is no rest: of some hundred simulated worlds none may settle before everything is
+// started.
 func TestEverySimulatedStartEnds(t *testing.T) {
 	t.Parallel()
 	for _, run := range Simulate(t, "hello", Start).Runs(t) {

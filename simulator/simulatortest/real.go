@@ -112,7 +112,8 @@ func Lamp(restarts bool) []Chapter {
 		{Ops: []manager.Op{manager.Remove{Path: "/app3"}}, Gone: "/app3"},
 		{
 			Ops:   []manager.Op{manager.Request{Path: "/back/mysql", State: lifecycle.DeployedStopped}},
-			State: lifecycle.Unresolved, Paths: []string{"/app1/tomcat/guestbook", "/app2/tomcat/guestbook", "/front/haproxy"},
+			State: lifecycle.Unresolved,
+			Paths: []string{"/app1/tomcat/guestbook", "/app2/tomcat/guestbook", "/front/haproxy"},
 		},
 		{
 			Ops:   []manager.Op{manager.Request{Path: "/back/mysql", State: lifecycle.DeployedStarted}},
@@ -138,7 +139,8 @@ func CheckLampRecipes(t testing.TB, recipes fixture.Recorder) {
 	// What is in a server goes with it, without recipes of its own (lifecycle.md 4, step 3 of stop and of undeploy).
 	want["deploy /app3/tomcat/guestbook"], want["start /app3/tomcat/guestbook"] = 1, 1
 	want["start /front/haproxy"], want["stop /front/haproxy"] = 2, 1
-	// The number of updates depends on the guest books that start or stop together. Each update is about one more or less.
+	// The number of updates depends on the guest books that start or stop together. Each update is about one more or
+	// less.
 	known := 0
 	for _, r := range recipes.Runs() {
 		size, _ := strconv.Atoi(r.Variables["GuestBook_size"])

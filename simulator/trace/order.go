@@ -83,7 +83,8 @@ func (o *Order) agree(first []Move, places []map[occurrence]int) {
 	for i, a := range o.common {
 		o.before[i] = make([]bool, len(o.common))
 		for j, b := range o.common {
-			o.before[i][j] = i != j && !slices.ContainsFunc(places, func(p map[occurrence]int) bool { return p[a] >= p[b] })
+			o.before[i][j] = i != j &&
+				!slices.ContainsFunc(places, func(p map[occurrence]int) bool { return p[a] >= p[b] })
 		}
 	}
 }

@@ -42,10 +42,12 @@ func TestAnOrderIsWhatEveryRunHas(t *testing.T) {
 
 func TestTheSameStateTwiceIsTwoMoves(t *testing.T) {
 	o := Agree(run("a:ON b:ON a:OFF a:ON"), run("a:ON a:OFF b:ON a:ON"))
-	if got := o.Differs(run("b:ON a:ON a:OFF a:ON")); len(got) != 1 || got[0] != "a ON comes after b ON; in 2 runs it came before" {
+	if got := o.Differs(run("b:ON a:ON a:OFF a:ON")); len(got) != 1 ||
+		got[0] != "a ON comes after b ON; in 2 runs it came before" {
 		t.Errorf("%q", got)
 	}
-	if got := o.Differs(run("a:ON a:OFF a:ON b:ON")); len(got) != 1 || got[0] != "b ON comes after a ON for time 2; in 2 runs it came before" {
+	if got := o.Differs(run("a:ON a:OFF a:ON b:ON")); len(got) != 1 ||
+		got[0] != "b ON comes after a ON for time 2; in 2 runs it came before" {
 		t.Errorf("%q", got)
 	}
 }

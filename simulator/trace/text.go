@@ -54,7 +54,8 @@ func appendSeconds(b []byte, at time.Duration) []byte {
 		return fmt.Appendf(b, "%*.3fs", timeWidth-1, at.Seconds())
 	}
 	var room [24]byte
-	text := append(strconv.AppendInt(room[:0], ms/1000, 10), '.', byte('0'+ms/100%10), byte('0'+ms/10%10), byte('0'+ms%10), 's')
+	text := append(strconv.AppendInt(room[:0], ms/1000, 10), '.',
+		byte('0'+ms/100%10), byte('0'+ms/10%10), byte('0'+ms%10), 's')
 	return append(append(b, blanks[:max(timeWidth-len(text), 0)]...), text...)
 }
 

@@ -45,8 +45,8 @@ type Entry struct {
 	Words i18n.Text
 	// Run is set for the end of a command. Trace files do not have it.
 	Run Run
-	// Failed is the operation of a lifecycle.Failure, and Detail its reason. Of kind Machine, Detail is the address of a
-	// new machine. Trace files have neither.
+	// Failed is the operation of a lifecycle.Failure, and Detail its reason. Of kind Machine, Detail is the address of
+	// a new machine. Trace files have neither.
 	Failed string
 	Detail i18n.Text
 }

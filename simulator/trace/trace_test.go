@@ -10,9 +10,30 @@ import (
 func sample() *Trace {
 	t := &Trace{}
 	t.Add(Entry{Kind: Operation, Text: "deploy all"})
-	t.Add(Entry{At: 3200 * time.Millisecond, Kind: State, Path: "/apache vm/apache", From: "DEPLOYED_STOPPED", To: "UNRESOLVED", Text: "misses Tomcat.ip"})
-	t.Add(Entry{At: 3201 * time.Millisecond, Kind: Recipe, Path: "/mysql vm/mysql", From: "start", To: Failed, Text: "exit 1\nafter 2s", Problem: true})
-	t.Add(Entry{At: 90 * time.Second, Kind: State, Path: "/a very long path/that moves/the rest", From: "NOT_DEPLOYED", Text: "removed"})
+	t.Add(Entry{
+		At:   3200 * time.Millisecond,
+		Kind: State,
+		Path: "/apache vm/apache",
+		From: "DEPLOYED_STOPPED",
+		To:   "UNRESOLVED",
+		Text: "misses Tomcat.ip",
+	})
+	t.Add(Entry{
+		At:      3201 * time.Millisecond,
+		Kind:    Recipe,
+		Path:    "/mysql vm/mysql",
+		From:    "start",
+		To:      Failed,
+		Text:    "exit 1\nafter 2s",
+		Problem: true,
+	})
+	t.Add(Entry{
+		At:   90 * time.Second,
+		Kind: State,
+		Path: "/a very long path/that moves/the rest",
+		From: "NOT_DEPLOYED",
+		Text: "removed",
+	})
 	t.Add(Entry{At: 90 * time.Second, Kind: State, Path: "/vm2", To: "NOT_DEPLOYED", Text: "replica of /vm"})
 	return t
 }
@@ -61,13 +82,16 @@ func TestFormatOfSavedTraces(t *testing.T) {
 	if err := sample().WriteJSON(&out); err != nil {
 		t.Fatal(err)
 	}
-	if n := strings.Count(out.String(), `"format":1`); n != 1 || !strings.HasSuffix(strings.SplitN(out.String(), "\n", 2)[0], `,"format":1}`) {
+	if n := strings.Count(out.String(), `"format":1`); n != 1 ||
+		!strings.HasSuffix(strings.SplitN(out.String(), "\n", 2)[0], `,"format":1}`) {
 		t.Errorf("the first line has no format, or %d lines have one:\n%s", n, out.String())
 	}
-	if old, err := Read(strings.NewReader(strings.Replace(out.String(), `,"format":1`, "", 1))); err != nil || old.Hash() != sample().Hash() {
+	if old, err := Read(strings.NewReader(strings.Replace(out.String(), `,"format":1`, "", 1))); err != nil ||
+		old.Hash() != sample().Hash() {
 		t.Errorf("without a format: %v", err)
 	}
-	if _, err := Read(strings.NewReader(strings.Replace(out.String(), `"format":1`, `"format":2`, 1))); err == nil || !strings.Contains(err.Error(), "format is 2") {
+	if _, err := Read(strings.NewReader(strings.Replace(out.String(), `"format":1`, `"format":2`, 1))); err == nil ||
+		!strings.Contains(err.Error(), "format is 2") {
 		t.Errorf("a newer one is read: %v", err)
 	}
 }
@@ -144,7 +168,8 @@ func TestCopy(t *testing.T) {
 	one.Add(Entry{Text: "one"})
 	two.Add(Entry{Text: "two"})
 	last := chunk + 3
-	if one.At(last).Text != "one" || two.At(last).Text != "two" || two.At(last-1).Text != "both" || two.At(last).Seq != last {
+	if one.At(last).Text != "one" || two.At(last).Text != "two" ||
+		two.At(last-1).Text != "both" || two.At(last).Seq != last {
 		t.Errorf("%v, %v", one.At(last), two.At(last))
 	}
 	if (&Trace{}).Copy().Len() != 0 {

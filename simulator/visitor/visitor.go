@@ -196,7 +196,10 @@ func (v *Visitor) Rerouted() bool { return v.rerouted }
 // receiver returns the process that gets the requests of an entry.
 func (v *Visitor) receiver(entry *node) *node {
 	if entry.proxied && !entry.Up {
-		if at := slices.IndexFunc(v.all, func(n *node) bool { return n.Up && n.Component == entry.Component }); at >= 0 {
+		if at := slices.IndexFunc(v.all, func(n *node) bool {
+			return n.Up &&
+				n.Component == entry.Component
+		}); at >= 0 {
 			return v.all[at]
 		}
 	}
@@ -217,7 +220,10 @@ func (v *Visitor) Check(now time.Duration) {
 	}
 	if v.cause != nil && !v.total {
 		v.walks++
-		v.total = !slices.ContainsFunc(v.entries, func(n *node) bool { n = v.receiver(n); return n.Up && v.mayServe(n) })
+		v.total = !slices.ContainsFunc(v.entries, func(n *node) bool {
+			n = v.receiver(n)
+			return n.Up && v.mayServe(n)
+		})
 	}
 }
 

@@ -53,7 +53,8 @@ func (s *Subject) findStores(files fs.FS, r *load.Result, disposable []string) {
 		peers := slices.ContainsFunc(g.Imports(g.Component(service.Component)), func(i model.Import) bool {
 			return services.Exports(g, service.Component, i.Prefix)
 		})
-		hinted := slices.Contains(stateful, service.Component) || service.Kind != "" && service.Kind != services.Cache ||
+		hinted := slices.Contains(stateful, service.Component) ||
+			service.Kind != "" && service.Kind != services.Cache ||
 			mentions(files, r, g.Component(service.Component), "scripts", dataOption)
 		for _, c := range service.Copies {
 			machine := model.Find(s.App.Instances, c.Machine)

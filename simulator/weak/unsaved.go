@@ -55,7 +55,8 @@ func (s *Subject) unsavedOf(files fs.FS, r *load.Result, c services.Copy) (why U
 		name = spec.Values[image.KeyImage]
 	}
 	switch {
-	case mosquittoName.MatchString(path.Base(name)) && (!countsChanges.MatchString(text) || !savesEach.MatchString(text)):
+	case mosquittoName.MatchString(path.Base(name)) &&
+		(!countsChanges.MatchString(text) || !savesEach.MatchString(text)):
 		return MosquittoAutosave, spec != nil
 	case !redisName.MatchString(path.Base(name)) && !redisProgram.MatchString(text), appends.MatchString(text),
 		strings.Contains(name, "bitnami") && !appendsNot.MatchString(text): // its REDIS_AOF_ENABLED is yes by default

@@ -111,7 +111,8 @@ func TestLosses(t *testing.T) {
 	} {
 		r, text := analyze(t, shop(t, Options{Accepted: c.accepted}, c.edits...)), ""
 		for _, l := range r.Losses {
-			text += i18n.Join("|", append([]i18n.Text{l.Title(), l.Effect(), l.DataWords()}, r.Notes(l)...)...).String() + "\n"
+			text += i18n.Join("|", append([]i18n.Text{l.Title(), l.Effect(), l.DataWords()}, r.Notes(l)...)...).
+				String() + "\n"
 		}
 		if !strings.Contains(text, c.want) {
 			t.Errorf("no %q in\n%s", c.want, text)
@@ -126,7 +127,8 @@ func TestEarlierLossesChangeNoResult(t *testing.T) {
 	}
 	for _, s := range subjects {
 		for _, l := range analyze(t, s).Losses {
-			alone, err := s.Simulate(t.Context(), slices.DeleteFunc(s.Losses(), func(o Loss) bool { return !l.Same(o) }))
+			alone, err := s.Simulate(t.Context(),
+				slices.DeleteFunc(s.Losses(), func(o Loss) bool { return !l.Same(o) }))
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -170,7 +172,12 @@ func TestNoResultIsBetterThanAWrongOne(t *testing.T) {
 }
 
 func TestDigestIgnoresComments(t *testing.T) {
-	for e, same := range map[edit]bool{{instances, "", "# hello\n"}: true, twoWebs: false, volume: false, repair: false} {
+	for e, same := range map[edit]bool{
+		{instances, "", "# hello\n"}: true,
+		twoWebs:                      false,
+		volume:                       false,
+		repair:                       false,
+	} {
 		if (shop(t, Options{}).Digest() == shop(t, Options{}, e).Digest()) != same {
 			t.Error(e)
 		}
@@ -209,7 +216,9 @@ func BenchmarkTwentyServices(b *testing.B) {
 		}
 		edits = append(edits, edit{graph, "children: ", "children: " + name + ", "},
 			edit{graph, "", name + " {\ninstaller: script;\nexports: ip;\nimports: " + imports + ";\n}\n"},
-			edit{instances, "", fmt.Sprintf("instance of VM {\nname: s%d;\ninstance of S%[1]d {\nname: it;\n}\n}\n", n)},
+			edit{
+				instances, "", fmt.Sprintf("instance of VM {\nname: s%d;\ninstance of S%[1]d {\nname: it;\n}\n}\n", n),
+			},
 			edit{"graph/" + name + "/recipe.properties", "", "run = serve"})
 	}
 	for k, name := range []string{"plain", "with a repair rule"} {

@@ -266,7 +266,8 @@ func (r *Report) Totals() (lines []i18n.Text) {
 		lines = append(lines, p.Words())
 	}
 	if r.Observing != nil {
-		lines = append(lines, i18n.Textf("Not active before roboconf do accept rules: %s", strings.Join(r.Observing, ", ")))
+		lines = append(lines, i18n.Textf("Not active before roboconf do accept rules: %s",
+			strings.Join(r.Observing, ", ")))
 	}
 	return lines
 }

@@ -55,8 +55,8 @@ func Complete(w World, instances []*model.Instance) {
 	}
 }
 
-// Steer lets the rules of a world run as those of another run do: the accepted ones, within their limits, unless they are frozen. It
-// comes after Bring, so that no rule reacts to what that does.
+// Steer lets the rules of a world run as those of another run do: the accepted ones, within their limits, unless they
+// are frozen. It comes after Bring, so that no rule reacts to what that does.
 func Steer(w World, as manager.Automation) {
 	if as.Limits.Limited {
 		w.Do(as.Limits)

@@ -87,7 +87,11 @@ func Shortest(fresh func() World, graph *model.Graph, path string, enough func()
 		answer := explain.Why(graph, statuses, path)
 		started := answer.State == lifecycle.DeployedStarted
 		if started && len(done) > 0 {
-			return Cure{Changes: done, After: livesSince(w, 0)[path].reached(lifecycle.DeployedStarted) - at, Tried: n}, true
+			return Cure{
+				Changes: done,
+				After:   livesSince(w, 0)[path].reached(lifecycle.DeployedStarted) - at,
+				Tried:   n,
+			}, true
 		}
 		if started || len(done) == deepest {
 			continue
@@ -154,7 +158,10 @@ func changes(graph *model.Graph, statuses []manager.Status, a explain.Advice, pa
 		var list []Change
 		for _, parent := range places(graph, statuses, a.Component) {
 			name := free(statuses, parent, strings.ToLower(a.Component))
-			c := do(manager.Add{Parent: parent, Instance: &model.Instance{Name: name, Component: a.Component}}, manager.DeployAndStart{Path: parent + "/" + name})
+			c := do(manager.Add{
+				Parent:   parent,
+				Instance: &model.Instance{Name: name, Component: a.Component},
+			}, manager.DeployAndStart{Path: parent + "/" + name})
 			c.Added = &Added{parent, a.Component, name}
 			list = append(list, c)
 		}
@@ -206,7 +213,8 @@ func places(graph *model.Graph, statuses []manager.Status, component string) []s
 	}
 	for i, s := range statuses {
 		c := graph.Component(s.Component)
-		if c == nil || !slices.ContainsFunc(graph.Children(c), func(child *model.Component) bool { return child.Name == component }) {
+		if c == nil || !slices.ContainsFunc(graph.Children(c),
+			func(child *model.Component) bool { return child.Name == component }) {
 			continue
 		}
 		at := place{path: s.Path}

@@ -21,7 +21,8 @@ func TestOutagesCountFromTheFault(t *testing.T) {
 	for _, change := range []string{"crash /back", "pause /back"} {
 		o := Try(after(t, &app, withRules), after(t, &app, withRules), steps(t, change))
 		lost := slices.DeleteFunc(o.Effects, func(e Effect) bool { return !model.Within(e.Path, "/back") })
-		if len(lost) != 2 || slices.ContainsFunc(lost, func(e Effect) bool { return e.Away != 0 || e.Back < rule.DeadAfter }) {
+		if len(lost) != 2 ||
+			slices.ContainsFunc(lost, func(e Effect) bool { return e.Away != 0 || e.Back < rule.DeadAfter }) {
 			t.Errorf("%s: %+v", change, lost)
 		}
 	}

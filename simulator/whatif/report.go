@@ -78,5 +78,6 @@ func headline(o Outcome, started int) i18n.Text {
 	if o.Of != o.OfBefore {
 		after = i18n.Textf("%d of %d", o.Started, o.Of)
 	}
-	return i18n.Textf("Before, %d of %d are started; afterwards, %s. It takes %s.", started, o.OfBefore, after, virtual(o.Lasts))
+	return i18n.Textf("Before, %d of %d are started; afterwards, %s. It takes %s.",
+		started, o.OfBefore, after, virtual(o.Lasts))
 }

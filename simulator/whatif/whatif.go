@@ -233,7 +233,11 @@ func silenced(without, with []manager.Status) map[string]Effect {
 		case s.Machine && s.State == lifecycle.Problem && !known[s.Path]:
 			machine = s.Path
 		case machine != "" && s.State == lifecycle.DeployedStarted:
-			list[s.Path] = Effect{Kind: Lost, To: s.State, Reason: i18n.Textf("its machine %s does not answer", machine)}
+			list[s.Path] = Effect{
+				Kind:   Lost,
+				To:     s.State,
+				Reason: i18n.Textf("its machine %s does not answer", machine),
+			}
 		}
 	}
 	for _, s := range with {
@@ -247,8 +251,8 @@ func silenced(without, with []manager.Status) map[string]Effect {
 	return list
 }
 
-// refusal returns why an operation was refused since an entry; "" if none was. A command that a rule or a job ran in vain is a
-// consequence of the change, not its refusal.
+// refusal returns why an operation was refused since an entry; "" if none was. A command that a rule or a job ran in
+// vain is a consequence of the change, not its refusal.
 func refusal(t *trace.Trace, from int) i18n.Text {
 	for e := range t.Since(from) {
 		if e.Kind == trace.Operation && e.Problem && (e.Run.Origin == "" || e.Run.Origin == manager.FromUser.String()) {

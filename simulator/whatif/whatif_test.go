@@ -160,7 +160,10 @@ func TestWhatHappensAnyway(t *testing.T) {
 // Bring gives a world the same states as another one.
 func TestBring(t *testing.T) {
 	app := lamp(t)
-	for _, story := range []string{"deploy all", "deploy all\nstop /back/mysql", "deploy all /app1", "deploy all /back\nstop /app1/tomcat", "deploy all\ncrash /app2"} {
+	for _, story := range []string{
+		"deploy all", "deploy all\nstop /back/mysql", "deploy all /app1",
+		"deploy all /back\nstop /app1/tomcat", "deploy all\ncrash /app2",
+	} {
 		there := after(t, app, story)
 		here := simulator.New(app, simulator.Options{Seed: 9})
 		Bring(here, there.Statuses(), nil)
@@ -181,11 +184,17 @@ func TestBring(t *testing.T) {
 	}
 }
 
-// A change is tried with the instances that the rules of a deployment added, and with its rules as they are steered there.
+// A change is tried with the instances that the rules of a deployment added, and with its rules as they are steered
+// there.
 func TestRulesOfAnotherRun(t *testing.T) {
 	const grown = "deploy all\naccept rules\nload /front/haproxy sessions 550 shared by Tomcat\n" // /app3 is added
 	app := load.Dir(samplestest.TwoRuleLamp(t), load.Options{}, nil).App
-	for steered, want := range map[string]int{"": 19, "allow 2 machines of rules": 16, "freeze rules": 13, "observe rules add-app": 13} {
+	for steered, want := range map[string]int{
+		"":                          19,
+		"allow 2 machines of rules": 16,
+		"freeze rules":              13,
+		"observe rules add-app":     13,
+	} {
 		there := after(t, app, grown+steered)
 		world := func() World {
 			w := simulator.New(app, simulator.Options{Seed: 9})

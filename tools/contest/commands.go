@@ -43,7 +43,8 @@ func checks(dir, workbench, compose string) ([]command, error) {
 	var services strings.Builder
 	services.WriteString("services:\n")
 	for n := range components {
-		fmt.Fprintf(&services, "  s%d:\n    image: debian\n    expose: [%d]\n    environment:\n      ROOT: /srv/%[1]d\n", n, 1024+n)
+		fmt.Fprintf(&services,
+			"  s%d:\n    image: debian\n    expose: [%d]\n    environment:\n      ROOT: /srv/%[1]d\n", n, 1024+n)
 		if n%10 > 1 {
 			fmt.Fprintf(&services, "    depends_on: [s%d]\n", n-1)
 		}
@@ -61,7 +62,10 @@ func checks(dir, workbench, compose string) ([]command, error) {
 	}
 	return []command{
 		{fmt.Sprintf("`roboconf check`, %d components with recipes", components), []string{workbench, "check", dir}},
-		{fmt.Sprintf("the validator of compose-go, %d services", components), []string{compose, filepath.Join(dir, "compose.yaml")}},
+		{
+			fmt.Sprintf("the validator of compose-go, %d services", components),
+			[]string{compose, filepath.Join(dir, "compose.yaml")},
+		},
 	}, nil
 }
 

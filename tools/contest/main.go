@@ -15,7 +15,8 @@ import (
 func main() {
 	rounds := flag.Int("rounds", 10, "how often each program is started, in turn")
 	flag.Usage = func() {
-		fmt.Fprintln(flag.CommandLine.Output(), "contest [-rounds N] WORKBENCH LAZYGIT MICRO COMPOSE\nThe programs are given as files; make contest builds them.")
+		fmt.Fprintln(flag.CommandLine.Output(), "contest [-rounds N] WORKBENCH LAZYGIT MICRO COMPOSE\n"+
+			"The programs are given as files; make contest builds them.")
 		flag.PrintDefaults()
 	}
 	flag.Parse()

@@ -46,7 +46,13 @@ func rivals(ctx context.Context, dir, workbench, lazygit, micro string) ([]rival
 	typing := []string{"x", "\x7f"} // add a letter to a comment, then delete it
 	list := []rival{
 		{name: "workbench", file: workbench, args: []string{project}, show: "first of many", goes: end, keys: typing},
-		{name: "lazygit", file: lazygit, args: []string{"--use-config-dir", filepath.Join(dir, "lazygit"), "--path", repository}, show: "change 199", keys: []string{"4j", "k", "j"}},
+		{
+			name: "lazygit",
+			file: lazygit,
+			args: []string{"--use-config-dir", filepath.Join(dir, "lazygit"), "--path", repository},
+			show: "change 199",
+			keys: []string{"4j", "k", "j"},
+		},
 		{name: "micro", file: micro, args: []string{graph}, show: "first of many", goes: end, keys: typing},
 	}
 	for i := range list {
@@ -80,7 +86,8 @@ func longGraph(project string) (string, error) {
 		fmt.Fprintf(&graph, "\n# Machines of kind %d.\nKind%[1]d {\n\textends: VM;\n}\n", n)
 		fmt.Fprintf(&instances, "instance of Kind%d {\n\tname: machine%[1]d;\n}\n\n", n)
 	}
-	err = errors.Join(os.WriteFile(graphs[0], graph.Bytes(), 0o600), os.WriteFile(filepath.Join(project, "instances", "model.instances"), instances.Bytes(), 0o600))
+	err = errors.Join(os.WriteFile(graphs[0], graph.Bytes(), 0o600),
+		os.WriteFile(filepath.Join(project, "instances", "model.instances"), instances.Bytes(), 0o600))
 	if err != nil {
 		return "", fmt.Errorf("write a long graph: %w", err)
 	}
@@ -92,7 +99,8 @@ func history(ctx context.Context, dir string) error {
 	var b strings.Builder
 	for n := range commits {
 		text := fmt.Sprintf("line %d\n", n)
-		fmt.Fprintf(&b, "commit refs/heads/main\ncommitter A <a@example.org> %d +0000\ndata %d\nchange %d\n", 1700000000+n, len(fmt.Sprintf("change %d\n", n)), n)
+		fmt.Fprintf(&b, "commit refs/heads/main\ncommitter A <a@example.org> %d +0000\ndata %d\nchange %d\n",
+			1700000000+n, len(fmt.Sprintf("change %d\n", n)), n)
 		fmt.Fprintf(&b, "M 644 inline file%d\ndata %d\n%s\n", n%20, len(text), text)
 	}
 	if err := run(ctx, filepath.Dir(dir), "git", "init", "-q", "-b", "main", dir); err != nil {

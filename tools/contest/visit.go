@@ -38,7 +38,8 @@ func (r rival) visit(ctx context.Context, seen *figures) (err error) {
 	defer cancel()
 	cmd := exec.Command(r.file, r.args...)
 	cmd.Dir = r.dir
-	cmd.Env = append(os.Environ(), "HOME="+r.home, "XDG_CONFIG_HOME="+r.home, "XDG_DATA_HOME="+r.home, "XDG_STATE_HOME="+r.home, "TERM=xterm-256color", "COLORTERM=truecolor")
+	cmd.Env = append(os.Environ(), "HOME="+r.home, "XDG_CONFIG_HOME="+r.home, "XDG_DATA_HOME="+r.home,
+		"XDG_STATE_HOME="+r.home, "TERM=xterm-256color", "COLORTERM=truecolor")
 	from := time.Now()
 	t, err := terminal.Start(cmd, columns, rows)
 	if err != nil {

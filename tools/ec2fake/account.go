@@ -16,8 +16,8 @@ type settings struct {
 	Boot, Shutdown int
 	// Lag is how long something new is unknown to other requests (eventual consistency).
 	Lag int
-	// Late makes the lag go back and forth. Each list of instances or volumes takes its next character. At an x it lacks
-	// everything that was made since Late was set, although an earlier list had it.
+	// Late makes the lag go back and forth. Each list of instances or volumes takes its next character. At an x it
+	// lacks everything that was made since Late was set, although an earlier list had it.
 	Late string
 	// Unfiltered makes lists ignore their filters. Amazon does not do that; a proxy or a compatible service may.
 	Unfiltered bool
@@ -60,7 +60,10 @@ func newAccount(name string, launch launcher) *account {
 	a := &account{name: name, launch: launch, groups: firstGroups()}
 	a.settings = settings{Secret: "secret-of-" + name, VCPUs: 32, Spot: 32, Page: 1000, Forget: 3600_000}
 	for n := range 2 {
-		a.addresses = append(a.addresses, &address{id: fmt.Sprintf("eipalloc-%017x", n+1), ip: fmt.Sprintf("198.51.100.%d", n+1)})
+		a.addresses = append(a.addresses, &address{
+			id: fmt.Sprintf("eipalloc-%017x", n+1),
+			ip: fmt.Sprintf("198.51.100.%d", n+1),
+		})
 	}
 	return a
 }
@@ -140,7 +143,8 @@ type query struct {
 	NextToken  string
 }
 
-// match reports whether something has what the filters ask for. facts returns the values of a filter, false for unknown ones.
+// match reports whether something has what the filters ask for. facts returns the values of a filter, false for unknown
+// ones.
 func (q query) match(labels []tag, facts func(filter string) ([]string, bool)) (bool, error) {
 	for _, f := range q.Filters {
 		has, known := facts(f.Name)

@@ -49,8 +49,8 @@ func (s *server) control(w http.ResponseWriter, r *http.Request) {
 	_ = json.NewEncoder(w).Encode(v) // a client that left needs no answer
 }
 
-// happen stops or ends an instance without a request of its owner: POST /instances/ID with the state and the code of the reason.
-// The state poweroff is a shutdown from inside.
+// happen stops or ends an instance without a request of its owner: POST /instances/ID with the state and the code of
+// the reason. The state poweroff is a shutdown from inside.
 func (s *server) happen(w http.ResponseWriter, r *http.Request) {
 	a, i := s.find(r.PathValue("id"))
 	if i == nil {

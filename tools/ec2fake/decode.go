@@ -36,8 +36,8 @@ func grow(parameters url.Values) *tree {
 	return root
 }
 
-// parameter returns how a member is called in requests: its query name, else its location name with a capital, else its own
-// name (the "ec2" protocol of the model, as Smithy specifies it).
+// parameter returns how a member is called in requests: its query name, else its location name with a capital, else its
+// own name (the "ec2" protocol of the model, as Smithy specifies it).
 func (m member) parameter(name string) string {
 	if m.QueryName != "" {
 		return m.QueryName

@@ -53,7 +53,8 @@ func (m *model) members(b *strings.Builder, kind string, o object) {
 // answer returns the body of a successful answer.
 func (m *model) answer(operation, request string, o object) string {
 	var b strings.Builder
-	fmt.Fprintf(&b, `<?xml version="1.0" encoding="UTF-8"?>`+"\n"+`<%sResponse xmlns="%s"><requestId>%s</requestId>`, operation, m.Metadata.XMLNamespace, request)
+	fmt.Fprintf(&b, `<?xml version="1.0" encoding="UTF-8"?>`+"\n"+`<%sResponse xmlns="%s"><requestId>%s</requestId>`,
+		operation, m.Metadata.XMLNamespace, request)
 	if kind := m.Operations[operation].Output.Shape; kind != "" {
 		m.members(&b, kind, o)
 	}
@@ -76,5 +77,6 @@ func refuse(code, format string, args ...any) error {
 func (r *refusal) body(request string) string {
 	var b strings.Builder
 	_ = xml.EscapeText(&b, []byte(r.message)) // a builder takes everything
-	return fmt.Sprintf(`<?xml version="1.0" encoding="UTF-8"?>`+"\n"+`<Response><Errors><Error><Code>%s</Code><Message>%s</Message></Error></Errors><RequestID>%s</RequestID></Response>`, r.code, b.String(), request)
+	return fmt.Sprintf(`<?xml version="1.0" encoding="UTF-8"?>`+"\n"+`<Response><Errors><Error><Code>%s</`+
+		`Code><Message>%s</Message></Error></Errors><RequestID>%s</RequestID></Response>`, r.code, b.String(), request)
 }

@@ -50,7 +50,14 @@ type runInstances struct {
 var errDryRun = &refusal{412, "DryRunOperation", "Request would have succeeded, but DryRun flag is set."}
 
 // stateCodes are the numbers of the states (API reference, InstanceState).
-var stateCodes = map[string]int{"pending": 0, "running": 16, "shutting-down": 32, "terminated": 48, "stopping": 64, "stopped": 80}
+var stateCodes = map[string]int{
+	"pending":       0,
+	"running":       16,
+	"shutting-down": 32,
+	"terminated":    48,
+	"stopping":      64,
+	"stopped":       80,
+}
 
 func (a *account) state(i *instance) string {
 	switch {
@@ -70,7 +77,8 @@ func (a *account) state(i *instance) string {
 
 func (a *account) alive(i *instance) bool { return i.ended.IsZero() && i.stopped.IsZero() }
 
-// runInstances starts one instance. The same client token gives the same instance; it is known at once, whatever else is late.
+// runInstances starts one instance. The same client token gives the same instance; it is known at once, whatever else
+// is late.
 func (a *account) runInstances(in runInstances) (object, error) {
 	data, err := base64.StdEncoding.DecodeString(in.UserData)
 	switch {
@@ -91,10 +99,12 @@ func (a *account) runInstances(in runInstances) (object, error) {
 			continue
 		}
 		if !reflect.DeepEqual(i.asked, in) {
-			return nil, refuse("IdempotentParameterMismatch", "Arguments on this idempotent request are inconsistent with arguments used in previous request(s).")
+			return nil, refuse("IdempotentParameterMismatch",
+				"Arguments on this idempotent request are inconsistent with arguments used in previous request(s).")
 		}
 		if a.state(i) == "terminated" {
-			return nil, refuse("IdempotentInstanceTerminated", "The client token you have provided is associated with a terminated instance. Please use a different client token.")
+			return nil, refuse("IdempotentInstanceTerminated",
+				"The client token you have provided is associated with a terminated instance. Please use a different client token.")
 		}
 		return a.reservation(i), nil
 	}
@@ -158,7 +168,8 @@ func (a *account) room(in runInstances) error {
 	case spot && used > a.Spot:
 		return refuse("MaxSpotInstanceCountExceeded", "Max spot instance count exceeded")
 	case !spot && used > a.VCPUs:
-		return refuse("VcpuLimitExceeded", "You have requested more vCPU capacity than your current vCPU limit of %d allows for the instance bucket that the specified instance type belongs to.", a.VCPUs)
+		return refuse("VcpuLimitExceeded", "You have requested more vCPU capacity than your current vCPU limit of %d "+
+			"allows for the instance bucket that the specified instance type belongs to.", a.VCPUs)
 	}
 	return nil
 }
@@ -170,10 +181,22 @@ func (a *account) reservation(i *instance) object {
 func (a *account) describe(i *instance) object {
 	state := a.state(i)
 	o := object{
-		"InstanceId": i.id, "ImageId": i.asked.ImageID, "InstanceType": i.asked.InstanceType, "KeyName": i.asked.KeyName, "ClientToken": i.token,
-		"LaunchTime": i.started, "State": object{"Name": state, "Code": stateCodes[state]}, "Placement": object{"AvailabilityZone": i.zone},
-		"Tags": tags(i.tags), "RootDeviceName": "/dev/xvda", "RootDeviceType": "ebs", "CpuOptions": object{"CoreCount": 1, "ThreadsPerCore": 2},
-		"MetadataOptions": object{"HttpTokens": cmp.Or(i.asked.MetadataOptions.HTTPTokens, "optional"), "State": "applied"},
+		"InstanceId":     i.id,
+		"ImageId":        i.asked.ImageID,
+		"InstanceType":   i.asked.InstanceType,
+		"KeyName":        i.asked.KeyName,
+		"ClientToken":    i.token,
+		"LaunchTime":     i.started,
+		"State":          object{"Name": state, "Code": stateCodes[state]},
+		"Placement":      object{"AvailabilityZone": i.zone},
+		"Tags":           tags(i.tags),
+		"RootDeviceName": "/dev/xvda",
+		"RootDeviceType": "ebs",
+		"CpuOptions":     object{"CoreCount": 1, "ThreadsPerCore": 2},
+		"MetadataOptions": object{
+			"HttpTokens": cmp.Or(i.asked.MetadataOptions.HTTPTokens, "optional"),
+			"State":      "applied",
+		},
 	}
 	if i.asked.InstanceMarketOptions.MarketType != "" {
 		o["InstanceLifecycle"] = "spot"
@@ -220,7 +243,12 @@ func (a *account) describeInstances(in describeInstances) (object, error) {
 	listed := a.nextList()
 	for _, i := range a.instances {
 		fits, err := in.match(i.tags, func(filter string) ([]string, bool) {
-			value, known := map[string]string{"instance-id": i.id, "instance-state-name": a.state(i), "client-token": i.token, "availability-zone": i.zone}[filter]
+			value, known := map[string]string{
+				"instance-id":         i.id,
+				"instance-state-name": a.state(i),
+				"client-token":        i.token,
+				"availability-zone":   i.zone,
+			}[filter]
 			return []string{value}, known
 		})
 		if err != nil {
@@ -263,7 +291,8 @@ func (a *account) startInstances(in instanceIDs) (object, error) {
 			i.run.start()
 			return nil
 		}
-		return refuse("IncorrectInstanceState", "The instance '%s' is not in a state from which it can be started.", i.id)
+		return refuse("IncorrectInstanceState", "The instance '%s' is not in a state from which it can be started.",
+			i.id)
 	})
 }
 
@@ -280,7 +309,9 @@ func (a *account) change(set string, in instanceIDs, do func(i *instance, state 
 		}
 		now := a.state(i)
 		all = append(all, object{
-			"InstanceId": i.id, "PreviousState": object{"Name": before, "Code": stateCodes[before]}, "CurrentState": object{"Name": now, "Code": stateCodes[now]},
+			"InstanceId":    i.id,
+			"PreviousState": object{"Name": before, "Code": stateCodes[before]},
+			"CurrentState":  object{"Name": now, "Code": stateCodes[now]},
 		})
 	}
 	return object{set: all}, nil

@@ -1,8 +1,8 @@
 // Command ec2fake serves a small Amazon EC2 for tests.
 //
-// Every request is read with the model that Amazon publishes, and its signature is computed again, so what this program accepts,
-// the service accepts too. Instances, volumes, addresses and security groups are kept in memory. It prints its address
-// and ends with its standard input.
+// Every request is read with the model that Amazon publishes, and its signature is computed again, so what this program
+// accepts, the service accepts too. Instances, volumes, addresses and security groups are kept in memory. It prints its
+// address and ends with its standard input.
 package main
 
 import (
@@ -23,8 +23,9 @@ func main() {
 
 func run() error {
 	at := flag.String("listen", "127.0.0.1:0", "the `address` of the service")
-	command := flag.String("machine", "", "a `command` that runs as the machine of each instance: user data on its standard input,\n"+
-		"EC2_INSTANCE and EC2_METADATA in its environment; its first line is the address of the machine")
+	command := flag.String("machine",
+		"", "a `command` that runs as the machine of each instance: user data on its standard input,\n"+
+			"EC2_INSTANCE and EC2_METADATA in its environment; its first line is the address of the machine")
 	guests := flag.String("hypervisor", "", "the `URL` of a hypervisor that runs the machines, see e2e/ec2test")
 	flag.Parse()
 	m, err := loadModel()

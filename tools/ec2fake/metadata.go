@@ -8,8 +8,8 @@ import (
 
 const sessionToken = "the-only-session"
 
-// serveMetadata answers what an instance asks about itself, below its id: /i-1/latest/user-data. Version 2 of the service wants a
-// session token (user guide, "Use IMDS").
+// serveMetadata answers what an instance asks about itself, below its id: /i-1/latest/user-data. Version 2 of the
+// service wants a session token (user guide, "Use IMDS").
 func (s *server) serveMetadata(w http.ResponseWriter, r *http.Request) {
 	id, path, _ := strings.Cut(strings.TrimPrefix(r.URL.Path, "/"), "/")
 	a, i := s.find(id)
@@ -19,7 +19,8 @@ func (s *server) serveMetadata(w http.ResponseWriter, r *http.Request) {
 	}
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if r.Method == http.MethodPut && path == "latest/api/token" && r.Header.Get("X-Aws-Ec2-Metadata-Token-Ttl-Seconds") != "" {
+	if r.Method == http.MethodPut && path == "latest/api/token" &&
+		r.Header.Get("X-Aws-Ec2-Metadata-Token-Ttl-Seconds") != "" {
 		_, _ = w.Write([]byte(sessionToken))
 		return
 	}
@@ -31,8 +32,11 @@ func (s *server) serveMetadata(w http.ResponseWriter, r *http.Request) {
 	shown := a.describe(i)
 	text := func(name string) string { value, _ := shown[name].(string); return value }
 	answer, known := map[string]string{
-		"latest/user-data": string(data), "latest/meta-data/instance-id": i.id, "latest/meta-data/public-ipv4": text("PublicIpAddress"),
-		"latest/meta-data/local-ipv4": text("PrivateIpAddress"), "latest/meta-data/placement/availability-zone": i.zone,
+		"latest/user-data":                             string(data),
+		"latest/meta-data/instance-id":                 i.id,
+		"latest/meta-data/public-ipv4":                 text("PublicIpAddress"),
+		"latest/meta-data/local-ipv4":                  text("PrivateIpAddress"),
+		"latest/meta-data/placement/availability-zone": i.zone,
 	}[path]
 	if !known || answer == "" {
 		http.NotFound(w, r)

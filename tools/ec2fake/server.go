@@ -101,7 +101,12 @@ func verify(a *account, r *http.Request, body []byte) error {
 	if a.Expired || time.Since(at).Abs() > 15*time.Minute {
 		return refuse("RequestExpired", "Request has expired.")
 	}
-	again := &http.Request{Method: r.Method, Host: r.Host, URL: &url.URL{Scheme: "http", Host: r.Host, Path: r.URL.Path}, Header: http.Header{}}
+	again := &http.Request{
+		Method: r.Method,
+		Host:   r.Host,
+		URL:    &url.URL{Scheme: "http", Host: r.Host, Path: r.URL.Path},
+		Header: http.Header{},
+	}
 	for _, name := range signed {
 		switch name {
 		case "host":
@@ -111,7 +116,8 @@ func verify(a *account, r *http.Request, body []byte) error {
 			again.Header[http.CanonicalHeaderKey(name)] = r.Header.Values(name)
 		}
 	}
-	_, err = v4.NewSigner(credentials.NewStaticCredentials(a.name, a.Secret, "")).Sign(again, bytes.NewReader(body), scope[3], scope[2], at)
+	_, err = v4.NewSigner(credentials.NewStaticCredentials(a.name, a.Secret, "")).Sign(again,
+		bytes.NewReader(body), scope[3], scope[2], at)
 	if err != nil || again.Header.Get("Authorization") != given {
 		return &refusal{401, "AuthFailure", "AWS was not able to validate the provided access credentials"}
 	}
@@ -141,7 +147,11 @@ func (s *server) act(a *account, r *http.Request, body []byte, id string) (strin
 	}
 	// Tags of something new need their own right (user guide, "Grant permission to tag resources during creation").
 	if !a.allows(action) || parameters.Has("TagSpecification.1.ResourceType") && !a.allows("CreateTags") {
-		return "", &refusal{403, "UnauthorizedOperation", "You are not authorized to perform this operation. Encoded authorization failure message: " + strings.Repeat("x", 300)}
+		return "", &refusal{
+			403, "UnauthorizedOperation",
+			"You are not authorized to perform this operation. Encoded authorization failure message: " +
+				strings.Repeat("x", 300),
+		}
 	}
 	parameters.Del("Action")
 	parameters.Del("Version")

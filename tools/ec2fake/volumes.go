@@ -96,12 +96,23 @@ func (a *account) attachment(v *volume) string {
 
 func (a *account) describeVolume(v *volume) object {
 	o := object{
-		"VolumeId": v.id, "State": a.volumeState(v), "AvailabilityZone": v.asked.AvailabilityZone, "Size": max(v.asked.Size, 1), "CreateTime": v.made,
-		"VolumeType": v.asked.VolumeType, "SnapshotId": v.asked.SnapshotID, "Tags": tags(v.tags),
+		"VolumeId":         v.id,
+		"State":            a.volumeState(v),
+		"AvailabilityZone": v.asked.AvailabilityZone,
+		"Size":             max(v.asked.Size, 1),
+		"CreateTime":       v.made,
+		"VolumeType":       v.asked.VolumeType,
+		"SnapshotId":       v.asked.SnapshotID,
+		"Tags":             tags(v.tags),
 	}
 	if v.at != nil {
 		o["Attachments"] = []object{{
-			"VolumeId": v.id, "InstanceId": v.at.id, "Device": v.device, "State": a.attachment(v), "DeleteOnTermination": v.ends, "AttachTime": v.attached,
+			"VolumeId":            v.id,
+			"InstanceId":          v.at.id,
+			"Device":              v.device,
+			"State":               a.attachment(v),
+			"DeleteOnTermination": v.ends,
+			"AttachTime":          v.attached,
 		}}
 	}
 	return o
@@ -122,7 +133,12 @@ func (a *account) describeVolumes(in describeVolumes) (object, error) {
 	listed := a.nextList()
 	for _, v := range a.volumes {
 		fits, err := in.match(v.tags, func(filter string) ([]string, bool) {
-			facts := map[string]string{"volume-id": v.id, "status": a.volumeState(v), "availability-zone": v.asked.AvailabilityZone, "attachment.instance-id": ""}
+			facts := map[string]string{
+				"volume-id":              v.id,
+				"status":                 a.volumeState(v),
+				"availability-zone":      v.asked.AvailabilityZone,
+				"attachment.instance-id": "",
+			}
 			if v.at != nil {
 				facts["attachment.instance-id"] = v.at.id
 			}
@@ -169,9 +185,11 @@ func (a *account) attachVolume(in attachVolume) (object, error) {
 	case state != "running" && state != "stopped":
 		return nil, refuse("IncorrectState", "Instance '%s' is not 'running'.", i.id)
 	case i.zone != v.asked.AvailabilityZone:
-		return nil, refuse("InvalidVolume.ZoneMismatch", "The volume '%s' is not in the same availability zone as instance '%s'", v.id, i.id)
+		return nil, refuse("InvalidVolume.ZoneMismatch",
+			"The volume '%s' is not in the same availability zone as instance '%s'", v.id, i.id)
 	case taken:
-		return nil, refuse("InvalidParameterValue", "Invalid value '%s' for unixDevice. Attachment point %s is already in use", in.Device, in.Device)
+		return nil, refuse("InvalidParameterValue",
+			"Invalid value '%s' for unixDevice. Attachment point %s is already in use", in.Device, in.Device)
 	}
 	v.attach(i, in.Device, false)
 	return object{"VolumeId": v.id, "InstanceId": i.id, "Device": v.device, "State": "attaching"}, nil
@@ -183,7 +201,8 @@ func (a *account) deleteVolume(in struct{ VolumeID string }) (object, error) {
 		return nil, err
 	}
 	if state := a.volumeState(v); state != "available" {
-		return nil, refuse(map[string]string{"in-use": "VolumeInUse"}[state]+map[string]string{"creating": "IncorrectState"}[state], "Volume %s is %s", v.id, state)
+		return nil, refuse(map[string]string{"in-use": "VolumeInUse"}[state]+
+			map[string]string{"creating": "IncorrectState"}[state], "Volume %s is %s", v.id, state)
 	}
 	a.volumes = slices.DeleteFunc(a.volumes, func(x *volume) bool { return x == v })
 	return nil, nil
@@ -272,9 +291,11 @@ func (a *account) associateAddress(in struct {
 	case n < 0:
 		return nil, refuse("InvalidAllocationID.NotFound", "The allocation ID '%s' does not exist", in.AllocationID)
 	case a.state(i) != "running":
-		return nil, refuse("IncorrectInstanceState", "The pending instance '%s' is not in a valid state for this operation", i.id)
+		return nil, refuse("IncorrectInstanceState",
+			"The pending instance '%s' is not in a valid state for this operation", i.id)
 	case a.addresses[n].at != nil && a.addresses[n].at != i && !in.AllowReassociation:
-		return nil, refuse("Resource.AlreadyAssociated", "resource %s is already associated with associate-id eipassoc-%d", in.AllocationID, n)
+		return nil, refuse("Resource.AlreadyAssociated",
+			"resource %s is already associated with associate-id eipassoc-%d", in.AllocationID, n)
 	}
 	a.addresses[n].at = i
 	return object{"AssociationId": fmt.Sprintf("eipassoc-%d", n)}, nil

@@ -93,7 +93,8 @@ func read[V any](res *http.Response, enough func(V) bool) {
 		var value V
 		var failure client.Error
 		line := must(lines.ReadBytes('\n'))
-		if err := cmp.Or(json.Unmarshal(line, &failure), json.Unmarshal(line, &value)); err != nil || failure.Code != nil {
+		if err := cmp.Or(json.Unmarshal(line, &failure), json.Unmarshal(line, &value)); err != nil ||
+			failure.Code != nil {
 			log.Fatalf("%s: %v", line, err)
 		}
 		if enough(value) {

@@ -160,7 +160,9 @@ const reloadTries = 3
 
 // Reload plans a live reload, and applies it unless it needs a Review. Without force, the plan is empty if the lab has
 // the saved files. It may take long.
-func Reload(ctx context.Context, lab Reloader, force bool, progress func(i18n.Text)) (p live.Plan, applied bool, err error) {
+func Reload(
+	ctx context.Context, lab Reloader, force bool, progress func(i18n.Text),
+) (p live.Plan, applied bool, err error) {
 	for range reloadTries {
 		p, err = lab.ProposeReload(ctx)
 		if p.Same && !force {

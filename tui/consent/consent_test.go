@@ -63,18 +63,22 @@ func TestEarlierAgreements(t *testing.T) {
 		"first expiry moves": {expiry, timed(planline.Expiry, "17:05"), emptyLab, true},
 		"later expiry moves": {expiry, timed(planline.Expiry, "17:05"), runningLab, false},
 		"another time moves": {Request{Seen: timed("", "17:00").Steps}, timed("", "17:05"), emptyLab, false},
-		"another remover":    {expiry, planWith(planline.Line{Topic: planline.Expiry, RemovedBy: planline.ByManager}), emptyLab, false},
-		"first start":        {chosen, plain, emptyLab, true},
-		"later start":        {chosen, plain, runningLab, false},
-		"warning":            {chosen, planWith(planline.Line{Kind: planline.Warning}), emptyLab, false},
-		"refusal":            {chosen, planWith(planline.Line{Kind: planline.Refusal}), emptyLab, false},
-		"simulation":         {Request{}, plain, simulation, true},
-		"simulated rollout":  {Request{}, ordered, simulation, false},
+		"another remover": {
+			expiry, planWith(planline.Line{Topic: planline.Expiry, RemovedBy: planline.ByManager}), emptyLab, false,
+		},
+		"first start":       {chosen, plain, emptyLab, true},
+		"later start":       {chosen, plain, runningLab, false},
+		"warning":           {chosen, planWith(planline.Line{Kind: planline.Warning}), emptyLab, false},
+		"refusal":           {chosen, planWith(planline.Line{Kind: planline.Refusal}), emptyLab, false},
+		"simulation":        {Request{}, plain, simulation, true},
+		"simulated rollout": {Request{}, ordered, simulation, false},
 	} {
 		if got := NewReview(tt.request, tt.plan, tt.place).Agreed() != nil; got != tt.agreed {
 			t.Errorf("%s: agreed is %t", name, got)
 		}
-		for _, p := range []live.Plan{{Doable: 1, Undeploys: true}, {Doable: 1, Untrusted: true}, {Doable: 1, Conflict: true}, {}} {
+		for _, p := range []live.Plan{
+			{Doable: 1, Undeploys: true}, {Doable: 1, Untrusted: true}, {Doable: 1, Conflict: true}, {},
+		} {
 			p.Steps = tt.plan.Steps
 			if r := NewReview(tt.request, p, tt.place); r.Agreed() != nil || r.Show(nil).Yes {
 				t.Errorf("%s covers %+v", name, p)
@@ -94,7 +98,8 @@ func TestConfirmation(t *testing.T) {
 		t.Fatalf("the name is not needed: %+v", d)
 	}
 	var lab fakeLab
-	if err := r.Confirm("prod").Apply(&lab)(t.Context(), nil); err != nil || !slices.Equal(lab.names, []string{"prod"}) {
+	if err := r.Confirm("prod").Apply(&lab)(t.Context(), nil); err != nil ||
+		!slices.Equal(lab.names, []string{"prod"}) {
 		t.Errorf("the lab got %q: %v", lab.names, err)
 	}
 	if r.Show(nil); r.Confirm("prod") != nil {
@@ -140,7 +145,8 @@ func TestReload(t *testing.T) {
 		"always outdated": {slices.Repeat([]live.Plan{plain}, 9), false, true, reloadTries},
 	} {
 		lab := &fakeLab{plans: tt.plans}
-		if _, applied, _ := Reload(t.Context(), lab, tt.force, nil); applied != tt.applied || len(lab.names) != tt.tries {
+		if _, applied, _ := Reload(t.Context(), lab, tt.force, nil); applied != tt.applied ||
+			len(lab.names) != tt.tries {
 			t.Errorf("%s: applied is %t after %d tries", name, applied, len(lab.names))
 		}
 	}

@@ -49,7 +49,8 @@ func riskOf(step scenario.Step, v *live.View) Risk {
 			manager.Recheck, manager.SetLogLevel, manager.PauseRollout:
 			return Changes
 		case manager.Request:
-			if now, _ := v.Status(op.Path); op.State == lifecycle.DeployedStarted || now.State == lifecycle.NotDeployed {
+			if now, _ := v.Status(op.Path); op.State == lifecycle.DeployedStarted ||
+				now.State == lifecycle.NotDeployed {
 				return Changes
 			}
 		case manager.SetRule: // a rule that may run its commands can remove machines
@@ -76,7 +77,8 @@ func Effects(v *live.View, step scenario.Step) []i18n.Text {
 		return indented(pathsBelow(v, op.Path, stops))
 	case manager.Request:
 		if op.State == lifecycle.DeployedStopped {
-			return indented(slices.DeleteFunc(pathsBelow(v, op.Path, stops), func(p string) bool { return p == op.Path }))
+			return indented(slices.DeleteFunc(pathsBelow(v, op.Path, stops),
+				func(p string) bool { return p == op.Path }))
 		}
 	case manager.RunCommand:
 		return indented(instructions(v, op.Command))
@@ -156,7 +158,8 @@ func Losses(v *live.View, path string) []i18n.Text {
 		}
 	}
 	removed := i18n.Plural(len(machines), "%d machine will be removed", "%d machines will be removed")
-	ends, text := indented(machines), i18n.Textf("%s, with %s:", removed, i18n.Plural(len(others), "%d instance", "%d instances"))
+	ends, text := indented(machines), i18n.Textf("%s, with %s:",
+		removed, i18n.Plural(len(others), "%d instance", "%d instances"))
 	switch {
 	case len(machines) == 0:
 		ends, text = indented(others), i18n.Plural(len(others), "%d instance ends:", "%d instances end:")

@@ -104,7 +104,11 @@ func withDeployedLab(places []live.Destination, deployed Lab, there, unknown i18
 	if !slices.ContainsFunc(places, isDeployed) {
 		places = append(places, live.Destination{Lab: deployed.Name, Title: deployed.Title})
 	}
-	taken := api.Requirement{Name: "this host", Problem: "the application has another lab", Fix: "destroy that one first"}
+	taken := api.Requirement{
+		Name:    "this host",
+		Problem: "the application has another lab",
+		Fix:     "destroy that one first",
+	}
 	for i := range places {
 		place := &places[i]
 		place.Steps, place.Remarks, place.Unplanned = nil, 0, false

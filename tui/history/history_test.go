@@ -44,7 +44,9 @@ func same(t *testing.T, what string, got, want []manager.Status) {
 	texts := func(list []manager.Status) (all []string) {
 		for _, s := range list {
 			s.Imports = slices.Clone(s.Imports)
-			slices.SortFunc(s.Imports, func(a, b manager.Import) int { return strings.Compare(a.Prefix+a.Path, b.Prefix+b.Path) })
+			slices.SortFunc(s.Imports, func(a, b manager.Import) int {
+				return strings.Compare(a.Prefix+a.Path, b.Prefix+b.Path)
+			})
 			all = append(all, state(s))
 		}
 		return all
@@ -97,7 +99,8 @@ func TestThePastLooksAsThePresentDid(t *testing.T) {
 	for _, l := range looks {
 		same(t, fmt.Sprintf("entry %d", l.entry), tape.At(l.entry).Statuses, l.statuses)
 		if s := late.At(l.entry); len(s.Statuses) != len(l.statuses) {
-			t.Errorf("entry %d, seen first at the end: %d instances, there were %d", l.entry, len(s.Statuses), len(l.statuses))
+			t.Errorf("entry %d, seen first at the end: %d instances, there were %d",
+				l.entry, len(s.Statuses), len(l.statuses))
 		}
 	}
 	if v := tape.At(0); v.Past == nil || v.Past.Entry != 0 || v.Past.Of != s.View().Now || v.Now != 0 {

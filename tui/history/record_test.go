@@ -18,7 +18,11 @@ func TestRecordShowsWhatTheRunDid(t *testing.T) {
 	app := lamp(t)
 	s := session.New(simulator.New(app, simulator.Options{Seed: 4}), app, 0)
 	tape := &Recording{}
-	for _, op := range []manager.Op{manager.DeployAndStart{Path: "/back"}, manager.DeployAndStart{Path: "/app1"}, manager.Request{Path: "/back/mysql", State: lifecycle.DeployedStopped}} {
+	for _, op := range []manager.Op{
+		manager.DeployAndStart{Path: "/back"},
+		manager.DeployAndStart{Path: "/app1"},
+		manager.Request{Path: "/back/mysql", State: lifecycle.DeployedStopped},
+	} {
 		s.Do(op)
 		for s.Awake() {
 			s.Advance(time.Second)
@@ -27,7 +31,8 @@ func TestRecordShowsWhatTheRunDid(t *testing.T) {
 	tape.Take(s.View())
 	again := &Recording{}
 	again.Take(Record("run.jsonl", tape.Whole(), app))
-	if got := again.At(again.Len() - 1); got.Record != "run.jsonl" || got.Past == nil || got.Past.Of != s.View().Trace.At(s.View().Len-1).At {
+	if got := again.At(again.Len() - 1); got.Record != "run.jsonl" ||
+		got.Past == nil || got.Past.Of != s.View().Trace.At(s.View().Len-1).At {
 		t.Errorf("%q %+v", got.Record, got.Past)
 	}
 	same(t, "the end", again.At(again.Len()-1).Statuses, s.View().Statuses)
@@ -42,13 +47,16 @@ func TestWholeBeginsWithWhatWasThere(t *testing.T) {
 	tr.Add(trace.Entry{At: time.Second, Kind: trace.State, Path: "/vm/web", From: "DEPLOYED_STARTED", To: "STOPPING"})
 	tape := &Recording{}
 	tape.Take(&live.View{Trace: tr, Len: 1, Statuses: []manager.Status{
-		{Path: "/vm", Machine: true, State: lifecycle.DeployedStarted}, {Path: "/vm/web", State: lifecycle.Stopping}, {Path: "/other", State: lifecycle.NotDeployed},
+		{Path: "/vm", Machine: true, State: lifecycle.DeployedStarted},
+		{Path: "/vm/web", State: lifecycle.Stopping},
+		{Path: "/other", State: lifecycle.NotDeployed},
 	}})
 	got := ""
 	for e := range tape.Whole().Since(0) {
 		got += fmt.Sprintln(e.Path, e.From, e.To)
 	}
-	if want := "/vm DEPLOYED_STARTED DEPLOYED_STARTED\n/vm/web DEPLOYED_STARTED DEPLOYED_STARTED\n/vm/web DEPLOYED_STARTED STOPPING\n"; got != want {
+	if want := "/vm DEPLOYED_STARTED DEPLOYED_STARTED\n/vm/web DEPLOYED_STARTED DEPLOYED_STARTED\n" +
+		"/vm/web DEPLOYED_STARTED STOPPING\n"; got != want {
 		t.Errorf("%s\nwant\n%s", got, want)
 	}
 }

@@ -11,7 +11,8 @@ import (
 
 var _ live.Watched = (*Run)(nil)
 
-// Drifts returns what others changed at the machines of an environment. Those of this host are always compared with what runs.
+// Drifts returns what others changed at the machines of an environment. Those of this host are always compared with
+// what runs.
 func (r *Run) Drifts(ctx context.Context) ([]live.Drift, error) {
 	if r.status.Environment == "" {
 		return nil, nil

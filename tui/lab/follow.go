@@ -86,10 +86,16 @@ func entryOf(e feed.Event) (trace.Entry, bool) {
 			}, true
 		}
 		alarm := e.What == feed.Alarm
-		return trace.Entry{Kind: trace.Note, Words: e.Text, Problem: alarm}, alarm || e.What == feed.Said && e.Machine == ""
+		return trace.Entry{Kind: trace.Note, Words: e.Text, Problem: alarm}, alarm ||
+			e.What == feed.Said && e.Machine == ""
 	case e.What == feed.Finished:
 		words := i18n.Textf("refused: %s", e.Text)
-		return trace.Entry{Kind: trace.Operation, Path: e.Path, Words: words, Problem: true}, e.Outcome() == message.Rejected
+		return trace.Entry{
+			Kind:    trace.Operation,
+			Path:    e.Path,
+			Words:   words,
+			Problem: true,
+		}, e.Outcome() == message.Rejected
 	case e.What == feed.Created:
 		entry.From = ""
 		return entry, true
@@ -169,13 +175,21 @@ func (r *Run) take(u api.Update) {
 	case api.HistoryUpdate:
 		r.prepend(earlierEntries(u.History, r.status.Name))
 		if u.Text != "" {
-			r.note(trace.Entry{Kind: trace.Note, Words: i18n.Textf("earlier events cannot be read: %s", u.Text), Problem: true})
+			r.note(trace.Entry{
+				Kind:    trace.Note,
+				Words:   i18n.Textf("earlier events cannot be read: %s", u.Text),
+				Problem: true,
+			})
 		}
 	case api.OutputUpdate:
 		if u.Line != nil {
 			r.print(outputLine(*u.Line))
 		} else {
-			r.note(trace.Entry{Kind: trace.Note, Words: i18n.Textf("the output of recipes cannot be followed: %s", u.Text), Problem: true})
+			r.note(trace.Entry{
+				Kind:    trace.Note,
+				Words:   i18n.Textf("the output of recipes cannot be followed: %s", u.Text),
+				Problem: true,
+			})
 		}
 	case api.AgentUpdate:
 		for _, l := range u.Agent {

@@ -14,7 +14,14 @@ func TestEarlierEntries(t *testing.T) {
 	began := time.Date(2026, 1, 1, 9, 0, 0, 0, time.UTC)
 	change := func(after time.Duration, from, to, text string, failed bool) api.Record {
 		return api.Record{
-			At: began.Add(after), Kind: "change", App: "shop", Instance: "/vm", From: from, To: to, Text: i18n.Raw(text), Failed: failed,
+			At:       began.Add(after),
+			Kind:     "change",
+			App:      "shop",
+			Instance: "/vm",
+			From:     from,
+			To:       to,
+			Text:     i18n.Raw(text),
+			Failed:   failed,
 		}
 	}
 	got, first := earlierEntries([]api.Record{
@@ -30,7 +37,15 @@ func TestEarlierEntries(t *testing.T) {
 		{Kind: trace.State, Path: "/vm", To: "A", Text: "added"},
 		{At: time.Minute, Kind: trace.Operation, Text: "deploy all /vm"},
 		{At: time.Minute, Kind: trace.State, Path: "/vm", From: "A", To: "B", Text: "the clock was set back"},
-		{At: 3 * time.Minute, Kind: trace.State, Path: "/vm", From: "B", To: "B", Text: "update: exit code 1", Problem: true},
+		{
+			At:      3 * time.Minute,
+			Kind:    trace.State,
+			Path:    "/vm",
+			From:    "B",
+			To:      "B",
+			Text:    "update: exit code 1",
+			Problem: true,
+		},
 	}
 	for i := range got {
 		got[i].Words = "" // Text has them in English

@@ -116,8 +116,14 @@ type Deployment struct {
 // Open connects to the deployment of an application. It changes nothing of the application.
 func Open(ctx context.Context, in Deployment, progress func(i18n.Text)) (*Run, error) {
 	r := &Run{
-		c: in.Client, in: in, began: time.Now(), reasons: map[string]i18n.Text{}, news: make(chan struct{}, 1),
-		requests: make(chan func(context.Context) error, 256), copied: make(chan struct{}, 1), failedAt: map[string]time.Time{},
+		c:          in.Client,
+		in:         in,
+		began:      time.Now(),
+		reasons:    map[string]i18n.Text{},
+		news:       make(chan struct{}, 1),
+		requests:   make(chan func(context.Context) error, 256),
+		copied:     make(chan struct{}, 1),
+		failedAt:   map[string]time.Time{},
 		measureNow: make(chan struct{}, 1),
 	}
 	_, err := r.c.Manage(ctx, in.Manager, func(text i18n.Text) {
@@ -193,7 +199,11 @@ func (r *Run) View() *live.View {
 	for _, l := range lines {
 		r.log.Add(l)
 	}
-	given := &model.Application{Graph: state.App.Graph, Instances: state.App.Instances, Scripts: state.App.Automation.Scripts}
+	given := &model.Application{
+		Graph:     state.App.Graph,
+		Instances: state.App.Instances,
+		Scripts:   state.App.Automation.Scripts,
+	}
 	given.Descriptor.Name = r.status.Name
 	if given.Graph == nil {
 		given.Graph = model.NewGraph(nil, nil)
@@ -220,7 +230,10 @@ func (r *Run) View() *live.View {
 func (r *Run) pace(statuses []manager.Status) i18n.Text {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	creating := slices.ContainsFunc(statuses, func(s manager.Status) bool { return s.Machine && s.State == lifecycle.Deploying })
+	creating := slices.ContainsFunc(statuses, func(s manager.Status) bool {
+		return s.Machine &&
+			s.State == lifecycle.Deploying
+	})
 	switch {
 	case (creating || r.building) && r.progress != "":
 		return r.progress
@@ -310,14 +323,22 @@ func (r *Run) request(words i18n.Text, do func(context.Context) error) {
 	send := func(ctx context.Context) error {
 		err := do(api.WithConfirmation(ctx, confirmed))
 		if errors.Is(err, api.ErrConfirm) {
-			r.ask(&live.Question{Words: words, Name: api.Arg(err, "environment"), Retry: func() { r.request(words, do) }})
+			r.ask(&live.Question{
+				Words: words,
+				Name:  api.Arg(err, "environment"),
+				Retry: func() { r.request(words, do) },
+			})
 		}
 		return err
 	}
 	select {
 	case r.requests <- send:
 	default:
-		r.note(trace.Entry{Kind: trace.Operation, Words: i18n.Textf("%s: refused, too much waits already", words), Problem: true})
+		r.note(trace.Entry{
+			Kind:    trace.Operation,
+			Words:   i18n.Textf("%s: refused, too much waits already", words),
+			Problem: true,
+		})
 	}
 }
 

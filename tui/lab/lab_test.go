@@ -14,7 +14,8 @@ import (
 func TestStatesAreUnknownWhileTheManagerIsSilent(t *testing.T) {
 	r := &Run{news: make(chan struct{}, 1)}
 	r.state.App.Statuses = []manager.Status{
-		{Path: "/vm", Machine: true, State: lifecycle.DeployedStarted}, {Path: "/vm/db", State: lifecycle.DeployedStarted},
+		{Path: "/vm", Machine: true, State: lifecycle.DeployedStarted},
+		{Path: "/vm/db", State: lifecycle.DeployedStarted},
 	}
 	for _, silent := range []bool{true, false} {
 		r.setSilent(silent)

@@ -24,8 +24,8 @@ func agentLine(l api.AgentLine) live.Line {
 	return line
 }
 
-// lineOf reads a line of an agent's log, time=... level=... msg=... and more, as people want to see it: the message first. What is
-// about an instance counts as said of that instance. Any other text stays as it is.
+// lineOf reads a line of an agent's log, time=... level=... msg=... and more, as people want to see it: the message
+// first. What is about an instance counts as said of that instance. Any other text stays as it is.
 func lineOf(machine, text string) live.Line {
 	l := live.Line{Time: time.Now(), Path: machine, Source: live.AgentSource, Text: text}
 	if !strings.HasPrefix(text, "time=") {

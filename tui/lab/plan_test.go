@@ -93,15 +93,23 @@ func TestConflictThenAtOnce(t *testing.T) {
 			applied = *q
 			return nil
 		case *api.PlanQuery:
-			answer = api.Plan{Conflict: &api.Conflict{Headline: "no rollout"}, Blockers: i18n.RawAll([]string{"no rollout"})}
+			answer = api.Plan{
+				Conflict: &api.Conflict{Headline: "no rollout"},
+				Blockers: i18n.RawAll([]string{"no rollout"}),
+			}
 			if q.AtOnce {
-				answer = api.Plan{Lines: []planline.Line{{Kind: planline.Step, Text: "1  upgrade /vm/web"}}, Doable: 1, Phases: 1}
+				answer = api.Plan{
+					Lines:  []planline.Line{{Kind: planline.Step, Text: "1  upgrade /vm/web"}},
+					Doable: 1,
+					Phases: 1,
+				}
 			}
 		}
 		text, _ := json.Marshal(answer)
 		return take(text)
 	}}}
-	if p, err := r.Propose(nil)(t.Context()); err != nil || !p.Conflict || p.Doable != 0 || p.Steps[0].String() != "no rollout" {
+	if p, err := r.Propose(nil)(t.Context()); err != nil || !p.Conflict ||
+		p.Doable != 0 || p.Steps[0].String() != "no rollout" {
 		t.Fatalf("%+v, %v", p, err)
 	}
 	p, err := r.ProposeAtOnce(nil)(t.Context())

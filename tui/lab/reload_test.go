@@ -69,7 +69,8 @@ func TestReloadAsksBeforeALoss(t *testing.T) {
 			}
 			return take(text)
 		}}}
-		if p, err := r.ProposeReload(t.Context()); err != nil || p.Undeploys != (loss != "") || p.Timeline.Visitor == nil {
+		if p, err := r.ProposeReload(t.Context()); err != nil ||
+			p.Undeploys != (loss != "") || p.Timeline.Visitor == nil {
 			t.Errorf("%q: %+v, %v", loss, p, err)
 		}
 	}

@@ -202,7 +202,8 @@ type View struct {
 	Machines map[string]Machine // by path; contains only known machines
 	Usage    api.Usage          // see Meter; nil while nothing is measured
 	Faults   []Fault            // active injected faults
-	// Instances are those of the manager, with the ports that it drew and the copies that commands made; nil if App has them.
+	// Instances are those of the manager, with the ports that it drew and the copies that commands made; nil if App has
+	// them.
 	Instances []*model.Instance
 	// Automation are the rules and the commands that run.
 	Automation manager.Automation
@@ -322,7 +323,8 @@ func (v *View) MachineOf(path string) string {
 		return best
 	}
 	for _, s := range v.Statuses {
-		if s.Machine && len(s.Path) > len(best) && (path == s.Path || len(path) > len(s.Path) && path[:len(s.Path)+1] == s.Path+"/") {
+		if s.Machine && len(s.Path) > len(best) &&
+			(path == s.Path || len(path) > len(s.Path) && path[:len(s.Path)+1] == s.Path+"/") {
 			best = s.Path
 		}
 	}

@@ -60,7 +60,11 @@ func TestLogShowsWhatATerminalWould(t *testing.T) {
 
 func TestPassed(t *testing.T) {
 	db := func(ip string) manager.Import {
-		return manager.Import{Prefix: "db", Path: "/b/db", Vars: []model.Variable{{Name: "db.ip", Value: model.Text(ip)}}}
+		return manager.Import{
+			Prefix: "db",
+			Path:   "/b/db",
+			Vars:   []model.Variable{{Name: "db.ip", Value: model.Text(ip)}},
+		}
 	}
 	look := func(imports ...manager.Import) []manager.Status {
 		return []manager.Status{{Path: "/a/web", Imports: imports}, {Path: "/b/db"}}
@@ -89,14 +93,25 @@ func TestPassed(t *testing.T) {
 // Published ports are preferred to the address of the machine, because containers may not be reachable otherwise.
 func TestServed(t *testing.T) {
 	web := &model.Component{Name: "web", Exports: []model.Variable{
-		{Name: "web.ip"}, {Name: "web.port", Value: model.Text("80")}, {Name: "web.adminPort", Value: model.Text("81")}, {Name: "web.portal", Value: model.Text("yes")},
+		{Name: "web.ip"},
+		{Name: "web.port", Value: model.Text("80")},
+		{Name: "web.adminPort", Value: model.Text("81")},
+		{Name: "web.portal", Value: model.Text("yes")},
 	}}
 	vm := &model.Component{Name: "vm", Installer: model.Ref{Name: model.MachineInstaller}}
 	graph := model.NewGraph([]*model.Component{vm, web}, nil)
 	v := &live.View{
-		Real:     true,
-		App:      &model.Application{Graph: graph, Instances: []*model.Instance{{Name: "m", Component: "vm", Children: []*model.Instance{{Name: "w", Component: "web"}}}}},
-		Statuses: []manager.Status{{Path: "/m", Component: "vm", Machine: true, Address: "10.0.0.1"}, {Path: "/m/w", Component: "web"}},
+		Real: true,
+		App: &model.Application{
+			Graph: graph,
+			Instances: []*model.Instance{
+				{Name: "m", Component: "vm", Children: []*model.Instance{{Name: "w", Component: "web"}}},
+			},
+		},
+		Statuses: []manager.Status{
+			{Path: "/m", Component: "vm", Machine: true, Address: "10.0.0.1"},
+			{Path: "/m/w", Component: "web"},
+		},
 	}
 	want := []string{"10.0.0.1:81", "10.0.0.1:80"}
 	for _, path := range []string{"/m/w", "/m"} {

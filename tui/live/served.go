@@ -28,7 +28,8 @@ func (v *View) Exports(path string) []model.Variable {
 	if managed == nil || managed.Component != i.Component {
 		return exports
 	}
-	for _, drawn := range model.ResolvedExports(v.App.Graph, path, managed, machine.Address, model.FinderOf(v.Instances)) {
+	for _, drawn := range model.ResolvedExports(v.App.Graph,
+		path, managed, machine.Address, model.FinderOf(v.Instances)) {
 		open := func(e model.Variable) bool { // a random port, or a reference to one
 			return e.Name == drawn.Name && (e.Value.Text == "" || strings.Contains(e.Value.Text, "$("))
 		}
@@ -66,7 +67,8 @@ func (v *View) Served(path string) []string {
 	var out []string
 	for _, e := range v.Exports(path) {
 		_, name := model.SplitName(e.Name)
-		if port, err := strconv.Atoi(e.Value.Text); err == nil && strings.Contains(strings.ToLower(name), "port") && at.Address != "" {
+		if port, err := strconv.Atoi(e.Value.Text); err == nil &&
+			strings.Contains(strings.ToLower(name), "port") && at.Address != "" {
 			if address := v.reach(machine, at.Address, port); !slices.Contains(out, address) { // facets repeat a port
 				out = append(out, address)
 			}

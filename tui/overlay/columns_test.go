@@ -14,7 +14,8 @@ import (
 
 var planLines = []i18n.Text{
 	i18n.Textf("1           %s                    %s: %s", plan.Graph, "Db", "exports"),
-	i18n.Textf("2  %s  %s %s            %s", after(1), plan.Recipes, i18n.Textf("of %s", "Db"), i18n.Text("files changed")),
+	i18n.Textf("2  %s  %s %s            %s",
+		after(1), plan.Recipes, i18n.Textf("of %s", "Db"), i18n.Text("files changed")),
 	i18n.Textf("3  %s  %s %s             %s: %s", after(2), plan.Files, "/vm/db",
 		i18n.Textf("%s changed", "scripts/start.sh"), i18n.Text("used by its restart")),
 	i18n.Textf("4  %s  %s %s %s  %s", after(2), plan.Restart, "/vm/db", i18n.Text("with new values"),
@@ -30,7 +31,10 @@ func TestPlanKeepsItsColumns(t *testing.T) {
 		reasons []string
 	}{
 		{nil, []string{"Db: exports", "files changed", "scripts/start.sh", "by its restart", "the value"}},
-		{theme.Plain().Speaking(diag.French), []string{"Db : exports", "des fichiers ont", "modification de", "la valeur"}},
+		{
+			theme.Plain().Speaking(diag.French),
+			[]string{"Db : exports", "des fichiers ont", "modification de", "la valeur"},
+		},
 	} {
 		d := NewChoice(pane.Choose{Title: "Plan", Lines: planLines})
 		d.speak(tt.theme)
@@ -50,7 +54,9 @@ func TestPlanKeepsItsColumns(t *testing.T) {
 
 func TestWrappedColumnsFitAndLoseNothing(t *testing.T) {
 	letters := func(s string) string { return strings.Join(strings.Fields(s), "") }
-	for _, line := range append([]string{"  an indented line", "! a use  its key", "a  b  c  d"}, i18n.Strings(planLines)...) {
+	for _, line := range append([]string{
+		"  an indented line", "! a use  its key", "a  b  c  d",
+	}, i18n.Strings(planLines)...) {
 		for w := 4; w < 90; w++ {
 			lines := wrapColumns(line, w)
 			for _, l := range lines {

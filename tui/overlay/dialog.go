@@ -115,7 +115,12 @@ func (d *Dialog) choose() ([]pane.Intent, bool) {
 // Actions returns the options.
 func (d *Dialog) Actions() []pane.Action {
 	return append([]pane.Action{
-		{ID: "dialog.choose", Key: "enter", Title: "Choose", Do: func() []pane.Intent { intents, _ := d.choose(); return intents }},
+		{
+			ID:    "dialog.choose",
+			Key:   "enter",
+			Title: "Choose",
+			Do:    func() []pane.Intent { intents, _ := d.choose(); return intents },
+		},
 		{ID: "dialog.close", Key: "esc", Title: "Cancel", Do: nothing},
 	}, d.options...)
 }
@@ -209,8 +214,8 @@ type Prompt struct {
 	input widget.Input
 }
 
-// NewPrompt returns a prompt. The first typed character replaces the proposed text, unless that ends with a blank: then it
-// is the beginning of the answer.
+// NewPrompt returns a prompt. The first typed character replaces the proposed text, unless that ends with a blank: then
+// it is the beginning of the answer.
 func NewPrompt(a pane.Ask) *Prompt {
 	p := &Prompt{ask: a}
 	if a.Start || strings.HasSuffix(a.Text, " ") {
@@ -245,7 +250,12 @@ func (p *Prompt) answer() ([]pane.Intent, bool) {
 // Actions returns the actions of the prompt.
 func (p *Prompt) Actions() []pane.Action {
 	return []pane.Action{
-		{ID: "prompt.answer", Key: "enter", Title: "OK", Do: func() []pane.Intent { intents, _ := p.answer(); return intents }},
+		{
+			ID:    "prompt.answer",
+			Key:   "enter",
+			Title: "OK",
+			Do:    func() []pane.Intent { intents, _ := p.answer(); return intents },
+		},
 		{ID: "prompt.close", Key: "esc", Title: "Cancel", Do: nothing},
 	}
 }

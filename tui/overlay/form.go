@@ -303,7 +303,10 @@ func (f *Form) hear() Heard {
 		return h
 	}
 	for _, field := range f.content.Fields {
-		h.Options = append(h.Options, pane.Action{Title: i18n.Textf("%s  %s", field.Label, field.Value), Off: field.Detail})
+		h.Options = append(h.Options, pane.Action{
+			Title: i18n.Textf("%s  %s", field.Label, field.Value),
+			Off:   field.Detail,
+		})
 	}
 	h.Options = append(h.Options, pane.Action{Title: f.buttonTitle()})
 	return h

@@ -150,7 +150,8 @@ func (f *Form) drawEdit(g *cell.Grid, t *theme.Theme) {
 	from, to := e.list.Fit(max(h-y, 0))
 	for i := from; i < to; i++ {
 		x := rows.Put(3, i-from, cell.Cut(e.choices[i].Value, w-5, t.Glyphs().Ellipsis), t.Style(theme.Text)) + 2
-		rows.Put(x, i-from, cell.Cut(t.Say(e.choices[i].Detail), max(w-x-2, 0), t.Glyphs().Ellipsis), t.Style(theme.Muted))
+		rows.Put(x, i-from, cell.Cut(t.Say(e.choices[i].Detail), max(w-x-2, 0), t.Glyphs().Ellipsis),
+			t.Style(theme.Muted))
 		if e.picked && i == e.list.At {
 			widget.Row(rows, i-from, t, true)
 		}

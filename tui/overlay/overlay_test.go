@@ -67,13 +67,24 @@ func screen(o Overlay, w, h int) string {
 
 func sources() []Source {
 	item := func(title, detail, key, off string) Item {
-		return Item{Title: i18n.Raw(title), Detail: i18n.Raw(detail), Key: key, Off: i18n.Raw(off), Do: says("did " + title)}
+		return Item{
+			Title:  i18n.Raw(title),
+			Detail: i18n.Raw(detail),
+			Key:    key,
+			Off:    i18n.Raw(off),
+			Do:     says("did " + title),
+		}
 	}
 	fixed := func(items ...Item) func(string) []Item { return func(string) []Item { return items } }
 	return []Source{
-		{Hint: "No matching files.", Items: fixed(item("graph/main.graph", "", "", ""), item("graph/tiers/database.graph", "not saved", "", ""), item("instances/main.instances", "", "", ""))},
+		{
+			Hint: "No matching files.",
+			Items: fixed(item("graph/main.graph", "", "", ""),
+				item("graph/tiers/database.graph", "not saved", "", ""), item("instances/main.instances", "", "", "")),
+		},
 		{Prefix: ">", Hint: "No matching commands.", Items: fixed(
-			item("Run the simulation", "", "f5", ""), item("Stop the simulation", "", "shift+f5", "nothing is running"), item("Save", "", "ctrl+s", "everything is saved"), item("Quit", "", "ctrl+q", ""),
+			item("Run the simulation", "", "f5", ""), item("Stop the simulation", "", "shift+f5", "nothing is running"),
+			item("Save", "", "ctrl+s", "everything is saved"), item("Quit", "", "ctrl+q", ""),
 		)},
 		{Prefix: ":", Hint: "Type the number of a line.", Fixed: true, Items: func(query string) []Item {
 			if query == "" {
@@ -118,7 +129,11 @@ func TestPaletteFindsByAFewLetters(t *testing.T) {
 
 // A search without results shows a message.
 func TestPaletteSaysThatNothingIsFound(t *testing.T) {
-	for text, want := range map[string]string{"zzz": "No matching files.", ">zzz": "No matching commands.", ":": "Type the number of a line."} {
+	for text, want := range map[string]string{
+		"zzz":  "No matching files.",
+		">zzz": "No matching commands.",
+		":":    "Type the number of a line.",
+	} {
 		p := NewPalette(sources(), text)
 		if s := screen(p, 80, 24); !strings.Contains(s, want) {
 			t.Errorf("%q: %q is missing\n%s", text, want, s)
@@ -217,7 +232,12 @@ func TestChoiceKeepsWhatCannotBeChosen(t *testing.T) {
 }
 
 func TestPrompt(t *testing.T) {
-	ask := pane.Ask{Title: "Add a copy of /app", Hint: "name of the new instance", Text: "app3", Then: func(a string) []pane.Intent { return says(a)() }}
+	ask := pane.Ask{
+		Title: "Add a copy of /app",
+		Hint:  "name of the new instance",
+		Text:  "app3",
+		Then:  func(a string) []pane.Intent { return says(a)() },
+	}
 	for _, tt := range []struct {
 		keys []string
 		want string
@@ -270,7 +290,9 @@ func TestConfirmByName(t *testing.T) {
 func contexts() []Context {
 	return []Context{
 		{Title: "Instances", Actions: []pane.Action{
-			{Key: "s", Title: "Start"}, {Key: "t", Title: "Stop", Off: "it is not started"}, {Title: "Only in the palette"},
+			{Key: "s", Title: "Start"},
+			{Key: "t", Title: "Stop", Off: "it is not started"},
+			{Title: "Only in the palette"},
 		}},
 		{Title: "Everywhere", Actions: []pane.Action{
 			{Key: "f1", Title: "Help"},
@@ -284,7 +306,9 @@ func contexts() []Context {
 // The help page contains the current actions. Disabled ones are listed with the reason.
 func TestHelpTellsTheTruth(t *testing.T) {
 	s := screen(Help(contexts()), 80, 24)
-	for _, want := range []string{"Instances", "Everywhere", "^P", "Shift+F5", "Stop (it is not started)", "nothing is running", "^PgDown"} {
+	for _, want := range []string{
+		"Instances", "Everywhere", "^P", "Shift+F5", "Stop (it is not started)", "nothing is running", "^PgDown",
+	} {
 		if !strings.Contains(s, want) {
 			t.Errorf("%q is missing\n%s", want, s)
 		}
@@ -333,16 +357,31 @@ func TestPageScrollsCopiesCloses(t *testing.T) {
 func leader() *Leader {
 	var actions []pane.Action
 	for _, a := range []struct{ key, title, off string }{
-		{"1", "Design", ""}, {"2", "Run", ""}, {"space", "Pause", "nothing is running"}, {"+", "Faster", "nothing is running"}, {"q", "Quit", ""}, {"w", "A title that is much too long for it", ""},
+		{
+			"1", "Design", "",
+		}, {
+			"2", "Run", "",
+		}, {
+			"space", "Pause", "nothing is running",
+		}, {"+", "Faster", "nothing is running"}, {"q", "Quit", ""}, {"w", "A title that is much too long for it", ""},
 	} {
-		actions = append(actions, pane.Action{Key: a.key, Title: i18n.Raw(a.title), Off: i18n.Raw(a.off), Do: says(a.title)})
+		actions = append(actions, pane.Action{
+			Key:   a.key,
+			Title: i18n.Raw(a.title),
+			Off:   i18n.Raw(a.off),
+			Do:    says(a.title),
+		})
 	}
 	return NewLeader(actions)
 }
 
 func TestLeader(t *testing.T) {
 	for _, tt := range []struct{ key, want string }{
-		{"1", "Design"}, {"q", "Quit"}, {"space", "Pause: nothing is running"}, {"+", "Faster: nothing is running"}, {"x", ""}, {"esc", ""},
+		{
+			"1", "Design",
+		}, {
+			"q", "Quit",
+		}, {"space", "Pause: nothing is running"}, {"+", "Faster: nothing is running"}, {"x", ""}, {"esc", ""},
 	} {
 		intents, done := keys(leader(), tt.key)
 		if told(intents) != tt.want || !done {
@@ -363,8 +402,9 @@ func TestScreens(t *testing.T) {
 			"palette": palette,
 			"nothing": NewPalette(sources(), "zzz"),
 			"confirm": NewConfirm(pane.Confirm{
-				Title: "Apply the difference to the run?", Lines: []i18n.Text{"1  undeploy and remove /front/haproxy", "2  add /app3"},
-				Then: says(""),
+				Title: "Apply the difference to the run?",
+				Lines: []i18n.Text{"1  undeploy and remove /front/haproxy", "2  add /app3"},
+				Then:  says(""),
 			}),
 			"name": NewConfirm(pane.Confirm{
 				Title: "Do this in staging? 1 step", Lines: []i18n.Text{"- undeploy /app3  not in the files"},
@@ -375,7 +415,10 @@ func TestScreens(t *testing.T) {
 			"help":   Help(contexts()),
 			"leader": leader(),
 			"why": NewPage("Why is /app/guestbook so?", []Line{
-				{Text: "/app/guestbook is unresolved."}, {Text: "It waits for MySQL, which /back/mysql could give once it is started, and for nothing else at all, as far as anybody can see."}, {Text: "→ start /back/mysql", Heading: true},
+				{Text: "/app/guestbook is unresolved."}, {
+					Text: "It waits for MySQL, which /back/mysql could give once it is started, and for nothing else " +
+						"at all, as far as anybody can see.",
+				}, {Text: "→ start /back/mysql", Heading: true},
 			}),
 		}
 	}
@@ -397,8 +440,12 @@ func TestLayersFitEverywhere(t *testing.T) {
 					Title: "Sure?", Lines: []i18n.Text{"a", "b"},
 					Then: says(""),
 				}), NewPrompt(pane.Ask{Title: "Name"}),
-				NewConfirm(pane.Confirm{Title: "Sure?", Lines: []i18n.Text{"a", "b"}, Name: "staging"}), Help(contexts()), leader(),
-				NewPreview(pane.Preview{Title: "Changes", Sights: []pane.Sight{{Title: "a", Rows: func() []text.Row { return nil }}}}),
+				NewConfirm(pane.Confirm{Title: "Sure?", Lines: []i18n.Text{"a", "b"}, Name: "staging"}),
+				Help(contexts()), leader(),
+				NewPreview(pane.Preview{
+					Title:  "Changes",
+					Sights: []pane.Sight{{Title: "a", Rows: func() []text.Row { return nil }}},
+				}),
 			} {
 				for _, key := range []string{"", "down", "pgdown", "j", "up"} {
 					if key != "" {
@@ -438,7 +485,11 @@ func fits(o Overlay, w, h int) error {
 
 func TestActionsOfLayersHaveNames(t *testing.T) {
 	for _, o := range []Overlay{
-		NewPalette(sources(), ""), NewConfirm(pane.Confirm{Title: "Sure?", Then: says("yes")}), NewConfirm(pane.Confirm{Title: "Sure?", Name: "staging"}), NewPrompt(pane.Ask{Title: "Name", Then: func(string) []pane.Intent { return nil }}), Help(contexts()),
+		NewPalette(sources(), ""), NewConfirm(pane.Confirm{
+			Title: "Sure?",
+			Then:  says("yes"),
+		}), NewConfirm(pane.Confirm{Title: "Sure?", Name: "staging"}),
+		NewPrompt(pane.Ask{Title: "Name", Then: func(string) []pane.Intent { return nil }}), Help(contexts()),
 	} {
 		seen := map[string]bool{}
 		for _, a := range o.Actions() {
@@ -453,7 +504,18 @@ func TestActionsOfLayersHaveNames(t *testing.T) {
 
 func TestKeyName(t *testing.T) {
 	for key, want := range map[string]string{
-		"ctrl+p": "^P", "f5": "F5", "shift+f5": "Shift+F5", "enter": "Enter", "a": "a", "/": "/", "ctrl+space": "^Space", "ctrl+pgdown": "^PgDown", "pgup": "PgUp", "shift+tab": "Shift+Tab", "é": "é", "": "",
+		"ctrl+p":      "^P",
+		"f5":          "F5",
+		"shift+f5":    "Shift+F5",
+		"enter":       "Enter",
+		"a":           "a",
+		"/":           "/",
+		"ctrl+space":  "^Space",
+		"ctrl+pgdown": "^PgDown",
+		"pgup":        "PgUp",
+		"shift+tab":   "Shift+Tab",
+		"é":           "é",
+		"":            "",
 	} {
 		if got := KeyName(key); got.String() != want {
 			t.Errorf("%s is called %q, want %q", key, got, want)

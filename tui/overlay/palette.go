@@ -51,7 +51,11 @@ type hit struct {
 
 // NewPalette returns a palette with an initial text, usually a prefix.
 func NewPalette(sources []Source, text string) *Palette {
-	p := &Palette{title: "Search or run a command", hint: "file or command   > command   @ symbol   # instance   : line", sources: sources}
+	p := &Palette{
+		title:   "Search or run a command",
+		hint:    "file or command   > command   @ symbol   # instance   : line",
+		sources: sources,
+	}
 	p.input.Set(text)
 	p.search()
 	return p
@@ -181,7 +185,12 @@ func (p *Palette) choose() ([]pane.Intent, bool) {
 // Actions returns the actions of the palette.
 func (p *Palette) Actions() []pane.Action {
 	return []pane.Action{
-		{ID: "palette.choose", Key: "enter", Title: "Run", Do: func() []pane.Intent { intents, _ := p.choose(); return intents }},
+		{
+			ID:    "palette.choose",
+			Key:   "enter",
+			Title: "Run",
+			Do:    func() []pane.Intent { intents, _ := p.choose(); return intents },
+		},
 		{ID: "palette.close", Key: "esc", Title: "Close", Do: nothing},
 	}
 }
@@ -208,7 +217,8 @@ func (p *Palette) Draw(g *cell.Grid, f pane.Frame) {
 	in.Fill(cell.Rect{Y: 1, W: w, H: 1}, t.Glyphs().H, t.Style(theme.Border))
 	rows := in.Sub(cell.Rect{Y: 2, W: w, H: h - 2})
 	if len(p.found) == 0 {
-		rows.Put(1, 0, cell.Cut(t.Say(pane.First(s.Hint, "No matches.")), w-2, t.Glyphs().Ellipsis), t.Style(theme.Muted))
+		rows.Put(1, 0, cell.Cut(t.Say(pane.First(s.Hint, "No matches.")), w-2, t.Glyphs().Ellipsis),
+			t.Style(theme.Muted))
 		return
 	}
 	from, to := p.list.Fit(h - 2)

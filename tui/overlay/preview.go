@@ -80,7 +80,12 @@ func (p *Preview) turn(by int) { p.top = max(0, min(p.top+by, len(p.rows)-p.room
 func (p *Preview) Actions() []pane.Action {
 	accept := pane.First(p.look.Accept, "Restore it")
 	return append([]pane.Action{
-		{ID: "preview.take", Key: "enter", Title: accept, Do: func() []pane.Intent { intents, _ := p.take(); return intents }},
+		{
+			ID:    "preview.take",
+			Key:   "enter",
+			Title: accept,
+			Do:    func() []pane.Intent { intents, _ := p.take(); return intents },
+		},
 		{ID: "preview.close", Key: "esc", Title: "Cancel", Do: nothing},
 	}, p.look.Options...)
 }

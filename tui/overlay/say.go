@@ -44,7 +44,8 @@ func (p *Palette) speak(t *theme.Theme) {
 
 // unaccented replaces accented letters, for searches.
 var unaccented = strings.NewReplacer(
-	"à", "a", "â", "a", "ç", "c", "é", "e", "è", "e", "ê", "e", "ë", "e", "î", "i", "ï", "i", "ô", "o", "ù", "u", "û", "u", "É", "E", "À", "A", "Ê", "E",
+	"à", "a", "â", "a", "ç", "c", "é", "e", "è", "e", "ê", "e", "ë", "e", "î",
+	"i", "ï", "i", "ô", "o", "ù", "u", "û", "u", "É", "E", "À", "A", "Ê", "E",
 )
 
 // Bare returns a text in lower case without accents, for searches.

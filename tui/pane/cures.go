@@ -45,7 +45,8 @@ func (c *Cures) Titles(snap *workspace.Snapshot, p diag.Problem, lang diag.Langu
 // about reports whether the cache is about a problem, which may have moved in its file.
 func (c *Cures) about(p diag.Problem) bool {
 	old := c.problem
-	return old.Code == p.Code && old.On == p.On && old.Place.File == p.Place.File && slices.Equal(old.Details, p.Details)
+	return old.Code == p.Code && old.On == p.On &&
+		old.Place.File == p.Place.File && slices.Equal(old.Details, p.Details)
 }
 
 // outlives reports whether a later snapshot offers the same fixes for a problem of a graph or of instances.

@@ -23,9 +23,13 @@ func TestFixesFollowTheText(t *testing.T) {
 	file := ws.Snapshot().Result.GraphFile
 	original := ws.Snapshot().Result.Files[file].Text
 	edit := func(comment, component string) (*workspace.Snapshot, diag.Problem, string) {
-		text := comment + "\n" + original + "\n" + component + " {\n\tinstaller: target;\n}\nOther {\n\textends: Machin;\n}\n"
+		text := comment + "\n" + original + "\n" + component +
+			" {\n\tinstaller: target;\n}\nOther {\n\textends: Machin;\n}\n"
 		snap := ws.Edit(file, text)
-		at := slices.IndexFunc(snap.Problems, func(p diag.Problem) bool { return p.On == "Other" && p.Level() == diag.Severe })
+		at := slices.IndexFunc(snap.Problems, func(p diag.Problem) bool {
+			return p.On == "Other" &&
+				p.Level() == diag.Severe
+		})
 		if at < 0 {
 			t.Fatalf("the unknown name is not found: %v", snap.Problems)
 		}

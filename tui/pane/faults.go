@@ -18,10 +18,18 @@ func BreakMachine(path string) Choose {
 		breaking("k", "Crash it, as in a power failure", fault.Crash{Machine: path}),
 		breaking("p", "Pause it, with everything on it", fault.Pause{Machine: path}),
 		breaking("c", "Disconnect it from the broker", fault.Partition{Machine: path}),
-		breaking("s", "Add half a second of latency to the broker", fault.Delay{Machine: path, By: 500 * time.Millisecond}),
+		breaking("s", "Add half a second of latency to the broker", fault.Delay{
+			Machine: path,
+			By:      500 * time.Millisecond,
+		}),
 		breaking("e", "Evict it: it returns with an empty disk", fault.Evict{Machine: path}),
 		breaking("h", "End all its faults", fault.Heal{Machine: path}),
-		{ID: "break.b", Key: "b", Title: "Broker: restart, stop, start", Do: func() []Intent { return []Intent{BreakBroker()} }},
+		{
+			ID:    "break.b",
+			Key:   "b",
+			Title: "Broker: restart, stop, start",
+			Do:    func() []Intent { return []Intent{BreakBroker()} },
+		},
 	}}
 }
 

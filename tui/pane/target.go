@@ -88,7 +88,8 @@ func (t Target) OrCause(usual Action) Action {
 func (t Target) faults(s manager.Status) Intent {
 	menu := BreakMachine(t.View.MachineOf(t.Path))
 	if s.Service {
-		menu.Options = append(menu.Options, breaking("x", i18n.Textf("Kill the service %s", t.Path), fault.Crash{Machine: t.Path}))
+		menu.Options = append(menu.Options,
+			breaking("x", i18n.Textf("Kill the service %s", t.Path), fault.Crash{Machine: t.Path}))
 	}
 	return menu
 }

@@ -92,7 +92,8 @@ func BuildOf(snap *workspace.Snapshot, v *live.View, path, component string) (i1
 	case live.BuildFailed:
 		return "[[build]]build failed", theme.StateProblem
 	}
-	if snap == nil || snap.Result.Images[component] == nil || snap.Result.Images[component].Values[image.KeyBuild] == "" {
+	if snap == nil || snap.Result.Images[component] == nil ||
+		snap.Result.Images[component].Values[image.KeyBuild] == "" {
 		return "", theme.Muted
 	}
 	built := v.Machines[v.MachineOf(path)].Built

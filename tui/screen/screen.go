@@ -243,8 +243,8 @@ func (s *Screen) Show(g *cell.Grid, cursor *tea.Cursor) error {
 // few is the most changed lines that are written as they are. More may be the result of scrolling.
 const few = 4
 
-// render passes a frame to the renderer. That measures the width of each cell in each line that it gets, so it gets only
-// the changed lines, unless it may scroll the others.
+// render passes a frame to the renderer. That measures the width of each cell in each line that it gets, so it gets
+// only the changed lines, unless it may scroll the others.
 func (s *Screen) render(g *cell.Grid) {
 	resized := g.Bounds() != s.last.Bounds()
 	if resized {

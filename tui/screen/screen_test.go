@@ -71,7 +71,10 @@ func (g *glass) holds(want string) {
 // For any sequence of frames and other output, the terminal shows the last frame, with the cursor in its position.
 func TestTheTerminalShowsTheFrame(t *testing.T) {
 	words := []string{"plain", "日本語", "é", "╭──╮", "   ", "a longer text that says something", "●", "x"}
-	others := []string{"\r\x1b[J", "\x1b[2J", "words of somebody else", "\x1b[5;5H\x1b[31mred", ansi.SetWindowTitle("roboconf"), "\x1b[?1002h"}
+	others := []string{
+		"\r\x1b[J", "\x1b[2J", "words of somebody else", "\x1b[5;5H\x1b[31mred",
+		ansi.SetWindowTitle("roboconf"), "\x1b[?1002h",
+	}
 	chance := rand.New(rand.NewPCG(1, 0))
 	g := open(t, 40, 12)
 	g.others(ansi.SetModeBracketedPaste, false)
@@ -85,7 +88,9 @@ func TestTheTerminalShowsTheFrame(t *testing.T) {
 			g.frame = cell.New(w, h)
 		}
 		for range chance.IntN(8) {
-			g.frame.Put(chance.IntN(w), chance.IntN(h), words[chance.IntN(len(words))], cell.Style{Fg: ansi.BasicColor(chance.IntN(8))})
+			g.frame.Put(chance.IntN(w), chance.IntN(h), words[chance.IntN(len(words))], cell.Style{
+				Fg: ansi.BasicColor(chance.IntN(8)),
+			})
 		}
 		g.cursor = nil
 		if chance.IntN(2) == 0 {

@@ -67,7 +67,8 @@ func (s *Session) Compare(want *model.Application) {
 	}
 }
 
-// merged returns the instances of two lists, with everything below them. For an instance in both, the first list counts.
+// merged returns the instances of two lists, with everything below them. For an instance in both, the first list
+// counts.
 func merged(list, other []*model.Instance) []*model.Instance {
 	all, at := slices.Clone(list), make(map[string]int, len(list))
 	for i, one := range list {

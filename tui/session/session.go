@@ -216,10 +216,22 @@ func (s *Session) View() *live.View {
 	if s.view == nil {
 		s.learn()
 		s.view = &live.View{
-			Place: "SIM", Now: s.world.Now(), Epoch: simulator.Epoch, Pace: s.pace(), App: s.app, Behind: s.behind,
-			Statuses: s.world.Statuses(), Automation: s.world.Automation(), Reasons: s.reasons, Trace: s.world.Trace(), Len: s.read,
-			Time: simulator.Epoch.Add(s.world.Now()), Faults: s.faults(),
-			Rollout: s.world.Rollout(), Barrier: s.world.Barrier(), Instances: s.world.Instances(),
+			Place:      "SIM",
+			Now:        s.world.Now(),
+			Epoch:      simulator.Epoch,
+			Pace:       s.pace(),
+			App:        s.app,
+			Behind:     s.behind,
+			Statuses:   s.world.Statuses(),
+			Automation: s.world.Automation(),
+			Reasons:    s.reasons,
+			Trace:      s.world.Trace(),
+			Len:        s.read,
+			Time:       simulator.Epoch.Add(s.world.Now()),
+			Faults:     s.faults(),
+			Rollout:    s.world.Rollout(),
+			Barrier:    s.world.Barrier(),
+			Instances:  s.world.Instances(),
 		}
 	}
 	return s.view

@@ -199,7 +199,8 @@ func TestViewsAreValues(t *testing.T) {
 	w.trace.Add(trace.Entry{Kind: trace.Operation, Text: "deploy all"})
 	w.statuses = []manager.Status{{Path: "/a", State: lifecycle.DeployedStarted}}
 	second := s.View()
-	if first == second || first.Reasons["/a"].String() != "on request" || second.Reasons["/a"].String() != "start succeeded" {
+	if first == second || first.Reasons["/a"].String() != "on request" ||
+		second.Reasons["/a"].String() != "start succeeded" {
 		t.Errorf("reasons: %v, then %v", first.Reasons, second.Reasons)
 	}
 	if first.Len != 1 || second.Len != 4 || second.Now != 5*time.Second || first.Now != 0 {
@@ -236,7 +237,11 @@ func TestRefusal(t *testing.T) {
 		{"what is not severe", []diag.Problem{mild}, nil},
 		{"one", []diag.Problem{mild, severe}, []string{"fix this first", "main.graph:3", severe.Message(diag.English)}},
 		{"several", []diag.Problem{severe, worse}, []string{"fix 2 problems first", "main.graph:3"}},
-		{"without a place", []diag.Problem{{Code: diag.PInvalidProperty}}, []string{"fix this first: " + diag.Problem{Code: diag.PInvalidProperty}.Message(diag.English)}},
+		{
+			"without a place",
+			[]diag.Problem{{Code: diag.PInvalidProperty}},
+			[]string{"fix this first: " + diag.Problem{Code: diag.PInvalidProperty}.Message(diag.English)},
+		},
 	} {
 		err := Refusal(tt.found)
 		if (err == nil) != (tt.want == nil) {
@@ -317,7 +322,13 @@ var changed = []struct {
 	{"nothing", "", nil, "", ""},
 	{"a comment", "graph/main.graph", []string{"# The way in.", "# The door."}, "", ""},
 	{"layout", "graph/main.graph", []string{"\tinstaller: script;", "    installer :  script ;"}, "", ""},
-	{"another port", "graph/main.graph", []string{"port = 80;", "port = 8000;"}, "change graph", "change graph; restart /front/haproxy (!)"},
+	{
+		"another port",
+		"graph/main.graph",
+		[]string{"port = 80;", "port = 8000;"},
+		"change graph",
+		"change graph; restart /front/haproxy (!)",
+	},
 	{
 		"an optional import", "graph/main.graph",
 		[]string{"MySQL.user;", "MySQL.user (optional);"},
@@ -357,7 +368,8 @@ var changed = []struct {
 	{
 		"a type in use gets another name", everywhere,
 		[]string{"Tomcat", "Catalina"},
-		"change description; remove instance /app1/tomcat; remove instance /app2/tomcat; change graph; change commands and rules; add instance /app1/tomcat; add instance /app2/tomcat",
+		"change description; remove instance /app1/tomcat; remove instance /app2/tomcat; change graph; " +
+			"change commands and rules; add instance /app1/tomcat; add instance /app2/tomcat",
 		"change description; change graph; change commands and rules; " +
 			"undeploy /app1/tomcat (!); remove instance /app1/tomcat (!); add instance /app1/tomcat; " +
 			"start /app1/tomcat; start /app1/tomcat/guestbook; " +
@@ -546,8 +558,8 @@ func BenchmarkBeat(b *testing.B) {
 	}
 }
 
-// What a command added while the application ran is no difference from the files. What was in the files is one, also if it is
-// removed from them twice in a row.
+// What a command added while the application ran is no difference from the files. What was in the files is one, also if
+// it is removed from them twice in a row.
 func TestAddedByCommandsStays(t *testing.T) {
 	with, without := application(t, ""), application(t, instances, "count: 2;", "")
 	s := New(simulator.New(with, simulator.Options{Seed: 1}), with, 0)

@@ -18,7 +18,13 @@ func ReadKey(written string) string {
 		return key // "S" and "s" are different keys
 	}
 	key = strings.ToLower(key)
-	for long, short := range map[string]string{"escape": "esc", "return": "enter", "pageup": "pgup", "pagedown": "pgdown", "del": "delete"} {
+	for long, short := range map[string]string{
+		"escape":   "esc",
+		"return":   "enter",
+		"pageup":   "pgup",
+		"pagedown": "pgdown",
+		"del":      "delete",
+	} {
 		if rest, ok := strings.CutSuffix(key, long); ok && (rest == "" || strings.HasSuffix(rest, "+")) {
 			key = rest + short
 		}
@@ -34,7 +40,10 @@ func ReadKey(written string) string {
 
 // plain are the named keys that every terminal sends, including arrows with Shift and Ctrl.
 var (
-	plain  = []string{"enter", "tab", "space", "backspace", "delete", "insert", "left", "right", "up", "down", "home", "end", "pgup", "pgdown", "esc"}
+	plain = []string{
+		"enter", "tab", "space", "backspace", "delete", "insert", "left",
+		"right", "up", "down", "home", "end", "pgup", "pgdown", "esc",
+	}
 	arrows = []string{"left", "right", "up", "down", "home", "end", "pgup", "pgdown", "delete"}
 )
 

@@ -173,7 +173,9 @@ func Read(text string) (Settings, []Problem) {
 	var problems []Problem
 	first := map[string]int{}
 	if IsNewer(text) {
-		problems = append(problems, Problem{1, "the file is of a newer version of roboconf: settings that are unknown here are ignored, and nothing is saved in it"})
+		problems = append(problems, Problem{
+			1, "the file is of a newer version of roboconf: settings that are unknown here are ignored, and nothing is saved in it",
+		})
 	}
 	for i, line := range strings.Split(text, "\n") {
 		name, value, said := split(line)

@@ -8,11 +8,14 @@ import (
 )
 
 func TestRead(t *testing.T) {
-	s, problems := Read("# mine\n\ntheme = dark\nmouse=off\nthem = light\nmotion = fast\nkey.run.start = ^B\nkey.run.start = F3\nleader.run.why = y\ntheme = light\n")
-	if s.Value("theme") != "light" || s.Value("mouse") != "off" || s.Value("motion") != "all" || s.Value("nothing") != "" {
+	s, problems := Read("# mine\n\ntheme = dark\nmouse=off\nthem = light\nmotion = fast\nkey.run.start = ^B\n" +
+		"key.run.start = F3\nleader.run.why = y\ntheme = light\n")
+	if s.Value("theme") != "light" || s.Value("mouse") != "off" ||
+		s.Value("motion") != "all" || s.Value("nothing") != "" {
 		t.Errorf("read %v", s.Values)
 	}
-	if len(s.Keys) != 2 || s.Keys[0] != (Wish{Line: 8, ID: "run.start", Key: "f3"}) || s.Keys[1] != (Wish{Line: 9, ID: "run.why", Key: "y", Leader: true}) {
+	if len(s.Keys) != 2 || s.Keys[0] != (Wish{Line: 8, ID: "run.start", Key: "f3"}) ||
+		s.Keys[1] != (Wish{Line: 9, ID: "run.why", Key: "y", Leader: true}) {
 		t.Errorf("keys: %+v", s.Keys)
 	}
 	want := []string{
@@ -52,17 +55,51 @@ func TestSet(t *testing.T) {
 
 func TestKeys(t *testing.T) {
 	for written, want := range map[string]string{
-		"^P": "ctrl+p", "Ctrl+P": "ctrl+p", "F5": "f5", "Shift+F5": "shift+f5", "s": "s", "S": "S", "shift+s": "S", "none": "",
-		"Enter": "enter", "Return": "enter", "PgUp": "pgup", "Ctrl+PageUp": "ctrl+pgup", "^": "^", "Del": "delete", "^Space": "ctrl+space", "?": "?",
+		"^P":          "ctrl+p",
+		"Ctrl+P":      "ctrl+p",
+		"F5":          "f5",
+		"Shift+F5":    "shift+f5",
+		"s":           "s",
+		"S":           "S",
+		"shift+s":     "S",
+		"none":        "",
+		"Enter":       "enter",
+		"Return":      "enter",
+		"PgUp":        "pgup",
+		"Ctrl+PageUp": "ctrl+pgup",
+		"^":           "^",
+		"Del":         "delete",
+		"^Space":      "ctrl+space",
+		"?":           "?",
 	} {
 		if got := ReadKey(written); got != want {
 			t.Errorf("%q is %q, want %q", written, got, want)
 		}
 	}
 	for key, sent := range map[string]bool{
-		"f5": true, "shift+f12": true, "ctrl+b": true, "ctrl+space": true, "ctrl+pgdown": true, "shift+left": true, "é": true, "shift+tab": true,
-		"f10": false, "f11": false, "f13": false, "ctrl+i": false, "ctrl+m": false, "ctrl+h": false, "ctrl+1": false, "alt+x": false, "foo": false,
-		"ctrl+shift+p": false, "shift+enter": false, "ctrl+enter": false, "ctrl+tab": false, "": false, "ctrl+f5": false,
+		"f5":           true,
+		"shift+f12":    true,
+		"ctrl+b":       true,
+		"ctrl+space":   true,
+		"ctrl+pgdown":  true,
+		"shift+left":   true,
+		"é":            true,
+		"shift+tab":    true,
+		"f10":          false,
+		"f11":          false,
+		"f13":          false,
+		"ctrl+i":       false,
+		"ctrl+m":       false,
+		"ctrl+h":       false,
+		"ctrl+1":       false,
+		"alt+x":        false,
+		"foo":          false,
+		"ctrl+shift+p": false,
+		"shift+enter":  false,
+		"ctrl+enter":   false,
+		"ctrl+tab":     false,
+		"":             false,
+		"ctrl+f5":      false,
 	} {
 		if why := Unsent(key); (why == "") != sent {
 			t.Errorf("%q is sent: %t (%s)", key, !sent, why)
@@ -85,12 +122,24 @@ var bench = []Action{
 func TestBind(t *testing.T) {
 	for _, tt := range []struct{ file, keys, problems string }{
 		{"key.run.start = f3", "run.start=f3", ""},
-		{"key.run.start = ctrl+s\nkey.app.save = f5", "run.start=f5 app.save=f5", "settings:1: ctrl+s cannot be the key of run.start: it is already the key of text.save"},
+		{
+			"key.run.start = ctrl+s\nkey.app.save = f5",
+			"run.start=f5 app.save=f5",
+			"settings:1: ctrl+s cannot be the key of run.start: it is already the key of text.save",
+		},
 		{"key.tree.start = t\nkey.tree.stop = s", "tree.start=t tree.stop=s", ""}, // two actions that swap their keys
-		{"key.tree.start = t", "tree.start=s", "settings:1: t cannot be the key of tree.start: it is already the key of tree.stop"},
+		{
+			"key.tree.start = t",
+			"tree.start=s",
+			"settings:1: t cannot be the key of tree.start: it is already the key of tree.stop",
+		},
 		{"key.tree.start = ctrl+f", "tree.start=ctrl+f", ""}, // the key belongs to another pane
 		{"key.app.theme = x", "app.theme=", "settings:1: x cannot be the key of app.theme: it types text"},
-		{"key.app.theme = alt+x", "app.theme=", "settings:1: alt+x cannot be the key of app.theme: many terminals use Alt"},
+		{
+			"key.app.theme = alt+x",
+			"app.theme=",
+			"settings:1: alt+x cannot be the key of app.theme: many terminals use Alt",
+		},
 		{"key.run.stat = f3", "run.start=f5", `settings:1: unknown action "run.stat"; did you mean run.start`},
 		{"key.run.start = none", "run.start=", ""},
 		{"key.run.start = esc", "run.start=f5", "settings:1: esc always goes back"},
@@ -120,7 +169,12 @@ func TestBindKeepsKeysApart(t *testing.T) {
 		var wishes []Wish
 		seen := map[string]bool{}
 		for line := range chance.IntN(6) {
-			w := Wish{Line: line + 1, ID: bench[chance.IntN(len(bench))].ID, Key: keys[chance.IntN(len(keys))], Leader: chance.IntN(3) == 0}
+			w := Wish{
+				Line:   line + 1,
+				ID:     bench[chance.IntN(len(bench))].ID,
+				Key:    keys[chance.IntN(len(keys))],
+				Leader: chance.IntN(3) == 0,
+			}
 			// as in the result of Read, where only the last line of each setting counts
 			if name := fmt.Sprint(w.ID, w.Leader); !seen[name] {
 				seen[name] = true
@@ -129,7 +183,8 @@ func TestBindKeepsKeysApart(t *testing.T) {
 		}
 		k, problems := Bind(bench, wishes)
 		if accepted := len(k.direct) + len(k.leader); accepted+len(problems) != len(wishes) {
-			t.Fatalf("seed %d: %d wishes, %d count, %d are told: %v", seed, len(wishes), accepted, len(problems), problems)
+			t.Fatalf("seed %d: %d wishes, %d count, %d are told: %v",
+				seed, len(wishes), accepted, len(problems), problems)
 		}
 		for i, a := range bench {
 			for _, b := range bench[:i] {
@@ -146,7 +201,8 @@ func TestBindKeepsKeysApart(t *testing.T) {
 func TestRenamed(t *testing.T) {
 	s, _ := Read("key.run.start = f3\nkey.app.save = f5")
 	k, _ := Bind(bench[:3], s.Keys)
-	if got := k.Renamed("F5 runs it, ^S saves; press F5, or F55.", bench, strings.NewReplacer("ctrl+s", "^S", "f", "F").Replace); got != "F3 runs it, F5 saves; press F3, or F55." {
+	if got := k.Renamed("F5 runs it, ^S saves; press F5, or F55.", bench,
+		strings.NewReplacer("ctrl+s", "^S", "f", "F").Replace); got != "F3 runs it, F5 saves; press F3, or F55." {
 		t.Error(got)
 	}
 }
@@ -154,7 +210,10 @@ func TestRenamed(t *testing.T) {
 // A file of a later version is read as far as its settings are known, and its version is reported.
 func TestNewerSettings(t *testing.T) {
 	for text, newer := range map[string]bool{
-		"wrap = on\n": false, Header + "\nwrap = on\n": false, "# roboconf settings 2\nwrap = on\ntilt = 3\n": true, "\ufeff# roboconf settings 12\r\nwrap = on": true,
+		"wrap = on\n":            false,
+		Header + "\nwrap = on\n": false,
+		"# roboconf settings 2\nwrap = on\ntilt = 3\n": true,
+		"\ufeff# roboconf settings 12\r\nwrap = on":    true,
 	} {
 		s, problems := Read(text)
 		if IsNewer(text) != newer || s.Value("wrap") != "on" || newer != (len(problems) > 0 && problems[0].Line == 1) {

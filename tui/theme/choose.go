@@ -38,7 +38,8 @@ func onlyASCII(env func(string) string) bool {
 	}
 	for _, name := range []string{"LC_ALL", "LC_CTYPE", "LANG"} {
 		if v := strings.ToLower(env(name)); v != "" {
-			return !strings.Contains(v, "utf-8") && !strings.Contains(v, "utf8") && (v == "c" || v == "posix" || strings.Contains(v, "8859"))
+			return !strings.Contains(v, "utf-8") && !strings.Contains(v, "utf8") &&
+				(v == "c" || v == "posix" || strings.Contains(v, "8859"))
 		}
 	}
 	return false

@@ -58,7 +58,8 @@ func TestContrast(t *testing.T) {
 				for _, ground := range on {
 					look := th.In(p)
 					for r := range roles {
-						checkRole(t, look, r, ground, palette, want, fmt.Sprintf("%s (dark %v), %v, %s on %06x", th.Name(), th.dark, p, name, ground))
+						checkRole(t, look, r, ground, palette, want,
+							fmt.Sprintf("%s (dark %v), %v, %s on %06x", th.Name(), th.dark, p, name, ground))
 					}
 				}
 			}
@@ -135,7 +136,9 @@ func TestGlyphs(t *testing.T) {
 				t.Errorf("ascii: %s = %q", v.Type().Field(i).Name, s)
 			}
 		}
-		states := []string{g.NotDeployed, g.Moving, g.Stopped, g.Unresolved, g.Waiting, g.Started, g.Problem, g.Unreachable, g.Unsure}
+		states := []string{
+			g.NotDeployed, g.Moving, g.Stopped, g.Unresolved, g.Waiting, g.Started, g.Problem, g.Unreachable, g.Unsure,
+		}
 		seen := map[string]bool{}
 		for _, s := range states {
 			if seen[s] {
@@ -160,14 +163,34 @@ func TestChoose(t *testing.T) {
 		{map[string]string{"TERM": "dumb"}, true, "ascii", true, uv.UnderlineSingle},
 		{map[string]string{"TERM": "linux"}, true, "dark", true, uv.UnderlineSingle},
 		{map[string]string{"TERM": "xterm", "LANG": "C"}, true, "dark", true, uv.UnderlineSingle},
-		{map[string]string{"TERM": "xterm", "LC_ALL": "fr_FR.UTF-8", "LANG": "C", "VTE_VERSION": "6800"}, true, "dark", false, uv.UnderlineCurly},
-		{map[string]string{"TERM": "xterm-256color", "LANG": "ja_JP.UTF-8", "RUNEWIDTH_EASTASIAN": "1"}, true, "dark", true, uv.UnderlineSingle},
-		{map[string]string{"TERM": "xterm-256color", "TERM_PROGRAM": "Apple_Terminal"}, true, "dark", false, uv.UnderlineSingle},
+		{
+			map[string]string{"TERM": "xterm", "LC_ALL": "fr_FR.UTF-8", "LANG": "C", "VTE_VERSION": "6800"},
+			true,
+			"dark",
+			false,
+			uv.UnderlineCurly,
+		},
+		{
+			map[string]string{"TERM": "xterm-256color", "LANG": "ja_JP.UTF-8", "RUNEWIDTH_EASTASIAN": "1"},
+			true,
+			"dark",
+			true,
+			uv.UnderlineSingle,
+		},
+		{
+			map[string]string{"TERM": "xterm-256color", "TERM_PROGRAM": "Apple_Terminal"},
+			true,
+			"dark",
+			false,
+			uv.UnderlineSingle,
+		},
 	}
 	for _, tt := range tests {
 		th := Choose(func(k string) string { return tt.env[k] }, tt.dark)
-		if th.Name() != tt.name || (th.Glyphs().H == "-") != tt.ascii || th.Underlined(cell.Style{}, Severe).Underline != tt.line {
-			t.Errorf("%v: %s, H %q, underline %v", tt.env, th.Name(), th.Glyphs().H, th.Underlined(cell.Style{}, Severe).Underline)
+		if th.Name() != tt.name || (th.Glyphs().H == "-") != tt.ascii ||
+			th.Underlined(cell.Style{}, Severe).Underline != tt.line {
+			t.Errorf("%v: %s, H %q, underline %v",
+				tt.env, th.Name(), th.Glyphs().H, th.Underlined(cell.Style{}, Severe).Underline)
 		}
 	}
 }

@@ -41,7 +41,8 @@ var patterns = sync.OnceValue(func() expressions {
 	return expressions{
 		// The first level counts. Only a bad one fills a group.
 		level: regexp.MustCompile(`(?:^|[\s\[.|<])(?:` + strings.ToUpper(bad) + `|INFO|DEBUG|WARN|WARNING|LOG|NOTICE)` +
-			`(?:[\s\]:/|>]|$)|[\[:]` + bad + `\]|(?i:(?:level|levelname|severity)"?[=:] ?"?(?:` + bad + `|([56]0)|\w+)\b)`),
+			`(?:[\s\]:/|>]|$)|[\[:]` + bad +
+			`\]|(?i:(?:level|levelname|severity)"?[=:] ?"?(?:` + bad + `|([56]0)|\w+)\b)`),
 		exception: regexp.MustCompile(`^(?:[\w$.:\\]*(?:Error|Exception)(?:: |$| \(| \[)|Exception in thread |` +
 			`(?:panic|fatal error|error|fatal): )|http: panic serving |panic recovered|(?:Fatal|Parse) error: |` +
 			`^\S+:\d+:in .* \([A-Z][\w:]*\)$| - [\w:]+Error - `),

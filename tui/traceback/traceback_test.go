@@ -52,11 +52,13 @@ Caused by: java.io.IOException: closed
 	"Ruby": {"app/models/note.rb:5 app/models/note.rb:9", `/rails/app/models/note.rb:5:in 'Note#a': no (Shop::Empty)
 	from /usr/local/bundle/gems/x-1/lib/note.rb:2:in 'b'
 	from app/models/note.rb:9:in '<main>'`},
-	"PHP": {"public/index.php:3 public/index.php:7 public/index.php:3", `PHP Fatal error:  Uncaught X in /html/index.php:3
+	"PHP": {
+		"public/index.php:3 public/index.php:7 public/index.php:3", `PHP Fatal error:  Uncaught X in /html/index.php:3
 Stack trace:
 #0 /var/www/html/index.php(7): f()
 #1 {main}
-  thrown in /var/www/html/index.php on line 3`},
+  thrown in /var/www/html/index.php on line 3`,
+	},
 	"JSON":  {"", `{"level":"error","msg":"no"}`},
 	"nginx": {"", `2026/01/02 03:04:05 [error] 7#7: connect() failed`},
 }

@@ -12,8 +12,10 @@ import (
 
 func TestPressGivesTheNameBack(t *testing.T) {
 	for _, name := range []string{
-		"a", "Z", "é", "/", "?", "+", "1", "enter", "esc", "tab", "shift+tab", "space", "backspace", "delete", "up", "down",
-		"left", "right", "home", "end", "pgup", "pgdown", "f1", "f5", "f12", "shift+f5", "ctrl+s", "ctrl+/", "ctrl+space",
+		"a", "Z", "é", "/", "?", "+", "1", "enter", "esc", "tab",
+		"shift+tab", "space", "backspace", "delete", "up", "down",
+		"left", "right", "home", "end", "pgup", "pgdown", "f1",
+		"f5", "f12", "shift+f5", "ctrl+s", "ctrl+/", "ctrl+space",
 		"shift+left", "ctrl+right", "ctrl+shift+right", "ctrl+pgdown", "alt+x", "ctrl++",
 	} {
 		if got := Press(name).String(); got != name {

@@ -101,7 +101,8 @@ func small(img *image.RGBA) image.Image {
 	})
 	var palette color.Palette
 	for _, c := range often {
-		if len(palette) < 256 && !slices.ContainsFunc(palette, func(p color.Color) bool { return alike(c, p.(color.RGBA)) }) {
+		if len(palette) < 256 &&
+			!slices.ContainsFunc(palette, func(p color.Color) bool { return alike(c, p.(color.RGBA)) }) {
 			palette = append(palette, c)
 		}
 	}

@@ -115,7 +115,8 @@ func TestPictureKnowsTheSignsOfTheThemes(t *testing.T) {
 	gl := theme.Unicode()
 	signs := []string{
 		gl.H, gl.V, gl.TL, gl.TR, gl.BL, gl.BR, gl.TeeL, gl.TeeR, gl.TeeT, gl.TeeB, gl.Cross,
-		gl.HeavyH, gl.HeavyV, gl.HeavyTL, gl.HeavyTR, gl.HeavyBL, gl.HeavyBR, gl.ArrowL, gl.ArrowR, gl.ArrowU, gl.ArrowD,
+		gl.HeavyH, gl.HeavyV, gl.HeavyTL, gl.HeavyTR, gl.HeavyBL,
+		gl.HeavyBR, gl.ArrowL, gl.ArrowR, gl.ArrowU, gl.ArrowD,
 		gl.Ellipsis, gl.NotDeployed, gl.Moving, gl.Stopped, gl.Unresolved, gl.Waiting, gl.Started, gl.Problem,
 	}
 	g := cell.New(len(signs)+1, 1)
@@ -162,7 +163,8 @@ func TestPNGIsAFile(t *testing.T) {
 func BenchmarkPicture(b *testing.B) {
 	g := cell.New(120, 40)
 	for y := range 40 {
-		g.Put(0, y, "│ The quick brown fox jumps over the lazy dog ─────── and goes home ●", cell.Style{Fg: ansi.RGBColor{R: 0x80}})
+		g.Put(0, y, "│ The quick brown fox jumps over the lazy dog ─────── and goes home ●",
+			cell.Style{Fg: ansi.RGBColor{R: 0x80}})
 	}
 	for b.Loop() {
 		if _, err := Picture(g, Dark); err != nil {

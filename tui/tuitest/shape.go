@@ -24,12 +24,27 @@ var boxes = map[rune]arms{
 }
 
 // dashes are the dashed lines.
-var dashes = map[rune]struct{ upright, heavy bool }{'┄': {}, '┆': {upright: true}, '┅': {heavy: true}, '┇': {upright: true, heavy: true}}
+var dashes = map[rune]struct{ upright, heavy bool }{
+	'┄': {},
+	'┆': {upright: true},
+	'┅': {heavy: true},
+	'┇': {upright: true, heavy: true},
+}
 
 // blocks are the filled parts of a cell, in eighths: x0, y0, x1, y1.
 var blocks = map[rune][4]int{
-	'█': {0, 0, 8, 8}, '▌': {0, 0, 4, 8}, '▐': {4, 0, 8, 8}, '▀': {0, 0, 8, 4}, '▄': {0, 4, 8, 8}, '▁': {0, 7, 8, 8}, '▔': {0, 0, 8, 1},
-	'▂': {0, 6, 8, 8}, '▃': {0, 5, 8, 8}, '▅': {0, 3, 8, 8}, '▆': {0, 2, 8, 8}, '▇': {0, 1, 8, 8},
+	'█': {0, 0, 8, 8},
+	'▌': {0, 0, 4, 8},
+	'▐': {4, 0, 8, 8},
+	'▀': {0, 0, 8, 4},
+	'▄': {0, 4, 8, 8},
+	'▁': {0, 7, 8, 8},
+	'▔': {0, 0, 8, 1},
+	'▂': {0, 6, 8, 8},
+	'▃': {0, 5, 8, 8},
+	'▅': {0, 3, 8, 8},
+	'▆': {0, 2, 8, 8},
+	'▇': {0, 1, 8, 8},
 }
 
 // paintShape draws a character that is a shape rather than a letter. It reports whether the character is one.

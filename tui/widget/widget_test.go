@@ -87,7 +87,8 @@ func TestListNeverPointsOutside(t *testing.T) {
 					l.Scroll(3)
 					from, to := l.Fit(height)
 					if from < 0 || to > n || from > to || to-from > height || n > 0 && (l.At < 0 || l.At >= n) {
-						t.Fatalf("%d rows, height %d, after %s: row %d, in sight %d to %d", n, height, key, l.At, from, to)
+						t.Fatalf("%d rows, height %d, after %s: row %d, in sight %d to %d",
+							n, height, key, l.At, from, to)
 					}
 				}
 			}
@@ -205,7 +206,11 @@ func TestScrollBar(t *testing.T) {
 		n, top, height int
 		want           string
 	}{
-		{5, 0, 5, ""}, {10, 0, 5, "##:::"}, {10, 5, 5, ":::##"}, {1000, 0, 5, "#::::"}, {1000, 995, 5, "::::#"}, {1000, 500, 5, "::#::"}, {9, 0, 1, ""},
+		{
+			5, 0, 5, "",
+		}, {
+			10, 0, 5, "##:::",
+		}, {10, 5, 5, ":::##"}, {1000, 0, 5, "#::::"}, {1000, 995, 5, "::::#"}, {1000, 500, 5, "::#::"}, {9, 0, 1, ""},
 	} {
 		if got := bar(tt.n, tt.top, tt.height); got != tt.want {
 			t.Errorf("%d rows from %d in %d: %q, want %q", tt.n, tt.top, tt.height, got, tt.want)

@@ -144,14 +144,17 @@ func application(b *testing.B, n int) string {
 		fmt.Fprintf(&roots, "instance of VM {\n\tname: vm%d;\n\n\tinstance of Page {\n\t\tname: page;\n\t}\n}\n\n", k)
 	}
 	for name, text := range map[string]string{
-		"descriptor/application.properties": "name = Crowd\nversion = 1.0\ndsl-id = roboconf-1.0\ngraph-entry-point = main.graph\ninstance-entry-point = model.instances\n",
-		"graph/main.graph": "VM {\n\tinstaller: target;\n\tchildren: Db, Page;\n}\n\nDb {\n\tinstaller: logger;\n\texports: ip, port = 3306;\n}\n\n" +
+		"descriptor/application.properties": "" +
+			"name = Crowd\nversion = 1.0\ndsl-id = roboconf-1.0\ngraph-entry-point = main.graph\ninstance-entry-point = model.instances\n",
+		"graph/main.graph": "VM {\n\tinstaller: target;\n\tchildren: Db, Page;\n}\n\nDb {\n\tinstaller: logger;\n" +
+			"\texports: ip, port = 3306;\n}\n\n" +
 			"Page {\n\tinstaller: logger;\n\timports: Db.ip, Db.port;\n}\n",
 		"graph/VM/target.properties": "id = crowd\nname = of the measurement\nhandler = crowd\n",
 		"instances/model.instances":  roots.String(),
 	} {
 		name = filepath.Join(dir, name)
-		if err := errors.Join(os.MkdirAll(filepath.Dir(name), 0o755), os.WriteFile(name, []byte(text), 0o600)); err != nil {
+		if err := errors.Join(os.MkdirAll(filepath.Dir(name), 0o755),
+			os.WriteFile(name, []byte(text), 0o600)); err != nil {
 			b.Fatal(err)
 		}
 	}
@@ -182,7 +185,11 @@ func crowd(b *testing.B, c contender) {
 	source := application(b, importers)
 	heap := heapMiB()
 	m, err := managerd.Open(ctx, managerd.Config{
-		Dir: b.TempDir(), Bus: amqp.Opener(amqp.Config{Settings: c.settings, VerifySender: c.accounts != nil}), Broker: c.agents, Accounts: c.accounts, Targets: targets,
+		Dir:      b.TempDir(),
+		Bus:      amqp.Opener(amqp.Config{Settings: c.settings, VerifySender: c.accounts != nil}),
+		Broker:   c.agents,
+		Accounts: c.accounts,
+		Targets:  targets,
 	})
 	if err != nil {
 		b.Fatal(err)

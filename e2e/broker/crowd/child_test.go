@@ -125,7 +125,10 @@ func (c *child) settle(b *testing.B, ctx context.Context) {
 func serveBroker() {
 	err := func() error {
 		s, err := broker.Open(broker.Config{
-			Dir: os.Getenv(dirEnv), Users: []broker.User{{Name: brokerUser, Password: brokerPassword, Configure: ".*", Write: ".*", Read: ".*"}},
+			Dir: os.Getenv(dirEnv),
+			Users: []broker.User{
+				{Name: brokerUser, Password: brokerPassword, Configure: ".*", Write: ".*", Read: ".*"},
+			},
 		})
 		if err != nil {
 			return err
@@ -176,8 +179,15 @@ func hostAgents() {
 			exit(err)
 		}
 		c := agentd.Config{
-			Domain: d.Domain, App: d.App, Scope: d.Scope, Address: "127.0.0.1", Dir: filepath.Join(os.Getenv(dirEnv), strconv.Itoa(n)),
-			Bus: amqp.Opener(amqp.Config{Settings: d.Broker}), Any: any, NoSync: true, Environ: []string{},
+			Domain:  d.Domain,
+			App:     d.App,
+			Scope:   d.Scope,
+			Address: "127.0.0.1",
+			Dir:     filepath.Join(os.Getenv(dirEnv), strconv.Itoa(n)),
+			Bus:     amqp.Opener(amqp.Config{Settings: d.Broker}),
+			Any:     any,
+			NoSync:  true,
+			Environ: []string{},
 		}
 		c.Heartbeat, _ = time.ParseDuration(d.Agent["heartbeat"]) // without one, the default
 		work.Go(func() {

@@ -179,7 +179,8 @@ func (r *reader) compare(v api.View, timeline []uint64) (beyondLimit int, _ erro
 	if r.revision != 0 && r.revision < v.Revision {
 		return 0, fmt.Errorf("the last %d events are missing", v.Revision-r.revision)
 	}
-	if last := v.App.Statuses[len(v.App.Statuses)-1].Path; r.picture != nil && !strings.Contains(string(r.picture), last) {
+	if last := v.App.Statuses[len(v.App.Statuses)-1].Path; r.picture != nil &&
+		!strings.Contains(string(r.picture), last) {
 		return 0, fmt.Errorf("the picture lacks %s", last)
 	}
 	if r.limit == 0 {

@@ -118,10 +118,15 @@ func TestStartFails(t *testing.T) {
 		}
 	}
 	t.Run("no folder", func(t *testing.T) { fails(t, rabbit.Options{}, "folder") })
-	t.Run("a blank in its path", func(t *testing.T) { fails(t, rabbit.Options{Dir: t.TempDir() + "/a b"}, "spaces", "a b") })
+	t.Run("a blank in its path", func(t *testing.T) {
+		fails(t, rabbit.Options{Dir: t.TempDir() + "/a b"}, "spaces", "a b")
+	})
 	t.Run("no address", func(t *testing.T) { fails(t, rabbit.Options{Dir: t.TempDir(), IP: "here"}, `"here"`) })
 	t.Run("no program", func(t *testing.T) {
-		fails(t, rabbit.Options{Dir: t.TempDir(), Program: "/nonexistent/rabbitmq-server"}, "/nonexistent/rabbitmq-server")
+		fails(t, rabbit.Options{
+			Dir:     t.TempDir(),
+			Program: "/nonexistent/rabbitmq-server",
+		}, "/nonexistent/rabbitmq-server")
 	})
 	t.Run("damaged memory", func(t *testing.T) {
 		dir := t.TempDir()
@@ -180,7 +185,13 @@ func BenchmarkEnsure(b *testing.B) {
 	i := 0
 	for b.Loop() {
 		i++
-		if err := accounts.Ensure(ctx, rabbit.Account{Name: fmt.Sprintf("agent-%d", i), Password: "p", Configure: "q", Write: "q", Read: "q"}); err != nil {
+		if err := accounts.Ensure(ctx, rabbit.Account{
+			Name:      fmt.Sprintf("agent-%d", i),
+			Password:  "p",
+			Configure: "q",
+			Write:     "q",
+			Read:      "q",
+		}); err != nil {
 			b.Fatal(err)
 		}
 	}

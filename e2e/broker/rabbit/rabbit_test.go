@@ -91,7 +91,8 @@ func TestLifeOfAServer(t *testing.T) {
 	t.Run("an accident is told", func(t *testing.T) {
 		again.Crash()
 		<-again.Done()
-		if err := again.Err(); err == nil || !strings.Contains(err.Error(), "rabbit.log") || strings.Contains(err.Error(), e.Password) {
+		if err := again.Err(); err == nil || !strings.Contains(err.Error(), "rabbit.log") ||
+			strings.Contains(err.Error(), e.Password) {
 			t.Errorf("an accident is told as %v", err)
 		}
 		nothingRuns(t, dir)
@@ -149,7 +150,12 @@ func private(t *testing.T, dir string) {
 func accounts(t *testing.T, s *rabbit.Server) {
 	a, ctx := s.Accounts(), within(t)
 	// The name and the password hold all characters that wrong quoting would let through.
-	joe := rabbit.Account{Name: `joe "x>>,` + "\n'é", Password: `p"'>>). halt(). %`, Configure: `q\.joe|x`, Write: `^q\.joe$`}
+	joe := rabbit.Account{
+		Name:      `joe "x>>,` + "\n'é",
+		Password:  `p"'>>). halt(). %`,
+		Configure: `q\.joe|x`,
+		Write:     `^q\.joe$`,
+	}
 	began := time.Now()
 	for range 2 { // the call is idempotent
 		if err := a.Ensure(ctx, joe); err != nil {

@@ -46,7 +46,10 @@ func TestMain(m *testing.M) {
 
 // serve runs the embedded broker in its process, until it is killed or the process that started it has ended.
 func serve(dir, address string) error {
-	b, err := broker.Open(broker.Config{Dir: dir, Users: []broker.User{{Name: "u", Password: "p", Configure: ".*", Write: ".*", Read: ".*"}}})
+	b, err := broker.Open(broker.Config{
+		Dir:   dir,
+		Users: []broker.User{{Name: "u", Password: "p", Configure: ".*", Write: ".*", Read: ".*"}},
+	})
 	if err != nil {
 		return err
 	}

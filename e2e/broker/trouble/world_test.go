@@ -57,7 +57,12 @@ type host struct {
 func newWorld(t *testing.T, s bus.Settings, way func(bus.Settings) bus.Opener, machines, shops int) *world {
 	t.Helper()
 	h := &host{
-		t: t, dir: t.TempDir(), way: way, up: map[target.Key]bool{}, runs: map[string]int{}, knows: map[string]map[string]bool{},
+		t:     t,
+		dir:   t.TempDir(),
+		way:   way,
+		up:    map[target.Key]bool{},
+		runs:  map[string]int{},
+		knows: map[string]map[string]bool{},
 	}
 	w := &world{host: h}
 	h.agents, h.end = context.WithCancel(context.Background())
@@ -100,7 +105,8 @@ func application(t *testing.T, machines, shops int) string {
 	dir := t.TempDir()
 	var roots strings.Builder
 	for k := range 2 {
-		fmt.Fprintf(&roots, "instance of VM {\n\tname: street%d;\n\n\tinstance of Street {\n\t\tname: street;\n\t}\n}\n\n", k)
+		fmt.Fprintf(&roots,
+			"instance of VM {\n\tname: street%d;\n\n\tinstance of Street {\n\t\tname: street;\n\t}\n}\n\n", k)
 	}
 	for k := range machines {
 		fmt.Fprintf(&roots, "instance of VM {\n\tname: vm%d;\n", k)
@@ -110,14 +116,17 @@ func application(t *testing.T, machines, shops int) string {
 		roots.WriteString("}\n\n")
 	}
 	for name, text := range map[string]string{
-		"descriptor/application.properties": "name = Shops\nversion = 1.0\ndsl-id = roboconf-1.0\ngraph-entry-point = main.graph\ninstance-entry-point = model.instances\n",
-		"graph/main.graph": "VM {\n\tinstaller: target;\n\tchildren: Shop, Street;\n}\n\nShop {\n\tinstaller: logger;\n\texports: ip, port = 80;\n}\n\n" +
+		"descriptor/application.properties": "" +
+			"name = Shops\nversion = 1.0\ndsl-id = roboconf-1.0\ngraph-entry-point = main.graph\ninstance-entry-point = model.instances\n",
+		"graph/main.graph": "VM {\n\tinstaller: target;\n\tchildren: Shop, Street;\n}\n\nShop {\n" +
+			"\tinstaller: logger;\n\texports: ip, port = 80;\n}\n\n" +
 			"Street {\n\tinstaller: logger;\n\timports: Shop.* (optional);\n}\n",
 		"graph/VM/target.properties": "id = shops\nname = of the story\nhandler = goroutine\n",
 		"instances/model.instances":  roots.String(),
 	} {
 		name = filepath.Join(dir, name)
-		if err := errors.Join(os.MkdirAll(filepath.Dir(name), 0o755), os.WriteFile(name, []byte(text), 0o600)); err != nil {
+		if err := errors.Join(os.MkdirAll(filepath.Dir(name), 0o755),
+			os.WriteFile(name, []byte(text), 0o600)); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -162,8 +171,16 @@ func (h *host) Create(_ context.Context, s target.Spec) (target.Machine, error) 
 	h.up[s.Key] = true
 	h.work.Go(func() {
 		err := agentd.Run(h.agents, agentd.Config{
-			Domain: d.Domain, App: d.App, Scope: d.Scope, Address: "127.0.0.1", Dir: filepath.Join(h.dir, s.Key.Name(40)), Bus: h.way(d.Broker),
-			NoSync: true, Environ: []string{}, Heartbeat: time.Second, Any: mock.New("any", mock.Options{Ran: h.ran}),
+			Domain:    d.Domain,
+			App:       d.App,
+			Scope:     d.Scope,
+			Address:   "127.0.0.1",
+			Dir:       filepath.Join(h.dir, s.Key.Name(40)),
+			Bus:       h.way(d.Broker),
+			NoSync:    true,
+			Environ:   []string{},
+			Heartbeat: time.Second,
+			Any:       mock.New("any", mock.Options{Ran: h.ran}),
 		})
 		if err != nil {
 			h.t.Error(err)

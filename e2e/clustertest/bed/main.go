@@ -61,7 +61,8 @@ func hold(ctx context.Context, start func(context.Context) (*clustertest.Bed, er
 	if err != nil {
 		return err
 	}
-	fmt.Printf("Ready after %s. Ctrl-C or kill %d removes the bed.\n", time.Since(began).Round(time.Second), os.Getpid())
+	fmt.Printf("Ready after %s. Ctrl-C or kill %d removes the bed.\n",
+		time.Since(began).Round(time.Second), os.Getpid())
 	fmt.Printf("  BED=%s\n  export %s=$BED   # tests use this bed\n%s\n", b.Dir, variable, help+more)
 	<-ctx.Done()
 	return b.Close()

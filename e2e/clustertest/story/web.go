@@ -128,7 +128,8 @@ func (s *story) logIn(t *testing.T) (address, token string) {
 	t.Cleanup(running.Wait)
 	lines.Containing(t, 0, "/#link=")
 	link := regexp.MustCompile(`(\S*)/#link=(\w*)`).FindStringSubmatch(strings.Join(lines.Since(0), "\n"))
-	if page, err := s.request(t.Context(), http.MethodGet, link[1], ""); err != nil || !strings.Contains(page, "<script") {
+	if page, err := s.request(t.Context(), http.MethodGet, link[1], ""); err != nil ||
+		!strings.Contains(page, "<script") {
 		t.Fatalf("the page of the console is %q, %v", page, err)
 	}
 	var session api.Credential

@@ -44,7 +44,8 @@ func main() {
 	log.Fatal(http.ListenAndServe(":8080", http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		dir, _ := os.Getwd()
 		notes, _ := os.ReadFile(starts)
-		fmt.Fprintf(w, "%s as %d:%d in %s with %s, %s:%s", strings.TrimSpace(string(version)), os.Getuid(), os.Getgid(), dir,
+		fmt.Fprintf(w, "%s as %d:%d in %s with %s, %s:%s",
+			strings.TrimSpace(string(version)), os.Getuid(), os.Getgid(), dir,
 			os.Args[1], os.Getenv("GREETING"), notes)
 	})))
 }

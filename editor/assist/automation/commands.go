@@ -68,7 +68,8 @@ func (Commands) Outline(g langquery.Snapshot, file string) (out []langquery.Symb
 		}
 		switch {
 		case in.Kind == command.Define && in.Variable.Text != "":
-			s.Name, s.Detail, s.Kind, s.Place = in.Variable.Text, in.Value.Text, langquery.KindVariable, in.Variable.Span
+			s.Name, s.Detail, s.Kind, s.Place = in.Variable.Text,
+				in.Value.Text, langquery.KindVariable, in.Variable.Span
 		case in.Kind == command.Execute && in.Command.Text != "":
 			s.Name, s.Kind, s.Place = in.Command.Text, langquery.KindCommand, in.Command.Span
 		default:
@@ -164,7 +165,12 @@ func (p *scriptPage) hint(did *command.Instruction) (langquery.Hint, bool) {
 	if len(paths) == 0 || strings.Contains(l.Text.Of(p.text), "_TIME") || strings.Contains(l.Text.Of(p.text), "UUID") {
 		return langquery.Hint{}, false
 	}
-	return langquery.Hint{At: at, Text: "→ " + strings.Join(paths, ", "), Tooltip: locale.In(p.Language, leads), Left: true}, true
+	return langquery.Hint{
+		At:      at,
+		Text:    "→ " + strings.Join(paths, ", "),
+		Tooltip: locale.In(p.Language, leads),
+		Left:    true,
+	}, true
 }
 
 // foreseen reports whether a value is the same for each run on the same application.
@@ -203,7 +209,9 @@ func (Commands) Lenses(g langquery.Snapshot, file string) []langquery.Lens {
 	if len(jobs) > 0 {
 		titles = append(titles, locale.Count(g.Language, len(jobs), jobBy, jobByN))
 	}
-	return []langquery.Lens{{Span: top, Title: strings.Join(titles, ", "), Command: "roboconf.showReferences", At: 0, Arg: p.Command}}
+	return []langquery.Lens{
+		{Span: top, Title: strings.Join(titles, ", "), Command: "roboconf.showReferences", At: 0, Arg: p.Command},
+	}
 }
 
 // Links returns links from executed commands to their files.

@@ -35,7 +35,11 @@ func (Commands) Complete(g langquery.Snapshot, file string, at int) langquery.Co
 	if !ok {
 		return langquery.Completion{}
 	}
-	w := &scriptWriter{spot: s, Items: render.At(p.text, source.Span{Start: at, End: at}, at), graph: g.Result.App.Graph}
+	w := &scriptWriter{
+		spot:  s,
+		Items: render.At(p.text, source.Span{Start: at, End: at}, at),
+		graph: g.Result.App.Graph,
+	}
 	w.write()
 	w.Keep(w.sound())
 	return w.Completion()

@@ -16,7 +16,8 @@ var (
 	fromCaller  i18n.Text = "A command that executes this one gives its value."
 	asParameter i18n.Text = "Gives the command values for its variables: `NAME=VALUE, NAME=VALUE`."
 	skipsUnless i18n.Text = "`if exists PATH INSTRUCTION`: skips the instruction if there is no such instance at that line."
-	repeats     i18n.Text = "`repeat NUMBER times INSTRUCTION`: as if the instruction was written so many times. To use other names each time, execute a command that defines them."
+	repeats     i18n.Text = "`repeat NUMBER times INSTRUCTION`: as if the instruction was written so many times. " +
+		"To use other names each time, execute a command that defines them."
 )
 
 // eventVariables describes what a command gets from the rule that runs it.
@@ -55,8 +56,8 @@ func (p *project) later() map[string][]string {
 	return p.knownLater
 }
 
-// instruction completes the conditions and repetitions before an instruction. It returns where the instruction begins; false if the
-// cursor is still before it.
+// instruction completes the conditions and repetitions before an instruction. It returns where the instruction begins;
+// false if the cursor is still before it.
 func (w *scriptWriter) instruction() (start int, ok bool) {
 	for {
 		b := w.before[start:]
@@ -98,8 +99,13 @@ func (w *scriptWriter) controlSamples() (out []sample) {
 	if path := w.first(nil); path != "" {
 		path = "${1:" + esc(path) + "}"
 		out = append(
-			out, sample{"wait until", "wait until " + path + " is ${2:deployed and started} for at most ${3:5m}", waits},
-			sample{"if exists", "if exists " + path + " ${2:stop all " + esc(w.first(nil)) + "}", locale.In(w.Language, skipsUnless)},
+			out, sample{
+				"wait until", "wait until " + path + " is ${2:deployed and started} for at most ${3:5m}", waits,
+			},
+			sample{
+				"if exists", "if exists " + path + " ${2:stop all " + esc(w.first(nil)) + "}",
+				locale.In(w.Language, skipsUnless),
+			},
 		)
 	}
 	if text := w.repeated(); text != "" {
@@ -134,7 +140,8 @@ func (w *scriptWriter) wait(rest string, at int) {
 		}
 		w.over(at + right)
 		if w.after == "" {
-			w.Snippet(rank, langquery.KindValue, s.words, locale.In(w.Language, s.means), s.words+" for at most ${1:5m}")
+			w.Snippet(rank, langquery.KindValue, s.words,
+				locale.In(w.Language, s.means), s.words+" for at most ${1:5m}")
 		} else {
 			w.Word(rank, langquery.KindValue, s.words, s.name, locale.In(w.Language, s.means))
 		}

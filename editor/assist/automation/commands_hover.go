@@ -125,7 +125,8 @@ func (h *scriptHover) look() (source.Span, bool) {
 
 func (h *scriptHover) keyword(w source.Span) {
 	word := strings.ToLower(strings.Join(strings.Fields(strings.ReplaceAll(w.Of(h.text), "\\", " ")), " "))
-	if does, ok := instructions[h.line.Instruction.Kind]; ok && (word == string(h.line.Instruction.Kind) || word == "status") {
+	if does, ok := instructions[h.line.Instruction.Kind]; ok &&
+		(word == string(h.line.Instruction.Kind) || word == "status") {
 		h.Add(locale.In(h.Language, does))
 		return
 	}
@@ -233,7 +234,8 @@ func (h *scriptHover) target(text string) {
 }
 
 func (h *scriptHover) status(text string) {
-	name := strings.ReplaceAll(strings.ToUpper(strings.Join(strings.Fields(strings.ReplaceAll(text, "_", " ")), "_")), "_AND_", "_")
+	name := strings.ReplaceAll(strings.ToUpper(strings.Join(strings.Fields(strings.ReplaceAll(text, "_", " ")), "_")),
+		"_AND_", "_")
 	for _, s := range states {
 		if s.name == name {
 			h.Add(render.Named(h.Language, s.name, s.means))

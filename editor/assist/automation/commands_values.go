@@ -72,7 +72,8 @@ func (w *scriptWriter) define(rest string, at int) {
 	w.over(max(at+equals+1, w.word()))
 	w.variableItems()
 	w.generators(true, strings.TrimSpace(value) == "")
-	if path := w.first(nil); path != "" && strings.Contains(value, "_INDEX") && w.word() > at+equals+1+strings.LastIndex(value, "_INDEX") {
+	if path := w.first(nil); path != "" && strings.Contains(value, "_INDEX") &&
+		w.word() > at+equals+1+strings.LastIndex(value, "_INDEX") {
 		w.over(w.word())
 		w.joint("under", "${1:"+esc(path)+"}")
 	}
@@ -147,7 +148,12 @@ func (w *scriptWriter) components(at int) {
 			w.Word(rank, langquery.KindComponent, c.Name, w.graph.Installer(c), render.Prose(c.Doc))
 		default:
 			w.Add(rank, langquery.Item{
-				Label: c.Name, Kind: langquery.KindComponent, Detail: w.graph.Installer(c), Doc: render.Prose(c.Doc), Snippet: true, Text: c.Name + " as " + home,
+				Label:   c.Name,
+				Kind:    langquery.KindComponent,
+				Detail:  w.graph.Installer(c),
+				Doc:     render.Prose(c.Doc),
+				Snippet: true,
+				Text:    c.Name + " as " + home,
 			})
 		}
 	}

@@ -73,8 +73,10 @@ func FuzzEverything(f *testing.F) {
 		}
 	}
 	for _, text := range []string{
-		"create Server as \\\n x under /h 1 \\\n # c", "define a = $(", "email a@b,, with\nexecute \xff", "stop all /$(a $(b)", "rule \"", "rule \"a\" when and then end",
-		"rule \"x\"\nwhen a /* b\n*/ or\nthen ;; end rule", "[EVENT rest {{", "[EVENT docker e every 5s] {{ port }}\nROBO", "\uFEFF[event\n{{ x }}", "# a\n# b\n\n",
+		"create Server as \\\n x under /h 1 \\\n # c", "define a = $(", "email a@b,, with\nexecute \xff",
+		"stop all /$(a $(b)", "rule \"", "rule \"a\" when and then end",
+		"rule \"x\"\nwhen a /* b\n*/ or\nthen ;; end rule", "[EVENT rest {{",
+		"[EVENT docker e every 5s] {{ port }}\nROBO", "\uFEFF[event\n{{ x }}", "# a\n# b\n\n",
 	} {
 		f.Add(text, len(text))
 		f.Add(text, 3)
@@ -105,9 +107,12 @@ func FuzzEverything(f *testing.F) {
 // large is an application of 1,000 components with long files of each language.
 func large() (langquery.Snapshot, map[string]string) {
 	files := gen.Application(1000, 1000)
-	files["commands/long.commands"] = strings.Repeat("define n = machine $(SMART_INDEX)\nreplicate /machine 0 as $(n)\nstop all /$(n)\ndelete /$(n)\n", 249) + "define n = x\nstop all /machine 1/\n"
-	files["rules.autonomic/long.drl"] = "rule \"long\"\nsleep period is 8s\nwhen\n\tbusy\nthen\n" + strings.Repeat("\tlong\n", 994) + "end\n"
-	files["probes/Software1.measures"] = strings.Repeat("# Is it busy?\n[EVENT rest busy]\nCheck http://localhost/x THAT load > 5\n\n", 250)
+	files["commands/long.commands"] = strings.Repeat("define n = machine $(SMART_INDEX)\n"+
+		"replicate /machine 0 as $(n)\nstop all /$(n)\ndelete /$(n)\n", 249) + "define n = x\nstop all /machine 1/\n"
+	files["rules.autonomic/long.drl"] = "rule \"long\"\nsleep period is 8s\nwhen\n\tbusy\nthen\n" +
+		strings.Repeat("\tlong\n", 994) + "end\n"
+	files["probes/Software1.measures"] = strings.Repeat("# Is it busy?\n[EVENT rest busy]\nCheck http://localhost/x THAT load > 5\n\n",
+		250)
 	fsys := fstest.MapFS{}
 	for name, text := range files {
 		fsys[name] = &fstest.MapFile{Data: []byte(text)}

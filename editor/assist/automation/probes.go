@@ -102,7 +102,11 @@ func (Probes) Outline(g langquery.Snapshot, file string) (out []langquery.Symbol
 			kind = langquery.KindVariable
 		}
 		out = append(out, langquery.Symbol{
-			Name: h.Name.Text, Detail: strings.ToLower(h.Handler.Text), Kind: kind, Whole: wholes[i], Place: h.Name.Span,
+			Name:   h.Name.Text,
+			Detail: strings.ToLower(h.Handler.Text),
+			Kind:   kind,
+			Whole:  wholes[i],
+			Place:  h.Name.Span,
 		})
 	}
 	return out

@@ -73,7 +73,8 @@ func (w *probeWriter) write() {
 	}
 	w.below()
 	w.condition(typed)
-	if follows := w.contentFollows(); !follows || w.above() < 0 { // a new section cannot be between a header and its content
+	// a new section cannot be between a header and its content
+	if follows := w.contentFollows(); !follows || w.above() < 0 {
 		w.Over(w.text, w.line, w.at)
 		w.newSections(follows)
 	}
@@ -113,7 +114,12 @@ func (w *probeWriter) mention(open int) {
 		return
 	}
 	for _, e := range w.parameters.Entries {
-		w.Add(0, langquery.Item{Label: "{{ " + e.Key + " }}", Filter: e.Key, Kind: langquery.KindVariable, Detail: e.Value})
+		w.Add(0, langquery.Item{
+			Label:  "{{ " + e.Key + " }}",
+			Filter: e.Key,
+			Kind:   langquery.KindVariable,
+			Detail: e.Value,
+		})
 	}
 }
 

@@ -12,7 +12,8 @@ import (
 )
 
 var (
-	sectionText    i18n.Text = "A section: a check made again and again for each started instance of %s; `[EVENT HANDLER EVENT]`, then what is looked at."
+	sectionText i18n.Text = "A section: a check made again and again for each started instance of %s; " +
+		"`[EVENT HANDLER EVENT]`, then what is looked at."
 	unknownHandler i18n.Text = "No handler has this name, so the section is ignored."
 	isParameter    i18n.Text = "**parameter** %s = %s"
 	noParameter    i18n.Text = "%s has no value in %s: it stays as it is."
@@ -116,7 +117,8 @@ func (p *probePage) handlerText(name string) string {
 	if !ok {
 		return locale.In(p.Language, unknownHandler)
 	}
-	text := locale.In(p.Language, isHandler, render.Code(strings.ToLower(name))) + "\n\n" + locale.In(p.Language, h.does)
+	text := locale.In(p.Language, isHandler, render.Code(strings.ToLower(name))) +
+		"\n\n" + locale.In(p.Language, h.does)
 	if h.ours {
 		text += " " + locale.In(p.Language, unknownToOthers)
 	}

@@ -136,8 +136,11 @@ func (p *project) context() command.Context {
 	if p.known == nil {
 		_, names := p.named(commandsDir, commandsExt)
 		p.known = &command.Context{
-			Graph: p.Result.App.Graph, Instances: command.Of(p.Result.App.Instances), Commands: names, Targets: render.Sorted(p.targets()),
-			Scripts: map[string]*command.File{},
+			Graph:     p.Result.App.Graph,
+			Instances: command.Of(p.Result.App.Instances),
+			Commands:  names,
+			Targets:   render.Sorted(p.targets()),
+			Scripts:   map[string]*command.File{},
 		}
 		for _, s := range p.commands() {
 			p.known.Scripts[s.name] = s.File
@@ -172,7 +175,9 @@ func (p *project) definitions() (out []definition) {
 			file := path.Join(p.Result.Base, "graph", c.Name, f)
 			if text, ok := p.Text(file); ok {
 				if keys := properties.Parse(text); keys.Value("id") != "" {
-					out = append(out, definition{keys.Value("id"), file, c.Name, keys.Value("handler"), keys.Value("name")})
+					out = append(out, definition{
+						keys.Value("id"), file, c.Name, keys.Value("handler"), keys.Value("name"),
+					})
 				}
 			}
 		}

@@ -30,12 +30,16 @@ var rolloutForms = [...]struct {
 	rollout.NeverWithout: {"", "never A without B", "While an A runs, a B serves."},
 	rollout.Roll:         {"roll", "roll T by N", "Upgrades N instances at a time."},
 	rollout.Surge:        {"surge", "surge T by N", "First starts N temporary machines with the new version."},
-	rollout.Canary:       {"canary", "canary T at N, N", "Upgrades in stages. Each waits for `watch`, else for `promote`."},
+	rollout.Canary: {
+		"canary", "canary T at N, N", "Upgrades in stages. Each waits for `watch`, else for `promote`.",
+	},
 	rollout.Watch: {
 		"watch", "watch T for D unless EVENT",
 		"Waits after each stage or batch. The event, or a problem of a new instance, aborts the rollout.",
 	},
-	rollout.BlueGreen: {"blue-green", "blue-green T", "Starts a new copy of each instance, then moves all requests at once."},
+	rollout.BlueGreen: {
+		"blue-green", "blue-green T", "Starts a new copy of each instance, then moves all requests at once.",
+	},
 }
 
 var (
@@ -169,7 +173,12 @@ func (p *project) typeText(name string) string {
 func (Rollout) Outline(g langquery.Snapshot, file string) (symbols []langquery.Symbol) {
 	for _, l := range statements(g, file) {
 		if span := l.Place().Span; l.Valid {
-			symbols = append(symbols, langquery.Symbol{Name: l.String(), Kind: langquery.KindRule, Whole: span, Place: span})
+			symbols = append(symbols, langquery.Symbol{
+				Name:  l.String(),
+				Kind:  langquery.KindRule,
+				Whole: span,
+				Place: span,
+			})
 		}
 	}
 	return symbols

@@ -79,11 +79,26 @@ func (Rules) Outline(g langquery.Snapshot, file string) []langquery.Symbol {
 	for _, x := range p.Parts() {
 		switch x.Kind {
 		case rule.Event:
-			s.Children = append(s.Children, langquery.Symbol{Name: x.Span.Of(p.text), Kind: langquery.KindEvent, Whole: x.Span, Place: x.Span})
+			s.Children = append(s.Children, langquery.Symbol{
+				Name:  x.Span.Of(p.text),
+				Kind:  langquery.KindEvent,
+				Whole: x.Span,
+				Place: x.Span,
+			})
 		case rule.Command:
-			s.Children = append(s.Children, langquery.Symbol{Name: x.Span.Of(p.text), Kind: langquery.KindCommand, Whole: x.Span, Place: x.Span})
+			s.Children = append(s.Children, langquery.Symbol{
+				Name:  x.Span.Of(p.text),
+				Kind:  langquery.KindCommand,
+				Whole: x.Span,
+				Place: x.Span,
+			})
 		case rule.Attribute, rule.ScaleLine:
-			s.Children = append(s.Children, langquery.Symbol{Name: x.Span.Of(p.text), Kind: langquery.KindProperty, Whole: x.Span, Place: x.Span})
+			s.Children = append(s.Children, langquery.Symbol{
+				Name:  x.Span.Of(p.text),
+				Kind:  langquery.KindProperty,
+				Whole: x.Span,
+				Place: x.Span,
+			})
 		}
 	}
 	return []langquery.Symbol{s}
@@ -108,7 +123,8 @@ func (Rules) Folds(g langquery.Snapshot, file string) []langquery.Fold {
 	block := func(from, to rule.PartKind) {
 		a, begins := p.Find(from)
 		b, ends := p.Find(to)
-		if s := (source.Span{Start: a.Span.Start, End: b.Span.End}); begins && ends && strings.Contains(s.Of(p.text), "\n") {
+		if s := (source.Span{Start: a.Span.Start, End: b.Span.End}); begins &&
+			ends && strings.Contains(s.Of(p.text), "\n") {
 			folds = append(folds, langquery.Fold{Span: s, Kind: langquery.FoldBlock})
 		}
 	}
@@ -116,7 +132,8 @@ func (Rules) Folds(g langquery.Snapshot, file string) []langquery.Fold {
 	block(rule.KeywordThen, rule.KeywordEnd)
 	var comments []source.Span
 	for _, x := range p.Parts() {
-		if x.Kind == rule.Comment && strings.TrimSpace(p.text[render.Line(p.text, x.Span.Start).Start:x.Span.Start]) == "" {
+		if x.Kind == rule.Comment &&
+			strings.TrimSpace(p.text[render.Line(p.text, x.Span.Start).Start:x.Span.Start]) == "" {
 			comments = append(comments, x.Span)
 		}
 	}
@@ -186,7 +203,9 @@ func (Rules) Lenses(g langquery.Snapshot, file string) []langquery.Lens {
 	if !ok || len(p.Rule.Events)+len(p.Rule.Commands) == 0 {
 		return nil
 	}
-	lenses := []langquery.Lens{{Span: start.Span, Title: locale.Count(g.Language, len(p.Rule.Commands), runsOne, runsMany)}}
+	lenses := []langquery.Lens{
+		{Span: start.Span, Title: locale.Count(g.Language, len(p.Rule.Commands), runsOne, runsMany)},
+	}
 	if len(p.Awaited) == 0 {
 		return lenses
 	}

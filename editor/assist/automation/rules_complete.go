@@ -105,7 +105,11 @@ func (w *ruleWriter) start() {
 	text := "rule \"" + esc(name) + "\"\nwhen\n\t${1:" + esc(w.likelyEvent()) +
 		"}\nthen\n\t${2:" + esc(w.likelyCommand()) + "}\nend\n"
 	w.Snippet(0, langquery.KindRule, "rule", locale.In(w.Language, wholeRule), text)
-	w.Add(1, langquery.Item{Label: "rule \"" + name + "\"", Kind: langquery.KindKeyword, Doc: locale.In(w.Language, keywords["rule"])})
+	w.Add(1, langquery.Item{
+		Label: "rule \"" + name + "\"",
+		Kind:  langquery.KindKeyword,
+		Doc:   locale.In(w.Language, keywords["rule"]),
+	})
 }
 
 // likelyEvent returns an event for which no rule waits yet, if there is one.
@@ -165,9 +169,12 @@ func (w *ruleWriter) name(x rule.Part) {
 }
 
 // beforeComponent matches a limit up to the name of its component (RUL-23).
-var beforeComponent = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`(?i)\bat\s+(most|least)\s+\d+\s+`) })
+var beforeComponent = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`(?i)\bat\s+(most|least)\s+\d+\s+`)
+})
 
-// manners offers the attributes that the rule does not have yet, then the next keyword. In a limit, it offers components.
+// manners offers the attributes that the rule does not have yet, then the next keyword. In a limit, it offers
+// components.
 func (w *ruleWriter) manners() {
 	graph := w.Result.App.Graph
 	if limit := beforeComponent().FindStringIndex(w.text[w.line:w.at]); limit != nil {
@@ -187,7 +194,8 @@ func (w *ruleWriter) manners() {
 	for rank, name := range rule.Attributes() {
 		text := attributes[name].snippet
 		if strings.HasSuffix(text, " ") {
-			if rest := w.text[w.Replace.End:render.Line(w.text, w.Replace.End).End]; len(graph.Components()) == 0 || strings.TrimSpace(rest) != "" {
+			if rest := w.text[w.Replace.End:render.Line(w.text, w.Replace.End).End]; len(graph.Components()) == 0 ||
+				strings.TrimSpace(rest) != "" {
 				continue
 			}
 			text += "${2:" + esc(graph.Components()[0].Name) + "}"
@@ -196,7 +204,8 @@ func (w *ruleWriter) manners() {
 			w.Snippet(rank+1, langquery.KindProperty, name, locale.In(w.Language, attributes[name].does), text)
 		}
 	}
-	w.next(rule.KeywordWhen, "when", "when\n\t${1:"+esc(w.likelyEvent())+"}\nthen\n\t${2:"+esc(w.likelyCommand())+"}\nend\n")
+	w.next(rule.KeywordWhen, "when",
+		"when\n\t${1:"+esc(w.likelyEvent())+"}\nthen\n\t${2:"+esc(w.likelyCommand())+"}\nend\n")
 }
 
 // lineStart returns the start of the unfinished text before the cursor on its line.
@@ -239,11 +248,13 @@ func (w *ruleWriter) waits() {
 	behind := strings.TrimSpace(w.text[w.line:w.word]) // on this line
 	events := w.events(here)
 	switch {
-	case n > 0 && behind != "" && !strings.EqualFold(last(behind), "and") && !strings.EqualFold(last(behind), "or") && !strings.EqualFold(last(behind), "when") &&
+	case n > 0 && behind != "" && !strings.EqualFold(last(behind), "and") &&
+		!strings.EqualFold(last(behind), "or") && !strings.EqualFold(last(behind), "when") &&
 		!strings.EqualFold(last(behind), "instance"):
 		for _, word := range []string{"and", "or"} {
 			if len(events) > 0 {
-				w.Snippet(0, langquery.KindKeyword, word, locale.In(w.Language, keywords[word]), word+" ${1:"+esc(events[0].Label)+"}")
+				w.Snippet(0, langquery.KindKeyword, word,
+					locale.In(w.Language, keywords[word]), word+" ${1:"+esc(events[0].Label)+"}")
 			}
 		}
 	default:
@@ -276,7 +287,12 @@ func (w *ruleWriter) events(but map[string]bool) (items []langquery.Item) {
 	slices.Sort(names)
 	for _, name := range names {
 		if !but[name] {
-			items = append(items, langquery.Item{Label: name, Kind: langquery.KindEvent, Detail: raised[name][0].component, Doc: w.eventText(name)})
+			items = append(items, langquery.Item{
+				Label:  name,
+				Kind:   langquery.KindEvent,
+				Detail: raised[name][0].component,
+				Doc:    w.eventText(name),
+			})
 		}
 	}
 	for _, e := range rule.PlatformEvents {

@@ -13,13 +13,14 @@ import (
 
 // keywords describes the keywords of rules.
 var keywords = map[string]i18n.Text{
-	"rule":              "A rule answers an event with commands. Its file is called after it; one file holds one rule.",
-	"when":              "What follows are the events that the rule waits for.",
-	"then":              "What follows are the commands that it runs, one after the other; one that fails stops the rule.",
-	"end":               "The end of the rule. Only comments may follow.",
-	"and":               "Both events must arrive within the time window. Other tools do not know this.",
-	"or":                "One of the events is enough. Other tools do not know this.",
-	"for each instance": "Events of different instances are counted apart; commands learn of the instance by `$(EVENT_INSTANCE)`. Other tools do not know this.",
+	"rule": "A rule answers an event with commands. Its file is called after it; one file holds one rule.",
+	"when": "What follows are the events that the rule waits for.",
+	"then": "What follows are the commands that it runs, one after the other; one that fails stops the rule.",
+	"end":  "The end of the rule. Only comments may follow.",
+	"and":  "Both events must arrive within the time window. Other tools do not know this.",
+	"or":   "One of the events is enough. Other tools do not know this.",
+	"for each instance": "Events of different instances are counted apart; commands learn of the instance by " +
+		"`$(EVENT_INSTANCE)`. Other tools do not know this.",
 }
 
 var (

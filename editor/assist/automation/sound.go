@@ -11,7 +11,9 @@ import (
 
 // sound returns a function that reports whether an item causes no new severe finding in a part of the text. severe
 // returns the findings of such a part. Names of one of the kinds alike all have the same result.
-func sound(text string, part source.Span, severe func(part string) []diag.Code, alike ...langquery.Kind) func(langquery.Item) bool {
+func sound(
+	text string, part source.Span, severe func(part string) []diag.Code, alike ...langquery.Kind,
+) func(langquery.Item) bool {
 	before := severe(part.Of(text))
 	known := map[langquery.Kind]bool{}
 	return func(i langquery.Item) bool {
@@ -23,7 +25,8 @@ func sound(text string, part source.Span, severe func(part string) []diag.Code, 
 		if i.Snippet {
 			with = render.Plain(with)
 		}
-		head, tail := text[min(part.Start, i.Replace.Start):i.Replace.Start], text[i.Replace.End:max(i.Replace.End, part.End)]
+		head, tail := text[min(part.Start, i.Replace.Start):i.Replace.Start],
+			text[i.Replace.End:max(i.Replace.End, part.End)]
 		after := severe(head + with + tail)
 		for _, code := range before {
 			if at := slices.Index(after, code); at >= 0 {

@@ -117,7 +117,8 @@ func sound(t *testing.T, app string, g langquery.Snapshot, name string, at int) 
 	before := faults(text)
 	got := language.Complete(g, name, at)
 	for _, i := range got.Items {
-		if i.Replace.Start > at || i.Replace.End < at || i.Replace.End > len(text) || strings.Contains(i.Replace.Of(text), "\n") {
+		if i.Replace.Start > at || i.Replace.End < at ||
+			i.Replace.End > len(text) || strings.Contains(i.Replace.Of(text), "\n") {
 			t.Fatalf("%s %s at %d: %q replaces %v", app, name, at, i.Label, i.Replace)
 		}
 		after := accept(text, i)
@@ -135,7 +136,8 @@ func sound(t *testing.T, app string, g langquery.Snapshot, name string, at int) 
 // allowed says that an item puts another property before a value that was meant for the one that it replaces.
 func allowed(i langquery.Item, text string) bool {
 	rest, _, _ := strings.Cut(text[i.Replace.End:], "\n")
-	return (i.Kind == langquery.KindProperty || i.Kind == langquery.KindVariable) && strings.HasPrefix(strings.TrimSpace(rest), ":")
+	return (i.Kind == langquery.KindProperty || i.Kind == langquery.KindVariable) &&
+		strings.HasPrefix(strings.TrimSpace(rest), ":")
 }
 
 func lineOf(text string, at int) string {

@@ -59,7 +59,9 @@ func measure(b *testing.B, offsets []int, do func(at int)) {
 
 // words after which something is completed or hovered, by the kind of place.
 var words = map[string][]string{
-	"graph":     {"imports: ", "imports: S", "exports: ", "extends: ", "facets: ", "installer: ", "children: ", "{\n\t", "}\n"},
+	"graph": {
+		"imports: ", "imports: S", "exports: ", "extends: ", "facets: ", "installer: ", "children: ", "{\n\t", "}\n",
+	},
 	"instances": {"instance of ", "\tname: ", "{\n\t", "}\n"},
 }
 
@@ -80,7 +82,9 @@ func BenchmarkComplete(b *testing.B) {
 func BenchmarkHover(b *testing.B) {
 	for name, place := range large(b) {
 		text, _ := place.snapshot.Text(place.file)
-		for _, word := range []string{"\nSoftw", "imports: Softw", "port", "facet On", "instance of M", "name: so", "\n\tp"} {
+		for _, word := range []string{
+			"\nSoftw", "imports: Softw", "port", "facet On", "instance of M", "name: so", "\n\tp",
+		} {
 			if offsets := spots(text, word, 20); len(offsets) > 0 {
 				b.Run(name+"/"+strings.TrimSpace(word), func(b *testing.B) {
 					measure(b, offsets, func(at int) { language.Hover(place.snapshot, place.file, at) })

@@ -119,7 +119,8 @@ func (w *writer) facetsWithoutCircle(owner syntax.Node) func(*model.Facet) bool 
 	}
 	isAbove := func(c *model.Component) bool { return above[c] }
 	return func(f *model.Facet) bool {
-		if len(holders) > 0 && !slices.ContainsFunc(holders, func(c *model.Component) bool { return !w.types.HasFacet(c, f) }) {
+		if len(holders) > 0 &&
+			!slices.ContainsFunc(holders, func(c *model.Component) bool { return !w.types.HasFacet(c, f) }) {
 			return true
 		}
 		for _, role := range append([]*model.Facet{f}, w.types.SuperFacets(f)...) {

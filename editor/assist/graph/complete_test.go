@@ -76,48 +76,117 @@ func TestComplete(t *testing.T) {
 		file, line, marked string
 		want, not          string
 	}{
-		"top of a graph":                 {mainGraph, "facet server {", "|\n\nfacet server {", "import,Component {…},Machine {…},facet {…}", "instance of VM"},
-		"typed name becomes a component": {mainGraph, "facet server {", "Redis|\n\nfacet server {", "Redis {…}", "import"},
-		"DSL-71 files to import":         {mainGraph, "import types/software.graph;", "import |", "lonely.graph,types/software.graph", "main.graph"},
-		"DSL-71 not what is imported":    {mainGraph, "# A machine", "import |;\n# A machine", "lonely.graph", "types/software.graph"},
-		"properties not there yet":       {software, "	installer: script;\n", "	|\n", "installer,extends,imports,children,exports", "facets"},
-		"properties by their letters":    {software, "	installer: script;\n", "	in|\n", "installer", "extends"},
-		"properties of a facet":          {mainGraph, "	exports: zone = \"north, 1\";", "	|", "extends,exports,children", "installer,imports,facets"},
-		"unclosed block":                 {mainGraph, "	exports: zone = \"north, 1\";\n}\n", "	|\n\nOther {\n}\n", "extends,exports,children", "import,installer"},
-		"installers":                     {software, "	installer: script;", "	installer: |;", "script,file,puppet,logger,target", ""},
-		"installers, no semicolon":       {software, "	installer: script;", "	installer: sc|", "script", "puppet"},
-		"DSL-48 children listed once":    {mainGraph, "	children: server, Tomcat;", "	children: server, |;", "Tomcat,BigSQL,WebApp", "server,VM"},
-		"MOD-61 no circle":               {software, webImports, "	children: |;", "BigSQL,MySQL", "WebApp,Tomcat,VM"},
-		"extends not itself":             {software, "	extends: MySQL;", "	extends: |;", "Tomcat,VM", "BigSQL"},
-		"extends without circle":         {software, "	facets: server;", "	extends: |;", "Tomcat", "MySQL,BigSQL"},
-		"facets":                         {software, "	extends: MySQL;", "	facets: |;", "server", "MySQL"},
-		"6.5 no facet of what it holds":  {mainGraph, "	children: server, Tomcat;", "	children: server, Tomcat;\n	facets: |;", "", "server"},
-		"imports of all":                 {software, webImports, "	imports: |;", "MySQL.*,MySQL.ip,BigSQL.*,external Billing.*,external Billing.url", ""},
-		"imports after a dot":            {software, webImports, "	imports: Tomcat.*, MySQL.|;", "MySQL.*,MySQL.ip,MySQL.port", "Tomcat.ip,BigSQL.ip"},
-		"imports in any letter case":     {software, webImports, "	imports: mysql.p|;", "MySQL.port", "BigSQL.port"},
-		"imports not listed twice":       {software, webImports, "	imports: Tomcat.*, Tom|;", "Tomcat.ip", "Tomcat.*"},
-		"MOD-142 itself is optional":     {software, webImports + "\n", "	exports: id = 1;\n	imports: WebApp|;\n", "WebApp.*,WebApp.id", ""},
-		"optional":                       {software, webImports, "	imports: Tomcat.ip |;", "(optional)", "Tomcat.ip"},
-		"optional, begun":                {software, webImports, "	imports: Tomcat.ip (o|;", "(optional)", "Tomcat.ip"},
-		"external, begun":                {software, webImports, "	imports: ext|;", "external", "Tomcat.ip"},
-		"MOD-133 external":               {software, webImports, "	imports: external |;", "Billing.*,Billing.door,Billing.url", "Tomcat.ip"},
-		"exports asked for":              {software, tomcatExports, "	exports: |;", "context,ip", ""},
-		"exports, not again":             {software, tomcatExports, "	exports: ip, |;", "context,random[port]", "ip"},
-		"MOD-72 inherited exports":       {software, "	exports: port = 3307;", "	exports: |;", "zone", ""},
-		"MOD-115 meta-variables":         {software, tomcatExports, "	exports: base = /srv/$(|;", "$(ROBOCONF_INSTANCE_NAME)", "ip"},
-		"roots at the top":               {instances, "instance of VM {\n	name: back;", "instance of |\ninstance of VM {\n	name: back;", "VM", "Tomcat,MySQL"},
-		"MOD-95 below a machine":         {instances, "		name: tomcat;\n", "		name: tomcat;\n		instance of |\n", "WebApp", "MySQL,Tomcat"},
-		"MOD-95 who is waited for":       {instances, "	instance of MySQL {", "	instance of |\n	instance of MySQL {", "BigSQL,MySQL,Tomcat", "WebApp"},
-		"properties of an instance":      {instances, "		port: 9090;\n", "		|\n", "port,count,data.,instance of WebApp,instance-state,instance-data", "name,channels,ip,Tomcat.port"},
-		"MOD-110 local when inherited":   {instances, "		secret: \"a;b\";", "		|", "zone,MySQL.zone,server.zone", "ip,MySQL.ip"},
-		"data of a machine":              {instances, "	count: 2;", "	data.m|", "data.machine.packages,data.machine.ports", "port"},
-		"states":                         {instances, "	count: 2;", "	instance-state: |;", "not_deployed,deployed_started", ""},
-		"count has no values":            {instances, "	count: 2;", "	count: |;", "", "2"},
-		"names":                          {instances, "		name: tomcat;", "		name: |;", "tomcat", ""},
-		"channels of others":             {instances, "	count: 2;", "	channels: |;", "front,web", ""},
-		"in a comment":                   {mainGraph, "# A machine", "# A | machine", "", "import"},
-		"behind the semicolon":           {mainGraph, "	installer: target;", "	installer: target; |", "", "script"},
-		"behind a closing bracket":       {mainGraph, "}\n\nfacet", "} |\n\nfacet", "", "import"},
+		"top of a graph": {
+			mainGraph, "facet server {", "|\n\nfacet server {",
+			"import,Component {…},Machine {…},facet {…}", "instance of VM",
+		},
+		"typed name becomes a component": {
+			mainGraph, "facet server {", "Redis|\n\nfacet server {", "Redis {…}", "import",
+		},
+		"DSL-71 files to import": {
+			mainGraph, "import types/software.graph;", "import |", "lonely.graph,types/software.graph", "main.graph",
+		},
+		"DSL-71 not what is imported": {
+			mainGraph, "# A machine", "import |;\n# A machine", "lonely.graph", "types/software.graph",
+		},
+		"properties not there yet": {
+			software, "	installer: script;\n", "	|\n", "installer,extends,imports,children,exports", "facets",
+		},
+		"properties by their letters": {software, "	installer: script;\n", "	in|\n", "installer", "extends"},
+		"properties of a facet": {
+			mainGraph, "	exports: zone = \"north, 1\";", "	|",
+			"extends,exports,children", "installer,imports,facets",
+		},
+		"unclosed block": {
+			mainGraph, "	exports: zone = \"north, 1\";\n}\n",
+			"	|\n\nOther {\n}\n", "extends,exports,children", "import,installer",
+		},
+		"installers": {
+			software, "	installer: script;", "	installer: |;", "script,file,puppet,logger,target", "",
+		},
+		"installers, no semicolon": {
+			software, "	installer: script;", "	installer: sc|", "script", "puppet",
+		},
+		"DSL-48 children listed once": {
+			mainGraph, "	children: server, Tomcat;", "	children: server, |;", "Tomcat,BigSQL,WebApp", "server,VM",
+		},
+		"MOD-61 no circle": {
+			software, webImports, "	children: |;", "BigSQL,MySQL", "WebApp,Tomcat,VM",
+		},
+		"extends not itself": {software, "	extends: MySQL;", "	extends: |;", "Tomcat,VM", "BigSQL"},
+		"extends without circle": {
+			software, "	facets: server;", "	extends: |;", "Tomcat", "MySQL,BigSQL",
+		},
+		"facets": {software, "	extends: MySQL;", "	facets: |;", "server", "MySQL"},
+		"6.5 no facet of what it holds": {
+			mainGraph, "	children: server, Tomcat;", "	children: server, Tomcat;\n	facets: |;", "", "server",
+		},
+		"imports of all": {
+			software, webImports, "	imports: |;",
+			"MySQL.*,MySQL.ip,BigSQL.*,external Billing.*,external Billing.url", "",
+		},
+		"imports after a dot": {
+			software, webImports, "	imports: Tomcat.*, MySQL.|;",
+			"MySQL.*,MySQL.ip,MySQL.port", "Tomcat.ip,BigSQL.ip",
+		},
+		"imports in any letter case": {software, webImports, "	imports: mysql.p|;", "MySQL.port", "BigSQL.port"},
+		"imports not listed twice": {
+			software, webImports, "	imports: Tomcat.*, Tom|;", "Tomcat.ip", "Tomcat.*",
+		},
+		"MOD-142 itself is optional": {
+			software, webImports + "\n", "	exports: id = 1;\n	imports: WebApp|;\n", "WebApp.*,WebApp.id", "",
+		},
+		"optional": {
+			software, webImports, "	imports: Tomcat.ip |;", "(optional)", "Tomcat.ip",
+		},
+		"optional, begun": {
+			software, webImports, "	imports: Tomcat.ip (o|;", "(optional)", "Tomcat.ip",
+		},
+		"external, begun": {software, webImports, "	imports: ext|;", "external", "Tomcat.ip"},
+		"MOD-133 external": {
+			software, webImports, "	imports: external |;", "Billing.*,Billing.door,Billing.url", "Tomcat.ip",
+		},
+		"exports asked for": {software, tomcatExports, "	exports: |;", "context,ip", ""},
+		"exports, not again": {
+			software, tomcatExports, "	exports: ip, |;", "context,random[port]", "ip",
+		},
+		"MOD-72 inherited exports": {software, "	exports: port = 3307;", "	exports: |;", "zone", ""},
+		"MOD-115 meta-variables": {
+			software, tomcatExports, "	exports: base = /srv/$(|;", "$(ROBOCONF_INSTANCE_NAME)", "ip",
+		},
+		"roots at the top": {
+			instances, "instance of VM {\n	name: back;",
+			"instance of |\ninstance of VM {\n	name: back;", "VM", "Tomcat,MySQL",
+		},
+		"MOD-95 below a machine": {
+			instances, "		name: tomcat;\n",
+			"		name: tomcat;\n		instance of |\n", "WebApp", "MySQL,Tomcat",
+		},
+		"MOD-95 who is waited for": {
+			instances, "	instance of MySQL {",
+			"	instance of |\n	instance of MySQL {", "BigSQL,MySQL,Tomcat", "WebApp",
+		},
+		"properties of an instance": {
+			instances, "		port: 9090;\n", "		|\n",
+			"port,count,data.,instance of WebApp,instance-state,instance-data", "name,channels,ip,Tomcat.port",
+		},
+		"MOD-110 local when inherited": {
+			instances, "		secret: \"a;b\";", "		|", "zone,MySQL.zone,server.zone", "ip,MySQL.ip",
+		},
+		"data of a machine": {
+			instances, "	count: 2;", "	data.m|", "data.machine.packages,data.machine.ports", "port",
+		},
+		"states": {
+			instances, "	count: 2;", "	instance-state: |;", "not_deployed,deployed_started", "",
+		},
+		"count has no values": {instances, "	count: 2;", "	count: |;", "", "2"},
+		"names":               {instances, "		name: tomcat;", "		name: |;", "tomcat", ""},
+		"channels of others":  {instances, "	count: 2;", "	channels: |;", "front,web", ""},
+		"in a comment":        {mainGraph, "# A machine", "# A | machine", "", "import"},
+		"behind the semicolon": {
+			mainGraph, "	installer: target;", "	installer: target; |", "", "script",
+		},
+		"behind a closing bracket": {mainGraph, "}\n\nfacet", "} |\n\nfacet", "", "import"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			g, at := spliced(t, c.file, c.line, c.marked)
@@ -145,27 +214,75 @@ func TestComplete(t *testing.T) {
 // An accepted item leaves a complete line.
 func TestAccepted(t *testing.T) {
 	for _, c := range []struct{ file, line, marked, label, want string }{
-		{mainGraph, "import types/software.graph;", "import ty|", "types/software.graph", "import types/software.graph;"},
+		{
+			mainGraph,
+			"import types/software.graph;",
+			"import ty|",
+			"types/software.graph",
+			"import types/software.graph;",
+		},
 		{mainGraph, "import types/software.graph;", "import ty|pes/software.graph;", "lonely.graph", ""},
 		{software, "	installer: script;", "	installer: pup|pet;", "puppet", "	installer: puppet;"},
 		{software, "	installer: script;", "	installer:|", "puppet", "	installer:puppet;"},
 		{mainGraph, "	children: server, Tomcat;", "	children: server, To|mcat;", "MySQL", ""},
-		{mainGraph, "	children: server, Tomcat;", "	children: server, |Tomcat;", "Tomcat", "	children: server, Tomcat;"},
-		{mainGraph, "	children: server, Tomcat;", "	children: | server, Tomcat;", "MySQL", "	children: MySQL,  server, Tomcat;"},
-		{software, webImports, "	imports: Tomcat.*, tom|cat.context (optional);", "Tomcat.ip", "	imports: Tomcat.*, Tomcat.ip (optional);"},
+		{
+			mainGraph,
+			"	children: server, Tomcat;",
+			"	children: server, |Tomcat;",
+			"Tomcat",
+			"	children: server, Tomcat;",
+		},
+		{
+			mainGraph,
+			"	children: server, Tomcat;",
+			"	children: | server, Tomcat;",
+			"MySQL",
+			"	children: MySQL,  server, Tomcat;",
+		},
+		{
+			software,
+			webImports,
+			"	imports: Tomcat.*, tom|cat.context (optional);",
+			"Tomcat.ip",
+			"	imports: Tomcat.*, Tomcat.ip (optional);",
+		},
 		{software, webImports, "	imports: Tomcat.ip (o|", "(optional)", "	imports: Tomcat.ip (optional)"},
 		{software, webImports, "	imports: exter|;", "external Billing.url", "	imports: external Billing.url;"},
 		{software, webImports, "	imports: external Bill|;", "Billing.url", "	imports: external Billing.url;"},
-		{software, webImports, "	exports: x = 1;\n	imports: Web|;", "WebApp.x", "	exports: x = 1;\n	imports: WebApp.x (optional);"},
+		{
+			software,
+			webImports,
+			"	exports: x = 1;\n	imports: Web|;",
+			"WebApp.x",
+			"	exports: x = 1;\n	imports: WebApp.x (optional);",
+		},
 		{software, "	exports: port = 3307;", "	exports: po|rt = 3307;", "zone", ""},
 		{software, "	exports: port = 3307;", "	exports: |", "zone", `	exports: zone = "north, 1"`},
 		{software, "	exports: port = 3307;", "	exports: |", "random[port]", `	exports: random[port] port`},
 		{instances, "		port: 9090;", "		po|", "port", "		port: 8080;"},
 		{instances, "		port: 9090;", "		po|rt: 9090;", "port", "		port: 9090;"},
-		{instances, "		port: 9090;", "		ba|", "base", "		base: /srv/$(ROBOCONF_CLEAN_INSTANCE_PATH);"},
-		{instances, "		port: 9090;", "		inst|", "instance of WebApp", "		instance of WebApp {\n			name: webapp;\n		}"},
-		{instances, "		port: 9090;", "		instance of W|", "WebApp", "		instance of WebApp {\n			name: webapp;\n		}"},
-		{instances, "		port: 9090;", "		instance of W| {\n		name: x;\n		}", "WebApp", "		instance of WebApp {\n		name: x;\n		}"},
+		{
+			instances, "		port: 9090;", "		ba|", "base",
+			"		base: /srv/$(ROBOCONF_CLEAN_INSTANCE_PATH);",
+		},
+		{
+			instances,
+			"		port: 9090;",
+			"		inst|",
+			"instance of WebApp",
+			"		instance of WebApp {\n			name: webapp;\n		}",
+		},
+		{
+			instances, "		port: 9090;", "		instance of W|", "WebApp",
+			"		instance of WebApp {\n			name: webapp;\n		}",
+		},
+		{
+			instances,
+			"		port: 9090;",
+			"		instance of W| {\n		name: x;\n		}",
+			"WebApp",
+			"		instance of WebApp {\n		name: x;\n		}",
+		},
 	} {
 		g, at := spliced(t, c.file, c.line, c.marked)
 		got := language.Complete(g, c.file, at)
@@ -188,8 +305,12 @@ func TestAccepted(t *testing.T) {
 func TestExternalInstallers(t *testing.T) {
 	const text = "Web {\n\tinstaller: make;\n}\n"
 	g := snapshotOf(map[string]string{
-		mainGraph: text, "installers/make": "#!/bin/sh\n", "installers/make.properties": "", "installers/README": "",
-		"packages/salt/package.properties": "name = salt\nversion = 1.0.0\n", "packages/salt/installers/salt": "#!/bin/sh\n",
+		mainGraph:                          text,
+		"installers/make":                  "#!/bin/sh\n",
+		"installers/make.properties":       "",
+		"installers/README":                "",
+		"packages/salt/package.properties": "name = salt\nversion = 1.0.0\n",
+		"packages/salt/installers/salt":    "#!/bin/sh\n",
 	})
 	at := strings.Index(text, "make")
 	got := labels(language.Complete(g, mainGraph, at))

@@ -16,11 +16,13 @@ func (p *page) explain(name string, owner syntax.Kind) string {
 	facet := owner == syntax.Facet
 	switch {
 	case name == "children":
-		return p.say("What may be deployed on this: components, or facets that stand for all components that have them. Sub-components may hold the same.")
+		return p.say("What may be deployed on this: components, or facets that stand for all components that have " +
+			"them. Sub-components may hold the same.")
 	case name == "exports" && facet:
 		return p.say("The variables that every component with this facet publishes once it is started.")
 	case name == "exports":
-		return p.say("The variables that an instance publishes once it is started. A value can be overridden in each instance; `ip` is set by the platform.")
+		return p.say("The variables that an instance publishes once it is started. A value can be overridden in each " +
+			"instance; `ip` is set by the platform.")
 	case name == "extends" && facet:
 		return p.say("The facets whose exports and children this one takes over.")
 	case facet:
@@ -28,9 +30,11 @@ func (p *page) explain(name string, owner syntax.Kind) string {
 	}
 	switch name {
 	case "installer":
-		return p.say("The plug-in that runs the recipe of this component on its machine. `target` means that the component is a machine. A component without installer inherits it from the one that it extends.")
+		return p.say("The plug-in that runs the recipe of this component on its machine. `target` means that the " +
+			"component is a machine. A component without installer inherits it from the one that it extends.")
 	case "imports":
-		return p.say("The variables that this component needs from others. An instance starts only when another instance exports each prefix that is not `(optional)`. It is updated when the values change.")
+		return p.say("The variables that this component needs from others. An instance starts only when another " +
+			"instance exports each prefix that is not `(optional)`. It is updated when the values change.")
 	case "facets":
 		return p.say("The roles of this component: it exports their variables, and can run wherever they are listed as children.")
 	case "extends":
@@ -42,9 +46,11 @@ func (p *page) explain(name string, owner syntax.Kind) string {
 func (p *page) explainInInstance(name string) string {
 	switch name {
 	case "name":
-		return p.say("The name of the instance, unique beside its siblings. Together with those above it makes the path, such as `/vm 1/tomcat`.")
+		return p.say("The name of the instance, unique beside its siblings. Together with those above it makes the " +
+			"path, such as `/vm 1/tomcat`.")
 	case "count":
-		return p.say("How many copies to make of this instance with all that runs on it. Each gets its number behind the name: `vm1`, `vm2`.")
+		return p.say("How many copies to make of this instance with all that runs on it. Each gets its number behind " +
+			"the name: `vm1`, `vm2`.")
 	case "channels":
 		return p.say("Labels of this instance, with commas between them. They have no meaning of their own.")
 	case "instance-state":
@@ -83,7 +89,8 @@ func (p *page) explainInstaller(name string) string {
 }
 
 func (p *page) explainNetwork() string {
-	return p.say("The address of the machine. The platform sets it when the machine is there; a value that is written in the model does not last.")
+	return p.say("The address of the machine. The platform sets it when the machine is there; " +
+		"a value that is written in the model does not last.")
 }
 
 // explainRandom describes random[...] by its kind, or by its whole text.
@@ -91,7 +98,8 @@ func (p *page) explainRandom(kind string) string {
 	if strings.Contains(strings.ToLower(kind), "secret") {
 		return p.say("A password is generated once for each instance. Only its agent and those of its importers get it.")
 	}
-	return p.say("A free port is chosen for each instance when the application is created, from 10000 upwards, unique on its machine. It never changes afterwards.")
+	return p.say("A free port is chosen for each instance when the application is created, from 10000 upwards, " +
+		"unique on its machine. It never changes afterwards.")
 }
 
 // explainMeta describes a meta-variable (MOD-115).

@@ -21,7 +21,10 @@ func FuzzAsk(f *testing.F) {
 	for seed := range uint64(20) {
 		f.Add(gen.Mess(seed, 30), int(seed)*17)
 	}
-	for _, text := range []string{"\uFEFF", "\uFEFFA {", "A {\r\n\tex\rports: a\r = 1;\r\n}", "instance of A {\n\tcount: 99999999999;\n\tname: \"a", "{", "A{}", "\r"} {
+	for _, text := range []string{
+		"\uFEFF", "\uFEFFA {", "A {\r\n\tex\rports: a\r = 1;\r\n}",
+		"instance of A {\n\tcount: 99999999999;\n\tname: \"a", "{", "A{}", "\r",
+	} {
 		f.Add(text, 1)
 	}
 	f.Fuzz(func(t *testing.T, text string, at int) {
@@ -29,7 +32,12 @@ func FuzzAsk(f *testing.F) {
 			return // what a million copies cost is the loader's affair
 		}
 		for _, file := range []string{mainGraph, instances} {
-			g := snapshotOf(map[string]string{mainGraph: shop[software], file: text, instances: text, "graph/lonely.graph": text})
+			g := snapshotOf(map[string]string{
+				mainGraph:            shop[software],
+				file:                 text,
+				instances:            text,
+				"graph/lonely.graph": text,
+			})
 			whole(t, g, file, text, at)
 		}
 	})

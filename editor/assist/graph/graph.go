@@ -36,7 +36,12 @@ func open(g langquery.Snapshot, file string) (*page, bool) {
 	if g.Result == nil || g.Result.App == nil {
 		return nil, false
 	}
-	p := &page{Snapshot: g, file: file, types: g.Result.App.Graph, instances: strings.EqualFold(path.Ext(file), ".instances")}
+	p := &page{
+		Snapshot:  g,
+		file:      file,
+		types:     g.Result.App.Graph,
+		instances: strings.EqualFold(path.Ext(file), ".instances"),
+	}
 	if f := g.Result.Files[file]; f != nil && f.Tree != nil {
 		p.text, p.tree = f.Text, f.Tree
 		return p, true

@@ -12,7 +12,8 @@ import (
 
 var language graph.Language
 
-const descriptor = "name = Shop\nversion = 1.0\ndsl-id = roboconf-1.0\ngraph-entry-point = main.graph\ninstance-entry-point = model.instances\n" +
+const descriptor = "name = Shop\nversion = 1.0\ndsl-id = roboconf-1.0\ngraph-entry-point = main.graph\n" +
+	"instance-entry-point = model.instances\n" +
 	"exports-prefix = Shop\nexports = Tomcat.port as door\n"
 
 // shop is an application in which most things happen.
@@ -112,14 +113,20 @@ func snapshotOf(files map[string]string) langquery.Snapshot {
 	if _, there := files["descriptor/application.properties"]; !there {
 		fsys["descriptor/application.properties"] = &fstest.MapFile{Data: []byte(descriptor)}
 	}
-	return langquery.Snapshot{Result: load.Dir(fsys, load.Options{}, nil), FS: fsys, Beside: []langquery.Neighbour{billing()}}
+	return langquery.Snapshot{
+		Result: load.Dir(fsys, load.Options{}, nil),
+		FS:     fsys,
+		Beside: []langquery.Neighbour{billing()},
+	}
 }
 
 // billing is another application, which exports something.
 func billing() langquery.Neighbour {
 	fsys := fstest.MapFS{
-		"descriptor/application.properties": {Data: []byte("name = Billing office\nversion = 1.0\ndsl-id = roboconf-1.0\n" +
-			"graph-entry-point = main.graph\nexports-prefix = Billing\nexports = Front.ip as url, Front.port as door\n")},
+		"descriptor/application.properties": {
+			Data: []byte("name = Billing office\nversion = 1.0\ndsl-id = roboconf-1.0\n" +
+				"graph-entry-point = main.graph\nexports-prefix = Billing\nexports = Front.ip as url, Front.port as door\n"),
+		},
 		"graph/main.graph": {Data: []byte("Front {\n\tinstaller: target;\n\texports: ip, port = 80;\n}\n")},
 	}
 	return langquery.Neighbour{Dir: "/billing", Result: load.Dir(fsys, load.Options{}, nil)}

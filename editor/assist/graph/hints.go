@@ -83,7 +83,10 @@ func (h *hinter) countImporters() {
 // importsAll reports whether a component imports all variables of a prefix. It then counts once, even if it also names
 // single ones.
 func importsAll(c *model.Component, prefix string) bool {
-	return slices.ContainsFunc(c.Imports, func(i model.Import) bool { return i.Prefix == prefix && i.Name == "*" && !i.External })
+	return slices.ContainsFunc(c.Imports, func(i model.Import) bool {
+		return i.Prefix == prefix &&
+			i.Name == "*" && !i.External
+	})
 }
 
 // hint adds a hint if its place is in the span.
@@ -160,7 +163,9 @@ func (h *hinter) inheritedValue(c *model.Component, name string) (value, from st
 
 // find returns a variable from a sorted list.
 func find(list []model.Variable, full string) (model.Variable, bool) {
-	at, ok := slices.BinarySearchFunc(list, full, func(v model.Variable, name string) int { return strings.Compare(v.Name, name) })
+	at, ok := slices.BinarySearchFunc(list, full, func(v model.Variable, name string) int {
+		return strings.Compare(v.Name, name)
+	})
 	if !ok {
 		return model.Variable{}, false
 	}

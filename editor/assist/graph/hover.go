@@ -46,9 +46,11 @@ func (l *look) word() (string, source.Span) {
 	case kind == syntax.Import && l.on(name):
 		return l.importedFile(nameOf(l.node)), name
 	case kind == syntax.Import && l.on(keyword):
-		return l.say("Adds another file of the same kind. Its place is relative to the folder of the language, whichever file imports it."), keyword
+		return l.say("Adds another file of the same kind. Its place is relative to the folder of the language, " +
+			"whichever file imports it."), keyword
 	case kind == syntax.Facet && l.on(keyword):
-		return l.say("A facet is a role: where it is listed as a child, every component that has it is allowed."), keyword
+		return l.say("A facet is a role: where it is listed as a child, every component that has it is allowed."),
+			keyword
 	case kind == syntax.Instance && l.on(keyword):
 		return l.instance(append(l.around, l.node)), keyword
 	case l.node.Opens() && l.on(name):
@@ -174,7 +176,8 @@ func (l *look) imported(value source.Span) (string, source.Span) {
 		}
 		switch {
 		case l.on(e.Optional.Shift(value.Start)):
-			return l.say("The instance starts without it, and is updated when it becomes available."), e.Optional.Shift(value.Start)
+			return l.say("The instance starts without it, and is updated when it becomes available."),
+				e.Optional.Shift(value.Start)
 		case l.on(e.External.Shift(value.Start)):
 			return l.external(i), e.External.Shift(value.Start)
 		case l.on(name) && i.External:

@@ -184,7 +184,8 @@ func (l *look) override(owner syntax.Node, name string) string {
 		changed = []int{m.Full}
 	}
 	if len(changed) == 0 {
-		s.Add(l.say("%s exports no variable of this name: it becomes a variable of this instance only, which no component can import.", code(component)))
+		s.Add(l.say("%s exports no variable of this name: it becomes a variable of this instance only, "+
+			"which no component can import.", code(component)))
 		return s.String()
 	}
 	s.Add(fmt.Sprintf("**%s** %s", l.say("override"), code(name)))

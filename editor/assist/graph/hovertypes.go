@@ -111,7 +111,8 @@ func (p *page) equation(v model.Variable) string {
 // originOf returns the type from which a component inherits a variable; "" if it declares the variable itself.
 func (l *look) originOf(c *model.Component, v model.Variable) string {
 	_, local := model.SplitName(v.Name)
-	if slices.ContainsFunc(c.Exports, func(own model.Variable) bool { return model.FullName(c.Name, own.Name) == v.Name }) {
+	if slices.ContainsFunc(c.Exports,
+		func(own model.Variable) bool { return model.FullName(c.Name, own.Name) == v.Name }) {
 		return ""
 	}
 	for _, other := range l.types.Exports(c) {

@@ -105,7 +105,8 @@ func takenImports(text string, list []piece, not piece) map[string]bool {
 
 func (w *writer) flag(before string) {
 	w.lead = before
-	w.plainItem(0, langquery.KindKeyword, optional, "", w.say("The instance starts without it, and is updated when it becomes available."))
+	w.plainItem(0, langquery.KindKeyword, optional,
+		"", w.say("The instance starts without it, and is updated when it becomes available."))
 }
 
 // importsOf offers the variables of this application.
@@ -214,7 +215,12 @@ func (s *importScan) variable(o *offered, rank int, label string) {
 
 func (s *importScan) item(w *writer, c candidate) langquery.Item {
 	o := c.of.(*offered)
-	item := langquery.Item{Label: c.label, Kind: langquery.KindVariable, Text: c.label, Doc: w.importDoc(o, strings.HasSuffix(c.label, ".*"))}
+	item := langquery.Item{
+		Label: c.label,
+		Kind:  langquery.KindVariable,
+		Text:  c.label,
+		Doc:   w.importDoc(o, strings.HasSuffix(c.label, ".*")),
+	}
 	if v, one := find(o.list, c.label); one {
 		item.Detail = w.valueText(v)
 	} else {
@@ -257,7 +263,8 @@ func (w *writer) externals(ref reference, taken map[string]bool) {
 	if ref.external && w.replace.Start >= ref.name.Start {
 		word = ""
 	} else if w.typed != "" {
-		w.snippet(8, langquery.KindKeyword, external, w.say("external import"), w.say("Another application answers it."), external+" ${1:Application}.${2:variable}")
+		w.snippet(8, langquery.KindKeyword, external, w.say("external import"),
+			w.say("Another application answers it."), external+" ${1:Application}.${2:variable}")
 	}
 	for _, n := range w.Beside {
 		if n.Result == nil || n.Result.App == nil || n.Result.App.Descriptor.ExportsPrefix == "" {
@@ -266,7 +273,8 @@ func (w *writer) externals(ref reference, taken map[string]bool) {
 		d := n.Result.App.Descriptor
 		w.external(word, d.ExportsPrefix+".*", w.say("all that %s exports", d.DisplayName), "", taken)
 		for _, e := range d.Exports {
-			w.external(word, d.ExportsPrefix+"."+e.Alias, w.say("application %s", d.DisplayName), w.say("%s of that application.", code(e.Variable)), taken)
+			w.external(word, d.ExportsPrefix+"."+e.Alias, w.say("application %s", d.DisplayName),
+				w.say("%s of that application.", code(e.Variable)), taken)
 		}
 	}
 }
@@ -285,7 +293,14 @@ func (w *writer) external(word, full, detail, doc string, taken map[string]bool)
 		label = full
 	}
 	w.offer(rank, label, nil, func(*writer, candidate) langquery.Item {
-		return langquery.Item{Label: word + full, Kind: langquery.KindApplication, Detail: detail, Doc: doc, Text: word + full, Filter: label}
+		return langquery.Item{
+			Label:  word + full,
+			Kind:   langquery.KindApplication,
+			Detail: detail,
+			Doc:    doc,
+			Text:   word + full,
+			Filter: label,
+		}
 	})
 }
 

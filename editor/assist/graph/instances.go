@@ -132,7 +132,8 @@ func (w *writer) waitedFor(list []*model.Component, there map[string]bool) map[s
 		}
 	}
 	for _, prefix := range sortedKeys(waited) {
-		if slices.ContainsFunc(bind.Providers(w.types, prefix), func(c *model.Component) bool { return there[c.Name] }) {
+		if slices.ContainsFunc(bind.Providers(w.types, prefix),
+			func(c *model.Component) bool { return there[c.Name] }) {
 			delete(waited, prefix)
 		}
 	}
@@ -288,7 +289,13 @@ func (w *writer) override(rank int, name string, v model.Variable, detail string
 	w.offer(rank, name, v, func(w *writer, c candidate) langquery.Item {
 		v := c.of.(model.Variable)
 		value := stop(1, overrideText(v))
-		item := langquery.Item{Label: c.label, Kind: langquery.KindVariable, Detail: detail, Snippet: true, Text: w.filled(c.label, value)}
+		item := langquery.Item{
+			Label:   c.label,
+			Kind:    langquery.KindVariable,
+			Detail:  detail,
+			Snippet: true,
+			Text:    w.filled(c.label, value),
+		}
 		item.Doc = w.overrideDoc(v)
 		return item
 	})

@@ -37,7 +37,12 @@ func (p *page) counts() []langquery.Lens {
 		}
 		name := nameOf(n)
 		add := func(n int, title string) {
-			lens := langquery.Lens{Span: c.Item().Head().Shift(start), At: c.Item().Name().Start + start, Title: title, Arg: name}
+			lens := langquery.Lens{
+				Span:  c.Item().Head().Shift(start),
+				At:    c.Item().Name().Start + start,
+				Title: title,
+				Arg:   name,
+			}
 			if n > 0 {
 				lens.Command = showReferences
 			}

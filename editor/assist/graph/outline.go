@@ -20,7 +20,11 @@ func (Language) Outline(g langquery.Snapshot, file string) []langquery.Symbol {
 		switch n := c.Item(); n.Kind() {
 		case syntax.Import:
 			out = append(out, langquery.Symbol{
-				Name: nameOf(n), Detail: "import", Kind: langquery.KindFile, Whole: n.Head().Shift(start), Place: n.Name().Shift(start),
+				Name:   nameOf(n),
+				Detail: "import",
+				Kind:   langquery.KindFile,
+				Whole:  n.Head().Shift(start),
+				Place:  n.Name().Shift(start),
 			})
 		case syntax.Component, syntax.Facet:
 			out = append(out, p.typeSymbol(start, n))
@@ -87,7 +91,11 @@ func propertySymbol(start int, n syntax.Node) langquery.Symbol {
 			whole.Start = e.Random.Start + start + value.Start
 		}
 		s.Children = append(s.Children, langquery.Symbol{
-			Name: syntax.Clean(e.Name), Detail: syntax.Clean(e.Value), Kind: langquery.KindVariable, Whole: whole, Place: at,
+			Name:   syntax.Clean(e.Name),
+			Detail: syntax.Clean(e.Value),
+			Kind:   langquery.KindVariable,
+			Whole:  whole,
+			Place:  at,
 		})
 	}
 	return s
@@ -111,7 +119,11 @@ func (p *page) instanceSymbol(start int, n syntax.Node) langquery.Symbol {
 			s.Children = append(s.Children, p.instanceSymbol(start, child))
 		case child.Kind() == syntax.Property && !syntax.IsInstanceProperty(name):
 			s.Children = append(s.Children, langquery.Symbol{
-				Name: name, Detail: valueOf(child), Kind: langquery.KindVariable, Whole: child.Head().Shift(start), Place: child.Name().Shift(start),
+				Name:   name,
+				Detail: valueOf(child),
+				Kind:   langquery.KindVariable,
+				Whole:  child.Head().Shift(start),
+				Place:  child.Name().Shift(start),
 			})
 		}
 	}
@@ -136,7 +148,11 @@ func (Language) Links(g langquery.Snapshot, file string) []langquery.Link {
 		}
 		target := p.target(nameOf(n))
 		if there[target] || p.Result.Files[target] != nil {
-			out = append(out, langquery.Link{Span: n.Name().Shift(start), Target: target, Title: p.say("Open %s", path.Base(target))})
+			out = append(out, langquery.Link{
+				Span:   n.Name().Shift(start),
+				Target: target,
+				Title:  p.say("Open %s", path.Base(target)),
+			})
 		}
 	}
 	return out

@@ -73,7 +73,8 @@ func TestLenses(t *testing.T) {
 
 // DSL-71: a location is relative to the folder of the language, whichever file imports it.
 func TestLinks(t *testing.T) {
-	g, _ := spliced(t, mainGraph, "import types/software.graph;", "import types/software.graph;\nimport  ./lonely.graph ; # why\nimport nowhere.graph;|")
+	g, _ := spliced(t, mainGraph, "import types/software.graph;",
+		"import types/software.graph;\nimport  ./lonely.graph ; # why\nimport nowhere.graph;|")
 	text, _ := g.Text(mainGraph)
 	var got []string
 	for _, l := range language.Links(g, mainGraph) {
@@ -124,9 +125,16 @@ instance of A {
 }
 
 var classes = map[syntax.Class]string{
-	syntax.ClassComment: "comment", syntax.ClassKeyword: "keyword", syntax.ClassProperty: "property", syntax.ClassType: "type",
-	syntax.ClassVariable: "variable", syntax.ClassValue: "value", syntax.ClassString: "string", syntax.ClassName: "name",
-	syntax.ClassPunct: "", syntax.ClassBad: "bad",
+	syntax.ClassComment:  "comment",
+	syntax.ClassKeyword:  "keyword",
+	syntax.ClassProperty: "property",
+	syntax.ClassType:     "type",
+	syntax.ClassVariable: "variable",
+	syntax.ClassValue:    "value",
+	syntax.ClassString:   "string",
+	syntax.ClassName:     "name",
+	syntax.ClassPunct:    "",
+	syntax.ClassBad:      "bad",
 }
 
 func colours(text string, list []langquery.Token) string {
@@ -154,9 +162,11 @@ func TestColors(t *testing.T) {
 		"A {\n\texports: port = 1, B.x, random[port] q;\n\timports: C.d (optional), external E.f;\n}": "!type:A property:exports " +
 			"!variable:port value:1 !variable:B.x keyword:random[port] !variable:q " +
 			"property:imports type:C variable:d keyword:(optional) keyword:external type:E variable:f",
-		"A {\n\texports: p = /a/$(ROBOCONF_INSTANCE_NAME)/b$(OTHER);\n}": "!type:A property:exports !variable:p value:/a/ keyword:$(ROBOCONF_INSTANCE_NAME) value:/b$(OTHER)",
-		"instance of A {\n\tname: exports;\n\tport: 1;\n}":               "keyword:instance of type:A property:name !name:exports variable:port value:1",
-		"import facet.graph; # why":                                      "keyword:import value:facet.graph comment:# why",
+		"A {\n\texports: p = /a/$(ROBOCONF_INSTANCE_NAME)/b$(OTHER);\n}": "" +
+			"!type:A property:exports !variable:p value:/a/ keyword:$(ROBOCONF_INSTANCE_NAME) value:/b$(OTHER)",
+		"instance of A {\n\tname: exports;\n\tport: 1;\n}": "" +
+			"keyword:instance of type:A property:name !name:exports variable:port value:1",
+		"import facet.graph; # why": "keyword:import value:facet.graph comment:# why",
 	} {
 		got := colours(text, language.Colors(snapshotOf(map[string]string{mainGraph: text}), mainGraph))
 		if got != want {
@@ -195,7 +205,8 @@ func TestNoFile(t *testing.T) {
 	g := snapshotOf(shop)
 	const file = "graph/none.graph"
 	_, known := language.Hover(g, file, 3)
-	all := len(language.Complete(g, file, 3).Items) + len(language.Outline(g, file)) + len(language.Folds(g, file)) + len(language.Colors(g, file)) +
+	all := len(language.Complete(g, file, 3).Items) + len(language.Outline(g, file)) +
+		len(language.Folds(g, file)) + len(language.Colors(g, file)) +
 		len(language.Hints(g, file, source.Span{End: 9})) + len(language.Lenses(g, file)) + len(language.Links(g, file))
 	if known || all > 0 {
 		t.Errorf("%v, %d answers", known, all)

@@ -40,7 +40,8 @@ func afterKeyword(line string) (after int, keyword string) {
 			if i > 0 {
 				n += blanks(line[n:])
 			}
-			if len(line) < n+len(part) || !strings.EqualFold(line[n:n+len(part)], part) || blanks(line[n+len(part):]) == 0 {
+			if len(line) < n+len(part) || !strings.EqualFold(line[n:n+len(part)], part) ||
+				blanks(line[n+len(part):]) == 0 {
 				n = -1
 				break
 			}
@@ -85,7 +86,14 @@ func (w *writer) newTypes() {
 	block := func(rank int, name, header, detail, doc string, lines ...string) {
 		w.offer(rank, name, nil, func(*writer, candidate) langquery.Item {
 			text := w.block(header, "\n$0", lines...)
-			return langquery.Item{Label: name + " {…}", Kind: langquery.KindComponent, Detail: detail, Doc: doc, Text: text, Snippet: true}
+			return langquery.Item{
+				Label:   name + " {…}",
+				Kind:    langquery.KindComponent,
+				Detail:  detail,
+				Doc:     doc,
+				Text:    text,
+				Snippet: true,
+			}
 		})
 	}
 	script := w.say("A component is one kind of software: its recipe installs it, starts it, stops it.")
@@ -97,7 +105,14 @@ func (w *writer) newTypes() {
 		role := w.say("A facet is a role: where it is listed as a child, every component that has it is allowed.")
 		w.offer(5, "facet", nil, func(*writer, candidate) langquery.Item {
 			text := w.block("facet "+stop(1, facet), "\n$0", "exports: ${2:variable};")
-			return langquery.Item{Label: "facet {…}", Kind: langquery.KindFacet, Detail: w.say("new facet"), Doc: role, Text: text, Snippet: true}
+			return langquery.Item{
+				Label:   "facet {…}",
+				Kind:    langquery.KindFacet,
+				Detail:  w.say("new facet"),
+				Doc:     role,
+				Text:    text,
+				Snippet: true,
+			}
 		})
 	}
 }
@@ -154,7 +169,12 @@ func (w *writer) missingTypes(from int, want model.Want) {
 
 func makeMissing(want model.Want) func(*writer, candidate) langquery.Item {
 	return func(w *writer, c candidate) langquery.Item {
-		item := langquery.Item{Label: c.label, Kind: langquery.KindComponent, Text: c.label, Detail: w.say("used, but not declared")}
+		item := langquery.Item{
+			Label:  c.label,
+			Kind:   langquery.KindComponent,
+			Text:   c.label,
+			Detail: w.say("used, but not declared"),
+		}
 		item.Doc = w.say("Named by %s.", w.names(c.of.([]string)))
 		if want == model.WantFacet {
 			item.Kind = langquery.KindFacet
@@ -223,7 +243,8 @@ func (p *page) importable(but source.Span) []string {
 		if root == "." {
 			below, inside = name, true
 		}
-		if inside && strings.EqualFold(path.Ext(name), ext) && !here[name] && !strings.ContainsAny(below, ";#\r\n") && below == syntax.Trim(below) {
+		if inside && strings.EqualFold(path.Ext(name), ext) && !here[name] &&
+			!strings.ContainsAny(below, ";#\r\n") && below == syntax.Trim(below) {
 			out = append(out, below)
 		}
 	}

@@ -173,7 +173,8 @@ func (w *writer) installers(owner syntax.Node, value source.Span) {
 		}
 	}
 	for _, name := range sortedKeys(uses) {
-		if name != "" && name != valueOrNone(owner) && !slices.Contains(names, name) && model.IsFlexID(name) && name == syntax.Trim(name) {
+		if name != "" && name != valueOrNone(owner) && !slices.Contains(names, name) &&
+			model.IsFlexID(name) && name == syntax.Trim(name) {
 			names = append(names, name)
 		}
 	}
@@ -270,14 +271,26 @@ func (w *writer) inheritedFacets(owner syntax.Node) []string {
 
 func (w *writer) componentItem(c candidate) langquery.Item {
 	t := c.of.(*model.Component)
-	return langquery.Item{Label: c.label, Kind: langquery.KindComponent, Text: c.label, Detail: w.types.Installer(t), Doc: w.summary(t.Name)}
+	return langquery.Item{
+		Label:  c.label,
+		Kind:   langquery.KindComponent,
+		Text:   c.label,
+		Detail: w.types.Installer(t),
+		Doc:    w.summary(t.Name),
+	}
 }
 
 func (w *writer) facetItem(c candidate) langquery.Item {
 	f := c.of.(*model.Facet)
 	members := typeNames(w.types.Members(f))
 	detail := w.count(len(members), "facet of %d component", "facet of %d components")
-	return langquery.Item{Label: c.label, Kind: langquery.KindFacet, Text: c.label, Detail: detail, Doc: w.summary(f.Name)}
+	return langquery.Item{
+		Label:  c.label,
+		Kind:   langquery.KindFacet,
+		Text:   c.label,
+		Detail: detail,
+		Doc:    w.summary(f.Name),
+	}
 }
 
 // summary describes a type in a few lines.

@@ -37,7 +37,13 @@ var mentions = map[recipe.Language][]mention{
 	recipe.Shell:    {{"${", "}"}, {"$", ""}},
 	recipe.Template: {{"${", "}"}, {"$", ""}},
 	recipe.Python: {
-		{`os.environ.get("`, `"`}, {`os.environ.get('`, `'`}, {`os.environ["`, `"]`}, {`os.environ['`, `']`}, {`os.getenv("`, `"`}, {`os.getenv('`, `'`}, {`environ["`, `"]`},
+		{
+			`os.environ.get("`, `"`,
+		}, {
+			`os.environ.get('`, `'`,
+		}, {
+			`os.environ["`, `"]`,
+		}, {`os.environ['`, `']`}, {`os.getenv("`, `"`}, {`os.getenv('`, `'`}, {`environ["`, `"]`},
 	},
 	recipe.Perl: {{`$ENV{"`, `"}`}, {`$ENV{'`, `'}`}, {`$ENV{`, `}`}},
 	recipe.Ruby: {{`ENV["`, `"]`}, {`ENV['`, `']`}, {`ENV.fetch("`, `"`}, {`ENV.fetch('`, `'`}},
@@ -56,7 +62,13 @@ func (p *page) variables(at int) langquery.Completion {
 		}
 		items := render.At(p.text, source.Span{Start: word.Start, End: word.End}, at)
 		for _, n := range p.environment() {
-			items.Add(n.rank, langquery.Item{Label: n.name, Kind: langquery.KindVariable, Detail: n.detail, Doc: p.doc(n.name), Text: n.name + m.after})
+			items.Add(n.rank, langquery.Item{
+				Label:  n.name,
+				Kind:   langquery.KindVariable,
+				Detail: n.detail,
+				Doc:    p.doc(n.name),
+				Text:   n.name + m.after,
+			})
 		}
 		return items.Completion()
 	}
@@ -127,7 +139,12 @@ func (p *page) parameters(at int) langquery.Completion {
 	}
 	for rank, name := range wanted {
 		if !class.Has(name) || word.Of(p.text) == name {
-			items.Add(min(rank, 9), langquery.Item{Label: name, Kind: langquery.KindVariable, Doc: p.parameterText(name), Text: name + p.undefined(word)})
+			items.Add(min(rank, 9), langquery.Item{
+				Label: name,
+				Kind:  langquery.KindVariable,
+				Doc:   p.parameterText(name),
+				Text:  name + p.undefined(word),
+			})
 		}
 	}
 	return items.Completion()
@@ -143,7 +160,9 @@ func (p *page) undefined(word source.Span) string {
 
 // inside are the names that are valid in each section of a template (PL-45); "" is the top.
 var inside = map[string][]string{
-	"":             {"importLists", "instance.name", "instance.path", "instance.component", "exports", "ancestors", "update"},
+	"": {
+		"importLists", "instance.name", "instance.path", "instance.component", "exports", "ancestors", "update",
+	},
 	"importLists":  {"prefix", "imports"},
 	"imports":      {"exportedVars", "vars", "instancePath", "instanceName", "index", "first", "last"},
 	"exportedVars": {"name", "value", "localName"},

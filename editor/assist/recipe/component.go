@@ -33,7 +33,13 @@ func open(g langquery.Snapshot, file string) (*page, bool) {
 	if !ok {
 		return nil, false
 	}
-	p := &page{Snapshot: g, file: file, text: text, lang: recipe.LanguageOf(path.Base(file), text), graph: g.Result.App.Graph}
+	p := &page{
+		Snapshot: g,
+		file:     file,
+		text:     text,
+		lang:     recipe.LanguageOf(path.Base(file), text),
+		graph:    g.Result.App.Graph,
+	}
 	if folder, _ := g.Result.SplitRecipePath(file); folder != "" {
 		p.component = p.servedBy(path.Base(folder))
 	}

@@ -201,9 +201,10 @@ func (p *page) importedBy(local string) string {
 }
 
 var (
-	stateText  i18n.Text = "The requested state: `running`, `stopped`, or undefined."
-	diffText   i18n.Text = "In an update, the changed imports: `added`, `removed`, `component`."
-	hashText   i18n.Text = "The instances that answer the import %s: a hash of their paths, with the variables of each; undefined without any."
+	stateText i18n.Text = "The requested state: `running`, `stopped`, or undefined."
+	diffText  i18n.Text = "In an update, the changed imports: `added`, `removed`, `component`."
+	hashText  i18n.Text = "The instances that answer the import %s: a hash of their paths, with the variables of " +
+		"each; undefined without any."
 	notByUs    i18n.Text = "Roboconf gives it no value."
 	stateParam           = "$runningState"
 	diffParam            = "$importDiff"

@@ -27,7 +27,8 @@ const (
 
 // shop has a recipe in each language.
 var shop = map[string]string{
-	"descriptor/application.properties": "name = shop\nversion = 1.0\ndsl-id = roboconf-1.0\ngraph-entry-point = main.graph\ninstance-entry-point = main.instances\n",
+	"descriptor/application.properties": "name = shop\nversion = 1.0\ndsl-id = roboconf-1.0\n" +
+		"graph-entry-point = main.graph\ninstance-entry-point = main.instances\n",
 	"graph/main.graph": `Host {
 	installer: target;
 	exports: ip, size = large;
@@ -73,7 +74,8 @@ instance of Host {
 	}
 }
 `,
-	script:                               "#!/bin/bash\n# Starts.\nset -eu\n. ./settings.sh\nbegin() {\n\techo \"on $port\"\n}\nbegin\ncp \"$ROBOCONF_FILES_DIR/page.html\" /srv\n",
+	script: "#!/bin/bash\n# Starts.\nset -eu\n. ./settings.sh\nbegin() {\n" +
+		"\techo \"on $port\"\n}\nbegin\ncp \"$ROBOCONF_FILES_DIR/page.html\" /srv\n",
 	"graph/Balancer/scripts/settings.sh": "x=1\n",
 	"graph/Balancer/files/page.html":     "hello\n",
 	update:                               "#!/bin/bash\necho $Server_0_ip\n",
@@ -112,17 +114,45 @@ func labels(c langquery.Completion) (out []string) {
 // the first one becomes the line.
 func TestComplete(t *testing.T) {
 	for _, c := range []struct{ name, file, text, want, not, become string }{
-		{"own exports first, then imports", script, "echo $|", "ip,port,Server_0_http_port,Server_0_ip,Server_0_name,Server_size,ANCESTOR_Host_ip,ROBOCONF_FILES_DIR", "ANCESTOR_Server_ip", "echo $ip"},
-		{"by their letters", script, "echo $Serv|\n", "Server_0_http_port,Server_0_ip,Server_size", "port", "echo $Server_0_http_port"},
+		{
+			"own exports first, then imports",
+			script,
+			"echo $|",
+			"ip,port,Server_0_http_port,Server_0_ip,Server_0_name,Server_size,ANCESTOR_Host_ip,ROBOCONF_FILES_DIR",
+			"ANCESTOR_Server_ip",
+			"echo $ip",
+		},
+		{
+			"by their letters",
+			script,
+			"echo $Serv|\n",
+			"Server_0_http_port,Server_0_ip,Server_size",
+			"port",
+			"echo $Server_0_http_port",
+		},
 		{"in braces", script, "echo \"${po|\"\n", "port", "", "echo \"${port}\""},
 		{"before a brace", script, "echo \"${po|}\"\n", "port", "", "echo \"${port}\""},
 		{"not where no variable is", script, "echo po|\n", "", "port", ""},
-		{"an update hears of changes", update, "echo $ROBOCONF_|\n", "ROBOCONF_IMPORT_CHANGED_http_port,ROBOCONF_UPDATE_STATUS", "", ""},
+		{
+			"an update hears of changes",
+			update,
+			"echo $ROBOCONF_|\n",
+			"ROBOCONF_IMPORT_CHANGED_http_port,ROBOCONF_UPDATE_STATUS",
+			"",
+			"",
+		},
 		{"Python", python, "#!/usr/bin/python3\nos.environ[\"po|\n", "port", "", "os.environ[\"port\"]"},
 		{"templates", template, "{{#importLists}}{{|", "imports,prefix", "exportedVars", "{{#importLists}}{{imports"},
 		{"sections of a template", template, "{{#|", "importLists", "prefix", "{{#importLists"},
 		{"what closes", template, "{{#importLists}}{{/|", "importLists", "imports", "{{#importLists}}{{/importLists"},
-		{"parameters of a class", manifest, "class roboconf_cache($server = undef, |) {\n}\n", "$runningState,$importDiff,$ip,$port", "$server", "class roboconf_cache($server = undef, $runningState = undef) {"},
+		{
+			"parameters of a class",
+			manifest,
+			"class roboconf_cache($server = undef, |) {\n}\n",
+			"$runningState,$importDiff,$ip,$port",
+			"$server",
+			"class roboconf_cache($server = undef, $runningState = undef) {",
+		},
 		{"nothing outside of the class", manifest, "class a($b) {\n|}\n", "", "$runningState", ""},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -158,8 +188,20 @@ func TestComplete(t *testing.T) {
 func TestHover(t *testing.T) {
 	for _, c := range []struct{ name, file, text, want, french string }{
 		{"an own export", script, "echo $po|rt\n", "exported by `Balancer` itself|`8000`", "exportée par"},
-		{"an import", script, "echo $Server_0_ht|tp_port\n", "http-port|number 0|`Server`|Answered by `/app1/s`, `/app2/s`|`8080`", "répond à l'import"},
-		{"how many", script, "echo $Server_si|ze\n", "How many instances answer the import `Server`|`/app1/s`", "Combien d'instances"},
+		{
+			"an import",
+			script,
+			"echo $Server_0_ht|tp_port\n",
+			"http-port|number 0|`Server`|Answered by `/app1/s`, `/app2/s`|`8080`",
+			"répond à l'import",
+		},
+		{
+			"how many",
+			script,
+			"echo $Server_si|ze\n",
+			"How many instances answer the import `Server`|`/app1/s`",
+			"Combien d'instances",
+		},
 		{"a path", script, "echo $Server_1_na|me\n", "path of the instance number 1|`/app1/s`", "Le chemin"},
 		{"an ancestor", script, "echo $ANCESTOR_Host_si|ze\n", "size|`Host`|`large`", "sur lequel"},
 		{"nobody exports it", script, "echo $Server_0_ur|l\n", "No component exports it", "Aucun composant"},
@@ -167,7 +209,13 @@ func TestHover(t *testing.T) {
 		{"an address", script, "echo $i|p\n", "`192.0.2.10`", "192.0.2.10"},
 		{"a change", update, "echo $ROBOCONF_IMPORT_CHANGED_i|p\n", "came or went", "apparue ou disparue"},
 		{"a tag", template, "{{#import|Lists}}{{/importLists}}", "One entry per prefix", "Une entrée par préfixe"},
-		{"a parameter", manifest, "class a($ser|ver = undef) {\n}\n", "answer the import `Server`|`/app1/s`", "répondent à l'import"},
+		{
+			"a parameter",
+			manifest,
+			"class a($ser|ver = undef) {\n}\n",
+			"answer the import `Server`|`/app1/s`",
+			"répondent à l'import",
+		},
 		{"a parameter of an export", manifest, "class a($po|rt = undef) {\n}\n", "`6379`", "exportée par"},
 		{"the state", manifest, "class a($running|State) {\n}\n", "`running`", "état demandé"},
 	} {
@@ -195,7 +243,12 @@ func TestOutlineColorsLinks(t *testing.T) {
 	text := shop[script]
 	var colors, links []string
 	for _, c := range (recipe.Script{}).Colors(g, script) {
-		colors = append(colors, map[syntax.Class]string{syntax.ClassComment: "#", syntax.ClassString: "s", syntax.ClassVariable: "v", syntax.ClassName: "n"}[c.Class]+"["+c.Span.Of(text)+"]")
+		colors = append(colors, map[syntax.Class]string{
+			syntax.ClassComment:  "#",
+			syntax.ClassString:   "s",
+			syntax.ClassVariable: "v",
+			syntax.ClassName:     "n",
+		}[c.Class]+"["+c.Span.Of(text)+"]")
 	}
 	want := `#[#!/bin/bash] #[# Starts.] n[begin] s["on $] v[port] s["] s["$] v[ROBOCONF_FILES_DIR] s[/page.html"]`
 	if got := strings.Join(colors, " "); got != want {
@@ -204,7 +257,8 @@ func TestOutlineColorsLinks(t *testing.T) {
 	for _, l := range (recipe.Script{}).Links(g, script) {
 		links = append(links, l.Span.Of(text)+" > "+l.Target)
 	}
-	if got := strings.Join(links, "; "); got != "./settings.sh > graph/Balancer/scripts/settings.sh; page.html > graph/Balancer/files/page.html" {
+	if got := strings.Join(links, "; "); got !=
+		"./settings.sh > graph/Balancer/scripts/settings.sh; page.html > graph/Balancer/files/page.html" {
 		t.Errorf("got %s", got)
 	}
 	if o := (recipe.Script{}).Outline(g, script); len(o) != 1 || o[0].Name != "begin" {
@@ -254,7 +308,10 @@ func FuzzEverything(f *testing.F) {
 	for _, file := range []string{script, update, python, template, manifest} {
 		f.Add(shop[file], len(shop[file])/2)
 	}
-	for _, text := range []string{"echo ${", "{{#a}}{{^b}}{{/a}}{{", "class x($a", "if true; then\n# x\n# y\n$port\nfi", "\xff$Server_*_ip", ". ./x\nsource y", "os.environ['", "\"${ROBOCONF_FILES_DIR}\"/x"} {
+	for _, text := range []string{
+		"echo ${", "{{#a}}{{^b}}{{/a}}{{", "class x($a", "if true; then\n# x\n# y\n$port\nfi",
+		"\xff$Server_*_ip", ". ./x\nsource y", "os.environ['", "\"${ROBOCONF_FILES_DIR}\"/x",
+	} {
 		f.Add(text, len(text))
 	}
 	g := snapshotOf(nil)
@@ -312,7 +369,8 @@ func everything(t *testing.T, g langquery.Snapshot, file string, at int) {
 func BenchmarkLarge(b *testing.B) {
 	files := gen.Application(1000, 1000)
 	const file = "graph/Software3/scripts/start.sh"
-	files[file] = "#!/bin/bash\n" + strings.Repeat("if true; then\n\techo \"$port\" \"$Software2_0_port\" # twice\nfi\n", 333)
+	files[file] = "#!/bin/bash\n" +
+		strings.Repeat("if true; then\n\techo \"$port\" \"$Software2_0_port\" # twice\nfi\n", 333)
 	fsys := fstest.MapFS{}
 	for name, text := range files {
 		fsys[name] = &fstest.MapFile{Data: []byte(text)}

@@ -37,7 +37,10 @@ func (p *page) parsed() *shell.File {
 
 // span returns the span of a node.
 func (p *page) span(n shell.Node) source.Span {
-	s := source.Span{Start: render.Clamp(p.text, int(n.Pos().Offset())), End: render.Clamp(p.text, int(n.End().Offset()))}
+	s := source.Span{
+		Start: render.Clamp(p.text, int(n.Pos().Offset())),
+		End:   render.Clamp(p.text, int(n.End().Offset())),
+	}
 	s.End = max(s.Start, s.End)
 	return s
 }
@@ -85,7 +88,9 @@ func (p *page) uses() []recipe.Use {
 	if p.lang == recipe.Other || p.lang == recipe.Manifest || p.component == nil {
 		return nil
 	}
-	return slices.DeleteFunc(recipe.Read(p.lang, p.text).Uses, func(u recipe.Use) bool { return p.names.Decode(u.Name).Role == recipe.Foreign })
+	return slices.DeleteFunc(recipe.Read(p.lang, p.text).Uses, func(u recipe.Use) bool {
+		return p.names.Decode(u.Name).Role == recipe.Foreign
+	})
 }
 
 // paintShell colours a shell script.
@@ -125,7 +130,11 @@ func flat(painted []langquery.Token) []langquery.Token {
 	for _, e := range edges {
 		if n := len(open); n > 0 && e.at > last {
 			top := painted[open[n-1]]
-			out = append(out, langquery.Token{Span: source.Span{Start: last, End: e.at}, Class: top.Class, Declaration: top.Declaration})
+			out = append(out, langquery.Token{
+				Span:        source.Span{Start: last, End: e.at},
+				Class:       top.Class,
+				Declaration: top.Declaration,
+			})
 		}
 		last = e.at
 		at, known := slices.BinarySearch(open, e.layer)
@@ -149,7 +158,12 @@ func (Script) Outline(g langquery.Snapshot, file string) (out []langquery.Symbol
 		if f := p.parsed(); f != nil {
 			shell.Walk(f, func(n shell.Node) bool {
 				if fn, ok := n.(*shell.FuncDecl); ok {
-					out = append(out, langquery.Symbol{Name: fn.Name.Value, Kind: langquery.KindCommand, Whole: p.span(fn), Place: p.span(fn.Name)})
+					out = append(out, langquery.Symbol{
+						Name:  fn.Name.Value,
+						Kind:  langquery.KindCommand,
+						Whole: p.span(fn),
+						Place: p.span(fn.Name),
+					})
 				}
 				return true
 			})
@@ -159,16 +173,31 @@ func (Script) Outline(g langquery.Snapshot, file string) (out []langquery.Symbol
 		if !ok {
 			return nil
 		}
-		s := langquery.Symbol{Name: class.Name, Kind: langquery.KindComponent, Place: class.NameSpan, Whole: source.Span{Start: class.NameSpan.Start, End: max(class.NameSpan.End, class.Inside.End)}}
+		s := langquery.Symbol{
+			Name:  class.Name,
+			Kind:  langquery.KindComponent,
+			Place: class.NameSpan,
+			Whole: source.Span{Start: class.NameSpan.Start, End: max(class.NameSpan.End, class.Inside.End)},
+		}
 		for _, x := range class.Parameters {
-			s.Children = append(s.Children, langquery.Symbol{Name: x.Name, Kind: langquery.KindVariable, Whole: x.Span, Place: x.Span})
+			s.Children = append(s.Children, langquery.Symbol{
+				Name:  x.Name,
+				Kind:  langquery.KindVariable,
+				Whole: x.Span,
+				Place: x.Span,
+			})
 		}
 		return []langquery.Symbol{s}
 	case recipe.Template, recipe.Config:
 		found, _ := recipe.Tags(p.text)
 		for _, t := range found {
 			if t.Kind == recipe.TagSection || t.Kind == recipe.TagInverted {
-				out = append(out, langquery.Symbol{Name: t.Name, Kind: langquery.KindSection, Whole: t.Span, Place: t.NameSpan})
+				out = append(out, langquery.Symbol{
+					Name:  t.Name,
+					Kind:  langquery.KindSection,
+					Whole: t.Span,
+					Place: t.NameSpan,
+				})
 			}
 		}
 	}
@@ -221,7 +250,9 @@ func (Script) Lenses(g langquery.Snapshot, file string) []langquery.Lens {
 		return nil
 	}
 	n := len(p.instances())
-	return []langquery.Lens{{Span: render.Line(p.text, 0), Title: locale.Count(g.Language, n, runsOn, runsOnN, p.component.Name)}}
+	return []langquery.Lens{
+		{Span: render.Line(p.text, 0), Title: locale.Count(g.Language, n, runsOn, runsOnN, p.component.Name)},
+	}
 }
 
 // relative returns the path of the file in the folder of its recipe.
@@ -253,7 +284,10 @@ func (Script) Links(g langquery.Snapshot, file string) (links []langquery.Link) 
 			if rest, ok := strings.CutPrefix(trimmed, word); ok {
 				name := strings.TrimSpace(rest)
 				start := line.Start + strings.Index(text, rest)
-				add(source.Span{Start: start, End: start + len(strings.TrimRight(rest, " \t\r"))}, path.Join(path.Dir(p.file), name))
+				add(source.Span{
+					Start: start,
+					End:   start + len(strings.TrimRight(rest, " \t\r")),
+				}, path.Join(path.Dir(p.file), name))
 			}
 		}
 		if n := strings.Index(text, filesDir); n >= 0 {
@@ -261,7 +295,8 @@ func (Script) Links(g langquery.Snapshot, file string) (links []langquery.Link) 
 			slash := strings.IndexByte(rest, '/')
 			if slash >= 0 && strings.Trim(rest[:slash], `"}'`) == "" {
 				name := rest[slash+1:]
-				if end := strings.IndexFunc(name, func(c rune) bool { return strings.ContainsRune(" \t\r\"'`;|&<>()${}", c) }); end >= 0 {
+				if end := strings.IndexFunc(name,
+					func(c rune) bool { return strings.ContainsRune(" \t\r\"'`;|&<>()${}", c) }); end >= 0 {
 					name = name[:end]
 				}
 				start := line.Start + n + len(filesDir) + slash + 1

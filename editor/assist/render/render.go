@@ -145,18 +145,24 @@ func Line(text string, at int) source.Span {
 // IsBlank reports whether a character separates words.
 func IsBlank(c byte) bool { return c == ' ' || '\t' <= c && c <= '\r' }
 
-// Tokens returns the coloured pieces of a text, plain ones left out. declared says which of them declare what they name.
+// Tokens returns the coloured pieces of a text, plain ones left out. declared says which of them declare what they
+// name.
 func Tokens(tokens []syntax.Token, declared func(source.Span) bool) []langquery.Token {
 	out := make([]langquery.Token, 0, len(tokens)/2)
 	for _, t := range tokens {
 		if t.Class != syntax.ClassPlain && t.Class != syntax.ClassPunct {
-			out = append(out, langquery.Token{Span: t.Span, Class: t.Class, Declaration: declared != nil && declared(t.Span)})
+			out = append(out, langquery.Token{
+				Span:        t.Span,
+				Class:       t.Class,
+				Declaration: declared != nil && declared(t.Span),
+			})
 		}
 	}
 	return out
 }
 
-// CommentFolds returns the runs of at least two comment lines. spans are those of comments that stand alone on their line, in order.
+// CommentFolds returns the runs of at least two comment lines. spans are those of comments that stand alone on their
+// line, in order.
 func CommentFolds(text string, spans []source.Span) (folds []langquery.Fold) {
 	for i := 0; i < len(spans); {
 		end := i + 1

@@ -37,8 +37,12 @@ func TestMoreItemsThanAreShown(t *testing.T) {
 
 func TestSnippets(t *testing.T) {
 	for snippet, want := range map[string]string{
-		"create ${1:Host} as ${2:h 1}$0": "create Host as h 1", `define v = \$(UUID\)`: "define v = $(UUID)", "a ${1} b": "a  b", "{{ ${1:x} }}": "{{ x }}",
-		Escape(`$(a) } \`): `$(a) } \`, "${1:" + Escape("$(n)}") + "}": "$(n)}",
+		"create ${1:Host} as ${2:h 1}$0": "create Host as h 1",
+		`define v = \$(UUID\)`:           "define v = $(UUID)",
+		"a ${1} b":                       "a  b",
+		"{{ ${1:x} }}":                   "{{ x }}",
+		Escape(`$(a) } \`):               `$(a) } \`,
+		"${1:" + Escape("$(n)}") + "}":   "$(n)}",
 	} {
 		if got := Plain(snippet); got != want {
 			t.Errorf("%s: got %q, want %q", snippet, got, want)
@@ -47,7 +51,9 @@ func TestSnippets(t *testing.T) {
 }
 
 func TestList(t *testing.T) {
-	if got := List(diag.English, []string{"a", "b`", "", "d", "e", "f", "g", "h", "i", "j"}); got != "`a`, `` b` ``, `\"\"`, `d`, `e`, `f`, `g`, `h` and 2 more" {
+	if got := List(diag.English, []string{
+		"a", "b`", "", "d", "e", "f", "g", "h", "i", "j",
+	}); got != "`a`, `` b` ``, `\"\"`, `d`, `e`, `f`, `g`, `h` and 2 more" {
 		t.Errorf("got %s", got)
 	}
 }

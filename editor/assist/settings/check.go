@@ -21,9 +21,23 @@ var _ langquery.Language = Check{}
 
 // checkKeys are the keys that are not codes.
 var checkKeys = []key{
-	{name: "profile", value: "strict", values: []string{"strict"}, does: "`strict`: the model must also be read by other tools, so that hints about what they would not understand become warnings."},
-	{name: "instances.max", value: "${1:" + strconv.Itoa(check.DefaultMaxInstances) + "}", fallback: strconv.Itoa(check.DefaultMaxInstances), does: "From how many instances on the copies that a `count` asks for are warned about."},
-	{name: "installers", value: "${1:chef}", does: "Names of installers that are known beside those of the platform, separated by commas."},
+	{
+		name:   "profile",
+		value:  "strict",
+		values: []string{"strict"},
+		does:   "`strict`: the model must also be read by other tools, so that hints about what they would not understand become warnings.",
+	},
+	{
+		name:     "instances.max",
+		value:    "${1:" + strconv.Itoa(check.DefaultMaxInstances) + "}",
+		fallback: strconv.Itoa(check.DefaultMaxInstances),
+		does:     "From how many instances on the copies that a `count` asks for are warned about.",
+	},
+	{
+		name:  "installers",
+		value: "${1:chef}",
+		does:  "Names of installers that are known beside those of the platform, separated by commas.",
+	},
 }
 
 // levels are the valid values of codes.
@@ -79,7 +93,13 @@ func (s spot) codes(items *render.Items) {
 		if found[c] > 0 {
 			rank = 0
 		}
-		s.keyItem(items, rank, key{name: string(c), value: "${1:off}", fallback: diag.Lookup(c).Level.String(), does: "%s", arg: diag.Problem{Code: c}.Message(s.Language)})
+		s.keyItem(items, rank, key{
+			name:     string(c),
+			value:    "${1:off}",
+			fallback: diag.Lookup(c).Level.String(),
+			does:     "%s",
+			arg:      diag.Problem{Code: c}.Message(s.Language),
+		})
 	}
 }
 

@@ -128,7 +128,8 @@ func firstOf(names []string, otherwise string) string {
 func (s *sheet) prefix() string {
 	var b strings.Builder
 	for _, c := range load.PlainName(s.Result.App.Descriptor.DisplayName) {
-		if c < 128 && (c == '_' || '0' <= c && c <= '9' && b.Len() > 0 || 'a' <= c && c <= 'z' || 'A' <= c && c <= 'Z') {
+		if c < 128 &&
+			(c == '_' || '0' <= c && c <= '9' && b.Len() > 0 || 'a' <= c && c <= 'z' || 'A' <= c && c <= 'Z') {
 			b.WriteRune(c)
 		}
 	}
@@ -208,7 +209,8 @@ func (s spot) exportHover() (langquery.Hover, bool) {
 			continue
 		}
 		var out render.Sheet
-		out.Add(locale.In(s.Language, exportText, render.Code(e.Variable), render.Code(s.Value(load.KeyExportsPrefix)+"."+e.Alias)))
+		out.Add(locale.In(s.Language, exportText, render.Code(e.Variable),
+			render.Code(s.Value(load.KeyExportsPrefix)+"."+e.Alias)))
 		prefix, _ := model.SplitName(e.Variable)
 		graph := s.Result.App.Graph
 		if c := graph.Component(prefix); c != nil {

@@ -11,7 +11,8 @@ import (
 	"github.com/roboconf/workbench/model/external"
 )
 
-// Environment is the language of .roboconf/environments/NAME.properties, the places where the application can be pushed to.
+// Environment is the language of .roboconf/environments/NAME.properties, the places where the application can be pushed
+// to.
 type Environment struct{ kept }
 
 var _ langquery.Language = Environment{}

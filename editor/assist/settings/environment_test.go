@@ -12,7 +12,10 @@ import (
 func TestExportsOfAnEnvironment(t *testing.T) {
 	g, at := marked(t, staging, "target = paris\nexport|")
 	got := labels(settings.Environment{}.Complete(g, staging, at))
-	if !slices.ContainsFunc(got, func(l string) bool { return strings.HasPrefix(l, "export./") && strings.HasSuffix(l, ".Server.port") }) {
+	if !slices.ContainsFunc(got, func(l string) bool {
+		return strings.HasPrefix(l, "export./") &&
+			strings.HasSuffix(l, ".Server.port")
+	}) {
 		t.Errorf("%q", got)
 	}
 }
@@ -21,9 +24,11 @@ func TestExportsOfAnEnvironment(t *testing.T) {
 func TestBindingsOfAnEnvironment(t *testing.T) {
 	const text = "target = paris\nbind"
 	g := snapshotOf(map[string]string{
-		staging:                    text,
-		"graph/main.graph":         strings.Replace(shop["graph/main.graph"], "port = 8080", "port = 80, url = http://$(ip)", 1),
-		"instances/main.instances": strings.Replace(shop["instances/main.instances"], "name: s;", "name: s;\n\t\tfor: Files;", 1),
+		staging: text,
+		"graph/main.graph": strings.Replace(shop["graph/main.graph"],
+			"port = 8080", "port = 80, url = http://$(ip)", 1),
+		"instances/main.instances": strings.Replace(shop["instances/main.instances"],
+			"name: s;", "name: s;\n\t\tfor: Files;", 1),
 	})
 	got := labels(settings.Environment{}.Complete(g, staging, len(text)))
 	if !slices.Contains(got, "bind./h/s") || slices.Contains(got, "bind./h/f") {

@@ -25,10 +25,14 @@ type verb struct {
 }
 
 var verbTexts = map[string]verb{
-	"download": {"${1:https://example.org/file.zip} -> ${2:file.zip}", "Fetches a file: an address `http`, `https` or `file`, maybe `-> target`, maybe ended by `#sha256=…`. Without a target it becomes `roboconf_tmp_file` in the temporary folder."},
-	"move":     {"${1:source} -> ${2:target}", "Moves a file: `source -> target`."},
-	"copy":     {"${1:source} -> ${2:target}", "Copies a file: `source -> target`."},
-	"delete":   {"${1:path}", "Deletes a file or a folder with all that is in it. A missing file is not an error."},
+	"download": {
+		"${1:https://example.org/file.zip} -> ${2:file.zip}",
+		"Fetches a file: an address `http`, `https` or `file`, maybe `-> target`, maybe ended by `#sha256=…`. " +
+			"Without a target it becomes `roboconf_tmp_file` in the temporary folder.",
+	},
+	"move":   {"${1:source} -> ${2:target}", "Moves a file: `source -> target`."},
+	"copy":   {"${1:source} -> ${2:target}", "Copies a file: `source -> target`."},
+	"delete": {"${1:path}", "Deletes a file or a folder with all that is in it. A missing file is not an error."},
 }
 
 var (
@@ -60,7 +64,11 @@ func (Instructions) Complete(g langquery.Snapshot, file string, at int) langquer
 	}
 	for rank, action := range recipe.Actions {
 		for _, v := range recipe.Verbs {
-			s.keyItem(items, rank, key{name: fmt.Sprintf("%s.%d.%s", action, next[action]+1, v), value: verbTexts[v].value, does: verbTexts[v].does})
+			s.keyItem(items, rank, key{
+				name:  fmt.Sprintf("%s.%d.%s", action, next[action]+1, v),
+				value: verbTexts[v].value,
+				does:  verbTexts[v].does,
+			})
 		}
 	}
 	return items.Completion()
@@ -75,7 +83,8 @@ func (s spot) otherVerbs(items *render.Items) {
 	arrow := strings.Contains(s.entry.Value, "->")
 	for _, v := range []string{"move", "copy"} {
 		if arrow && s.entry.Key == strings.ToLower(s.entry.Key) {
-			items.Word(0, langquery.KindProperty, parts[0]+"."+parts[1]+"."+v, "", locale.In(s.Language, verbTexts[v].does))
+			items.Word(0, langquery.KindProperty, parts[0]+"."+parts[1]+"."+v,
+				"", locale.In(s.Language, verbTexts[v].does))
 		}
 	}
 }

@@ -18,13 +18,49 @@ var _ langquery.Language = Job{}
 
 // jobKeys describes the keys of job.Keys.
 var jobKeys = []key{
-	{name: job.KeyName, value: "${1:night}", required: true, does: "The name of the job, as the history and the notices show it."},
-	{name: job.KeyCommand, value: "${1:command}", required: true, does: "The command that it runs: a file of `commands/`, with or without its extension."},
-	{name: job.KeyCron, value: "${1:0 0 20 ? * MON-FRI}", required: true, does: "When it runs: second, minute, hour, day of the month, month, day of the week, perhaps a year. One of the two days is `?`. An expression of 5 fields begins with the minute."},
-	{name: job.KeyZone, value: "${1:Europe/Paris}", does: "The time zone whose clock counts. Without it, that of the manager."},
-	{name: job.KeyCatchUp, value: job.Once, fallback: job.None, values: []string{job.None, job.Once}, does: "What happens to runs that were missed while the manager was down: `none` drops them, `once` does one of them later."},
-	{name: job.KeyEnabled, value: "false", fallback: "true", values: []string{"true", "false"}, does: "`false` suspends the job."},
-	{name: job.KeyApplication, value: "${1:application}", does: "The application of the job. It is ignored, because the folder says it."},
+	{
+		name:     job.KeyName,
+		value:    "${1:night}",
+		required: true,
+		does:     "The name of the job, as the history and the notices show it.",
+	},
+	{
+		name:     job.KeyCommand,
+		value:    "${1:command}",
+		required: true,
+		does:     "The command that it runs: a file of `commands/`, with or without its extension.",
+	},
+	{
+		name:     job.KeyCron,
+		value:    "${1:0 0 20 ? * MON-FRI}",
+		required: true,
+		does: "When it runs: second, minute, hour, day of the month, month, day of the week, perhaps a year. " +
+			"One of the two days is `?`. An expression of 5 fields begins with the minute.",
+	},
+	{
+		name:  job.KeyZone,
+		value: "${1:Europe/Paris}",
+		does:  "The time zone whose clock counts. Without it, that of the manager.",
+	},
+	{
+		name:     job.KeyCatchUp,
+		value:    job.Once,
+		fallback: job.None,
+		values:   []string{job.None, job.Once},
+		does:     "What happens to runs that were missed while the manager was down: `none` drops them, `once` does one of them later.",
+	},
+	{
+		name:     job.KeyEnabled,
+		value:    "false",
+		fallback: "true",
+		values:   []string{"true", "false"},
+		does:     "`false` suspends the job.",
+	},
+	{
+		name:  job.KeyApplication,
+		value: "${1:application}",
+		does:  "The application of the job. It is ignored, because the folder says it.",
+	},
 }
 
 // times are examples of expressions, with what they mean.

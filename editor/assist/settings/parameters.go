@@ -58,7 +58,11 @@ func (Parameters) Complete(g langquery.Snapshot, file string, at int) langquery.
 	slices.Sort(names)
 	var list []key
 	for _, name := range names {
-		list = append(list, key{name: name, value: "${1:value}", fallback: lineOf(s.Snapshot, measures, mentions[name][0])})
+		list = append(list, key{
+			name:     name,
+			value:    "${1:value}",
+			fallback: lineOf(s.Snapshot, measures, mentions[name][0]),
+		})
 	}
 	s.keys(items, list)
 	return items.Completion()
@@ -113,7 +117,10 @@ func (Parameters) Lenses(g langquery.Snapshot, file string) (lenses []langquery.
 	}
 	_, mentions := s.mentions()
 	for _, e := range s.Entries {
-		lenses = append(lenses, langquery.Lens{Span: e.KeySpan, Title: locale.Count(g.Language, len(mentions[e.Key]), timesOne, timesMany)})
+		lenses = append(lenses, langquery.Lens{
+			Span:  e.KeySpan,
+			Title: locale.Count(g.Language, len(mentions[e.Key]), timesOne, timesMany),
+		})
 	}
 	return lenses
 }

@@ -68,12 +68,27 @@ func describedKeys() map[string]key {
 			does: "The time before a failed start is tried again. It doubles with each try, up to 5 minutes. " +
 				"For a service, the default is 250ms.",
 		},
-		load.KeyJob: {value: "true", fallback: "false", values: []string{"true", "false"}, does: "`true`: the start recipe does its work and ends, such as a migration of a database. Exit code 0 is success, and those that import from it start then. It is not run again when its imports change or the machine restarts."},
-		load.KeyOnMissing: {
-			value: "${1|" + load.Stop + "," + load.Keep + "|}", fallback: load.Stop, values: []string{load.Stop, load.Keep},
-			does: "What a started instance does while a mandatory import is missing: `stop`, or `keep` running.",
+		load.KeyJob: {
+			value:    "true",
+			fallback: "false",
+			values:   []string{"true", "false"},
+			does: "`true`: the start recipe does its work and ends, such as a migration of a database. " +
+				"Exit code 0 is success, and those that import from it start then. It is not run again when its " +
+				"imports change or the machine restarts.",
 		},
-		load.KeyOnLost: {value: "${1|" + load.Withdraw + "," + load.Keep + "|}", fallback: load.Withdraw, values: []string{load.Withdraw, load.Keep}, does: "What becomes of the exports when the machine cannot be reached: `withdraw` takes them from those that import them until it is back, `keep` leaves them."},
+		load.KeyOnMissing: {
+			value:    "${1|" + load.Stop + "," + load.Keep + "|}",
+			fallback: load.Stop,
+			values:   []string{load.Stop, load.Keep},
+			does:     "What a started instance does while a mandatory import is missing: `stop`, or `keep` running.",
+		},
+		load.KeyOnLost: {
+			value:    "${1|" + load.Withdraw + "," + load.Keep + "|}",
+			fallback: load.Withdraw,
+			values:   []string{load.Withdraw, load.Keep},
+			does: "What becomes of the exports when the machine cannot be reached: `withdraw` takes them from " +
+				"those that import them until it is back, `keep` leaves them.",
+		},
 	}
 }
 
@@ -92,8 +107,10 @@ func recipeKeys(ofImage bool) []key {
 		value: "${1:INT}", fallback: "TERM", values: load.Signals, does: "The signal that asks the service to end.",
 	}
 	known[model.KeyStopOrder] = key{
-		value: model.StopMainFirst, fallback: model.StopTogether, values: []string{model.StopTogether, model.StopMainFirst},
-		does: "With `main-first`, only the main process gets the stop signal, so its children can finish.",
+		value:    model.StopMainFirst,
+		fallback: model.StopTogether,
+		values:   []string{model.StopTogether, model.StopMainFirst},
+		does:     "With `main-first`, only the main process gets the stop signal, so its children can finish.",
 	}
 	known[model.KeyReadyTimeout] = key{
 		value: "${1:20s}", fallback: "5s",
@@ -103,7 +120,11 @@ func recipeKeys(ofImage bool) []key {
 	for _, name := range load.RecipeKeysOf(ofImage) {
 		k, ok := known[name]
 		if operation, timeout := strings.CutPrefix(name, load.KeyTimeout); timeout && !ok {
-			k = key{value: "${1:90s}", does: "How long the recipe `%s` may last: `90s`, `15m`. It is ended then, and has failed.", arg: operation}
+			k = key{
+				value: "${1:90s}",
+				does:  "How long the recipe `%s` may last: `90s`, `15m`. It is ended then, and has failed.",
+				arg:   operation,
+			}
 		}
 		k.name = name
 		list = append(list, k)

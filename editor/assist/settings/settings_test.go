@@ -31,7 +31,8 @@ const (
 
 // shop is a small application with a file of each kind.
 var shop = map[string]string{
-	descriptor: "name = Shop\nversion = 1.0\ndsl-id = roboconf-1.0\ngraph-entry-point = main.graph\ninstance-entry-point = main.instances\n",
+	descriptor: "name = Shop\nversion = 1.0\ndsl-id = roboconf-1.0\ngraph-entry-point = main.graph\n" +
+		"instance-entry-point = main.instances\n",
 	"graph/main.graph": `Host {
 	installer: target;
 	children: Server, Files;
@@ -47,17 +48,18 @@ Files {
 	installer: file;
 }
 `,
-	"graph/Files/page.html":    "hello\n",
-	instructions:               "deploy.1.copy = page.html -> /srv/page.html\n",
-	recipes:                    "restart = no\n",
-	target:                     "id = shop-host\nhandler = iaas-ec2\nname = Machines\n",
-	"instances/main.instances": "instance of Host {\n\tname: h;\n\n\tinstance of Server {\n\t\tname: s;\n\t}\n\n\tinstance of Files {\n\t\tname: f;\n\t}\n}\n",
-	"probes/Server.measures":   "[EVENT rest busy]\nCheck http://{{ host }}/x THAT load > {{max}}\n",
-	parameters:                 "max = 80\n",
-	paris:                      "handler = embedded\n",
-	"commands/grow.commands":   "replicate /h as h2\n",
-	night:                      "job-name = Night\ncommand-file-name = grow\ncron = 0 0 20 ? * MON-FRI\n",
-	checks:                     "# Ours.\nX_UNUSED_EXPORT = off\n",
+	"graph/Files/page.html": "hello\n",
+	instructions:            "deploy.1.copy = page.html -> /srv/page.html\n",
+	recipes:                 "restart = no\n",
+	target:                  "id = shop-host\nhandler = iaas-ec2\nname = Machines\n",
+	"instances/main.instances": "instance of Host {\n\tname: h;\n\n\tinstance of Server {\n\t\tname: s;\n\t}\n\n" +
+		"\tinstance of Files {\n\t\tname: f;\n\t}\n}\n",
+	"probes/Server.measures": "[EVENT rest busy]\nCheck http://{{ host }}/x THAT load > {{max}}\n",
+	parameters:               "max = 80\n",
+	paris:                    "handler = embedded\n",
+	"commands/grow.commands": "replicate /h as h2\n",
+	night:                    "job-name = Night\ncommand-file-name = grow\ncron = 0 0 20 ? * MON-FRI\n",
+	checks:                   "# Ours.\nX_UNUSED_EXPORT = off\n",
 }
 
 func snapshotOf(over map[string]string) langquery.Snapshot {
@@ -121,15 +123,57 @@ func accept(text string, i langquery.Item) string {
 
 func TestComplete(t *testing.T) {
 	for _, c := range []struct{ name, file, text, want, not, become string }{
-		{"keys not there yet", descriptor, "name = x\n|", "version,graph-entry-point,dsl-id,exports", "name", "version = 1.0"},
-		{"by their letters", descriptor, "name = x\ngr|\n", "graph-entry-point", "version", "graph-entry-point = main.graph"},
+		{
+			"keys not there yet",
+			descriptor,
+			"name = x\n|",
+			"version,graph-entry-point,dsl-id,exports",
+			"name",
+			"version = 1.0",
+		},
+		{
+			"by their letters",
+			descriptor,
+			"name = x\ngr|\n",
+			"graph-entry-point",
+			"version",
+			"graph-entry-point = main.graph",
+		},
 		{"where a key stands nothing takes its place", descriptor, "na|me = x\n", "", "version", ""},
-		{"entry points are files that exist", descriptor, "graph-entry-point = |\n", "main.graph", "main.instances", "graph-entry-point = main.graph"},
-		{"MOD-20 every separator", descriptor, "instance-entry-point: m|\n", "main.instances", "", "instance-entry-point: main.instances"},
+		{
+			"entry points are files that exist",
+			descriptor,
+			"graph-entry-point = |\n",
+			"main.graph",
+			"main.instances",
+			"graph-entry-point = main.graph",
+		},
+		{
+			"MOD-20 every separator",
+			descriptor,
+			"instance-entry-point: m|\n",
+			"main.instances",
+			"",
+			"instance-entry-point: main.instances",
+		},
 		{"DSL id", descriptor, "dsl-id = x|\n", "", "", ""},
 		{"before a value nothing takes its place", descriptor, "dsl-id =| roboconf-1.0\n", "", "roboconf-1.0", ""},
-		{"exports", descriptor, "graph-entry-point = main.graph\nexports = Server.ip as ip, |\n", "Server.port as port", "Server.ip as ip", "exports = Server.ip as ip, Server.port as port"},
-		{"exports bring their prefix", descriptor, "graph-entry-point = main.graph\nexports|", "exports", "", "exports = Server.ip as ip"},
+		{
+			"exports",
+			descriptor,
+			"graph-entry-point = main.graph\nexports = Server.ip as ip, |\n",
+			"Server.port as port",
+			"Server.ip as ip",
+			"exports = Server.ip as ip, Server.port as port",
+		},
+		{
+			"exports bring their prefix",
+			descriptor,
+			"graph-entry-point = main.graph\nexports|",
+			"exports",
+			"",
+			"exports = Server.ip as ip",
+		},
 		{"nothing in comments", descriptor, "# na|", "", "name", ""},
 
 		{"handlers", target, "handler = |", "docker,iaas-ec2,kubernetes", "jclouds", "handler = docker"},
@@ -141,36 +185,100 @@ func TestComplete(t *testing.T) {
 			"keys of every machine", target, "handler = docker\nmachine.volumes = data:/srv\nmachine.|",
 			"machine.packages,machine.ports,machine.volume-size.data", "machine.volumes", "machine.packages = python3",
 		},
-		{"keys of containers", target, "handler = docker\ndocker.p|", "docker.packages,docker.ports", "docker.volumes", "docker.packages = python3"},
-		{"TG-22 keys of volumes", target, "handler = iaas-ec2\nec2.use-block-storage = data, logs\nec2.ebs-size|", "ec2.ebs-size.data,ec2.ebs-size.logs", "ec2.ebs-size.", "ec2.ebs-size.data = 2"},
+		{
+			"keys of containers",
+			target,
+			"handler = docker\ndocker.p|",
+			"docker.packages,docker.ports",
+			"docker.volumes",
+			"docker.packages = python3",
+		},
+		{
+			"TG-22 keys of volumes",
+			target,
+			"handler = iaas-ec2\nec2.use-block-storage = data, logs\nec2.ebs-size|",
+			"ec2.ebs-size.data,ec2.ebs-size.logs",
+			"ec2.ebs-size.",
+			"ec2.ebs-size.data = 2",
+		},
 		{"values", target, "handler = embedded\nscp.disable.host.validation = |", "true,false", "", ""},
-		{"TG-160 secrets are references", target, "handler = iaas-vmware\nvmware.password = |", "${secret:name},${env:NAME},${file:PATH}", "", "vmware.password = ${secret:name}"},
+		{
+			"TG-160 secrets are references",
+			target,
+			"handler = iaas-vmware\nvmware.password = |",
+			"${secret:name},${env:NAME},${file:PATH}",
+			"",
+			"vmware.password = ${secret:name}",
+		},
 		{"ids", target, "id = |", "shop-host", "", "id = shop-host"},
 
 		{"keys of environments", staging, "|", "target,target.@Host,target./h,manager", "id", "target = hosts"},
 		{"targets of environments", staging, "target = |", "paris", "", "target = paris"},
-		{"hosts need no id", paris, "handler = embedded\n|", "embedded.ip,scp.user", "id,docker.image", "embedded.ip = 192.168.1.10, admin@db.example:2222[ssd]"},
+		{
+			"hosts need no id",
+			paris,
+			"handler = embedded\n|",
+			"embedded.ip,scp.user",
+			"id,docker.image",
+			"embedded.ip = 192.168.1.10, admin@db.example:2222[ssd]",
+		},
 
 		{"PRB-15 what the probe mentions", parameters, "max = 80\n|", "host", "max", "host = value"},
 
-		{"PL-60 the next position", instructions, "deploy.1.copy = page.html -> /a\nde|", "deploy.2.download,deploy.2.copy,deploy.2.delete", "deploy.1.copy", "deploy.2.copy = source -> target"},
-		{"files of the recipe", instructions, "deploy.1.copy = |\n", "page.html,roboconf_tmp_file", "", "deploy.1.copy = page.html -> target"},
-		{"the source alone", instructions, "deploy.1.copy = p| -> /srv\n", "page.html", "", "deploy.1.copy = page.html -> /srv"},
+		{
+			"PL-60 the next position",
+			instructions,
+			"deploy.1.copy = page.html -> /a\nde|",
+			"deploy.2.download,deploy.2.copy,deploy.2.delete",
+			"deploy.1.copy",
+			"deploy.2.copy = source -> target",
+		},
+		{
+			"files of the recipe",
+			instructions,
+			"deploy.1.copy = |\n",
+			"page.html,roboconf_tmp_file",
+			"",
+			"deploy.1.copy = page.html -> target",
+		},
+		{
+			"the source alone",
+			instructions,
+			"deploy.1.copy = p| -> /srv\n",
+			"page.html",
+			"",
+			"deploy.1.copy = page.html -> /srv",
+		},
 		{"addresses", instructions, "deploy.1.download = |", "https://", "page.html", ""},
 
 		{
-			"keys of recipes", recipes, "job = true\n|", "restart,restart.delay,on-lost,on-missing-import,timeout.start",
+			"keys of recipes", recipes, "job = true\n|",
+			"restart,restart.delay,on-lost,on-missing-import,timeout.start",
 			"job", "restart = on-failure:4",
 		},
 		{"values of recipes", recipes, "on-lost = |", "withdraw,keep", "no", "on-lost = withdraw"},
 
-		{"SCH-2 keys of jobs", night, "job-name = n\n|", "command-file-name,cron,time-zone,enabled", "job-name", "command-file-name = grow"},
+		{
+			"SCH-2 keys of jobs",
+			night,
+			"job-name = n\n|",
+			"command-file-name,cron,time-zone,enabled",
+			"job-name",
+			"command-file-name = grow",
+		},
 		{"commands of jobs", night, "command-file-name = |", "grow", "", "command-file-name = grow"},
 		{"times of jobs", night, "cron = |", "0 0 20 ? * MON-FRI,0 0/15 * * * ?", "", "cron = 0 0 20 ? * MON-FRI"},
 		{"values of jobs", night, "catch-up = |", "none,once", "true", "catch-up = none"},
 
 		{"keys of preferences", prefs, "mail.smtp.p|", "mail.smtp.port", "mail.smtp.host", "mail.smtp.port = 587"},
-		{"passwords are references", prefs, "mail.password = |", "${secret:name}", "", "mail.password = ${secret:name}"},
+		{
+			"passwords are references",
+			prefs,
+			"mail.password = |",
+			"${secret:name}",
+			"",
+			"mail.password = ${secret:name}",
+		},
 		{"values of preferences", prefs, "mail.transport = |", "smtp,files", "", "mail.transport = smtp"},
 
 		{"DIA-41 codes", checks, "X_UNUSED_E|", "X_UNUSED_EXPORT", "RM_ORPHAN_FACET", "X_UNUSED_EXPORT = off"},
@@ -253,24 +361,87 @@ func severe(g langquery.Snapshot, file string) map[diag.Code]int {
 func TestHover(t *testing.T) {
 	for _, c := range []struct{ name, file, text, on, want, french string }{
 		{"a key", descriptor, "na|me = x\n", "name", "identifier|required", "obligatoire"},
-		{"a legacy key", descriptor, "application-na|me = x\n", "application-name", "older name of `name`", "ancien nom"},
-		{"an export", descriptor, "name = x\ngraph-entry-point = main.graph\nexports-prefix = P\nexports = Server.po|rt as port\n", "Server.port as port", "imported by other applications as `P.port`|`8080`|answers people", "sous le nom `P.port`"},
+		{
+			"a legacy key",
+			descriptor,
+			"application-na|me = x\n",
+			"application-name",
+			"older name of `name`",
+			"ancien nom",
+		},
+		{
+			"an export",
+			descriptor,
+			"name = x\ngraph-entry-point = main.graph\nexports-prefix = P\nexports = Server.po|rt as port\n",
+			"Server.port as port",
+			"imported by other applications as `P.port`|`8080`|answers people",
+			"sous le nom `P.port`",
+		},
 		{
 			"a handler", target, "id = x\nhandler = iaas-|ec2\nec2.ami = y\n", "iaas-ec2",
 			"Amazon EC2|Still missing: `ec2.instance.type`", "Il manque encore",
 		},
-		{"a key of it", target, "handler = iaas-ec2\nec2.ebs-si|ze.data = 3\n", "ec2.ebs-size.data", "size of the volume|`2`", "taille du volume"},
-		{"a key of another one", target, "handler = docker\nec2.a|mi = 3\n", "ec2.ami", "`docker` ignores it", "n'en tient pas compte"},
-		{"a secret", target, "handler = iaas-ec2\nec2.secret.k|ey = 3\n", "ec2.secret.key", "never the value itself", "jamais la valeur"},
+		{
+			"a key of it",
+			target,
+			"handler = iaas-ec2\nec2.ebs-si|ze.data = 3\n",
+			"ec2.ebs-size.data",
+			"size of the volume|`2`",
+			"taille du volume",
+		},
+		{
+			"a key of another one",
+			target,
+			"handler = docker\nec2.a|mi = 3\n",
+			"ec2.ami",
+			"`docker` ignores it",
+			"n'en tient pas compte",
+		},
+		{
+			"a secret",
+			target,
+			"handler = iaas-ec2\nec2.secret.k|ey = 3\n",
+			"ec2.secret.key",
+			"never the value itself",
+			"jamais la valeur",
+		},
 		{"a value", descriptor, "name = My s|hop\n", "My shop", "identifier", "obligatoire"},
 		{"between a key and its value", descriptor, "name |= x\n", "name = x", "identifier", "obligatoire"},
 		{"a parameter", parameters, "ma|x = 80\n", "max", "THAT load > {{max}}", "Utilisé dans"},
 		{"one that nobody uses", parameters, "mi|n = 80\n", "min", "No section", "Aucune section"},
-		{"an instruction", instructions, "deploy.1.co|py = page.html -> /x\n", "deploy.1.copy", "Copies a file|Instruction 1 of `deploy`", "Copie un fichier"},
-		{"a key of a job", night, "catch|-up = once\n", "catch-up", "missed while the manager was down|Without it: `none`", "gestionnaire était arrêté"},
+		{
+			"an instruction",
+			instructions,
+			"deploy.1.co|py = page.html -> /x\n",
+			"deploy.1.copy",
+			"Copies a file|Instruction 1 of `deploy`",
+			"Copie un fichier",
+		},
+		{
+			"a key of a job",
+			night,
+			"catch|-up = once\n",
+			"catch-up",
+			"missed while the manager was down|Without it: `none`",
+			"gestionnaire était arrêté",
+		},
 		{"a preference", prefs, "mail.fr|om = a@b.org\n", "mail.from", "The sender|`rbc@localhost`", "L'expéditeur"},
-		{"a code", checks, "X_UNUSED_EX|PORT = off\n", "X_UNUSED_EXPORT", "Without a setting: `hint`|finding", "Sans réglage"},
-		{"one of the language", checks, "RM_ORPHAN_FA|CET = off\n", "RM_ORPHAN_FACET", "cannot be changed", "ne peut pas être changé"},
+		{
+			"a code",
+			checks,
+			"X_UNUSED_EX|PORT = off\n",
+			"X_UNUSED_EXPORT",
+			"Without a setting: `hint`|finding",
+			"Sans réglage",
+		},
+		{
+			"one of the language",
+			checks,
+			"RM_ORPHAN_FA|CET = off\n",
+			"RM_ORPHAN_FACET",
+			"cannot be changed",
+			"ne peut pas être changé",
+		},
 		{"a level", checks, "X_UNUSED_EXPORT = o|ff\n", "off", "not reported", "pas signalé"},
 		{"a profile", checks, "pro|file = strict\n", "profile", "become warnings", "deviennent des avertissements"},
 	} {
@@ -297,7 +468,12 @@ func TestHover(t *testing.T) {
 func TestOutlineLensesLinks(t *testing.T) {
 	g := snapshotOf(nil)
 	for _, c := range []struct{ file, outline, lenses, links string }{
-		{descriptor, "name; version; dsl-id; graph-entry-point; instance-entry-point", "", "main.graph > graph/main.graph; main.instances > instances/main.instances"},
+		{
+			descriptor,
+			"name; version; dsl-id; graph-entry-point; instance-entry-point",
+			"",
+			"main.graph > graph/main.graph; main.instances > instances/main.instances",
+		},
 		{target, "id; handler; name", "makes 1 machine of the application (Host)", ""},
 		{parameters, "max", "used 1 time", "max > probes/Server.measures"},
 		{instructions, "deploy.1.copy", "", "page.html > graph/Files/page.html"},
@@ -316,7 +492,9 @@ func TestOutlineLensesLinks(t *testing.T) {
 		for _, l := range lang.Links(g, c.file) {
 			links = append(links, l.Span.Of(text)+" > "+l.Target)
 		}
-		for _, x := range [][2]string{{strings.Join(outline, "; "), c.outline}, {strings.Join(lenses, "; "), c.lenses}, {strings.Join(links, "; "), c.links}} {
+		for _, x := range [][2]string{{
+			strings.Join(outline, "; "), c.outline,
+		}, {strings.Join(lenses, "; "), c.lenses}, {strings.Join(links, "; "), c.links}} {
 			if x[0] != x[1] {
 				t.Errorf("%s: got %q, want %q", c.file, x[0], x[1])
 			}
@@ -332,7 +510,10 @@ func FuzzEverything(f *testing.F) {
 	for _, file := range []string{descriptor, target, parameters, instructions, recipes, night, checks} {
 		f.Add(shop[file], len(shop[file])/2)
 	}
-	for _, text := range []string{"a\\\n = b \\\r\n  c", "exports = , Server.ip as\\\n x,,", "deploy.\\u0031.copy : a->b->", "! x\n\n# y\n#z", "k", " \f=", "\uFEFFid = \\uZZ", "a = b\r"} {
+	for _, text := range []string{
+		"a\\\n = b \\\r\n  c", "exports = , Server.ip as\\\n x,,", "deploy.\\u0031.copy : a->b->",
+		"! x\n\n# y\n#z", "k", " \f=", "\uFEFFid = \\uZZ", "a = b\r",
+	} {
 		f.Add(text, len(text))
 	}
 	g := snapshotOf(nil)
@@ -388,7 +569,8 @@ func everything(t *testing.T, g langquery.Snapshot, file string, at int) {
 // BenchmarkLarge asks about long files of an application of 1,000 components.
 func BenchmarkLarge(b *testing.B) {
 	files := gen.Application(1000, 1000)
-	files[descriptor] += "exports-prefix = P\nexports = Software1.ip as a0" + strings.Repeat(", \\\n  Software1.port as b", 1000) + ", "
+	files[descriptor] += "exports-prefix = P\nexports = Software1.ip as a0" +
+		strings.Repeat(", \\\n  Software1.port as b", 1000) + ", "
 	files[checks] = strings.Repeat("# A comment.\n", 1000) + "X_"
 	fsys := fstest.MapFS{}
 	for name, text := range files {

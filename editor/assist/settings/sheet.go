@@ -115,7 +115,8 @@ func (s spot) place() source.Span {
 func (s *sheet) spotAt(at int) (spot, bool) {
 	found := spot{sheet: s, at: at, inKey: true, replace: source.Span{Start: at, End: at}}
 	line, ok := s.At(at)
-	if !ok || at == len(s.text) && at > 0 && (s.text[at-1] == '\n' || s.text[at-1] == '\r') || line.Kind == properties.Blank {
+	if !ok || at == len(s.text) && at > 0 && (s.text[at-1] == '\n' || s.text[at-1] == '\r') ||
+		line.Kind == properties.Blank {
 		return found, true
 	}
 	if line.Kind == properties.Comment {
@@ -152,7 +153,12 @@ func (s spot) keyItem(items *render.Items, rank int, k key) {
 	detail := k.fallback
 	if s.bare() {
 		items.Add(rank, langquery.Item{
-			Label: k.name, Kind: langquery.KindProperty, Detail: detail, Doc: k.text(s.Language), Text: render.Escape(k.name) + " = " + k.value, Snippet: true,
+			Label:   k.name,
+			Kind:    langquery.KindProperty,
+			Detail:  detail,
+			Doc:     k.text(s.Language),
+			Text:    render.Escape(k.name) + " = " + k.value,
+			Snippet: true,
 		})
 		return
 	}
@@ -161,7 +167,10 @@ func (s spot) keyItem(items *render.Items, rank int, k key) {
 
 // keys offers the missing keys of a list, required ones first. A valid key is not replaced.
 func (s spot) keys(items *render.Items, list []key) {
-	if s.there && !s.bare() && slices.ContainsFunc(list, func(k key) bool { return k.name == s.entry.Key || k.legacy == s.entry.Key && k.legacy != "" }) {
+	if s.there && !s.bare() && slices.ContainsFunc(list, func(k key) bool {
+		return k.name == s.entry.Key ||
+			k.legacy == s.entry.Key && k.legacy != ""
+	}) {
 		return
 	}
 	for n, k := range list {
@@ -181,7 +190,10 @@ const most = 90
 
 // taken reports whether another line has the key.
 func (s spot) taken(name string) bool {
-	return slices.ContainsFunc(s.Entries, func(e properties.Entry) bool { return e.Key == name && e.KeySpan != s.entry.KeySpan })
+	return slices.ContainsFunc(s.Entries, func(e properties.Entry) bool {
+		return e.Key == name &&
+			e.KeySpan != s.entry.KeySpan
+	})
 }
 
 // piece returns the item around the cursor in a comma-separated list.
@@ -239,7 +251,13 @@ func (kept) Outline(g langquery.Snapshot, file string) (out []langquery.Symbol) 
 	}
 	for _, e := range s.Entries {
 		whole := source.Span{Start: e.KeySpan.Start, End: max(e.KeySpan.End, e.ValueSpan.End)}
-		out = append(out, langquery.Symbol{Name: e.Key, Detail: e.Value, Kind: langquery.KindProperty, Whole: whole, Place: e.KeySpan})
+		out = append(out, langquery.Symbol{
+			Name:   e.Key,
+			Detail: e.Value,
+			Kind:   langquery.KindProperty,
+			Whole:  whole,
+			Place:  e.KeySpan,
+		})
 	}
 	return out
 }
@@ -324,7 +342,8 @@ func (s spot) values(items *render.Items, k key) {
 	if k.secret {
 		for rank, form := range []string{"secret:name", "env:NAME", "file:PATH"} {
 			scheme, name, _ := strings.Cut(form, ":")
-			items.Snippet(rank, langquery.KindValue, "${"+form+"}", locale.In(s.Language, isSecret), "\\${"+scheme+":${1:"+name+"}\\}")
+			items.Snippet(rank, langquery.KindValue, "${"+form+"}",
+				locale.In(s.Language, isSecret), "\\${"+scheme+":${1:"+name+"}\\}")
 		}
 		return
 	}

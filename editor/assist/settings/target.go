@@ -29,11 +29,21 @@ func keysFrom(described []targetkeys.Key) []key {
 	list := make([]key, len(described))
 	for i, k := range described {
 		name, _ := k.Prefix()
-		value := "${1:" + render.Escape(cmp.Or(k.Example, k.Default, strings.Join(k.Values[:min(len(k.Values), 1)], ""))) + "}"
+		value := "${1:" +
+			render.Escape(cmp.Or(k.Example, k.Default, strings.Join(k.Values[:min(len(k.Values), 1)], ""))) + "}"
 		if k.Secret {
 			value = "\\${secret:" + value + "\\}"
 		}
-		list[i] = key{name: name, legacy: k.Legacy, does: k.Does, value: value, fallback: k.Default, required: k.Required, secret: k.Secret, values: k.Values}
+		list[i] = key{
+			name:     name,
+			legacy:   k.Legacy,
+			does:     k.Does,
+			value:    value,
+			fallback: k.Default,
+			required: k.Required,
+			secret:   k.Secret,
+			values:   k.Values,
+		}
 	}
 	return list
 }
@@ -228,7 +238,9 @@ func (Target) Lenses(g langquery.Snapshot, file string) []langquery.Lens {
 	if e, ok := s.Find("id"); ok {
 		at = e.KeySpan
 	}
-	return []langquery.Lens{{Span: at, Title: title, Command: "roboconf.showReferences", At: idPlace(s.File, at), Arg: s.Value("id")}}
+	return []langquery.Lens{
+		{Span: at, Title: title, Command: "roboconf.showReferences", At: idPlace(s.File, at), Arg: s.Value("id")},
+	}
 }
 
 // idPlace returns the offset for references of a target: that of its id.

@@ -18,8 +18,8 @@ import (
 )
 
 // Run describes each project testdata/NAME.txtar, and compares the result with testdata/NAME.golden. The project must
-// give the same Dockerfile when its files are saved with CRLF and a byte order mark, or as UTF-16. Lines "app: NAME" and
-// "start: COMMAND" in the comment of the archive are the user's choices.
+// give the same Dockerfile when its files are saved with CRLF and a byte order mark, or as UTF-16. Lines "app: NAME"
+// and "start: COMMAND" in the comment of the archive are the user's choices.
 func Run(t *testing.T, languages ...detect.Language) {
 	files, _ := filepath.Glob("testdata/*.txtar")
 	if len(files) == 0 {
@@ -61,7 +61,8 @@ func Fuzz(f *testing.F, languages ...detect.Language) {
 		if archive.Files = slices.Clone(archive.Files); len(archive.Files) > 0 {
 			archive.Files[file%uint(len(archive.Files))].Data = data
 		}
-		if dockerfile, rest := describe(languages, &archive, func(text string) []byte { return []byte(text) }); dockerfile+rest == "" {
+		if dockerfile, rest := describe(languages, &archive,
+			func(text string) []byte { return []byte(text) }); dockerfile+rest == "" {
 			t.Error("there is neither a Dockerfile nor an error")
 		}
 	})

@@ -44,7 +44,8 @@ func Describe(p *detect.Project) *detect.Description {
 	web := cmp.Or(p.Start, p.Processes[detect.WebProcess])
 	outputs, runsGo := namedOutputs(p, programs, p.Commands()...)
 	d := &detect.Description{Summary: []string{"Go " + v.name()}, Installs: true}
-	if ofWeb, _ := namedOutputs(p, programs, web); len(outputs) == 0 || len(ofWeb) == 0 && (web != "" || !p.HasProcess()) {
+	if ofWeb, _ := namedOutputs(p, programs, web); len(outputs) == 0 ||
+		len(ofWeb) == 0 && (web != "" || !p.HasProcess()) {
 		unnamed := slices.DeleteFunc(slices.Clone(programs), func(pr program) bool {
 			return slices.ContainsFunc(outputs, func(o output) bool { return o.program == pr })
 		})
@@ -167,7 +168,8 @@ func fileOf(p *detect.Project, word string) string {
 // unknownProgram returns the file that the first command expects from the build, such as ./out; "" for none.
 func unknownProgram(p *detect.Project) string {
 	words := programWords(strings.Join(p.Commands(), "\n"))
-	if len(words) == 0 || !p.HasProcess() || slices.Contains(strings.Fields("go sh bash cd echo set export"), words[0]) {
+	if len(words) == 0 || !p.HasProcess() ||
+		slices.Contains(strings.Fields("go sh bash cd echo set export"), words[0]) {
 		return ""
 	}
 	if file := fileOf(p, words[0]); p.Interpreter(file) == "" && !strings.HasSuffix(file, ".sh") {
@@ -190,7 +192,8 @@ func stages(p *detect.Project, w workspace, v version, outputs []output, runsGo 
 		compile = []string{detect.Line("go mod init %s", guessModule(p)), "go mod tidy"}
 	}
 	for _, o := range outputs {
-		compile = append(compile, detect.Line("go build"+flags+" -o %s %s", o.file, strings.TrimSuffix("./"+o.dir, "/.")))
+		compile = append(compile,
+			detect.Line("go build"+flags+" -o %s %s", o.file, strings.TrimSuffix("./"+o.dir, "/.")))
 		copies = append(copies, detect.CopyFrom("build", path.Join(detect.AppDir, o.file), o.file))
 	}
 	build := detect.Stage{
@@ -199,14 +202,16 @@ func stages(p *detect.Project, w workspace, v version, outputs []output, runsGo 
 		Steps: []detect.Step{
 			detect.If(runsGo, detect.AsAppUser()), detect.If(!runsGo, detect.AsBuilder()),
 			detect.Env("GOTOOLCHAIN", "auto"),
-			detect.If(!vendored && len(w.requires) > 0, detect.CopyInPlace(w.manifests...), detect.Run("go mod download")),
+			detect.If(!vendored &&
+				len(w.requires) > 0, detect.CopyInPlace(w.manifests...), detect.Run("go mod download")),
 			detect.Copy(".", "."),
 			detect.RunCached("/root/.cache/go-build", compile...),
 		},
 	}
 	bin := detect.Path(detect.AppDir + "/bin")
 	if runsGo {
-		p.Note(p.Find("Procfile", "go "), "a command calls go, so the image keeps the compiler; for a small one, call %s",
+		p.Note(p.Find("Procfile", "go "),
+			"a command calls go, so the image keeps the compiler; for a small one, call %s",
 			outputs[0].file)
 		build.Name, build.Steps = "", append(build.Steps[:len(build.Steps)-1], detect.Run(compile...), bin)
 		return []detect.Stage{build}

@@ -179,7 +179,8 @@ func chooseVersion(p *detect.Project, w workspace) version {
 			patch, _ = strconv.Atoi(m[3]) // it may be missing
 		}
 		if chosen = max(chosen, version(minor)); m == nil || m[1] != "1" || chosen > newest+2 || patch > highestPatch {
-			p.Fail(d.at, "Go %s does not exist; name a version such as %s", strings.TrimPrefix(d.text, "go"), usual.name())
+			p.Fail(d.at, "Go %s does not exist; name a version such as %s",
+				strings.TrimPrefix(d.text, "go"), usual.name())
 		}
 	}
 	return chosen

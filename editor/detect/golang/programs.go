@@ -131,7 +131,8 @@ func (s source) declaresMain(dir string) bool {
 // header returns the package and the imports of a file; "" if a build for Linux leaves it out.
 func (s source) header(name string) (declared string, imports []string) {
 	text := s.project.Code(name)
-	file, _ := parser.ParseFile(token.NewFileSet(), name, text, parser.ImportsOnly) // the compiler reports what is wrong
+	// the compiler reports what is wrong
+	file, _ := parser.ParseFile(token.NewFileSet(), name, text, parser.ImportsOnly)
 	for line := range strings.SplitSeq(text[:max(0, min(int(file.Package)-1, len(text)))], "\n") {
 		if condition, err := constraint.Parse(line); err == nil && !condition.Eval(isSet) {
 			return "", nil
@@ -146,7 +147,8 @@ func (s source) header(name string) (declared string, imports []string) {
 }
 
 func isSet(tag string) bool {
-	return slices.Contains([]string{"linux", "unix", "amd64", "arm64", "cgo", "gc"}, tag) || strings.HasPrefix(tag, "go1.")
+	return slices.Contains([]string{"linux", "unix", "amd64", "arm64", "cgo", "gc"}, tag) ||
+		strings.HasPrefix(tag, "go1.")
 }
 
 var mainFunction = regexp.MustCompile(`\bfunc main\(`)
@@ -177,7 +179,8 @@ func (s source) listens(dir string, seen map[string]bool) bool {
 	found := s.load(dir)
 	return found.listens || slices.ContainsFunc(found.imports, func(imported string) bool {
 		for root, name := range s.modules {
-			if below, inside := strings.CutPrefix(imported+"/", name+"/"); inside && s.listens(path.Join(root, below), seen) {
+			if below, inside := strings.CutPrefix(imported+"/", name+"/"); inside &&
+				s.listens(path.Join(root, below), seen) {
 				return true
 			}
 		}

@@ -76,7 +76,10 @@ func (g *gradle) read(file string) {
 	text := g.text(file)
 	m := module{dir: path.Dir(file), file: file, framework: frameworkOf(text)}
 	for _, found := range javaVersion.FindAllStringSubmatch(text, -1) {
-		g.declared = append(g.declared, declared{strings.ReplaceAll(found[1], "_", "."), g.project.Find(file, found[0])})
+		g.declared = append(g.declared, declared{
+			strings.ReplaceAll(found[1], "_", "."),
+			g.project.Find(file, found[0]),
+		})
 	}
 	for _, found := range dependencyLine.FindAllStringSubmatch(text, -1) {
 		m.dependencies = append(m.dependencies,

@@ -123,7 +123,8 @@ func start(m module, output string) (finish detect.Step, line string) {
 	case quarkusApp:
 		return detect.Step{}, detect.Line(java+"-jar %s", output+"/quarkus-app/quarkus-run.jar")
 	case script:
-		return detect.Run(detect.Line(`ln -sf "$(ls %s/install/*/bin/* | grep -v '\.bat$' | head -n 1)" app.sh`, output)),
+		return detect.Run(detect.Line(`ln -sf "$(ls %s/install/*/bin/* | grep -v '\.bat$' | head -n 1)" app.sh`,
+				output)),
 			"./app.sh"
 	default:
 		return detect.Step{}, detect.Line(java+"-cp %s %s", output+"/classes:"+output+"/dependency/*", m.mainClass)
@@ -136,7 +137,8 @@ var oldServlets = regexp.MustCompile(`javax\.servlet|javax\.ws\.rs|javaee-(web-)
 // Tomcat 10 renamed javax to jakarta, and needs Java 11.
 func tomcatStage(p *detect.Project, m module, java int) detect.Stage {
 	version := "10.1.59"
-	if java < 11 || oldServlets.MatchString(p.Text(m.file)+p.Code(path.Join(m.dir, "src/main/webapp/WEB-INF/web.xml"))) {
+	if java < 11 ||
+		oldServlets.MatchString(p.Text(m.file)+p.Code(path.Join(m.dir, "src/main/webapp/WEB-INF/web.xml"))) {
 		version = "9.0.117"
 	}
 	s := mavenBase(java)

@@ -107,7 +107,8 @@ func (m *maven) read(file string, in inherited) {
 			below = path.Join(below, pomFile)
 		}
 		if !m.project.Has(below) {
-			m.project.Fail(m.project.Find(file, "<module>"+name), "the module's file %s does not exist, or git ignores it",
+			m.project.Fail(m.project.Find(file, "<module>"+name),
+				"the module's file %s does not exist, or git ignores it",
 				below)
 		}
 		m.read(below, in)

@@ -21,7 +21,8 @@ type framework struct {
 // The variables are the documented properties in upper case. Spring renamed those of Redis in 3.0, of MongoDB in 4.0.
 var (
 	spring = framework{
-		"Spring Boot", "server.port", "SPRING_DATASOURCE_URL", "SPRING_DATASOURCE_USERNAME", "SPRING_DATASOURCE_PASSWORD",
+		"Spring Boot", "server.port", "SPRING_DATASOURCE_URL",
+		"SPRING_DATASOURCE_USERNAME", "SPRING_DATASOURCE_PASSWORD",
 		map[detect.Service][]string{
 			detect.Redis: {"SPRING_DATA_REDIS_URL", "SPRING_REDIS_URL"}, detect.RabbitMQ: {"SPRING_RABBITMQ_ADDRESSES"},
 			detect.MongoDB: {"SPRING_DATA_MONGODB_URI", "SPRING_MONGODB_URI"},
@@ -62,10 +63,16 @@ var (
 		service  detect.Service
 	}{
 		{regexp.MustCompile(`^(quarkus-jdbc-)?postgresql$`), detect.PostgreSQL},
-		{regexp.MustCompile(`^(mysql-connector-j(ava)?|mariadb-java-client|quarkus-jdbc-(mysql|mariadb))$`), detect.MariaDB},
+		{
+			regexp.MustCompile(`^(mysql-connector-j(ava)?|mariadb-java-client|quarkus-jdbc-(mysql|mariadb))$`),
+			detect.MariaDB,
+		},
 		{regexp.MustCompile(`^(jedis|lettuce-core|redisson.*|.*-data-redis.*|quarkus-redis-.*)$`), detect.Redis},
 		{regexp.MustCompile(`^(amqp-client|spring-boot-starter-amqp|spring-rabbit)$`), detect.RabbitMQ},
-		{regexp.MustCompile(`^(mongodb-driver.*|mongo-java-driver|.*-data-mongodb.*|quarkus-mongodb-.*)$`), detect.MongoDB},
+		{
+			regexp.MustCompile(`^(mongodb-driver.*|mongo-java-driver|.*-data-mongodb.*|quarkus-mongodb-.*)$`),
+			detect.MongoDB,
+		},
 		{regexp.MustCompile(`^[a-z]*memcached$`), detect.Memcached},
 	}
 	embeddedDatabase = regexp.MustCompile(`^(h2|hsqldb|derby|sqlite-jdbc|quarkus-jdbc-h2)$`)
@@ -114,7 +121,8 @@ func keepH2(p *detect.Project, d *detect.Description, file string, at detect.Pla
 	if dir := path.Dir(path.Clean(file)); strings.HasPrefix(file, "./") && dir != "." && !strings.Contains(dir, "..") {
 		d.Data = append(d.Data, dir+"/")
 	} else {
-		p.Warn(at, "a new image loses this database; give it a folder of the project, such as ./data/%s", path.Base(file))
+		p.Warn(at, "a new image loses this database; give it a folder of the project, such as ./data/%s",
+			path.Base(file))
 	}
 }
 

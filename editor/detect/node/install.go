@@ -69,14 +69,17 @@ func (p *project) planInstallation() (i installation) {
 		strings.Contains(p.Text(".yarnrc"), "yarn-offline-mirror")
 	if p.hasCommittedPackages() { // a later copy would mix them with the installed ones
 		i.sourceFirst = true
-		p.Note(detect.Place{File: p.root.file}, "git sees node_modules, so each change installs again; let git ignore that folder")
+		p.Note(detect.Place{File: p.root.file},
+			"git sees node_modules, so each change installs again; let git ignore that folder")
 	}
 	return i
 }
 
 // hasCommittedPackages reports whether the source has installed dependencies.
 func (p *project) hasCommittedPackages() bool {
-	return slices.ContainsFunc(slices.Collect(maps.Keys(p.root.all())), func(name string) bool { return p.HasDir("node_modules/" + name) })
+	return slices.ContainsFunc(slices.Collect(maps.Keys(p.root.all())), func(name string) bool {
+		return p.HasDir("node_modules/" + name)
+	})
 }
 
 // hasLocalPath reports whether a package depends on a file or folder. It fails for one outside of the project.

@@ -109,8 +109,9 @@ func (p *project) describeProgram() *detect.Description {
 	build := p.buildLines(commands)
 	if name := p.First("client/package.json", "frontend/package.json"); name != "" && len(build)+len(p.members) == 0 &&
 		p.root.Scripts["postinstall"] == "" {
-		p.Note(detect.Place{File: name}, "it is not built; if the program serves its pages, add to the scripts of package.json: "+
-			`"build": "cd %s && npm install && npm run build"`, path.Dir(name))
+		p.Note(detect.Place{File: name},
+			"it is not built; if the program serves its pages, add to the scripts of package.json: "+
+				`"build": "cd %s && npm install && npm run build"`, path.Dir(name))
 	}
 	d.Stages = p.programStages(lines, commands, build, d.Env["NODE_ENV"] != "")
 	d.Installs = len(build) > 0 || len(p.members) > 0 || p.manager.tool != npm || p.planInstallation().hooked ||

@@ -18,7 +18,10 @@ var drivers = []struct {
 	{detect.PostgreSQL, []string{"pg", "postgres", "pg-promise", "pg-boss", "slonik", "@mikro-orm/postgresql"}},
 	{detect.MariaDB, []string{"mysql2", "mysql", "mariadb", "@mikro-orm/mysql"}},
 	{detect.MongoDB, []string{"mongoose", "mongodb", "connect-mongo", "monk", "mongojs"}},
-	{detect.Redis, []string{"redis", "ioredis", "@redis/client", "bullmq", "bull", "bee-queue", "connect-redis", "koa-redis"}},
+	{
+		detect.Redis,
+		[]string{"redis", "ioredis", "@redis/client", "bullmq", "bull", "bee-queue", "connect-redis", "koa-redis"},
+	},
 	{detect.Memcached, []string{"memjs", "memcached"}},
 	{detect.RabbitMQ, []string{"amqplib", "amqp-connection-manager", "rabbitmq-client"}},
 }
@@ -107,10 +110,12 @@ var (
 // chooseSettings keeps NODE_ENV at development if Sequelize or Knex select their database by it, and the settings for
 // production are missing or still those of the template.
 func (p *project) chooseSettings(d *detect.Description) {
-	for _, m := range p.Search(developmentSettings, "config.json", "config.js", "database.json", "database.js", "knexfile.js") {
+	for _, m := range p.Search(developmentSettings, "config.json",
+		"config.js", "database.json", "database.js", "knexfile.js") {
 		if p.app.uses("sequelize", "knex") != "" && !productionVariable.MatchString(p.Code(m.At.File)) {
 			d.Env = map[string]string{"NODE_ENV": "development"}
-			p.Note(m.At, "NODE_ENV is development, because no settings for production read a variable; .env may set another value")
+			p.Note(m.At,
+				"NODE_ENV is development, because no settings for production read a variable; .env may set another value")
 			return
 		}
 	}

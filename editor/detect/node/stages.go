@@ -132,7 +132,8 @@ func (p *project) programStages(lines []string, commands []command, build []stri
 	}
 }
 
-// createEnvFiles returns the step that creates the files of --env-file that git ignores, because Node ends without them.
+// createEnvFiles returns the step that creates the files of --env-file that git ignores, because Node ends without
+// them.
 func (p *project) createEnvFiles(commands []command) detect.Step {
 	var lines []string
 	for _, c := range commands {

@@ -26,8 +26,8 @@ var (
 	taskRunners = []string{"turbo", "nx", "lerna", "pnpm", "yarn", "npm"}
 	// interpreters run a file of the project.
 	interpreters = []string{"node", "nodemon", "ts-node", "tsx", "babel-node"}
-	// watcher matches a script that only restarts a file when it changes, and then outlives its crash. Its group is that
-	// file; "" for the main one.
+	// watcher matches a script that only restarts a file when it changes, and then outlives its crash. Its group is
+	// that file; "" for the main one.
 	watcher = regexp.MustCompile(`^(?:npx |[./]*node_modules/\.bin/)?nodemon` + watchOptions +
 		`( (?:\./)?\w[\w/-]*| [\w.][\w./-]*\.[cm]?js| \.)?` + watchOptions + `$`)
 )
@@ -170,7 +170,8 @@ func (p *project) startLine() string {
 func (p *project) unwatched(script string) string {
 	file := cmp.Or(strings.TrimSpace(group(watcher, script)), strings.TrimPrefix(p.mainFile(p.entry), p.entry.dir+"/"))
 	settings := p.Code(p.entry.path("nodemon.json")) + p.Text(p.entry.file)
-	if !watcher.MatchString(script) || file == "" || file[0] == '-' || path.Ext(file) == ".ts" || p.Has(p.entry.path(file+".ts")) ||
+	if !watcher.MatchString(script) || file == "" || file[0] == '-' ||
+		path.Ext(file) == ".ts" || p.Has(p.entry.path(file+".ts")) ||
 		strings.Contains(settings, `"exec`) {
 		return ""
 	}

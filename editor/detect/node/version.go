@@ -134,7 +134,8 @@ func (p *project) oldPin() (pin i18n.Text, node uint64, at detect.Place) {
 	// npm 7 of 2020 rewrites that format. Libraries of that time call functions that Node 22 and 23 have removed.
 	if node = preferred[0]; strings.Contains(p.Text("package-lock.json"), `"lockfileVersion": 1,`) {
 		pin, node, at = "the lock file", 20, p.Find("package-lock.json", "lockfileVersion")
-	} else if p.hasCommittedPackages() && p.First("node_modules/.package-lock.json", "yarn.lock", "pnpm-lock.yaml") == "" {
+	} else if p.hasCommittedPackages() &&
+		p.First("node_modules/.package-lock.json", "yarn.lock", "pnpm-lock.yaml") == "" {
 		pin, node, at = i18n.Raw("node_modules"), 20, detect.Place{File: p.root.file} // npm 7 writes that hidden file
 	}
 	for _, old := range oldPins {

@@ -96,7 +96,8 @@ func (c composer) install(p *detect.Project, between detect.Step) detect.Step {
 			detect.CopyInPlace(p.Glob(manifestFile, lockFile, "symfony.lock")...),
 			detect.Run(install+" --no-scripts --no-autoloader", "composer clear-cache")),
 		between, detect.Copy(".", "."), detect.Run(install+" --optimize-autoloader"),
-		detect.If(c.manifest.Scripts.Compile != nil, detect.Run("composer run-script --no-dev compile"))) // as Heroku does
+		// as Heroku does
+		detect.If(c.manifest.Scripts.Compile != nil, detect.Run("composer run-script --no-dev compile")))
 }
 
 // packages returns the libraries that the project requires.

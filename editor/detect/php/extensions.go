@@ -74,7 +74,8 @@ func findExtensions(p *detect.Project, c composer, d *detect.Description) map[st
 	}
 	for _, locked := range c.lock.Packages {
 		for name := range locked.Require {
-			if short, isExtension := strings.CutPrefix(strings.ToLower(name), "ext-"); isExtension && wanted[short].File == "" {
+			if short, isExtension := strings.CutPrefix(strings.ToLower(name), "ext-"); isExtension &&
+				wanted[short].File == "" {
 				wanted[short] = p.Find(lockFile, `"`+name+`"`)
 			}
 		}
@@ -91,7 +92,11 @@ func findExtensions(p *detect.Project, c composer, d *detect.Description) map[st
 			services = append(services, n.Service)
 		}
 	}
-	usual := map[detect.Service]string{detect.PostgreSQL: "pdo_pgsql", detect.MariaDB: "pdo_mysql", detect.Redis: "redis"}
+	usual := map[detect.Service]string{
+		detect.PostgreSQL: "pdo_pgsql",
+		detect.MariaDB:    "pdo_mysql",
+		detect.Redis:      "redis",
+	}
 	for service, name := range usual {
 		if slices.Contains(services, service) && (service != detect.Redis || !c.requires("predis/predis")) {
 			wanted[name] = detect.Place{}
@@ -124,7 +129,9 @@ func installExtensions(p *detect.Project, wanted map[string]detect.Place, versio
 		headers, debian = append(headers, "git", "unzip"), append(debian, "composer", "git", "unzip")
 	}
 	if len(headers) > 0 {
-		lines = []string{"apt-get update", "apt-get install -y --no-install-recommends " + strings.Join(sorted(headers), " ")}
+		lines = []string{
+			"apt-get update", "apt-get install -y --no-install-recommends " + strings.Join(sorted(headers), " "),
+		}
 	}
 	if slices.Contains(bundled, "gd") && version >= "7.4" {
 		lines = append(lines, "docker-php-ext-configure gd --with-freetype --with-jpeg")

@@ -63,7 +63,8 @@ func describe(p *detect.Project) *detect.Description {
 		setup, assets.Setup, detect.If(serves, configureApache(p, root)),
 		// The image has SIGWINCH, with which Apache finishes its requests. Other programs ignore it.
 		detect.If(onlyApache, detect.StopSignal("SIGWINCH")), detect.If(!onlyApache, detect.StopSignal("SIGTERM")),
-		detect.AsAppUser(), detect.Env(f.env...), c.install(p, assets.Install), detect.Run(append(f.build, assets.Build)...),
+		detect.AsAppUser(), detect.Env(f.env...), c.install(p, assets.Install),
+		detect.Run(append(f.build, assets.Build)...),
 	}}}
 	return d
 }
@@ -78,7 +79,8 @@ func documentRoot(p *detect.Project) (root string, serves bool) {
 	if m := herokuServer.FindStringSubmatch(line); m != nil {
 		at := p.Find("Procfile", m[0])
 		if m[1] != "apache2" || m[2] != "" {
-			p.Note(at, "Apache serves the folder, without the files that this line names; its settings are in the Dockerfile")
+			p.Note(at,
+				"Apache serves the folder, without the files that this line names; its settings are in the Dockerfile")
 		}
 		if root = path.Clean(strings.Trim(m[3], `"'`)); root != "." && !p.HasDir(root) {
 			p.Fail(at, "the folder %s does not exist, or git ignores it", root)
@@ -138,7 +140,8 @@ func describeLaravel(p *detect.Project, d *detect.Description) framework {
 			if service, known := schemes[m[1]+m[2]]; known {
 				d.Need(service, m[1]+m[2], p.Find(name, m[0]))
 			} else {
-				d.Data, f.build = append(d.Data, "database/database.sqlite"), append(f.build, "touch database/database.sqlite")
+				d.Data, f.build = append(d.Data, "database/database.sqlite"),
+					append(f.build, "touch database/database.sqlite")
 			}
 			break
 		}

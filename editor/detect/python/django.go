@@ -32,7 +32,8 @@ func (p *project) findDjango() bool {
 	search := func(pattern *regexp.Regexp) []detect.Match {
 		return slices.DeleteFunc(p.Search(pattern, ".py"), func(m detect.Match) bool {
 			line := p.LineAt(m.At)
-			return dir != "." && !strings.HasPrefix(m.At.File, dir+"/") || strings.HasPrefix(strings.TrimSpace(line), "#")
+			return dir != "." && !strings.HasPrefix(m.At.File, dir+"/") ||
+				strings.HasPrefix(strings.TrimSpace(line), "#")
 		})
 	}
 	p.d.Summary = append(p.d.Summary, "Django")
@@ -41,8 +42,9 @@ func (p *project) findDjango() bool {
 	switch wsgi := search(wsgiSetting); {
 	case !servesStatic && len(search(debugOn)) > 0 && !p.uses("gunicorn"):
 		p.d.Start = detect.Line("python %s runserver 0.0.0.0:$PORT --noreload", manage)
-		p.noteDefault(manage, "it runs Django's development server, because nothing else would serve its static files; "+
-			"for gunicorn, add it and whitenoise")
+		p.noteDefault(manage,
+			"it runs Django's development server, because nothing else would serve its static files; "+
+				"for gunicorn, add it and whitenoise")
 	case len(wsgi) > 0:
 		p.d.Start = gunicorn(wsgi[0].Groups[1]+":"+wsgi[0].Groups[2], dir)
 	default:
@@ -51,7 +53,8 @@ func (p *project) findDjango() bool {
 		}
 	}
 	if strings.HasPrefix(p.d.Start, "gunicorn") && !servesStatic {
-		p.noteDefault(manage, "gunicorn serves no static files, such as the styles of the admin pages; add whitenoise for them")
+		p.noteDefault(manage,
+			"gunicorn serves no static files, such as the styles of the admin pages; add whitenoise for them")
 	}
 	p.allowHosts(search(hostsSetting))
 	if roots := search(staticRoot); len(roots) > 0 && len(search(staticApp)) > 0 {
@@ -90,7 +93,8 @@ var (
 
 // allowHosts lets Django answer at the address of a lab, or says what it needs for that.
 func (p *project) allowHosts(settings []detect.Match) {
-	if len(settings) == 0 || slices.ContainsFunc(settings, func(m detect.Match) bool { return loopback.MatchString(m.Groups[1]) }) {
+	if len(settings) == 0 ||
+		slices.ContainsFunc(settings, func(m detect.Match) bool { return loopback.MatchString(m.Groups[1]) }) {
 		return
 	}
 	switch at, value := settings[0].At, settings[0].Groups[1]; {

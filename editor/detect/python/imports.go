@@ -9,8 +9,8 @@ import (
 	"github.com/roboconf/workbench/editor/detect"
 )
 
-// wellKnown are the libraries that a program without a manifest often imports, as LIBRARY or MODULE=LIBRARY. The names of
-// others are not guessed, because a library of that name may be a stranger's.
+// wellKnown are the libraries that a program without a manifest often imports, as LIBRARY or MODULE=LIBRARY. The names
+// of others are not guessed, because a library of that name may be a stranger's.
 var wellKnown = strings.Fields(`aiohttp bottle django fastapi flask flask-cors flask-login flask-migrate flask-sqlalchemy
 	flask-wtf jinja2 numpy pandas pydantic pymongo pymysql redis requests sqlalchemy starlette streamlit tornado uvicorn
 	werkzeug wtforms dotenv=python-dotenv psycopg2=psycopg2-binary yaml=pyyaml bcrypt celery flask-admin flask-bcrypt
@@ -32,7 +32,8 @@ var importLine = regexp.MustCompile(`(?m)^(?:from|import) +(\w+)`)
 
 // onDemand are the libraries that FastAPI imports when a program uses these features (its manual, "Dependencies").
 var onDemand = map[string]*regexp.Regexp{
-	"jinja2": regexp.MustCompile(`Jinja2Templates`), "python-multipart": regexp.MustCompile(`\b(Form\(|UploadFile|request\.form\()`),
+	"jinja2":           regexp.MustCompile(`Jinja2Templates`),
+	"python-multipart": regexp.MustCompile(`\b(Form\(|UploadFile|request\.form\()`),
 }
 
 // guessLibraries adds the well-known libraries that a program without a manifest imports, and names the others.
@@ -42,7 +43,9 @@ func (p *project) guessLibraries() {
 	for _, m := range p.Search(importLine, ".py") {
 		module := m.Groups[1]
 		beside := path.Join(path.Dir(m.At.File), module)
-		at := slices.IndexFunc(wellKnown, func(entry string) bool { return strings.HasPrefix(entry+"=", normal(module)+"=") })
+		at := slices.IndexFunc(wellKnown, func(entry string) bool {
+			return strings.HasPrefix(entry+"=", normal(module)+"=")
+		})
 		switch {
 		case p.Has(module+".py") || p.HasDir(module) || p.Has(beside+".py") || p.HasDir(beside):
 		case slices.Contains(standard, module) || slices.Contains(unknown, module):

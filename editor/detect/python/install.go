@@ -82,7 +82,8 @@ func (p *project) usePip(file string) {
 			}
 		}
 		if script != nil { // tr also converts UTF-16, which pip freeze writes in PowerShell
-			i.lines = append(i.lines, detect.Line(`tr -cd '\t\n -~' <%s | sed %s >kept`, name, strings.Join(script, ";")),
+			i.lines = append(i.lines,
+				detect.Line(`tr -cd '\t\n -~' <%s | sed %s >kept`, name, strings.Join(script, ";")),
 				detect.Line("mv kept %s", name))
 		}
 	}
@@ -106,7 +107,8 @@ func (p *project) useUV(m manifest) {
 	}
 	uv := m.Tool.UV
 	frozen := strings.HasSuffix(sync, "--frozen")
-	i.needsSource = local || !frozen && (len(m.Project.Dynamic) > 0 || uv != nil && (uv.Workspace != nil || len(uv.Sources) > 0))
+	i.needsSource = local ||
+		!frozen && (len(m.Project.Dynamic) > 0 || uv != nil && (uv.Workspace != nil || len(uv.Sources) > 0))
 	if i.lines = []string{sync + " --no-install-project"}; m.BuildSystem != nil || uv != nil && uv.Package {
 		i.own = sync + " --inexact"
 	} else if len(m.Project.Dependencies)+len(m.Project.Dynamic) == 0 {
@@ -119,14 +121,17 @@ func (p *project) usePoetry(m manifest) {
 	p.declareAll(m)
 	local := p.readLock("poetry.lock")
 	i := &p.installer
-	i.name, i.tool, i.files, i.lines = "Poetry", installTool("poetry"), []string{pyproject}, []string{"python -m venv .venv"}
+	i.name, i.tool, i.files, i.lines = "Poetry", installTool("poetry"),
+		[]string{pyproject}, []string{"python -m venv .venv"}
 	install := "poetry install --no-cache --only main --no-root"
 	if p.Has("poetry.lock") {
 		// Poetry refuses a lock file whose hash is not that of the manifest. Locking again keeps the versions that fit.
-		i.files, install = append(i.files, "poetry.lock"), fmt.Sprintf("{ %s || { poetry lock --no-cache && %[1]s; }; }", install)
+		i.files, install = append(i.files, "poetry.lock"),
+			fmt.Sprintf("{ %s || { poetry lock --no-cache && %[1]s; }; }", install)
 	}
 	i.lines = append(i.lines, install)
-	i.needsSource = local || slices.ContainsFunc(p.libraries, func(l library) bool { return strings.Contains(l.extras, `"path"`) })
+	i.needsSource = local ||
+		slices.ContainsFunc(p.libraries, func(l library) bool { return strings.Contains(l.extras, `"path"`) })
 	poetry := m.Tool.Poetry
 	if poetry != nil && poetry.PackageMode != nil && !*poetry.PackageMode {
 		return
@@ -162,7 +167,9 @@ func (p *project) usePipenv() {
 	}
 	i := &p.installer
 	i.name, i.tool, i.files = "Pipenv", installTool("pipenv"), []string{pipfile}
-	i.needsSource = slices.ContainsFunc(p.libraries, func(l library) bool { return strings.Contains(l.extras, `"path"`) })
+	i.needsSource = slices.ContainsFunc(p.libraries, func(l library) bool {
+		return strings.Contains(l.extras, `"path"`)
+	})
 	i.git = slices.ContainsFunc(p.libraries, func(l library) bool { return strings.Contains(l.extras, `"git"`) })
 	i.lines = []string{"python -m venv .venv"}
 	locked := p.JSON("Pipfile.lock", &lock)
@@ -170,8 +177,10 @@ func (p *project) usePipenv() {
 	for _, name := range slices.Sorted(maps.Keys(lock.Default)) {
 		names = append(names, normal(name))
 	}
-	if at := slices.IndexFunc(p.libraries, func(l library) bool { return !slices.Contains(names, l.name) }); at >= 0 && locked {
-		p.Warn(p.libraries[at].at, "Pipfile.lock lacks %s, so the build resolves all again; update that file", p.libraries[at].name)
+	if at := slices.IndexFunc(p.libraries, func(l library) bool { return !slices.Contains(names, l.name) }); at >= 0 &&
+		locked {
+		p.Warn(p.libraries[at].at, "Pipfile.lock lacks %s, so the build resolves all again; update that file",
+			p.libraries[at].name)
 		locked = false
 	}
 	if !locked {
@@ -203,7 +212,8 @@ func (p *project) usePackage(m manifest) {
 		i.lines = append(i.lines, pipInstall+detect.Line(strings.Repeat(" %s", len(list)), list...))
 		i.git = strings.Contains(strings.Join(list, " "), "git+")
 	}
-	if m.BuildSystem != nil || p.Has("setup.py") || len(m.Project.Scripts) > 0 || slices.Contains(m.Project.Dynamic, "dependencies") {
+	if m.BuildSystem != nil || p.Has("setup.py") || len(m.Project.Scripts) > 0 ||
+		slices.Contains(m.Project.Dynamic, "dependencies") {
 		i.own = pipInstall + " -e ."
 	}
 }

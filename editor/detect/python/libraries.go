@@ -68,10 +68,12 @@ func (p *project) addMissing() {
 	for _, server := range []string{"gunicorn", "uvicorn", "hypercorn", "daphne"} {
 		if slices.Contains(words, server) && !p.uses(server) {
 			p.added = append(p.added, server)
-			p.Note(detect.Place{File: p.Manifest}, "%s is added, because it serves the program; list it to fix its version", server)
+			p.Note(detect.Place{File: p.Manifest},
+				"%s is added, because it serves the program; list it to fix its version", server)
 		}
 	}
-	// Since Python 3.12 nothing brings pkg_resources, and setuptools 82 has dropped it. Old Flask finds its plug-ins with it.
+	// Since Python 3.12 nothing brings pkg_resources, and setuptools 82 has dropped it. Old Flask finds its plug-ins
+	// with it.
 	older := func(name, release string) bool { l := p.library(name); return l != nil && before(l.pin, release) }
 	plugins := older("flask", "2.1") && p.uses("flask-migrate")
 	if !p.uses("setuptools") && (older("gunicorn", "20.1") || plugins || len(p.Search(resourcesImport, ".py")) > 0) {
@@ -85,13 +87,15 @@ func (p *project) addMissing() {
 		}
 		limits = slices.DeleteFunc(limits, func(limit string) bool { return p.uses(limit[:strings.Index(limit, "<")]) })
 		p.added = append(p.added, limits...)
-		p.Note(l.at, "Flask %s fails with the newest versions of its libraries, so it gets %s", l.pin, strings.Join(limits, ", "))
+		p.Note(l.at, "Flask %s fails with the newest versions of its libraries, so it gets %s",
+			l.pin, strings.Join(limits, ", "))
 	}
 }
 
 var resourcesImport = regexp.MustCompile(`pkg_resources`)
 
-// drivers are the libraries that suggest a service, with the name that SQLAlchemy has for them ("Engine Configuration").
+// drivers are the libraries that suggest a service, with the name that SQLAlchemy has for them ("Engine
+// Configuration").
 var drivers = []struct {
 	library string
 	service detect.Service

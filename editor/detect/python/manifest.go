@@ -58,7 +58,12 @@ func (p *project) lock(file, name, version string) {
 	if at := slices.IndexFunc(p.libraries, func(l library) bool { return l.name == normal(name) }); at >= 0 {
 		p.libraries[at].pin = version
 	} else {
-		p.libraries = append(p.libraries, library{name: normal(name), pin: version, at: detect.Place{File: file}, indirect: true})
+		p.libraries = append(p.libraries, library{
+			name:     normal(name),
+			pin:      version,
+			at:       detect.Place{File: file},
+			indirect: true,
+		})
 	}
 }
 
@@ -84,7 +89,8 @@ func (p *project) direct(names ...string) *library {
 
 func (p *project) uses(names ...string) bool { return p.library(names...) != nil }
 
-// manifest is a pyproject.toml (Python Packaging User Guide, "pyproject.toml specification"; the manuals of uv and Poetry).
+// manifest is a pyproject.toml (Python Packaging User Guide, "pyproject.toml specification"; the manuals of uv and
+// Poetry).
 type manifest struct {
 	Project struct {
 		Name         string
@@ -213,7 +219,8 @@ func (p *project) readRequirements(file string, r *requirements) {
 			p.Fail(at, "this names a file of another computer, as pip freeze does under conda; write NAME==VERSION")
 		case inFolder.MatchString(line):
 			r.local = true
-		case line == "" || line[0] == '-' || line[0] == ';' || strings.Contains(line, "://") && !strings.Contains(line, " @ "):
+		case line == "" || line[0] == '-' || line[0] == ';' ||
+			strings.Contains(line, "://") && !strings.Contains(line, " @ "):
 		case !p.declare(line, at):
 			p.Fail(at, "%q is no requirement; write NAME or NAME==VERSION", line)
 		default:

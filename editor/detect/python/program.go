@@ -18,7 +18,8 @@ func (p *project) findProgram(m manifest) {
 	mains := p.mainFiles()
 	if p.uses("streamlit") && len(mains) > 0 {
 		p.d.Summary = append(p.d.Summary, "Streamlit")
-		p.d.Start = detect.Line("streamlit run %s --server.address 0.0.0.0 --server.port $PORT --server.headless true", p.choose(mains))
+		p.d.Start = detect.Line("streamlit run %s --server.address 0.0.0.0 --server.port $PORT --server.headless true",
+			p.choose(mains))
 		return
 	}
 	p.d.Worker = !p.uses(webLibraries...) && len(p.Search(listens, ".py")) == 0
@@ -73,7 +74,8 @@ func (p *project) mainFiles() (files []string) {
 		}
 	}
 	all := slices.DeleteFunc(p.Glob("*.py"), func(name string) bool {
-		return slices.Contains([]string{"setup.py", "conftest.py", "noxfile.py", "__init__.py"}, name) || strings.HasPrefix(name, "test")
+		return slices.Contains([]string{"setup.py", "conftest.py", "noxfile.py", "__init__.py"}, name) ||
+			strings.HasPrefix(name, "test")
 	})
 	for _, name := range all {
 		if len(all) == 1 || mainGuard.MatchString(p.Text(name)) {
@@ -88,9 +90,16 @@ var frameworks = map[string]struct {
 	name string
 	asgi bool
 }{
-	"Flask": {"Flask", false}, "Bottle": {"Bottle", false}, "FastAPI": {"FastAPI", true}, "Starlette": {"Starlette", true},
-	"Litestar": {"Litestar", true}, "Quart": {"Quart", true}, "FastHTML": {"FastHTML", true}, "fast_app": {"FastHTML", true},
-	"FlaskAPI": {"Flask", false}, "APIFlask": {"Flask", false},
+	"Flask":     {"Flask", false},
+	"Bottle":    {"Bottle", false},
+	"FastAPI":   {"FastAPI", true},
+	"Starlette": {"Starlette", true},
+	"Litestar":  {"Litestar", true},
+	"Quart":     {"Quart", true},
+	"FastHTML":  {"FastHTML", true},
+	"fast_app":  {"FastHTML", true},
+	"FlaskAPI":  {"Flask", false},
+	"APIFlask":  {"Flask", false},
 }
 
 var (
@@ -100,7 +109,8 @@ var (
 	// fromFactory matches an application that a module gets from a function or from another module.
 	fromFactory = regexp.MustCompile(`(?m)^(app|application)(?: *: *[\w.]+)? *= *[\w.]*(?:create|make|get|init|build)_\w*app\w*\(|` +
 		`^from +[\w.]+ +import +(?:\w+ *, *)*(?:\w+ as )?(app|application)\b *(?:,|$)`)
-	// factory matches a function that creates an application without arguments (Flask's manual, "Application Discovery").
+	// factory matches a function that creates an application without arguments (Flask's manual, "Application
+	// Discovery").
 	factory    = regexp.MustCompile(`(?m)^def ((?:create|make|get)_app\w*)\((?:\s*\w+[^=,()]*=[^,()]*,?)*\s*\)`)
 	runsItself = regexp.MustCompile(`\.run\(|\bserve\(`)
 	// setsUp matches what a program often does only when it is run as a script.
@@ -126,8 +136,9 @@ func (p *project) findApplication() bool {
 		runsItself.MatchString(script[at[1]:]) ||
 		unguardedRun.MatchString(script) {
 		if p.d.Start = detect.Line("python %s", file); p.Start == "" && len(p.Processes) == 0 {
-			p.Note(detect.Place{File: file}, "it runs as a script, with the server that it starts itself, because an import would "+
-				"skip its setup; to choose another: roboconf init --start COMMAND")
+			p.Note(detect.Place{File: file},
+				"it runs as a script, with the server that it starts itself, because an import would "+
+					"skip its setup; to choose another: roboconf init --start COMMAND")
 		}
 	} else if name, isFactory := strings.CutSuffix(object, "()"); framework.asgi {
 		p.d.Start = detect.Line("uvicorn %s --host 0.0.0.0 --port $PORT", module+":"+name) + option("--app-dir", dir)
@@ -190,7 +201,8 @@ func (p *project) targets(created []detect.Match) (targets []string) {
 func (p *project) moduleOf(file string) (dir, module string) {
 	dir = path.Dir(file)
 	own := regexp.MustCompile(`(?m)^(?:from|import) +(?:\.|` + regexp.QuoteMeta(path.Base(dir)) + `\b)`)
-	if dir != "." && own.MatchString(p.Text(file)) && !p.Has(dir+"/__init__.py") && !p.Has(dir+"/"+path.Base(dir)+".py") {
+	if dir != "." && own.MatchString(p.Text(file)) &&
+		!p.Has(dir+"/__init__.py") && !p.Has(dir+"/"+path.Base(dir)+".py") {
 		dir = path.Dir(dir) // a package without __init__.py
 	}
 	for dir != "." && p.Has(dir+"/__init__.py") {

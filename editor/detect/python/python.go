@@ -19,7 +19,13 @@ var Language = detect.Language{
 }
 
 // Scripts is Python for projects that only have source files.
-var Scripts = detect.Language{Name: "Python", Programs: programs, Describe: describe, Manifests: []string{"*.py"}, Weak: true}
+var Scripts = detect.Language{
+	Name:      "Python",
+	Programs:  programs,
+	Describe:  describe,
+	Manifests: []string{"*.py"},
+	Weak:      true,
+}
 
 const (
 	venv        = detect.AppDir + "/.venv"
@@ -70,14 +76,17 @@ var compileLibrary = detect.Steps(detect.Comment("Without this, each start compi
 // stages returns one stage, or two if a library is compiled, so that the image has no compiler.
 func (p *project) stages() []detect.Stage {
 	base := detect.Stage{
-		From: "python:" + p.version.String() + "-slim", Fallback: []string{"python3", "python3-venv", "python3-pip", "python-is-python3"},
+		From:     "python:" + p.version.String() + "-slim",
+		Fallback: []string{"python3", "python3-venv", "python3-pip", "python-is-python3"},
 	}
 	build, run := p.systemPackages()
 	user := detect.Steps(detect.AsAppUser(), detect.Path(venv+"/bin", "/home/"+detect.AppUser+"/.local/bin"),
-		detect.Env("PYTHONUNBUFFERED", "1", "VIRTUAL_ENV", venv), detect.If(p.installer.name == "uv", detect.Env("UV_NO_SYNC", "1")))
+		detect.Env("PYTHONUNBUFFERED", "1", "VIRTUAL_ENV", venv),
+		detect.If(p.installer.name == "uv", detect.Env("UV_NO_SYNC", "1")))
 	install, source := p.installSteps()
 	if len(build) == 0 {
-		hint := detect.If(p.d.Installs, detect.Comment("If a library needs a compiler, write build-essential into an Aptfile."))
+		hint := detect.If(p.d.Installs,
+			detect.Comment("If a library needs a compiler, write build-essential into an Aptfile."))
 		base.Steps = []detect.Step{compileLibrary, detect.Apt(run...), user, hint, install, source}
 		return []detect.Stage{base}
 	}

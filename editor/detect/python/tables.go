@@ -17,15 +17,18 @@ var (
 	alchemyModel = regexp.MustCompile(`\bdb\.Model\b`)
 )
 
-// findTables sets what creates the tables of an application, which is an object of a file. creator is the file that makes it.
+// findTables sets what creates the tables of an application, which is an object of a file. creator is the file that
+// makes it.
 func (p *project) findTables(file, object, creator string) {
 	app := file
-	if object != "app" && object != "create_app()" { // Flask finds these itself, and before 1.0 takes no name after a file
+	// Flask finds these itself, and before 1.0 takes no name after a file
+	if object != "app" && object != "create_app()" {
 		app += ":" + object
 	}
 	switch code := p.Text(file) + p.Text(creator); {
 	case p.uses("flask-migrate") && p.Has("migrations/env.py"):
-		if !strings.Contains(code, "Migrate") && strings.Contains(p.Code("manage.py"), "Migrate(app") { // only that registers it
+		// only that registers it
+		if !strings.Contains(code, "Migrate") && strings.Contains(p.Code("manage.py"), "Migrate(app") {
 			app = "manage.py"
 		}
 		p.d.Release = detect.Line("FLASK_APP=%s flask db upgrade", app)
@@ -65,26 +68,30 @@ func (p *project) writeTablesScript() detect.Step {
 var djangoModel = regexp.MustCompile(`(?m)^class \w+\(.*(models\.Model|AbstractUser|AbstractBaseUser)\b`)
 
 // migrateDjango returns the line that migrates a project of Django. It first writes the migrations of the installed
-// applications that have none, because many projects do not commit them. It writes no later ones, which could drop data.
+// applications that have none, because many projects do not commit them. It writes no later ones, which could drop
+// data.
 func (p *project) migrateDjango(manage string, models []detect.Match) string {
 	var apps []string
 	first := ""
 	for _, m := range models {
 		dir := path.Dir(m.At.File)
 		name := path.Base(dir)
-		if path.Base(m.At.File) != "models.py" || slices.Contains(apps, name) || len(p.Glob(dir+"/migrations/[0-9]*.py")) > 0 ||
+		if path.Base(m.At.File) != "models.py" || slices.Contains(apps, name) ||
+			len(p.Glob(dir+"/migrations/[0-9]*.py")) > 0 ||
 			!identifier.MatchString(name) || strings.Contains(p.Code(dir+"/apps.py"), "label") {
 			continue
 		}
 		installed := regexp.MustCompile(`_APPS\s*\+?=\s*[\[(][^\]]*\n[^#\n\]]*["'.]` + name + `(\.apps\.\w+)?["']`)
 		if len(p.Search(installed, ".py")) > 0 && !strings.Contains(p.Code(m.At.File), "abstract = True") {
 			apps, first = append(apps, name), cmp.Or(first, dir+"/migrations/0001_initial.py")
-			p.Note(m.At, "%s has no migrations; commit them before you change its models: python %s makemigrations", name, manage)
+			p.Note(m.At, "%s has no migrations; commit them before you change its models: python %s makemigrations",
+				name, manage)
 		}
 	}
 	line := detect.Line("python %s migrate --noinput", manage)
 	if apps != nil {
-		line = detect.Line("test -e %s || python %s makemigrations ", first, manage) + strings.Join(apps, " ") + " && " + line
+		line = detect.Line("test -e %s || python %s makemigrations ", first, manage) +
+			strings.Join(apps, " ") + " && " + line
 	}
 	return line
 }

@@ -47,7 +47,8 @@ func (p *project) chooseVersion(m manifest) {
 		} else if !allows(m.Project.Python, v.minor) {
 			p.Warn(at, "Python %s is not %s, as %s demands; change one of them", v, m.Project.Python, pyproject)
 		} else if preferred, old := p.versionOfPins(); old != nil && preferred < v.minor {
-			p.Note(old.at, "%s %s is older than Python %s, and may not work with it; if so, update it", old.name, old.pin, v)
+			p.Note(old.at, "%s %s is older than Python %s, and may not work with it; if so, update it",
+				old.name, old.pin, v)
 		}
 		return
 	case parts == nil && text != "":
@@ -72,11 +73,13 @@ func (p *project) chooseInRange(m manifest) {
 	}
 	at := slices.IndexFunc(candidates, func(minor int) bool { return allows(allowed, minor) })
 	if at < 0 {
-		p.Fail(p.Find(pyproject, allowed), "no version of Python is %s; allow one from 3.%d to 3.%d", allowed, oldest, newest)
+		p.Fail(p.Find(pyproject, allowed), "no version of Python is %s; allow one from 3.%d to 3.%d",
+			allowed, oldest, newest)
 		return
 	}
 	if p.version = (version{3, candidates[at]}); old != nil && p.version.minor < usual {
-		p.Note(old.at, "no version of Python is declared, and %s %s is of the age of %s; to choose, write it into .python-version",
+		p.Note(old.at,
+			"no version of Python is declared, and %s %s is of the age of %s; to choose, write it into .python-version",
 			old.name, old.pin, p.version)
 	}
 }
@@ -89,7 +92,8 @@ func allows(allowed string, minor int) bool {
 	for alternative := range strings.SplitSeq(allowed, "||") {
 		clauses := clause.FindAllStringSubmatch(alternative, -1)
 		for patch := range patches {
-			if !slices.ContainsFunc(clauses, func(c []string) bool { return !holds(c[1], c[2:], []int{3, minor, patch}) }) {
+			if !slices.ContainsFunc(clauses,
+				func(c []string) bool { return !holds(c[1], c[2:], []int{3, minor, patch}) }) {
 				return true
 			}
 		}

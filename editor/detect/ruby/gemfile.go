@@ -174,7 +174,8 @@ func variables(p *detect.Project) detect.Step {
 // install returns the steps that install the gems and copy the source.
 func install(p *detect.Project, between detect.Step) detect.Step {
 	if !p.Has(lockfile) {
-		p.Note(detect.Place{File: gemfile}, "%s is missing, so the gems are not pinned; run bundle install, and commit it",
+		p.Note(detect.Place{File: gemfile},
+			"%s is missing, so the gems are not pinned; run bundle install, and commit it",
 			lockfile)
 	}
 	text := rubyFile.ReplaceAllString(p.Text(gemfile), "#")
@@ -195,5 +196,6 @@ func install(p *detect.Project, between detect.Step) detect.Step {
 		detect.CopyInPlace(p.Glob(gemfile, lockfile, ".ruby-version", ".tool-versions")...),
 		detect.Steps(copies...),
 		detect.Comment("Bundler may add this platform to the lock, so its copy is kept."),
-		detect.Run("bundle install", "cp Gemfile.lock ~"), between, detect.Copy(".", "."), detect.Run("cp ~/Gemfile.lock ."))
+		detect.Run("bundle install", "cp Gemfile.lock ~"), between,
+		detect.Copy(".", "."), detect.Run("cp ~/Gemfile.lock ."))
 }

@@ -18,7 +18,10 @@ func enabled(p *detect.Project, option string) (at detect.Place, found bool) {
 	pattern := regexp.MustCompile(`(?m)^[ \t]*config\.` + option + `[ \t]*=[ \t]*true`)
 	for _, name := range []string{production, application} {
 		if text := p.Code(name); pattern.MatchString(text) {
-			return detect.Place{File: name, Line: 1 + strings.Count(text[:pattern.FindStringIndex(text)[0]], "\n")}, true
+			return detect.Place{
+				File: name,
+				Line: 1 + strings.Count(text[:pattern.FindStringIndex(text)[0]], "\n"),
+			}, true
 		}
 	}
 	return detect.Place{}, false
@@ -66,7 +69,8 @@ func checkSettings(p *detect.Project, b bundle) {
 	} {
 		if b.names(worker[0]) && len(p.Processes) == 0 {
 			p.Note(b.direct[worker[0]],
-				"nothing runs the jobs; for that, write a Procfile with web and the line: worker: bundle exec %s", worker[1])
+				"nothing runs the jobs; for that, write a Procfile with web and the line: worker: bundle exec %s",
+				worker[1])
 		}
 	}
 }

@@ -35,16 +35,19 @@ func describe(p *detect.Project) *detect.Description {
 	d.Stages = []detect.Stage{
 		{From: "ruby:" + version + "-slim", Name: "base", Fallback: fallback, Steps: []detect.Step{
 			detect.Apt(run...),
-			detect.Env("LANG", "C.UTF-8", "GEM_HOME", gemHome, "BUNDLE_WITHOUT", "development:test"), detect.Env(env...),
+			detect.Env("LANG", "C.UTF-8", "GEM_HOME", gemHome, "BUNDLE_WITHOUT", "development:test"),
+			detect.Env(env...),
 			variables(p),
 			detect.Path(gemHome+"/bin", detect.AppDir+"/bin"),
 		}},
 		{From: "base", Name: "build", Steps: []detect.Step{
-			detect.Apt(build...), assets.Setup, detect.AsAppUser(), detect.Run("mkdir $GEM_HOME"), install(p, assets.Install),
+			detect.Apt(build...), assets.Setup, detect.AsAppUser(),
+			detect.Run("mkdir $GEM_HOME"), install(p, assets.Install),
 			compile,
 		}},
 		{From: "base", Steps: []detect.Step{
-			detect.AsAppUser(), detect.CopyFrom("build", gemHome, gemHome), detect.CopyFrom("build", detect.AppDir, "."),
+			detect.AsAppUser(), detect.CopyFrom("build", gemHome, gemHome),
+			detect.CopyFrom("build", detect.AppDir, "."),
 		}},
 	}
 	return d
@@ -75,7 +78,9 @@ func findStart(p *detect.Project, b bundle, d *detect.Description) {
 	})
 	switch {
 	case p.Has("config.ru"):
-		at := slices.IndexFunc(servers, func(s struct{ gem, line string }) bool { return s.gem == "rack" || b.names(s.gem) })
+		at := slices.IndexFunc(servers, func(s struct{ gem, line string }) bool {
+			return s.gem == "rack" || b.names(s.gem)
+		})
 		d.Summary, d.Start = append(d.Summary, "Rack"), "bundle exec "+servers[at].line
 		if servers[at].gem == "rack" && !b.has("webrick", "rackup") {
 			p.Warn(detect.Place{File: gemfile}, "no gem serves config.ru; run: bundle add puma")
@@ -83,7 +88,8 @@ func findStart(p *detect.Project, b bundle, d *detect.Description) {
 	case len(sinatra) > 0: // in production it listens on all addresses, and reads PORT
 		d.Summary, d.Start = append(d.Summary, "Sinatra"), detect.Line("bundle exec ruby %s", sinatra[0].At.File)
 	case b.has("jekyll", "github-pages"):
-		d.Summary, d.Start = append(d.Summary, "Jekyll"), "bundle exec jekyll serve --no-watch --host 0.0.0.0 --port $PORT"
+		d.Summary, d.Start = append(d.Summary, "Jekyll"),
+			"bundle exec jekyll serve --no-watch --host 0.0.0.0 --port $PORT"
 	case program != "":
 		d.Start = detect.Line("bundle exec ruby %s", program)
 		d.Worker = !b.has("rack", "webrick", "sinatra", "puma") && len(p.Search(opensPort, ".rb")) == 0
@@ -124,7 +130,11 @@ func proposeServices(p *detect.Project, b bundle, d *detect.Description) {
 	for _, driver := range drivers {
 		if b.names(driver.gem) {
 			unused := configured != "" && !strings.HasPrefix(driver.gem, configured)
-			d.NeedOneDatabase(detect.Need{Service: driver.service, Driver: driver.gem, At: b.direct[driver.gem]}, unused)
+			d.NeedOneDatabase(detect.Need{
+				Service: driver.service,
+				Driver:  driver.gem,
+				At:      b.direct[driver.gem],
+			}, unused)
 		}
 	}
 	// Active Record and Sequel take the scheme for the name of the gem.

@@ -153,6 +153,7 @@ func checkImports(p *detect.Project) {
 		}
 	}
 	for _, m := range p.Search(gemImport, ".rb") {
-		p.Warn(m.At, "nothing installs %s; run bundle init and bundle add %[1]s, and then roboconf init again", m.Groups[1])
+		p.Warn(m.At, "nothing installs %s; run bundle init and bundle add %[1]s, and then roboconf init again",
+			m.Groups[1])
 	}
 }

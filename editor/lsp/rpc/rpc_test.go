@@ -36,10 +36,30 @@ func TestReaderSkipsWhatIsNoFrame(t *testing.T) {
 		{"two frames", "Content-Length: 2\r\n\r\n{}Content-Length: 4\r\n\r\nnull", []string{"{}", "null"}, io.EOF},
 		{"type, other case, bare line ends", "content-type: x\ncontent-length:2\n\n{}", []string{"{}"}, io.EOF},
 		{"empty content", "Content-Length: 0\r\n\r\n", []string{""}, io.EOF},
-		{"no length", "Content-Type: x\r\n\r\nContent-Length: 2\r\n\r\n{}", []string{"!a header without Content-Length was skipped", "{}"}, io.EOF},
-		{"a length that is none", "Content-Length: two\r\nContent-Length: 2\r\n\r\n{}", []string{`!" two" was skipped: it is no length`, "{}"}, io.EOF},
-		{"negative", "Content-Length: -1\r\n\r\nContent-Length: 2\r\n\r\n{}", []string{`!" -1" was skipped: it is no length`, "{}"}, io.EOF},
-		{"stray text", "hello\r\nContent-Length: 2\r\n\r\n{}", []string{`!"hello" was skipped: it is no line of a header`, "{}"}, io.EOF},
+		{
+			"no length",
+			"Content-Type: x\r\n\r\nContent-Length: 2\r\n\r\n{}",
+			[]string{"!a header without Content-Length was skipped", "{}"},
+			io.EOF,
+		},
+		{
+			"a length that is none",
+			"Content-Length: two\r\nContent-Length: 2\r\n\r\n{}",
+			[]string{`!" two" was skipped: it is no length`, "{}"},
+			io.EOF,
+		},
+		{
+			"negative",
+			"Content-Length: -1\r\n\r\nContent-Length: 2\r\n\r\n{}",
+			[]string{`!" -1" was skipped: it is no length`, "{}"},
+			io.EOF,
+		},
+		{
+			"stray text",
+			"hello\r\nContent-Length: 2\r\n\r\n{}",
+			[]string{`!"hello" was skipped: it is no line of a header`, "{}"},
+			io.EOF,
+		},
 		{
 			"too long", "Content-Length: 30\r\n\r\n" + strings.Repeat("x", 30) + "Content-Length: 2\r\n\r\n{}",
 			[]string{"!a message of 30 bytes was skipped: at most 20 are taken", "{}"},
@@ -77,14 +97,26 @@ func TestDecodeRefusesWhatIsNoMessage(t *testing.T) {
 		{`{"jsonrpc":"2.0","method":"a"}`, Message{Method: "a"}, 0},
 		{`{"jsonrpc":"2.0","id":1,"result":null}`, Message{ID: "1", Result: []byte("null")}, 0},
 		{`{"jsonrpc":"2.0","id":1}`, Message{ID: "1", Result: []byte("null")}, 0},
-		{`{"jsonrpc":"2.0","id":1,"error":{"code":1,"message":"m"}}`, Message{ID: "1", Err: &Error{Code: 1, Message: "m"}}, 0},
-		{`{"jsonrpc":"2.0","id":null,"error":{"code":1,"message":"m"}}`, Message{Err: &Error{Code: 1, Message: "m"}}, 0},
+		{
+			`{"jsonrpc":"2.0","id":1,"error":{"code":1,"message":"m"}}`,
+			Message{ID: "1", Err: &Error{Code: 1, Message: "m"}},
+			0,
+		},
+		{
+			`{"jsonrpc":"2.0","id":null,"error":{"code":1,"message":"m"}}`,
+			Message{Err: &Error{Code: 1, Message: "m"}},
+			0,
+		},
 		{`{`, Message{}, ParseError},
 		{`[]`, Message{}, InvalidRequest},
 		{`{"jsonrpc":"1.0","id":1,"method":"a"}`, Message{ID: "1", Method: "a"}, InvalidRequest},
 		{`{"jsonrpc":"2.0","id":true,"method":"a"}`, Message{Method: "a"}, InvalidRequest},
 		{`{"jsonrpc":"2.0"}`, Message{}, InvalidRequest},
-		{`{"jsonrpc":"2.0","id":1,"method":"a","result":1}`, Message{ID: "1", Method: "a", Result: []byte("1")}, InvalidRequest},
+		{
+			`{"jsonrpc":"2.0","id":1,"method":"a","result":1}`,
+			Message{ID: "1", Method: "a", Result: []byte("1")},
+			InvalidRequest,
+		},
 	} {
 		got, err := Decode([]byte(c.text))
 		if diff := cmp.Diff(c.want, got); diff != "" {
@@ -102,7 +134,10 @@ func TestAnswerWithoutResultIsNull(t *testing.T) {
 		want string
 	}{
 		{Message{ID: "1"}, `{"jsonrpc":"2.0","id":1,"result":null}`},
-		{Message{Err: Errorf(ParseError, "<no>")}, `{"jsonrpc":"2.0","id":null,"error":{"code":-32700,"message":"<no>"}}`},
+		{
+			Message{Err: Errorf(ParseError, "<no>")},
+			`{"jsonrpc":"2.0","id":null,"error":{"code":-32700,"message":"<no>"}}`,
+		},
 		{Message{Method: "exit"}, `{"jsonrpc":"2.0","method":"exit"}`},
 	} {
 		if got, err := c.m.Encode(); err != nil || string(got) != c.want {

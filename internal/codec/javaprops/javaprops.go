@@ -131,7 +131,8 @@ func (r *reader) unicode(b *strings.Builder) {
 	if !ok {
 		r.err = errDigits
 		b.WriteString(`\u`)
-		for n := 0; n < 4 && r.at < len(r.text) && r.text[r.at] > ' ' && r.text[r.at] != '\\' && r.text[r.at] < utf8.RuneSelf; n++ {
+		for n := 0; n < 4 && r.at < len(r.text) && r.text[r.at] > ' ' &&
+			r.text[r.at] != '\\' && r.text[r.at] < utf8.RuneSelf; n++ {
 			b.WriteByte(r.text[r.at])
 			r.at++
 		}

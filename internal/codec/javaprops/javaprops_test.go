@@ -13,12 +13,22 @@ func TestDecode(t *testing.T) {
 		want       []string // line, key, value
 		err        string
 	}{
-		{"separators", "a = 1\nb: 2\nc 3\nd=4\n e \t= \t5 \nf\n", []string{"1 a=1", "2 b=2", "3 c=3", "4 d=4", "5 e=5 ", "6 f="}, ""},
+		{
+			"separators",
+			"a = 1\nb: 2\nc 3\nd=4\n e \t= \t5 \nf\n",
+			[]string{"1 a=1", "2 b=2", "3 c=3", "4 d=4", "5 e=5 ", "6 f="},
+			"",
+		},
 		{"a second separator", "a==b\nc = :d\n", []string{"1 a==b", "2 c=:d"}, ""},
 		{"an escaped separator", `\:x=y`, []string{"1 :x=y"}, ""},
 		{"comments and blank lines", "# a = 1\n ! b = 2\n\n  \t\nc = 3 # x\n", []string{"5 c=3 # x"}, ""},
 		{"a comment does not continue", "# goes on \\\nb=c", []string{"2 b=c"}, ""},
-		{"continued values", "a = one, \\\n    two\\\n\tthree\nb = \\\r\n  x\nc=1", []string{"1 a=one, twothree", "4 b=x", "6 c=1"}, ""},
+		{
+			"continued values",
+			"a = one, \\\n    two\\\n\tthree\nb = \\\r\n  x\nc=1",
+			[]string{"1 a=one, twothree", "4 b=x", "6 c=1"},
+			"",
+		},
 		{"continued keys", "a\\\n b : c\n", []string{"1 ab=c"}, ""},
 		{"a continued line like a comment", "a = \\\n # b\n", []string{"1 a=# b"}, ""},
 		{"a continued line without text", "a = b\\\n\nc = d", []string{"1 a=b", "3 c=d"}, ""},
@@ -40,7 +50,8 @@ func TestDecode(t *testing.T) {
 		for _, e := range entries {
 			got = append(got, fmt.Sprintf("%d %s=%s", e.Line, e.Key, e.Value))
 		}
-		if !slices.Equal(got, c.want) || (err != nil) != (c.err != "") || err != nil && !strings.HasPrefix(err.Error(), c.err) {
+		if !slices.Equal(got, c.want) || (err != nil) != (c.err != "") ||
+			err != nil && !strings.HasPrefix(err.Error(), c.err) {
 			t.Errorf("%s: %q, %v", c.name, got, err)
 		}
 	}

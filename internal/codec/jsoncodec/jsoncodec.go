@@ -276,7 +276,8 @@ func List[T any](c *Coder, name string, l *[]T, n Need, each func(*T)) {
 	}
 }
 
-// Map codes a field that contains an object with any keys. each codes the value, as the field key. Writing sorts the keys.
+// Map codes a field that contains an object with any keys. each codes the value, as the field key. Writing sorts the
+// keys.
 func Map[V any](c *Coder, name string, m *map[string]V, n Need, each func(key string, v *V)) {
 	if !c.Reading && n == OmitEmpty && len(*m) == 0 {
 		return
@@ -442,7 +443,8 @@ func (c *Coder) Any(name string, v any) {
 	var text []byte
 	var err error
 	e := reflect.ValueOf(v).Elem()
-	if empty := e.IsZero() || (e.Kind() == reflect.Slice || e.Kind() == reflect.Map) && e.Len() == 0; !c.Reading && !empty {
+	if empty := e.IsZero() ||
+		(e.Kind() == reflect.Slice || e.Kind() == reflect.Map) && e.Len() == 0; !c.Reading && !empty {
 		if text, err = i18n.Marshal(v); err != nil {
 			c.Refuse(err)
 		}

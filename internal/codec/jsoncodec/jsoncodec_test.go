@@ -62,7 +62,8 @@ func TestPositionOfErrors(t *testing.T) {
 		}
 	}
 	var s sample
-	if err := s.read(Rules{MaxDepth: 1, Lenient: true}, `{"at":"2026-01-01T00:00:00+01:00"}`); err != nil || s.at.IsZero() {
+	if err := s.read(Rules{MaxDepth: 1, Lenient: true}, `{"at":"2026-01-01T00:00:00+01:00"}`); err != nil ||
+		s.at.IsZero() {
 		t.Errorf("a time with a zone is not read: %v", err)
 	}
 }

@@ -21,7 +21,12 @@ const (
 )
 
 var kindNames = map[byte]string{
-	isNull: "null", isBool: "true or false", isNumber: "a number", isString: "a text", isArray: "an array", isObject: "an object",
+	isNull:   "null",
+	isBool:   "true or false",
+	isNumber: "a number",
+	isString: "a text",
+	isArray:  "an array",
+	isObject: "an object",
 }
 
 // value is a parsed JSON value. Its texts may share the memory of the whole JSON text: what is kept must be cloned.
@@ -38,7 +43,8 @@ type parser struct {
 	src   string
 	at    int
 	depth int
-	// The keys and items of the arrays and objects that are not complete. Each gets a slice of the right size at its end.
+	// The keys and items of the arrays and objects that are not complete. Each gets a slice of the right size at its
+	// end.
 	keys  []string
 	items []value
 }

@@ -22,7 +22,8 @@ func Read[T any](file string, newest int) (value T, err error) {
 	}
 	var head struct{ Version int }
 	if json.Unmarshal(text, &head) == nil && head.Version > newest {
-		return value, i18n.Errorf("%s has the format %d, of a newer version of roboconf; use that one", file, head.Version)
+		return value, i18n.Errorf("%s has the format %d, of a newer version of roboconf; use that one",
+			file, head.Version)
 	}
 	if err := json.Unmarshal(text, &value); err != nil {
 		return value, i18n.Errorf("%s is damaged; restore it or delete it: %w", file, err)

@@ -74,7 +74,8 @@ func readString(v reflect.Value, text string) bool {
 
 // Number returns the kind of whole numbers in a range.
 func Number(least, most int) Kind {
-	return placeholder("N", Of(i18n.Textf("a number from %d to %d is needed here", least, most), func(text string) (int, bool) {
+	return placeholder("N", Of(i18n.Textf("a number from %d to %d is needed here",
+		least, most), func(text string) (int, bool) {
 		n, err := strconv.Atoi(text)
 		return n, err == nil && n >= least && n <= most
 	}, strconv.Itoa))
@@ -105,7 +106,9 @@ func Of[T any](expected i18n.Text, read func(text string) (T, bool), write func(
 }
 
 // Several returns the kind of a text that sets several fields of T. Its argument names no field: {:kind}.
-func Several[T any](placeholder string, expected i18n.Text, blanks bool, read func(to *T, text string) bool, write func(T) string) Kind {
+func Several[T any](
+	placeholder string, expected i18n.Text, blanks bool, read func(to *T, text string) bool, write func(T) string,
+) Kind {
 	return Kind{
 		Placeholder: placeholder, Expected: expected, Blanks: blanks,
 		Read:  func(v reflect.Value, text string) bool { return read(v.Addr().Interface().(*T), text) },

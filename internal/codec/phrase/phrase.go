@@ -167,7 +167,9 @@ func explain(verb, text string, problems []failure, near, verbs []string) *Mista
 	if len(near) == 1 {
 		return &Mistake{last, i18n.Textf("[[advice]]write %s", near[0]), true}
 	}
-	return &Mistake{last, i18n.Textf("[[advice]]write %s or %s", strings.Join(near[:len(near)-1], ", "), near[len(near)-1]), true}
+	return &Mistake{
+		last, i18n.Textf("[[advice]]write %s or %s", strings.Join(near[:len(near)-1], ", "), near[len(near)-1]), true,
+	}
 }
 
 // Write returns the text of a value, and whether a form describes it.

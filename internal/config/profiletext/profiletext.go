@@ -83,7 +83,8 @@ type liner struct {
 
 func (l *liner) read() (Line, *Mistake) {
 	if len(l.words) < 3 {
-		return Line{}, l.mistake(len(l.text), diag.Say(`a line is: what, operation, duration, as in "Tomcat start 20s..30s"`))
+		return Line{}, l.mistake(len(l.text),
+			diag.Say(`a line is: what, operation, duration, as in "Tomcat start 20s..30s"`))
 	}
 	rule, err := l.rule(l.words[2:])
 	if err == nil {
@@ -104,7 +105,8 @@ func (l *liner) checkWhat() *Mistake {
 		return l.mistake(name.at, diag.Say("the acts of a machine are %s", strings.Join(acts, ", ")))
 	case !slices.Contains(operations, name.text):
 		return l.mistake(name.at, diag.Say(
-			"%s is not an operation: write initialize, deploy, start, update, stop, undeploy or *", strconv.Quote(name.text)))
+			"%s is not an operation: write initialize, deploy, start, update, stop, undeploy or *",
+			strconv.Quote(name.text)))
 	}
 	return nil
 }
@@ -184,8 +186,9 @@ func (l *liner) span(w word) (low, high time.Duration, err *Mistake) {
 func (l *liner) duration(text string, at int) (time.Duration, *Mistake) {
 	d, err := scalar.Duration(text)
 	if err != nil || d > Longest {
-		return 0, l.mistake(at, diag.Say("%s is not a duration: write 300ms, 2s, 1m30s or a range like 1s..4s, up to 24h",
-			strconv.Quote(text)))
+		return 0, l.mistake(at,
+			diag.Say("%s is not a duration: write 300ms, 2s, 1m30s or a range like 1s..4s, up to 24h",
+				strconv.Quote(text)))
 	}
 	return d.Round(time.Millisecond), nil
 }
@@ -194,7 +197,8 @@ func (l *liner) percent(w word) (float64, *Mistake) {
 	digits, ok := strings.CutSuffix(w.text, "%")
 	rate, err := scalar.Number(digits)
 	if !ok || err != nil || rate < 0 || rate > 100 {
-		return 0, l.mistake(w.at, diag.Say("%s is not a rate: write 0%% to 100%%, with a decimal point", strconv.Quote(w.text)))
+		return 0, l.mistake(w.at,
+			diag.Say("%s is not a rate: write 0%% to 100%%, with a decimal point", strconv.Quote(w.text)))
 	}
 	return rate / 100, nil
 }
@@ -202,7 +206,8 @@ func (l *liner) percent(w word) (float64, *Mistake) {
 func (l *liner) count(w word, most int) (int, *Mistake) {
 	n, err := strconv.Atoi(w.text)
 	if err != nil || n < 1 || n > most {
-		return 0, l.mistake(w.at, diag.Say("%s is not a number from 1 to %s", strconv.Quote(w.text), strconv.Itoa(most)))
+		return 0, l.mistake(w.at, diag.Say("%s is not a number from 1 to %s",
+			strconv.Quote(w.text), strconv.Itoa(most)))
 	}
 	return n, nil
 }

@@ -13,7 +13,8 @@ import (
 func Parse(address string) (user, host, port string, err error) {
 	u, err := url.Parse(address)
 	if err != nil || u.Scheme != "ssh" || u.Hostname() == "" || strings.Trim(u.Path, "/")+u.RawQuery+u.Fragment != "" {
-		return "", "", "", i18n.Errorf("%q is no address of a host; write ssh://USER@HOST or ssh://USER@HOST:PORT", address)
+		return "", "", "", i18n.Errorf("%q is no address of a host; write ssh://USER@HOST or ssh://USER@HOST:PORT",
+			address)
 	}
 	if _, secret := u.User.Password(); secret {
 		return "", "", "", i18n.Errorf("the address of a host must not have a password; use an SSH key")

@@ -14,15 +14,42 @@ var azure = Handler{
 	Name: "iaas-azure", Does: "Machines of Microsoft Azure, by its Resource Manager.",
 	rules: azureRules,
 	Keys: []Key{
-		{Name: "azure.subscription.id", Example: "00000000-0000-0000-0000-000000000000", Required: true, Does: "The subscription."},
+		{
+			Name:     "azure.subscription.id",
+			Example:  "00000000-0000-0000-0000-000000000000",
+			Required: true,
+			Does:     "The subscription.",
+		},
 		{Name: "azure.location", Example: "westeurope", Required: true, Does: "The location of the machines."},
-		{Name: "azure.vm.size", Example: "Standard_B1s", Required: true, Model: true, Does: "The size of the machines."},
-		{Name: "azure.vm.template", Example: "debian:debian-12:12:latest", Required: true, Model: true, Does: "The image: its id, or `publisher:offer:sku:version`."},
+		{
+			Name:     "azure.vm.size",
+			Example:  "Standard_B1s",
+			Required: true,
+			Model:    true,
+			Does:     "The size of the machines.",
+		},
+		{
+			Name:     "azure.vm.template",
+			Example:  "debian:debian-12:12:latest",
+			Required: true,
+			Model:    true,
+			Does:     "The image: its id, or `publisher:offer:sku:version`.",
+		},
 		{Name: "azure.tenant.id", Example: "tenant", Does: "The directory of the account."},
 		{Name: "azure.client.id", Example: "client", Does: userText},
 		{Name: "azure.client.secret", Example: "azure", Secret: true, Does: passwordText},
-		{Name: "azure.credentials", Example: "cli", Values: []string{"cli", "managed"}, Does: "Where the account comes from, in place of a secret."},
-		{Name: "azure.resource.group", Example: "rbc-app", Default: "rbc-<app>", Does: "The group that holds all that is made."},
+		{
+			Name:    "azure.credentials",
+			Example: "cli",
+			Values:  []string{"cli", "managed"},
+			Does:    "Where the account comes from, in place of a secret.",
+		},
+		{
+			Name:    "azure.resource.group",
+			Example: "rbc-app",
+			Default: "rbc-<app>",
+			Does:    "The group that holds all that is made.",
+		},
 		{
 			Name: "azure.network", Example: "network",
 			Does: "The network: its name in the group, or its id. " +
@@ -50,9 +77,23 @@ var azure = Handler{
 			Does: "The size of the disk of the system, in GB. Without it, that of the image.",
 		},
 		{Name: "azure.use-block-storage", Type: Words, Example: "data", Model: true, Does: volumesText},
-		{Name: "azure.volume-name.<volume>", Example: "roboconf-%APP%-%NAME%", Model: true, Does: "The name of a disk of your own in the group, in place of a new one."},
+		{
+			Name:    "azure.volume-name.<volume>",
+			Example: "roboconf-%APP%-%NAME%",
+			Model:   true,
+			Does:    "The name of a disk of your own in the group, in place of a new one.",
+		},
 		{Name: "azure.volume-size.<volume>", Type: Size, Default: "4", Model: true, Does: sizeText},
-		{Name: "azure.volume-type.<volume>", Default: "StandardSSD_LRS", Values: []string{"StandardSSD_LRS", "Standard_LRS", "Premium_LRS", "StandardSSD_ZRS", "Premium_ZRS", "PremiumV2_LRS", "UltraSSD_LRS"}, Model: true, Does: typeText},
+		{
+			Name:    "azure.volume-type.<volume>",
+			Default: "StandardSSD_LRS",
+			Values: []string{
+				"StandardSSD_LRS", "Standard_LRS", "Premium_LRS",
+				"StandardSSD_ZRS", "Premium_ZRS", "PremiumV2_LRS", "UltraSSD_LRS",
+			},
+			Model: true,
+			Does:  typeText,
+		},
 		{Name: "azure.delete-volume-on-termination.<volume>", Default: "false", Values: yesNo, Does: keepText},
 	},
 }
@@ -75,10 +116,11 @@ func azureRules(t *target) {
 		reason := diag.Say("it is required, unless %s says where the account comes from", credentials)
 		t.require([]string{"azure.tenant.id", "azure.client.id", "azure.client.secret"}, reason, credentials)
 	}
-	// A subnet made by a recent version of the API reaches nothing outside by itself (Azure, "Default outbound access"),
-	// so an agent would not reach its broker.
+	// A subnet made by a recent version of the API reaches nothing outside by itself (Azure, "Default outbound
+	// access"), so an agent would not reach its broker.
 	if on, err := scalar.Bool(t.text(public)); err == nil && !on && !t.has(network) {
-		reason := diag.Say("it can only be false with %s: a network made for the application has no other way out", network)
+		reason := diag.Say("it can only be false with %s: a network made for the application has no other way out",
+			network)
 		t.refuse(public, reason, network)
 	}
 	const user, image = "azure.admin.user", "azure.vm.template"

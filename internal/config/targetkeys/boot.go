@@ -33,7 +33,8 @@ func BootMistakes(properties map[string]string) []Mistake {
 	case t.is(keyConnect, "ssh") && t.is(keyFormat, "properties"):
 		t.refuse(keyFormat, withoutCloudInit(keyConnect+" = ssh"), keyConnect)
 	case t.is(keyConnect, "ssh") && t.is(keyInstall, "image"):
-		t.refuse(keyInstall, diag.Say("it cannot be image with connect = ssh: the manager copies its agent"), keyConnect)
+		t.refuse(keyInstall,
+			diag.Say("it cannot be image with connect = ssh: the manager copies its agent"), keyConnect)
 	case t.has(keyGuestUser) && t.has(keyFormat) && !t.is(keyFormat, "properties"):
 		t.refuse(keyGuestUser, withoutCloudInit(keyFormat+" = "+t.text(keyFormat)), keyFormat)
 	case t.has(keyGuestUser) && t.has(keyExtra):

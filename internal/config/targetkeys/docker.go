@@ -14,8 +14,16 @@ var docker = Handler{
 	Name: "docker", Does: "Machines are containers of a Docker engine.",
 	rules: dockerRules,
 	Keys: slices.Concat(Machine, []Key{
-		{Name: "docker.endpoint", Example: "unix:///var/run/docker.sock", Does: "The address of the engine: `unix://`, `tcp://` or `ssh://`. Without it, the engine that the `docker` command uses."},
-		{Name: "docker.image", Example: "debian:bookworm-slim", Does: "The image of the containers, by its id or its tag. Without it, a small Debian."},
+		{
+			Name:    "docker.endpoint",
+			Example: "unix:///var/run/docker.sock",
+			Does:    "The address of the engine: `unix://`, `tcp://` or `ssh://`. Without it, the engine that the `docker` command uses.",
+		},
+		{
+			Name:    "docker.image",
+			Example: "debian:bookworm-slim",
+			Does:    "The image of the containers, by its id or its tag. Without it, a small Debian.",
+		},
 		{
 			Name: "docker.debian", Default: "12", Example: "13", Values: []string{"12", "13"},
 			Does: "The release of that small Debian, also in clusters. New applications name 13.",
@@ -24,9 +32,25 @@ var docker = Handler{
 		{Name: "docker.ports", Type: List, Example: "8080:80", Does: "The same as `machine.ports`."},
 		{Name: "docker.volumes", Type: List, Example: "data:/var/lib/mysql", Does: "The same as `machine.volumes`."},
 		{Name: "docker.network", Example: "lab", Default: "bridge", Does: "The network that the containers join."},
-		{Name: "docker.generate.image", Default: "false", Example: "true", Values: yesNo, Does: "Whether an image that the engine lacks is made of a small Debian instead of being pulled."},
-		{Name: "docker.option.run.<option>", Type: Prose, Example: "512m", Does: "An option of `docker run`: `docker.option.run.memory = 512m`."},
-		{Name: "docker.option.env.<NAME>", Type: Prose, Example: "value", Does: "A variable of the agent's environment, which its recipes inherit."},
+		{
+			Name:    "docker.generate.image",
+			Default: "false",
+			Example: "true",
+			Values:  yesNo,
+			Does:    "Whether an image that the engine lacks is made of a small Debian instead of being pulled.",
+		},
+		{
+			Name:    "docker.option.run.<option>",
+			Type:    Prose,
+			Example: "512m",
+			Does:    "An option of `docker run`: `docker.option.run.memory = 512m`.",
+		},
+		{
+			Name:    "docker.option.env.<NAME>",
+			Type:    Prose,
+			Example: "value",
+			Does:    "A variable of the agent's environment, which its recipes inherit.",
+		},
 		{
 			Name: "docker.mount.<FOLDER>", Type: Prose, Example: "uploads:/srv/uploads",
 			Does: "A volume that machines share, or a path of the host, and its folder.",
@@ -57,9 +81,24 @@ var docker = Handler{
 			Name: "docker.reads", Type: Prose, Example: "/etc/shop.env",
 			Does: "Set by the plan for a component that is an image: the files that it got from outside of the project.",
 		},
-		{Name: "docker.agent", Example: "/usr/local/bin/roboconf-agent", Type: Path, Does: "The program of this host that is the agent. Without it, the image must start one."},
-		{Name: "docker.agent.args", Type: Prose, Example: "--verbose", Does: "Arguments of the agent, separated by spaces."},
-		{Name: "docker.recipes", Default: "run", Values: []string{"run", "pretend"}, Does: "Whether recipes really run in the container, or are simulated."},
+		{
+			Name:    "docker.agent",
+			Example: "/usr/local/bin/roboconf-agent",
+			Type:    Path,
+			Does:    "The program of this host that is the agent. Without it, the image must start one.",
+		},
+		{
+			Name:    "docker.agent.args",
+			Type:    Prose,
+			Example: "--verbose",
+			Does:    "Arguments of the agent, separated by spaces.",
+		},
+		{
+			Name:    "docker.recipes",
+			Default: "run",
+			Values:  []string{"run", "pretend"},
+			Does:    "Whether recipes really run in the container, or are simulated.",
+		},
 	}),
 }
 

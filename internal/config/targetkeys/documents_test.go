@@ -28,7 +28,8 @@ func TestFreshTargetKeys(t *testing.T) {
 		"see [Environments](../guides/environments.md).", Environment)
 	table("Preferences", "What can stand in `.roboconf/preferences.properties`, "+
 		"see [E-mail and limits](command-files.md#e-mail-and-limits).", Preferences)
-	table("Every target", "A wait is a number of seconds, or a [duration](values.md) such as `2m`.", append(Common[:len(Common):len(Common)], Waits...))
+	table("Every target", "A wait is a number of seconds, or a [duration](values.md) such as `2m`.",
+		append(Common[:len(Common):len(Common)], Waits...))
 	table("Every machine", "In a definition with `handler = docker`, these describe the machine for "+
 		"[every target](deployments.md#packages-ports-and-volumes).", Machine)
 	for _, h := range Handlers {

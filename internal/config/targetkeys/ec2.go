@@ -14,33 +14,93 @@ var ec2 = Handler{
 	rules: ec2Rules,
 	Keys: []Key{
 		{Name: "ec2.region", Example: "eu-west-1", Does: "The region, if the address of the service does not name it."},
-		{Name: "ec2.ami", Example: "ami-0123456789abcdef0", Required: true, Model: true, Does: "The image of the machines."},
-		{Name: "ec2.instance.type", Example: "t3.small", Required: true, Model: true, Does: "The size of the machines."},
+		{
+			Name:     "ec2.ami",
+			Example:  "ami-0123456789abcdef0",
+			Required: true,
+			Model:    true,
+			Does:     "The image of the machines.",
+		},
+		{
+			Name:     "ec2.instance.type",
+			Example:  "t3.small",
+			Required: true,
+			Model:    true,
+			Does:     "The size of the machines.",
+		},
 		{Name: "ec2.access.key", Example: "ec2-access", Secret: true, Does: "The identity of the account."},
 		{Name: "ec2.secret.key", Example: "ec2-secret", Secret: true, Does: "The secret of the account."},
-		{Name: "ec2.profile", Example: "default", Does: "A profile of the provider's own configuration, in place of keys."},
+		{
+			Name:    "ec2.profile",
+			Example: "default",
+			Does:    "A profile of the provider's own configuration, in place of keys.",
+		},
 		{
 			Name: "ec2.endpoint", Example: "ec2.eu-west-1.amazonaws.com",
 			Does: "The address of the region's service. Without it, the one that the `aws` command uses.",
 		},
 		{Name: "ec2.ssh.key", Example: "my-key", Does: "The name of the key pair."},
 		{Name: "ec2.security.group", Example: "default", Does: "The name of the security group."},
-		{Name: "ec2.security.group.id", Type: Words, Example: "sg-0123", Does: "The ids of security groups, separated by commas, in place of a name."},
+		{
+			Name:    "ec2.security.group.id",
+			Type:    Words,
+			Example: "sg-0123",
+			Does:    "The ids of security groups, separated by commas, in place of a name.",
+		},
 		{Name: "ec2.subnet", Example: "subnet-0123", Does: "The subnet."},
-		{Name: "ec2.availability-zone", Legacy: "ec2.availability.zone", Example: "eu-west-1a", Model: true, Does: "The zone."},
+		{
+			Name:    "ec2.availability-zone",
+			Legacy:  "ec2.availability.zone",
+			Example: "eu-west-1a",
+			Model:   true,
+			Does:    "The zone.",
+		},
 		{Name: "ec2.instance.profile", Example: "profile", Does: "The profile that the machines have."},
-		{Name: "ec2.elastic.ip", Example: "198.51.100.1", Model: true, Does: "A public address; usually given to one instance as `data.ec2.elastic.ip`."},
-		{Name: "ec2.spot", Default: "false", Example: "true", Values: []string{"false", "true", "only"}, Does: "Whether machines use spare capacity, which is cheaper and can end at any time. With `true` they are created on demand where there is none."},
-		{Name: "ec2.launch.template", Example: "web:3", Does: "A launch template for all other settings of the machines: its name or id, then `:` and a version."},
-		{Name: "ec2.metadata.tokens", Default: "required", Values: []string{"required", "optional"}, Does: "Whether programs on the machines need a session token for the metadata service."},
+		{
+			Name:    "ec2.elastic.ip",
+			Example: "198.51.100.1",
+			Model:   true,
+			Does:    "A public address; usually given to one instance as `data.ec2.elastic.ip`.",
+		},
+		{
+			Name:    "ec2.spot",
+			Default: "false",
+			Example: "true",
+			Values:  []string{"false", "true", "only"},
+			Does: "Whether machines use spare capacity, which is cheaper and can end at any time. " +
+				"With `true` they are created on demand where there is none.",
+		},
+		{
+			Name:    "ec2.launch.template",
+			Example: "web:3",
+			Does:    "A launch template for all other settings of the machines: its name or id, then `:` and a version.",
+		},
+		{
+			Name:    "ec2.metadata.tokens",
+			Default: "required",
+			Values:  []string{"required", "optional"},
+			Does:    "Whether programs on the machines need a session token for the metadata service.",
+		},
 		{
 			Name: "ec2.system-disk-size", Type: Size, Example: "20", Model: true,
 			Does: "The size of the system disk, in GB. Without it, that of the image.",
 		},
 		{Name: "ec2.use-block-storage", Type: Words, Example: "data", Model: true, Does: volumesText},
-		{Name: "ec2.ebs-snapshot-id.<volume>", Default: "roboconf-%APP%-%NAME%", Model: true, Does: "The volume: its id, its name, or a snapshot to start from."},
+		{
+			Name:    "ec2.ebs-snapshot-id.<volume>",
+			Default: "roboconf-%APP%-%NAME%",
+			Model:   true,
+			Does:    "The volume: its id, its name, or a snapshot to start from.",
+		},
 		{Name: "ec2.ebs-size.<volume>", Type: Size, Default: "2", Model: true, Does: sizeText},
-		{Name: "ec2.ebs-type.<volume>", Example: "gp3", Default: "standard", Values: []string{"standard", "gp2", "gp3", "io1", "io2", "st1", "sc1"}, Model: true, Does: typeText},
+		{
+			Name:    "ec2.ebs-type.<volume>",
+			Example: "gp3",
+			Default: "standard",
+			Values:  []string{"standard", "gp2", "gp3", "io1", "io2", "st1", "sc1"},
+			Model:   true,
+			Does:    typeText,
+		},
 		{Name: "ec2.ebs-mount-point.<volume>", Default: "/dev/sdf", Model: true, Does: mountText},
 		{Name: "ec2.ebs-delete-on-termination.<volume>", Default: "false", Values: yesNo, Model: true, Does: keepText},
 	},
@@ -101,7 +161,8 @@ func ec2Rules(t *target) {
 			if at := t.text(device + name); at == t.text(device+other) {
 				t.refuse(device+name, diag.Say("it is %s, which the volume %s has", at, other), list, device+other)
 			}
-			if from := t.text(source + name); from == t.text(source+other) && !deleted && !strings.HasPrefix(from, "snap-") {
+			if from := t.text(source + name); from == t.text(source+other) &&
+				!deleted && !strings.HasPrefix(from, "snap-") {
 				t.refuse(source+name, diag.Say("it must differ from the one of the volume %s", other),
 					list, source+other, ends+name)
 			}

@@ -13,7 +13,13 @@ var embedded = Handler{
 	Name: "embedded", Alias: "ssh", Does: "Machines are hosts that exist already, with SSH and Debian.",
 	rules: embeddedRules,
 	Keys: []Key{
-		{Name: "embedded.ip", Example: "192.168.1.10, admin@db.example:2222[ssd]", Required: true, Type: List, Does: "The hosts, separated by commas: `[ACCOUNT@]HOST[:PORT]`, with labels in brackets. Each serves one machine."},
+		{
+			Name:     "embedded.ip",
+			Example:  "192.168.1.10, admin@db.example:2222[ssd]",
+			Required: true,
+			Type:     List,
+			Does:     "The hosts, separated by commas: `[ACCOUNT@]HOST[:PORT]`, with labels in brackets. Each serves one machine.",
+		},
 		{
 			Name: "embedded.labels", Example: "ssd", Type: List, Model: true,
 			Does: "Labels that the host of a machine must have, separated by commas.",
@@ -34,22 +40,78 @@ var embedded = Handler{
 			Name: "embedded.sudo.password", Example: "sudo", Secret: true,
 			Does: "The password that `sudo` asks for on the hosts.",
 		},
-		{Name: "embedded.address.<host>", Example: "10.0.0.11", Does: "The address that the agent of a host announces to others."},
-		{Name: "embedded.install", Default: "true", Values: yesNo, Does: "The agent is copied to the hosts and started there."},
-		{Name: "embedded.agent", Example: "/usr/local/bin/roboconf-agent", Type: Path, Does: "The agent for hosts with the processor of this one."},
-		{Name: "embedded.agent.<processor>", Example: "/opt/agents/arm64", Does: "The agent for another processor: `arm64`, `arm`, `amd64`."},
-		{Name: "embedded.agent.args", Type: Prose, Example: "--verbose", Does: "Arguments of the agent, separated by spaces."},
-		{Name: "embedded.recipes", Default: "run", Values: []string{"run", "pretend"}, Does: "Whether recipes really run on the hosts, or are simulated."},
-		{Name: "embedded.grace", Default: "5", Type: Seconds, Does: "How long the agent may take to end when its machine is destroyed."},
+		{
+			Name:    "embedded.address.<host>",
+			Example: "10.0.0.11",
+			Does:    "The address that the agent of a host announces to others.",
+		},
+		{
+			Name:    "embedded.install",
+			Default: "true",
+			Values:  yesNo,
+			Does:    "The agent is copied to the hosts and started there.",
+		},
+		{
+			Name:    "embedded.agent",
+			Example: "/usr/local/bin/roboconf-agent",
+			Type:    Path,
+			Does:    "The agent for hosts with the processor of this one.",
+		},
+		{
+			Name:    "embedded.agent.<processor>",
+			Example: "/opt/agents/arm64",
+			Does:    "The agent for another processor: `arm64`, `arm`, `amd64`.",
+		},
+		{
+			Name:    "embedded.agent.args",
+			Type:    Prose,
+			Example: "--verbose",
+			Does:    "Arguments of the agent, separated by spaces.",
+		},
+		{
+			Name:    "embedded.recipes",
+			Default: "run",
+			Values:  []string{"run", "pretend"},
+			Does:    "Whether recipes really run on the hosts, or are simulated.",
+		},
+		{
+			Name:    "embedded.grace",
+			Default: "5",
+			Type:    Seconds,
+			Does:    "How long the agent may take to end when its machine is destroyed.",
+		},
 		{
 			Name: "scp.user", Example: "ubuntu",
 			Does: "The account on the hosts. Without it, `ubuntu` and the account that `ssh` would use are tried.",
 		},
-		{Name: "scp.keyfile", Example: "~/.ssh/id_ed25519", Type: Path, Does: "The private key of the account. Without it, those of the SSH agent and of `~/.ssh`."},
-		{Name: "scp.known.hosts.file", Example: "~/.ssh/known_hosts", Type: List, Does: "Files with trusted hosts, besides those of this account."},
-		{Name: "scp.disable.host.validation", Default: "false", Values: yesNo, Does: "Accepts any host without checking its identity."},
-		{Name: "scp.agent.configdir", Default: "/etc/roboconf-agent", Does: "Not used any more: the agent has its files in `~/.roboconf`."},
-		{Name: "hostkey.<host>", Example: "SHA256:…", Does: "The fingerprint that a host must have: `hostkey.HOST = SHA256:…`."},
+		{
+			Name:    "scp.keyfile",
+			Example: "~/.ssh/id_ed25519",
+			Type:    Path,
+			Does:    "The private key of the account. Without it, those of the SSH agent and of `~/.ssh`.",
+		},
+		{
+			Name:    "scp.known.hosts.file",
+			Example: "~/.ssh/known_hosts",
+			Type:    List,
+			Does:    "Files with trusted hosts, besides those of this account.",
+		},
+		{
+			Name:    "scp.disable.host.validation",
+			Default: "false",
+			Values:  yesNo,
+			Does:    "Accepts any host without checking its identity.",
+		},
+		{
+			Name:    "scp.agent.configdir",
+			Default: "/etc/roboconf-agent",
+			Does:    "Not used any more: the agent has its files in `~/.roboconf`.",
+		},
+		{
+			Name:    "hostkey.<host>",
+			Example: "SHA256:…",
+			Does:    "The fingerprint that a host must have: `hostkey.HOST = SHA256:…`.",
+		},
 	},
 }
 
@@ -91,8 +153,10 @@ func embeddedRules(t *target) {
 	}
 	for _, key := range t.family("hostkey.") {
 		value := t.properties[key]
-		if whole := publicKey.MatchString(value); !whole && !strings.HasPrefix(value, "SHA256:") && strings.Count(value, ":") != 15 {
-			t.refuse(key, diag.Say("it must be a fingerprint as ssh-keygen -l prints it: SHA256:…, or 16 pairs of digits"))
+		if whole := publicKey.MatchString(value); !whole &&
+			!strings.HasPrefix(value, "SHA256:") && strings.Count(value, ":") != 15 {
+			t.refuse(key,
+				diag.Say("it must be a fingerprint as ssh-keygen -l prints it: SHA256:…, or 16 pairs of digits"))
 		}
 	}
 }

@@ -16,8 +16,10 @@ func TestHosts(t *testing.T) {
 		"me@[::1]:2222[ssd], [::2]": {
 			{User: "me", Name: "::1", Port: "2222", HasPort: true, Labels: []string{"ssd"}}, {Name: "::2", Port: "22"},
 		},
-		"fe80::1, one:022":        {{Name: "fe80::1", Port: "22"}, {Name: "one", Port: "22", HasPort: true}},
-		"one[ssd, large] , two[]": {{Name: "one", Port: "22", Labels: []string{"ssd", "large"}}, {Name: "two", Port: "22"}},
+		"fe80::1, one:022": {{Name: "fe80::1", Port: "22"}, {Name: "one", Port: "22", HasPort: true}},
+		"one[ssd, large] , two[]": {
+			{Name: "one", Port: "22", Labels: []string{"ssd", "large"}}, {Name: "two", Port: "22"},
+		},
 	} {
 		if got, err := ParseHosts(text); err != nil || !reflect.DeepEqual(got, want) {
 			t.Errorf("%q: %+v, %v", text, got, err)

@@ -16,12 +16,20 @@ const ServiceType = "kubernetes.service"
 var kubernetes = Handler{
 	Name: "kubernetes", Does: "Machines are pods of a Kubernetes cluster.", rules: kubernetesRules,
 	Keys: slices.Concat([]Key{
-		{Name: "kubernetes.context", Example: "prod", Does: "The context of the kubeconfig. Without it, the current one."},
+		{
+			Name:    "kubernetes.context",
+			Example: "prod",
+			Does:    "The context of the kubeconfig. Without it, the current one.",
+		},
 		{
 			Name: "kubernetes.server", Example: "https://cluster.example.org:6443",
 			Does: "The API server of the context. A context that leads to another one is refused.",
 		},
-		{Name: "kubernetes.namespace", Example: "shop", Does: "A namespace that exists. Without it, that of the context."},
+		{
+			Name:    "kubernetes.namespace",
+			Example: "shop",
+			Does:    "A namespace that exists. Without it, that of the context.",
+		},
 		{
 			Name: Kubeconfig, Type: Path, Example: "~/.kube/production",
 			Does: "The kubeconfig, if it is not that of kubectl. It can run programs, so it needs `roboconf trust`.",
@@ -49,7 +57,11 @@ var kubernetes = Handler{
 			Does: "Reserved for the manager, which may use four times as many.",
 		},
 		{Name: "kubernetes.manager.memory", Default: "512m", Does: "The memory of the manager's pod."},
-		{Name: "kubernetes.manager.storage-class", Example: "standard", Does: "The storage class of the manager's volume."},
+		{
+			Name:    "kubernetes.manager.storage-class",
+			Example: "standard",
+			Does:    "The storage class of the manager's volume.",
+		},
 	}),
 }
 

@@ -14,7 +14,11 @@ var openStack = Handler{
 	rules: openStackRules,
 	Keys: []Key{
 		{Name: "openstack.cloud", Example: "cloud", Does: "A cloud of `clouds.yaml`, in place of an account."},
-		{Name: "openstack.keystone-url", Example: "https://cloud.example.org:5000/v3", Does: "The address of the identity service."},
+		{
+			Name:    "openstack.keystone-url",
+			Example: "https://cloud.example.org:5000/v3",
+			Does:    "The address of the identity service.",
+		},
 		{Name: "openstack.tenant-name", Example: "project", Does: "The project."},
 		{
 			Name: "openstack.project-id", Example: "6f70656e737461636b20342065766572",
@@ -23,11 +27,32 @@ var openStack = Handler{
 		{Name: "openstack.user", Example: "user", Does: userText},
 		{Name: "openstack.password", Example: "openstack", Secret: true, Does: passwordText},
 		{Name: "openstack.domain", Default: "Default", Does: "The domain of the account and the project."},
-		{Name: "openstack.credential-id", Example: "credential", Does: "An application credential, in place of project, account and password."},
-		{Name: "openstack.credential-secret", Example: "openstack", Secret: true, Does: "The secret of the application credential."},
+		{
+			Name:    "openstack.credential-id",
+			Example: "credential",
+			Does:    "An application credential, in place of project, account and password.",
+		},
+		{
+			Name:    "openstack.credential-secret",
+			Example: "openstack",
+			Secret:  true,
+			Does:    "The secret of the application credential.",
+		},
 		{Name: "openstack.region-name", Example: "RegionOne", Does: "The region; without it the first one."},
-		{Name: "openstack.image-name", Example: "debian-12", Required: true, Model: true, Does: "The image of the machines, by its name."},
-		{Name: "openstack.flavor-name", Example: "small", Required: true, Model: true, Does: "The size of the machines, by its name."},
+		{
+			Name:     "openstack.image-name",
+			Example:  "debian-12",
+			Required: true,
+			Model:    true,
+			Does:     "The image of the machines, by its name.",
+		},
+		{
+			Name:     "openstack.flavor-name",
+			Example:  "small",
+			Required: true,
+			Model:    true,
+			Does:     "The size of the machines, by its name.",
+		},
 		{
 			Name: "openstack.security-group", Example: "default",
 			Does: "The security group. With `connect = ssh` and without it, the deployment creates its own.",
@@ -38,20 +63,50 @@ var openStack = Handler{
 			Name: "openstack.name-servers", Type: List, Example: "192.0.2.53",
 			Does: "The name servers of a network that the deployment creates, separated by commas.",
 		},
-		{Name: "openstack.floating-ip-pool", Example: "public", Does: "The pool from which each machine gets a public address."},
+		{
+			Name:    "openstack.floating-ip-pool",
+			Example: "public",
+			Does:    "The pool from which each machine gets a public address.",
+		},
 		{
 			Name: "openstack.floating-ip-allocate", Example: "true", Values: yesNo,
 			Does: "Whether addresses are allocated. By default they are with `connect = ssh` only.",
 		},
-		{Name: "openstack.server-group", Example: "apart", Does: "An existing server group, which can keep machines on different hosts."},
-		{Name: "openstack.boot-volume-size", Type: Count, Example: "20", Does: "The size in GB of a volume that the machine starts from, in place of the disk of its host. It is deleted with the machine."},
-		{Name: "openstack.obj-storage", Example: "container", Type: List, Does: "Containers of objects, made where they are missing."},
+		{
+			Name:    "openstack.server-group",
+			Example: "apart",
+			Does:    "An existing server group, which can keep machines on different hosts.",
+		},
+		{
+			Name:    "openstack.boot-volume-size",
+			Type:    Count,
+			Example: "20",
+			Does: "The size in GB of a volume that the machine starts from, in place of the disk of its host. " +
+				"It is deleted with the machine.",
+		},
+		{
+			Name:    "openstack.obj-storage",
+			Example: "container",
+			Type:    List,
+			Does:    "Containers of objects, made where they are missing.",
+		},
 		{Name: "openstack.use-block-storage", Type: List, Example: "data", Model: true, Does: volumesText},
-		{Name: "openstack.volume-name.<volume>", Default: "roboconf-%APP%-%NAME%", Model: true, Does: "The name of the volume, by which it is found again."},
+		{
+			Name:    "openstack.volume-name.<volume>",
+			Default: "roboconf-%APP%-%NAME%",
+			Model:   true,
+			Does:    "The name of the volume, by which it is found again.",
+		},
 		{Name: "openstack.volume-size.<volume>", Type: Size, Default: "5", Model: true, Does: sizeText},
 		{Name: "openstack.volume-type.<volume>", Example: "ssd", Model: true, Does: typeText},
 		{Name: "openstack.volume-mount-point.<volume>", Default: "/dev/vdb", Model: true, Does: mountText},
-		{Name: "openstack.delete-volume-on-termination.<volume>", Default: "false", Values: yesNo, Model: true, Does: keepText},
+		{
+			Name:    "openstack.delete-volume-on-termination.<volume>",
+			Default: "false",
+			Values:  yesNo,
+			Model:   true,
+			Does:    keepText,
+		},
 	},
 }
 

@@ -114,18 +114,47 @@ var Common = []Key{
 // Waits are the time limits that every handler reads (TG-113).
 var Waits = []Key{
 	{Name: "wait.creating", Type: Seconds, Default: "600", Does: "How long a machine may take until it runs."},
-	{Name: "wait.finish", Type: Seconds, Default: "300", Does: "How long a running machine may take until it is ready."},
-	{Name: "wait.stopped", Type: Seconds, Default: "300", Does: "How long a stopped machine may take until it runs again."},
+	{
+		Name:    "wait.finish",
+		Type:    Seconds,
+		Default: "300",
+		Does:    "How long a running machine may take until it is ready.",
+	},
+	{
+		Name:    "wait.stopped",
+		Type:    Seconds,
+		Default: "300",
+		Does:    "How long a stopped machine may take until it runs again.",
+	},
 	{Name: "wait.missing", Type: Seconds, Default: "120", Does: "How long a created machine may be invisible."},
-	{Name: "wait.unknown", Type: Seconds, Default: "300", Does: "How long calls may fail in a row. `roboconf up` waits 120 seconds."},
+	{
+		Name:    "wait.unknown",
+		Type:    Seconds,
+		Default: "300",
+		Does:    "How long calls may fail in a row. `roboconf up` waits 120 seconds.",
+	},
 	{Name: "wait.deleting", Type: Seconds, Default: "600", Does: "How long a machine may take until it is gone."},
 }
 
 // Elsewhere are keys of all handlers except docker: how long machines are needed, and how they are reached.
 var Elsewhere = []Key{
-	{Name: "expires", Type: Lifetime, Example: "8h", Does: "How long the machines are needed, from the first push on: `90m`, `8h` or `14d`."},
-	{Name: "address", Default: "private", Values: []string{"private", "public"}, Does: "By which address the machines of other targets reach these. With `public`, each machine needs a public address."},
-	{Name: "network", Example: "company", Does: "A name for the network of the machines: targets with the same name reach each other, for example by a VPN."},
+	{
+		Name:    "expires",
+		Type:    Lifetime,
+		Example: "8h",
+		Does:    "How long the machines are needed, from the first push on: `90m`, `8h` or `14d`.",
+	},
+	{
+		Name:    "address",
+		Default: "private",
+		Values:  []string{"private", "public"},
+		Does:    "By which address the machines of other targets reach these. With `public`, each machine needs a public address.",
+	},
+	{
+		Name:    "network",
+		Example: "company",
+		Does:    "A name for the network of the machines: targets with the same name reach each other, for example by a VPN.",
+	},
 }
 
 // Boot are the keys of clouds: how a machine gets its user data and its agent (TG-165).
@@ -143,8 +172,20 @@ var Boot = []Key{
 		Does: "Who reads the user data: cloud-init with `cloud-config`, and with `multipart`, " +
 			"which demands `userdata.extra`; an agent of the image with `properties`.",
 	},
-	{Name: "userdata.extra", Type: Path, Example: "extra.yaml", Does: "A file of the application that cloud-init gets too: cloud-config or a script. Its path begins at the folder of the application."},
-	{Name: "agent.install", Default: "download", Example: "image", Values: []string{"download", "image"}, Does: "Where cloud-init finds the agent: `download` from the manager, or `roboconf-agent` in the `image`."},
+	{
+		Name:    "userdata.extra",
+		Type:    Path,
+		Example: "extra.yaml",
+		Does: "A file of the application that cloud-init gets too: cloud-config or a script. Its path begins at " +
+			"the folder of the application.",
+	},
+	{
+		Name:    "agent.install",
+		Default: "download",
+		Example: "image",
+		Values:  []string{"download", "image"},
+		Does:    "Where cloud-init finds the agent: `download` from the manager, or `roboconf-agent` in the `image`.",
+	},
 }
 
 // IsCloud reports whether the machines of the handler boot from user data, see Boot.
@@ -154,25 +195,69 @@ func (h Handler) IsCloud() bool {
 
 // Environment are the keys of an environment, a place where an application can be pushed to.
 var Environment = append([]Key{
-	{Name: "target", Example: "hosts", Required: true, Does: "The target with the machines: a file of `.roboconf/targets`, without `.properties`."},
+	{
+		Name:     "target",
+		Example:  "hosts",
+		Required: true,
+		Does:     "The target with the machines: a file of `.roboconf/targets`, without `.properties`.",
+	},
 	{Name: "target.@<COMPONENT>", Example: "hosts", Does: "Another target for the machines of a component."},
 	{Name: "target./<MACHINE>", Example: "hosts", Does: "Another target for one machine."},
 	{
 		Name: "env.<NAME>", Type: Prose, Example: "VALUE",
 		Does: "A variable of your program, as `roboconf config set` writes it. `env.@Web.NAME` is for one component.",
 	},
-	{Name: "export./<INSTANCE>.<VARIABLE>", Example: "VALUE", Does: "The value that an instance exports in this environment, whatever the model says: `export./back/mysql.port = 3307`."},
+	{
+		Name:    "export./<INSTANCE>.<VARIABLE>",
+		Example: "VALUE",
+		Does:    "The value that an instance exports in this environment, whatever the model says: `export./back/mysql.port = 3307`.",
+	},
 	{
 		Name: "bind./<BINDING>", Example: "URL",
 		Does: "A service that exists elsewhere replaces a binding in this environment: " +
 			"`bind./postgresql/server/shop = postgresql://shop:${secret:db}@db.example.org/shop`.",
 	},
-	{Name: "manager", Type: Manager, Default: "local", Example: "ssh://USER@HOST", Values: []string{"local", "ssh://"}, Does: "Where the manager runs: `local`, the host of the user, or a host that stays on: `ssh://USER@HOST`."},
-	{Name: "manager.address", Type: HostPort, Example: "manager.example.org:28568", Does: "The address by which machines of a cloud reach the manager: `HOST:PORT`. For a manager on another host, that host with the port 28568."},
-	{Name: "budget", Type: Amount, Example: "100", Does: "The most that the machines may cost in a month, in the currency of their prices. A plan above it is refused."},
-	{Name: "expires", Type: Lifetime, Example: "8h", Does: "How long the machines are needed, from the first push on: `90m`, `8h` or `14d`. A target can have its own. It becomes a label of the machines."},
-	{Name: "expired", Default: "keep", Values: []string{"keep", "remove"}, Does: "What the manager does when the machines have expired: with `remove` it undeploys them, otherwise it only warns."},
-	{Name: "protected", Default: "false", Example: "true", Values: yesNo, Does: "`true`: `destroy` and `down` refuse to remove the environment unless its name is given as a confirmation."},
+	{
+		Name:    "manager",
+		Type:    Manager,
+		Default: "local",
+		Example: "ssh://USER@HOST",
+		Values:  []string{"local", "ssh://"},
+		Does:    "Where the manager runs: `local`, the host of the user, or a host that stays on: `ssh://USER@HOST`.",
+	},
+	{
+		Name:    "manager.address",
+		Type:    HostPort,
+		Example: "manager.example.org:28568",
+		Does: "The address by which machines of a cloud reach the manager: `HOST:PORT`. For a manager on another " +
+			"host, that host with the port 28568.",
+	},
+	{
+		Name:    "budget",
+		Type:    Amount,
+		Example: "100",
+		Does:    "The most that the machines may cost in a month, in the currency of their prices. A plan above it is refused.",
+	},
+	{
+		Name:    "expires",
+		Type:    Lifetime,
+		Example: "8h",
+		Does: "How long the machines are needed, from the first push on: `90m`, `8h` or `14d`. A target can have " +
+			"its own. It becomes a label of the machines.",
+	},
+	{
+		Name:    "expired",
+		Default: "keep",
+		Values:  []string{"keep", "remove"},
+		Does:    "What the manager does when the machines have expired: with `remove` it undeploys them, otherwise it only warns.",
+	},
+	{
+		Name:    "protected",
+		Default: "false",
+		Example: "true",
+		Values:  yesNo,
+		Does:    "`true`: `destroy` and `down` refuse to remove the environment unless its name is given as a confirmation.",
+	},
 	{
 		Name: "rollback", Default: "false", Example: "true", Values: yesNo,
 		Does: "`true`: if a release fails, the manager rolls back to the last good one. `env add` writes this line.",
@@ -185,7 +270,13 @@ var Environment = append([]Key{
 		Name: "mounts", Default: "live", Example: "copy", Values: []string{"copy", "live"},
 		Does: "On a container engine or a cluster: whether each release has a copy of the mounted files of the project.",
 	},
-	{Name: "manager.programs", Type: Path, Example: "FOLDER", Does: "A folder with `roboconf` and `roboconf-agent` for the host of the manager, if that has another system or processor than this one."},
+	{
+		Name:    "manager.programs",
+		Type:    Path,
+		Example: "FOLDER",
+		Does: "A folder with `roboconf` and `roboconf-agent` for the host of the manager, if that has another " +
+			"system or processor than this one.",
+	},
 	{
 		Name: "manager.listen", Type: HostPort, Example: "0.0.0.0:8181",
 		Does: "Where the manager serves its console and its API: `HOST:PORT`. Any address but loopback has TLS.",
@@ -207,21 +298,51 @@ var Environment = append([]Key{
 
 // Preferences are the keys for messages and for the limits of rules, which all targets share.
 var Preferences = []Key{
-	{Name: "mail.smtp.host", Type: Host, Example: "smtp.example.org", Does: "The server for the messages of commands. Without it, they cannot send any."},
-	{Name: "mail.smtp.port", Type: Port, Default: "587", Does: "Its port. On 465, the connection is encrypted from the start."},
+	{
+		Name:    "mail.smtp.host",
+		Type:    Host,
+		Example: "smtp.example.org",
+		Does:    "The server for the messages of commands. Without it, they cannot send any.",
+	},
+	{
+		Name:    "mail.smtp.port",
+		Type:    Port,
+		Default: "587",
+		Does:    "Its port. On 465, the connection is encrypted from the start.",
+	},
 	{
 		Name: "mail.smtp.localhost", Type: Host, Example: "manager.example.org",
 		Does: "The name with which the manager greets the server. Without it, its full host name or its address.",
 	},
-	{Name: "mail.smtp.starttls.enable", Default: "true", Values: yesNo, Does: "Whether the connection is encrypted (STARTTLS). With `false`, everybody on the way can read it, the password too."},
-	{Name: "mail.smtp.ssl.trust", Type: Words, Example: "smtp.example.org", Does: "Servers whose certificate is not checked; `*` for all."},
+	{
+		Name:    "mail.smtp.starttls.enable",
+		Default: "true",
+		Values:  yesNo,
+		Does:    "Whether the connection is encrypted (STARTTLS). With `false`, everybody on the way can read it, the password too.",
+	},
+	{
+		Name:    "mail.smtp.ssl.trust",
+		Type:    Words,
+		Example: "smtp.example.org",
+		Does:    "Servers whose certificate is not checked; `*` for all.",
+	},
 	{Name: "mail.smtp.auth", Default: "true", Values: yesNo, Does: "Whether `mail.user` and `mail.password` are used."},
 	{Name: "mail.user", Example: "robo", Does: "The user at the server. Without it, no password is sent."},
 	{Name: "mail.password", Example: "mail", Secret: true, Does: "The password of that user."},
-	{Name: "mail.transport", Default: "smtp", Values: []string{"smtp", "files"}, Does: "`files`: messages are not sent, but written to `output/mail` in the application's folder."},
+	{
+		Name:    "mail.transport",
+		Default: "smtp",
+		Values:  []string{"smtp", "files"},
+		Does:    "`files`: messages are not sent, but written to `output/mail` in the application's folder.",
+	},
 	{Name: "mail.from", Type: Email, Default: "rbc@localhost", Example: "roboconf@example.org", Does: "The sender."},
 	{Name: "email.default.recipients", Type: Emails, Example: "ops@example.org", Does: "Who gets every message."},
-	{Name: "email.on-failure", Default: "fail", Values: []string{"fail", "continue"}, Does: "`continue`: a command goes on after a message that cannot be sent."},
+	{
+		Name:    "email.on-failure",
+		Default: "fail",
+		Values:  []string{"fail", "continue"},
+		Does:    "`continue`: a command goes on after a message that cannot be sent.",
+	},
 	{
 		Name: "webhook.url", Type: URL, Example: "chat", Secret: true,
 		Does: "Where `webhook with TEXT` posts its message.",
@@ -246,8 +367,18 @@ var Preferences = []Key{
 		Name: "alarm.webhook", Type: URL, Example: "chat", Secret: true,
 		Does: "Where every alarm is posted.",
 	},
-	{Name: "autonomic.maximum.vm.number", Type: Integer, Example: "5", Does: "How many machines rules may create, of all applications together. Negative: any number."},
-	{Name: "autonomic.strict.maximum.vm.number", Default: "true", Values: yesNo, Does: "`false`: commands that began below that limit may exceed it."},
+	{
+		Name:    "autonomic.maximum.vm.number",
+		Type:    Integer,
+		Example: "5",
+		Does:    "How many machines rules may create, of all applications together. Negative: any number.",
+	},
+	{
+		Name:    "autonomic.strict.maximum.vm.number",
+		Default: "true",
+		Values:  yesNo,
+		Does:    "`false`: commands that began below that limit may exceed it.",
+	},
 }
 
 // Default returns the default of a key in a list; "" if there is none.
@@ -260,7 +391,8 @@ func Default(list []Key, name string) string {
 func Known(list []Key, name string) (Key, bool) {
 	for _, k := range list {
 		prefix, open := k.Prefix()
-		if name == k.Name || name == k.Legacy && name != "" || open && len(name) > len(prefix) && strings.HasPrefix(name, prefix) {
+		if name == k.Name || name == k.Legacy && name != "" ||
+			open && len(name) > len(prefix) && strings.HasPrefix(name, prefix) {
 			return k, true
 		}
 	}
@@ -287,9 +419,23 @@ var Handlers = []Handler{
 		Name: "in-memory", Missing: true, Does: "Agents live in the manager's process: for trials.",
 		Keys: []Key{
 			{Name: "in-memory.delay", Type: Count, Default: "0", Does: "Milliseconds before the agent appears."},
-			{Name: "in-memory.execute-real-recipes", Default: "false", Values: yesNo, Does: "Whether recipes really run; otherwise they are pretended."},
-			{Name: "in-memory.ip-address-of-the-agent", Default: "localhost", Does: "The address that the agent announces."},
-			{Name: "in-memory.write-user-data", Default: "false", Values: yesNo, Does: "Whether the agent gets its identity from a file."},
+			{
+				Name:    "in-memory.execute-real-recipes",
+				Default: "false",
+				Values:  yesNo,
+				Does:    "Whether recipes really run; otherwise they are pretended.",
+			},
+			{
+				Name:    "in-memory.ip-address-of-the-agent",
+				Default: "localhost",
+				Does:    "The address that the agent announces.",
+			},
+			{
+				Name:    "in-memory.write-user-data",
+				Default: "false",
+				Values:  yesNo,
+				Does:    "Whether the agent gets its identity from a file.",
+			},
 		},
 	},
 	ec2,
@@ -299,9 +445,15 @@ var Handlers = []Handler{
 	kubernetes,
 	swarm,
 	{
-		Name: "jclouds", Does: "Refused: it gives machines no user data, so that no agent could start. Use the handler of the cloud itself.", Missing: true, Refused: true,
+		Name:    "jclouds",
+		Does:    "Refused: it gives machines no user data, so that no agent could start. Use the handler of the cloud itself.",
+		Missing: true,
+		Refused: true,
 	},
 	{
-		Name: "iaas-occi", Does: "Refused: it was an experiment, and hides errors. Use the handler of the cloud itself.", Missing: true, Refused: true,
+		Name:    "iaas-occi",
+		Does:    "Refused: it was an experiment, and hides errors. Use the handler of the cloud itself.",
+		Missing: true,
+		Refused: true,
 	},
 }

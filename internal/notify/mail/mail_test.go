@@ -199,8 +199,12 @@ func compare(t *testing.T, text []byte) {
 		t.Fatal(err)
 	}
 	for key, want := range map[string]string{
-		"From": "<rbc@localhost>", "To": "<ops@example.org>, =?utf-8?q?L=C3=A9a?= <lea@example.org>", "Subject": "=?utf-8?q?=C3=89chelle?=",
-		"Date": "Fri, 05 Mar 2027 20:00:00 +0000", "Message-Id": "<run-1@localhost>", "Content-Transfer-Encoding": "quoted-printable",
+		"From":                      "<rbc@localhost>",
+		"To":                        "<ops@example.org>, =?utf-8?q?L=C3=A9a?= <lea@example.org>",
+		"Subject":                   "=?utf-8?q?=C3=89chelle?=",
+		"Date":                      "Fri, 05 Mar 2027 20:00:00 +0000",
+		"Message-Id":                "<run-1@localhost>",
+		"Content-Transfer-Encoding": "quoted-printable",
 	} {
 		if got := m.Header.Get(key); got != want {
 			t.Errorf("%s: got %s, want %s", key, got, want)
@@ -232,12 +236,32 @@ func TestSMTPErrors(t *testing.T) {
 		want   string
 	}{
 		{"no STARTTLS", with(plain, func(s *SMTP) { s.Encryption = StartTLS }), "a@b.org", "doesn't support STARTTLS"},
-		{"an unknown certificate", with(encrypted, func(s *SMTP) { s.AnyCertificate = false }), "a@b.org", "certificate"},
+		{
+			"an unknown certificate",
+			with(encrypted, func(s *SMTP) { s.AnyCertificate = false }),
+			"a@b.org",
+			"certificate",
+		},
 		{"no password", guarded, "a@b.org", "authenticate"},
-		{"a wrong password", with(guarded, func(s *SMTP) { s.User, s.Password = "robo", "wrong" }), "a@b.org", "log in as robo"},
-		{"a password that nobody asks for", with(plain, func(s *SMTP) { s.User = "robo" }), "a@b.org", "accepts no password"},
+		{
+			"a wrong password",
+			with(guarded, func(s *SMTP) { s.User, s.Password = "robo", "wrong" }),
+			"a@b.org",
+			"log in as robo",
+		},
+		{
+			"a password that nobody asks for",
+			with(plain, func(s *SMTP) { s.User = "robo" }),
+			"a@b.org",
+			"accepts no password",
+		},
 		{"an unknown recipient", plain, "nobody@b.org", "no such user nobody@b.org"},
-		{"silence", with(plain, func(s *SMTP) { s.Port, s.Timeout = silentPort, 50*time.Millisecond }), "a@b.org", "does not answer within 50ms"},
+		{
+			"silence",
+			with(plain, func(s *SMTP) { s.Port, s.Timeout = silentPort, 50*time.Millisecond }),
+			"a@b.org",
+			"does not answer within 50ms",
+		},
 		{"a line break in an address", plain, "a@b.org\r\nRCPT TO:<c@d.org>", "is not an e-mail address"},
 		{"a command in an address", plain, `"a> NOTIFY=NEVER"@b.org`, "is not an e-mail address"},
 		{"no recipient", plain, "", "is not an e-mail address"},

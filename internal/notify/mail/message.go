@@ -44,8 +44,8 @@ type Sender struct {
 	Optional bool
 }
 
-// Folder is a transport that writes each message into a file, ID.eml, and sends nothing. The files are in the folder Name
-// of Dir; no link leads out of Dir.
+// Folder is a transport that writes each message into a file, ID.eml, and sends nothing. The files are in the folder
+// Name of Dir; no link leads out of Dir.
 type Folder struct{ Dir, Name string }
 
 // Send writes the file of a message.
@@ -132,8 +132,8 @@ func (m Message) parts() (subject, text string) {
 	return cmp.Or(subject, DefaultSubject), rest
 }
 
-// address reads an address such as ops@example.org or Operators <ops@example.org>. It refuses what could end the address
-// in a command of SMTP.
+// address reads an address such as ops@example.org or Operators <ops@example.org>. It refuses what could end the
+// address in a command of SMTP.
 func address(text string) (*mail.Address, error) {
 	a, err := mail.ParseAddress(text)
 	if err != nil || strings.ContainsFunc(a.Address, func(r rune) bool {

@@ -14,7 +14,8 @@ func TestInheritedFilesAreClosedOnExec(t *testing.T) {
 	}
 	defer syscall.Close(fd)
 	HideInheritedFiles()
-	if flags, _, errno := syscall.Syscall(syscall.SYS_FCNTL, uintptr(fd), syscall.F_GETFD, 0); flags != syscall.FD_CLOEXEC {
+	if flags, _, errno := syscall.Syscall(syscall.SYS_FCNTL,
+		uintptr(fd), syscall.F_GETFD, 0); flags != syscall.FD_CLOEXEC {
 		t.Errorf("its flags are %d, %v", flags, errno)
 	}
 }
@@ -26,7 +27,8 @@ func TestRelativePathsKeepTheirMeaning(t *testing.T) {
 	if err := LeaveWorkingDir(); err != nil {
 		t.Fatal(err)
 	}
-	if now, _ := os.Getwd(); now != "/" || Path("key") != filepath.Join(dir, "key") || Path("/key") != "/key" || Dir() != dir {
+	if now, _ := os.Getwd(); now != "/" || Path("key") != filepath.Join(dir, "key") ||
+		Path("/key") != "/key" || Dir() != dir {
 		t.Errorf("it is in %s, key is %s, commands run in %s", now, Path("key"), Dir())
 	}
 	if err := os.Remove(dir); err != nil || Dir() != "" {

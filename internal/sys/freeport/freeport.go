@@ -7,7 +7,8 @@ import (
 	"strconv"
 )
 
-// Linux takes the ports of outgoing connections, and of listeners that ask for any, from 32768 on (ip_local_port_range).
+// Linux takes the ports of outgoing connections, and of listeners that ask for any, from 32768 on
+// (ip_local_port_range).
 const least, span = 20_000, 12_000
 
 // Listen listens on a free TCP port of a host that the system gives to no other program by itself.

@@ -41,8 +41,8 @@ func New(own []string, root string, progress func(i18n.Text)) Finder {
 	return f
 }
 
-// Find returns the file of the first of some programs that is installed for a processor. If none is, it builds the first
-// one. The last resort is a program that needs libraries, because many machines have them.
+// Find returns the file of the first of some programs that is installed for a processor. If none is, it builds the
+// first one. The last resort is a program that needs libraries, because many machines have them.
 func (f Finder) Find(ctx context.Context, processor string, programs ...Program) (string, error) {
 	var dynamic []string
 	for _, p := range programs {

@@ -228,7 +228,8 @@ func (p *program) acts() map[string][]string {
 // implementations returns a method of each type that implements an interface.
 func (c checked) implementations(contract *types.Interface, method string) (list []types.Object) {
 	for _, name := range c.Scope().Names() {
-		if o, is := c.Scope().Lookup(name).(*types.TypeName); is && types.Implements(types.NewPointer(o.Type()), contract) {
+		if o, is := c.Scope().Lookup(name).(*types.TypeName); is &&
+			types.Implements(types.NewPointer(o.Type()), contract) {
 			found, _, _ := types.LookupFieldOrMethod(o.Type(), true, c.Package, method)
 			list = append(list, found)
 		}

@@ -37,7 +37,8 @@ func TestDrawnArrowsExist(t *testing.T) {
 			names := strings.Split(strings.TrimSpace(part), ", ")
 			for _, to := range names {
 				imports := func(p pkg) bool {
-					return p.Name == from && slices.ContainsFunc(p.Imports, func(i string) bool { return within(short(i), to) })
+					return p.Name == from &&
+						slices.ContainsFunc(p.Imports, func(i string) bool { return within(short(i), to) })
 				}
 				if !slices.ContainsFunc(ours(t), imports) {
 					t.Errorf("ARCHITECTURE.md draws an arrow from %s to %s, which does not exist", from, to)

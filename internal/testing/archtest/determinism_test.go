@@ -141,9 +141,11 @@ func TestStateMachinesAreDeterministic(t *testing.T) {
 
 func TestEveryPackageIsDeterministicOrAShell(t *testing.T) {
 	for _, p := range ours(t) {
-		below := strings.HasPrefix(p.Name, "model") || strings.HasPrefix(p.Name, "runtime/") || strings.HasPrefix(p.Name, "simulator")
+		below := strings.HasPrefix(p.Name, "model") ||
+			strings.HasPrefix(p.Name, "runtime/") || strings.HasPrefix(p.Name, "simulator")
 		if below && !strings.HasSuffix(p.Name, "test") && !isShell(p.Name) && !slices.Contains(deterministic, p.Name) {
-			t.Errorf("%s: is it a state machine? Put it into the list of deterministic packages, or correct the expectation here", p.Name)
+			t.Errorf("%s: is it a state machine? Put it into the list of deterministic packages, or correct the expectation here",
+				p.Name)
 		}
 	}
 }
@@ -159,7 +161,11 @@ func inspect(t *testing.T, p pkg, exports types.Importer) {
 		}
 		files = append(files, f)
 	}
-	info := &types.Info{Types: map[ast.Expr]types.TypeAndValue{}, Uses: map[*ast.Ident]types.Object{}, Defs: map[*ast.Ident]types.Object{}}
+	info := &types.Info{
+		Types: map[ast.Expr]types.TypeAndValue{},
+		Uses:  map[*ast.Ident]types.Object{},
+		Defs:  map[*ast.Ident]types.Object{},
+	}
 	if _, err := (&types.Config{Importer: exports}).Check(module+"/"+p.Name, fset, files, info); err != nil {
 		t.Fatalf("%s: %v", p.Name, err)
 	}
@@ -227,7 +233,8 @@ func sorts(s ast.Stmt) (found bool) {
 	ast.Inspect(s, func(n ast.Node) bool {
 		if sel, ok := n.(*ast.SelectorExpr); ok {
 			on, _ := sel.X.(*ast.Ident)
-			found = found || on != nil && (on.Name == "slices" || on.Name == "sort" || on.Name == "diag") && strings.HasPrefix(sel.Sel.Name, "Sort")
+			found = found || on != nil && (on.Name == "slices" || on.Name == "sort" || on.Name == "diag") &&
+				strings.HasPrefix(sel.Sel.Name, "Sort")
 		}
 		return true
 	})

@@ -36,7 +36,8 @@ func contents(b *strings.Builder) {
 	for code := range diag.Codes() {
 		if family := code.Category(); family != last {
 			last = family
-			fmt.Fprintf(b, "\n**[%s](#%s)**\n\n| Code | Level | What it finds |\n| --- | --- | --- |\n", title(family), anchor(title(family)))
+			fmt.Fprintf(b, "\n**[%s](#%s)**\n\n| Code | Level | What it finds |\n| --- | --- | --- |\n",
+				title(family), anchor(title(family)))
 		}
 		what := strings.ReplaceAll(diag.FirstSentence(code, diag.English), "|", "\\|")
 		fmt.Fprintf(b, "| [`%s`](#%s) | %s | %s |\n", code, anchor(string(code)), diag.Lookup(code).Level, what)

@@ -46,7 +46,8 @@ func TestNothingHappensBeforeMain(t *testing.T) {
 	for name, f := range goFiles(t) {
 		for _, d := range f.Decls {
 			if fn, ok := d.(*ast.FuncDecl); ok && fn.Recv == nil && fn.Name.Name == "init" {
-				t.Errorf("%s:%d: init registers behind the reader's back: build the value in a visible function", name, line(fn.Pos()))
+				t.Errorf("%s:%d: init registers behind the reader's back: build the value in a visible function",
+					name, line(fn.Pos()))
 			}
 		}
 	}
@@ -69,7 +70,8 @@ func TestExportedNamesHaveAComment(t *testing.T) {
 // Words that say that work was left.
 var (
 	leftoverWords = []string{
-		"TO" + "DO", "FIX" + "ME", "XX" + "X", "to be w" + "ritten", "not supported y" + "et", "not implemented y" + "et",
+		"TO" + "DO", "FIX" + "ME", "XX" + "X", "to be w" + "ritten",
+		"not supported y" + "et", "not implemented y" + "et",
 	}
 	leftovers = regexp.MustCompile(`\b(` + strings.Join(leftoverWords, "|") + `)\b`)
 )

@@ -67,7 +67,8 @@ func TestNoPackageIsCalledAfterNothing(t *testing.T) {
 	for _, p := range ours(t) {
 		last := p.Name[strings.LastIndex(p.Name, "/")+1:]
 		if slices.Contains([]string{"utils", "util", "common", "types", "core", "runtime", "helpers", "misc"}, last) {
-			t.Errorf("%s: a package is named after what it gives; this name must be renamed at nearly every import", p.Name)
+			t.Errorf("%s: a package is named after what it gives; this name must be renamed at nearly every import",
+				p.Name)
 		}
 	}
 }
@@ -159,8 +160,8 @@ func chain(all []pkg, from, to string) string {
 	return way
 }
 
-// Templates of the standard library call methods by name. Then the linker keeps all methods of all packages: 35 MB more for the
-// SDK of one cloud.
+// Templates of the standard library call methods by name. Then the linker keeps all methods of all packages: 35 MB more
+// for the SDK of one cloud.
 func TestNobodyCallsMethodsByName(t *testing.T) {
 	for _, p := range ours(t) {
 		if slices.Contains(p.Imports, "text/template") || slices.Contains(p.Imports, "html/template") {

@@ -120,18 +120,22 @@ var mayReach = []importRule{
 		github.com/rabbitmq/amqp091-go`,
 	},
 	{
-		"simulator/calibrate/history", "it connects the history of a deployment to the calibration; it knows no terminal",
+		"simulator/calibrate/history",
+		"it connects the history of a deployment to the calibration; it knows no terminal",
 		world + engine + `
 		simulator/calibrate internal/... present runtime/... docker/... samples editor/watch github.com/... golang.org/x/...
 		go.etcd.io/bbolt software.sslmate.com/...`,
 	},
-	{"cmd/roboconf/internal/...", "package main passes in the clouds, whose SDKs make each test slow to link", world + engine + `
+	{
+		"cmd/roboconf/internal/...",
+		"package main passes in the clouds, whose SDKs make each test slow to link", world + engine + `
 		catalogue/... cmd/roboconf/internal/... course/... diagram/... docker/... docs/reference editor/... internal/...
 		present runtime/... samples server/... simulator/... tui/... filippo.io/age github.com/coder/websocket k8s.io/...
 		github.com/rogpeppe/go-internal
 		github.com/creack/pty github.com/emersion/... github.com/fsnotify/fsnotify github.com/rabbitmq/amqp091-go
 		github.com/sahilm/fuzzy github.com/spf13/... go.etcd.io/bbolt golang.org/x/... software.sslmate.com/... ` +
-		conversion + cells},
+			conversion + cells,
+	},
 	{"course", "exercises are values; checking and packing them needs no terminal", world + weakPoints + `
 		runtime/plan/...
 		samples catalogue editor/langquery editor/names editor/refactor editor/text github.com/rivo/uniseg`},
@@ -144,7 +148,11 @@ var mayReach = []importRule{
 		model/diag internal/i18n
 		internal/config/targetkeys runtime/plugin/program`},
 	{"docker/aptconfig", leaf, ""},
-	{"docker/dockerfile", "it works on text and files, and knows no engine", dockerfiles + "github.com/moby/patternmatcher"},
+	{
+		"docker/dockerfile",
+		"it works on text and files, and knows no engine",
+		dockerfiles + "github.com/moby/patternmatcher",
+	},
 	{"docker/hostimage", leaf, ""},
 	{"docker/hostport", "it decides about ports, and knows no engine", values + "internal/sys/atomicfile"},
 	{"docker/swarm", "it creates services; the caller decides what runs in them", values + engine + clouds + `
@@ -202,14 +210,21 @@ var mayReach = []importRule{
 	{"cmd/roboconf/internal/kitfile", "it is a format, and knows no engine", `
 		docker/transfer github.com/klauspost/compress github.com/opencontainers/...`},
 	{"cmd/roboconf/internal/clipboard", leaf, ""},
-	{"cmd/roboconf/internal/help", "it knows no command", "model/source model/diag present/locale github.com/spf13/..."},
+	{
+		"cmd/roboconf/internal/help",
+		"it knows no command",
+		"model/source model/diag present/locale github.com/spf13/...",
+	},
 	{"docs/start", leaf, ""},
 	{"internal/config", "checks and commands share it, so it only reads files", settings},
 	{"internal/sys/daemon", leaf, ""},
-	{"cmd/roboconf/internal/doctor", "it looks at the engine, the broker, the disk and the terminal", world + engine + cells + `
+	{
+		"cmd/roboconf/internal/doctor",
+		"it looks at the engine, the broker, the disk and the terminal", world + engine + cells + `
 		docker/... editor/watch internal/... present runtime/... samples internal/cell tui/theme github.com/...
 		golang.org/x/...
-		go.etcd.io/bbolt software.sslmate.com/... go.yaml.in/yaml/v4`},
+		go.etcd.io/bbolt software.sslmate.com/... go.yaml.in/yaml/v4`,
+	},
 	{"cmd/roboconf/internal/excerpt", "it prints findings with and without a terminal", `
 		model/source model/diag github.com/rivo/uniseg`},
 	{"internal/sys/disk", leaf, ""},
@@ -250,11 +265,14 @@ var mayReach = []importRule{
 		model/source model/diag internal/i18n`},
 	{"internal/testing/testenv", leaf, ""},
 	{"internal/trust", leaf, ""},
-	{"cmd/roboconf/internal/userconfig", "cmd passes it to the terminal", sourceParts + world + apiTypes + cells + conversion + `
+	{
+		"cmd/roboconf/internal/userconfig", "cmd passes it to the terminal",
+		sourceParts + world + apiTypes + cells + conversion + `
 		simulator/rehearsal simulator/weak model/external
 		catalogue/... course/... editor/... editor/scaffold runtime/plan/... runtime/plugin/mustache samples tui/... diagram/...
 		runtime/environment runtime/environment/setup internal/codec/javaprops
-		github.com/fsnotify/fsnotify github.com/sahilm/fuzzy golang.org/x/image`},
+		github.com/fsnotify/fsnotify github.com/sahilm/fuzzy golang.org/x/image`,
+	},
 	{"internal/testing/wait", leaf, ""},
 	{"internal/codec/wal", leaf, ""},
 	{"model", stdOnly, "model/source"},
@@ -267,7 +285,11 @@ var mayReach = []importRule{
 	{"model/decl", stdOnly, "model model/near model/source model/diag model/textfile model/syntax"},
 	{"model/diag", stdOnly, "model/source"},
 	{"model/external", "it changes a model, with its commands and jobs", scripts + "model"},
-	{"model/image", stdOnly, "model model/near model/source model/diag model/textfile model/syntax model/tint model/properties"},
+	{
+		"model/image",
+		stdOnly,
+		"model model/near model/source model/diag model/textfile model/syntax model/tint model/properties",
+	},
 	{"model/job", "it reads small files, which name times", `
 		model/near model model/source model/diag model/textfile model/syntax model/tint model/properties model/cron
 		github.com/netresearch/go-cron`},
@@ -277,7 +299,11 @@ var mayReach = []importRule{
 		model/bind model/packages model/rollout`},
 	{"model/measure", "agents use it, without the parser of probe files", ""},
 	{"model/near", stdOnly, ""},
-	{"model/packages", stdOnly, "model model/near model/source model/diag model/textfile model/syntax model/tint model/properties"},
+	{
+		"model/packages",
+		stdOnly,
+		"model model/near model/source model/diag model/textfile model/syntax model/tint model/properties",
+	},
 	{"model/page", stdOnly, "model/source model/diag"},
 	{"model/probe", stdOnly, "model/measure model/near model/source model/diag model/textfile model/syntax model/tint"},
 	{"model/properties", stdOnly, "model/near model/source model/diag model/textfile model/syntax model/tint"},
@@ -288,7 +314,11 @@ var mayReach = []importRule{
 		model model/near model/source model/diag model/textfile model/syntax model/tint model/command model/cron
 		github.com/netresearch/go-cron`},
 	{"model/scalar", stdOnly, ""},
-	{"model/services", stdOnly, "model model/near model/source model/diag model/textfile model/syntax model/decl model/bind"},
+	{
+		"model/services",
+		stdOnly,
+		"model model/near model/source model/diag model/textfile model/syntax model/decl model/bind",
+	},
 	{"model/source", stdOnly, ""},
 	{"model/syntax", stdOnly, "model/textfile model/source model/diag"},
 	{"model/textfile", stdOnly, ""},
@@ -363,8 +393,11 @@ var mayReach = []importRule{
 		editor/watch golang.org/x/sys internal/notify/...
 		internal/codec/jsonfile internal/proxy internal/secret internal/trust go.yaml.in/yaml/v4`,
 	},
-	{"runtime/changes/...", "servers and clients share it, so it knows only files", language + apiTypes + sourceParts + `
-		runtime/changes runtime/api/client internal/secret editor/text github.com/rivo/uniseg`},
+	{
+		"runtime/changes/...", "servers and clients share it, so it knows only files",
+		language + apiTypes + sourceParts + `
+		runtime/changes runtime/api/client internal/secret editor/text github.com/rivo/uniseg`,
+	},
 	{"runtime/deployment/brokers", "it imports no adapter; cmd passes the drivers in", managing + apiTypes},
 	{
 		"runtime/deployment/brokers/drivers", "it starts real brokers; the package brokers decides when",
@@ -372,7 +405,11 @@ var mayReach = []importRule{
 		runtime/deployment/brokers runtime/bus/... runtime/broker/... docker/... software.sslmate.com/...
 		golang.org/x/crypto github.com/rabbitmq/amqp091-go runtime/plugin/program`,
 	},
-	{"runtime/deployment/deploymenttest/...", "it runs deployments in memory, for tests", language + machines + fixtures},
+	{
+		"runtime/deployment/deploymenttest/...",
+		"it runs deployments in memory, for tests",
+		language + machines + fixtures,
+	},
 	{
 		"runtime/deployment/faults",
 		"it injects faults into machines of any target and links to any broker, which the deployment passes in",
@@ -386,13 +423,16 @@ var mayReach = []importRule{
 	{"runtime/deployment/updates", "it merges streams; their sources are passed in", apiTypes + "runtime/plan/... "},
 	{"runtime/environment", "it reads a few small files", settings + `
 		model/decl model/image model/load model/packages model/bind internal/codec/javaprops runtime/target`},
-	{"runtime/environment/remote", "it is a client; it knows no server and no platform", language + machines + apiTypes +
-		sourceParts + `
+	{
+		"runtime/environment/remote", "it is a client; it knows no server and no platform",
+		language + machines + apiTypes +
+			sourceParts + `
 		runtime/api/client runtime/environment runtime/managerd/template runtime/managerd/preferences runtime/platform
 		runtime/plugin/program runtime/deployment/offsite golang.org/x/crypto
 		runtime/platform/reach runtime/bus runtime/target/userdata samples internal/codec/javaprops internal/notify/...
 		internal/secret internal/codec/jsonfile
-		github.com/emersion/... go.yaml.in/yaml/v4`},
+		github.com/emersion/... go.yaml.in/yaml/v4`,
+	},
 	{"runtime/environment/setup/...", "the terminal uses it, so cmd passes the handlers in", settings + `
 		runtime/environment/setup
 		model/decl model/image model/load model/packages model/bind internal/codec/javaprops runtime/target
@@ -460,7 +500,11 @@ var mayReach = []importRule{
 		docker/... runtime/platform/container/caddy runtime/platform/container/front`},
 	{"runtime/platform/container/caddy", "it adapts the proxy of one server", platformTypes + engine + `
 		docker/... runtime/platform/container/front`},
-	{"runtime/platform/container/front", "it faces the internet, and knows only files", values + " runtime/agentd/upstream"},
+	{
+		"runtime/platform/container/front",
+		"it faces the internet, and knows only files",
+		values + " runtime/agentd/upstream",
+	},
 	{"runtime/platform/ingress", "it decides about visitors, and knows no engine", platformTypes},
 	{"runtime/agentd/upstream", leaf, ""},
 	{"runtime/platform/join", "it serves the machines of any provider", platformTypes + `
@@ -519,7 +563,9 @@ var mayReach = []importRule{
 		runtime/target/cloud/cloudtest github.com/vmware/govmomi github.com/google/uuid golang.org/x/text`},
 	{"samples", leaf, ""},
 	{"samples/samplestest", "it makes variants of the samples, for tests", "samples"},
-	{"server/...", "it answers for deployments; cmd passes the platforms and the brokers in", sourceParts + world + apiTypes + `
+	{
+		"server/...", "it answers for deployments; cmd passes the platforms and the brokers in",
+		sourceParts + world + apiTypes + `
 		docs/reference
 		editor/watch internal/codec/javaprops internal/notify/mail internal/notify/webhook runtime/plugin/program
 		internal/proxy internal/secret runtime/api/client runtime/bus golang.org/x/net internal/codec/jsonfile
@@ -534,7 +580,8 @@ var mayReach = []importRule{
 		internal/shellword simulator/trace/recorded internal/sanitize
 		simulator/player simulator/rehearsal go.yaml.in/yaml/v4
 		diagram diagram/overview diagram/scene internal/cell github.com/charmbracelet/... github.com/rivo/uniseg
-		github.com/emersion/... github.com/fsnotify/fsnotify go.etcd.io/bbolt golang.org/x/sys`},
+		github.com/emersion/... github.com/fsnotify/fsnotify go.etcd.io/bbolt golang.org/x/sys`,
+	},
 	{"simulator", inMemory, world},
 	{"simulator/calibrate", "it measures events that the caller passes in", world},
 	{"simulator/explore", inMemory, world},
@@ -545,7 +592,11 @@ var mayReach = []importRule{
 	{"simulator/property", inMemory, world},
 	{"simulator/rehearsal", inMemory, world + apiTypes + "runtime/plan/... "},
 	{"simulator/scenario", inMemory, world},
-	{"simulator/simulatortest", "it compares deployments with simulations, for tests", world + fixtures + "internal/testing/seed"},
+	{
+		"simulator/simulatortest",
+		"it compares deployments with simulations, for tests",
+		world + fixtures + "internal/testing/seed",
+	},
 	{"simulator/trace", inMemory, world},
 	{"simulator/trace/recorded", "it converts records that the caller passes in", apiTypes + "simulator/trace"},
 	{"simulator/visitor", inMemory, world},
@@ -565,7 +616,11 @@ var mayReach = []importRule{
 	{"tui/theme", screen, cells + "internal/cell model/source model/diag"},
 	{"tui/traceback", leaf, ""},
 	{"tui/external", leaf, ""},
-	{"tui/tuitest", "it sends keys and reads screens, independent of the panes", cells + "internal/cell golang.org/x/image"},
+	{
+		"tui/tuitest",
+		"it sends keys and reads screens, independent of the panes",
+		cells + "internal/cell golang.org/x/image",
+	},
 	{"tui/tuitest/terminal", "it runs whole programs", cells + `
 		github.com/creack/pty golang.org/x/sys golang.org/x/text`},
 }

@@ -81,7 +81,8 @@ func TestSeedsAreFixed(t *testing.T) {
 			if method, ok := n.(*ast.SelectorExpr); ok && chance && strings.HasPrefix(method.Sel.Name, "Unix") {
 				if call, ok := method.X.(*ast.CallExpr); ok {
 					if now, ok := call.Fun.(*ast.SelectorExpr); ok && now.Sel.Name == "Now" {
-						t.Errorf("%s:%d: a number from the clock differs in each run: use internal/testing/seed", name, line(n.Pos()))
+						t.Errorf("%s:%d: a number from the clock differs in each run: use internal/testing/seed",
+							name, line(n.Pos()))
 					}
 				}
 			}

@@ -87,7 +87,8 @@ func Sweep(t testing.TB, root, logs string) {
 	defer cancel()
 	left, _ := Host(root).List() // what cannot be read was not made by the test
 	for _, f := range left {
-		if _, err := Host(root).Down(ctx, f.Reference(), slog.New(slog.DiscardHandler), func(api.Report) {}); err != nil {
+		if _, err := Host(root).Down(ctx, f.Reference(),
+			slog.New(slog.DiscardHandler), func(api.Report) {}); err != nil {
 			t.Error(err)
 		}
 	}

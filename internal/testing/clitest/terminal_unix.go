@@ -36,7 +36,8 @@ func Start(t testing.TB, cmd *exec.Cmd, columns, lines int, env ...string) Termi
 	t.Helper()
 	home := t.TempDir()
 	cmd.Env = slices.Concat(os.Environ(), []string{
-		"TERM=xterm-256color", "COLORTERM=truecolor", "HOME=" + home, "XDG_STATE_HOME=" + home, "XDG_CONFIG_HOME=" + home,
+		"TERM=xterm-256color", "COLORTERM=truecolor", "HOME=" + home,
+		"XDG_STATE_HOME=" + home, "XDG_CONFIG_HOME=" + home,
 		"LANG=C.UTF-8", "LANGUAGE=", "LC_ALL=", "LC_MESSAGES=", "NO_COLOR=",
 	}, env)
 	started, err := terminal.Start(cmd, columns, lines)
@@ -61,7 +62,8 @@ func (term Terminal) Shows(texts ...string) {
 // Hides waits until a text is not on the screen.
 func (term Terminal) Hides(text string) {
 	term.t.Helper()
-	if err := term.Wait(Context(term.t), func(screen string) bool { return !strings.Contains(screen, text) }); err != nil {
+	if err := term.Wait(Context(term.t),
+		func(screen string) bool { return !strings.Contains(screen, text) }); err != nil {
 		term.t.Fatalf("waiting for %q to disappear: %v", text, err)
 	}
 }
@@ -74,8 +76,8 @@ func (term Terminal) Press(keys string) {
 	}
 }
 
-// Escape presses Esc, in the form of the Kitty keyboard protocol. The plain byte would join the next key as Alt, because
-// Hides also returns while the screen is erased for a new frame.
+// Escape presses Esc, in the form of the Kitty keyboard protocol. The plain byte would join the next key as Alt,
+// because Hides also returns while the screen is erased for a new frame.
 func (term Terminal) Escape() {
 	term.t.Helper()
 	term.Press("\x1b[27u")

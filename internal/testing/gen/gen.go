@@ -55,14 +55,16 @@ func graph(first, end int) string {
 
 func machine(b *strings.Builder, k int) {
 	fmt.Fprintf(b, "# Machines of kind %d.\n", k)
-	fmt.Fprintf(b, "Machine%d {\n\tinstaller: target;\n\texports: ip, size = medium;\n\tchildren: OnMachine%d;\n}\n\n", k, k)
+	fmt.Fprintf(b, "Machine%d {\n\tinstaller: target;\n\texports: ip, size = medium;\n\tchildren: OnMachine%d;\n}\n\n",
+		k, k)
 	fmt.Fprintf(b, "# What goes there.\nfacet OnMachine%d {\n\texports: zone = \"north, %d\";\n}\n\n", k, k)
 }
 
 // component writes a software component with a number. The first ones of each machine import nothing.
 func component(b *strings.Builder, i int) {
 	place := i % perMachine
-	fmt.Fprintf(b, "# Software number %d, which answers on a port of its own.\nSoftware%d {\n\tinstaller: script;\n", i, i)
+	fmt.Fprintf(b, "# Software number %d, which answers on a port of its own.\nSoftware%d {\n\tinstaller: script;\n",
+		i, i)
 	if place != perMachine-1 { // the last one inherits the facet
 		fmt.Fprintf(b, "\tfacets: OnMachine%d;  # where it runs\n", i/perMachine)
 	}
@@ -85,7 +87,8 @@ func Instances(components, instances int) string {
 		fmt.Fprintf(&b, "instance of Machine%d {\n\tname: machine %d;\n\tsize: large;\n", k, n)
 		made++
 		for i := k*perMachine + 1; i < min((k+1)*perMachine, components) && made < instances; i++ {
-			fmt.Fprintf(&b, "\n\tinstance of Software%d {\n\t\tname: software %d;\n\t\tport: %d;\n\t}\n", i, i, 2000+i%60000)
+			fmt.Fprintf(&b, "\n\tinstance of Software%d {\n\t\tname: software %d;\n\t\tport: %d;\n\t}\n",
+				i, i, 2000+i%60000)
 			made++
 		}
 		b.WriteString("}\n\n")

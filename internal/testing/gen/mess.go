@@ -34,9 +34,11 @@ func writeLine(b *strings.Builder, r *rand.Rand) {
 	case 4, 5:
 		b.WriteString(header(r))
 	case 6:
-		b.WriteString(pick(r, "import a.graph;", "import a.graph", "import ;", "import", "IMPORT  b/c.graph ; # why", "import x; y", "import {", "import{"))
+		b.WriteString(pick(r, "import a.graph;", "import a.graph", "import ;", "import",
+			"IMPORT  b/c.graph ; # why", "import x; y", "import {", "import{"))
 	case 7:
-		b.WriteString(pick(r, "{", "VM", "foo bar", "a = b;", "{ {", "\"", "\u00a0", "\x01", "instance", "facet", ":", ";", "-"))
+		b.WriteString(pick(r, "{", "VM", "foo bar", "a = b;", "{ {",
+			"\"", "\u00a0", "\x01", "instance", "facet", ":", ";", "-"))
 	default:
 		b.WriteString(messyProperty(r))
 	}
@@ -44,7 +46,8 @@ func writeLine(b *strings.Builder, r *rand.Rand) {
 }
 
 func header(r *rand.Rand) string {
-	word := pick(r, "", "", "facet ", "facet\t", "FACET ", "facet", "instance of ", "instance of ", "instance  of\t", "instanceof ", "Instance Of ", "inst\rance of ")
+	word := pick(r, "", "", "facet ", "facet\t", "FACET ", "facet", "instance of ",
+		"instance of ", "instance  of\t", "instanceof ", "Instance Of ", "inst\rance of ")
 	name := pick(r, "VM", "App", "a.b", "x y", "", "facet", "import", "instance of", "é", "-a")
 	end := pick(r, " {", " {", " {", "{", "", " {{", " { # note", " { }", " { a: b; }", " # {", " {\r")
 	return word + name + end
@@ -52,12 +55,18 @@ func header(r *rand.Rand) string {
 
 func messyProperty(r *rand.Rand) string {
 	before := pick(r, "", "", "", "", "", "words ", "instance of ", "import ")
-	name := pick(r, "installer", "children", "exports", "exports", "imports", "facets", "extends", "name", "name", "count",
-		"channels", "channel", "instance-data", "instance-state", "data.k", "DATA.k", "port", "alias", "icon", "Exports", "é")
-	value := pick(r, "target", "script ", "A", "A, B", "A,B,,", ",A", "A, ;", "A , B.c ", "", "  ", "ip, port = 8080", "a = \"x; y, z\", b = \"\"",
-		"a = \" p \", c=d=e", "random[port] p", "RANDOM[x]q = 1", "a = \"x\" y", "a = \"x", "p = \"v1, v2, q = \"v3, v 4\"", "a = \"x # y\"",
-		"A.ip, A.*", "external A.ip(optional)", "exTernal  L.x (OPTIONAL) , A.b.c", "port", "*", "vm ", "10", "+3", "0", "1 ", "\"quoted # text\"", "\"a;b\" ",
-		"a = b, c = d , e", "deployed_started", "iaas", "a, , b", "a\rb", "x = \"\", x", "external x", "n, ", "=5", "\"a\" # c \"d\"")
+	name := pick(r, "installer", "children", "exports", "exports",
+		"imports", "facets", "extends", "name", "name", "count",
+		"channels", "channel", "instance-data", "instance-state",
+		"data.k", "DATA.k", "port", "alias", "icon", "Exports", "é")
+	value := pick(r, "target", "script ", "A", "A, B", "A,B,,", ",A", "A, ;",
+		"A , B.c ", "", "  ", "ip, port = 8080", "a = \"x; y, z\", b = \"\"",
+		"a = \" p \", c=d=e", "random[port] p", "RANDOM[x]q = 1", "a = \"x\" y",
+		"a = \"x", "p = \"v1, v2, q = \"v3, v 4\"", "a = \"x # y\"",
+		"A.ip, A.*", "external A.ip(optional)", "exTernal  L.x (OPTIONAL) , A.b.c",
+		"port", "*", "vm ", "10", "+3", "0", "1 ", "\"quoted # text\"", "\"a;b\" ",
+		"a = b, c = d , e", "deployed_started", "iaas", "a, , b", "a\rb",
+		"x = \"\", x", "external x", "n, ", "=5", "\"a\" # c \"d\"")
 	colon := pick(r, ":", ":", ": ", ": ", ": ", " : ", ":\t")
 	end := pick(r, ";", ";", ";", ";", ";", " ;", "", "; # why", ";x", " ; ; ", "; y: z;", "\r;")
 	return before + name + colon + value + end

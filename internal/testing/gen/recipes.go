@@ -25,7 +25,8 @@ func WithRecipes(files map[string]string) map[string]string {
 					out["graph/"+c+"/scripts/"+action+".sh"] = "#!/bin/sh\n" + speaking + "\n"
 				}
 			default:
-				out["graph/"+c+"/target.properties"] = "id = " + c + "\nname = " + c + "\nhandler = in-memory\n" + speaking + "\n"
+				out["graph/"+c+"/target.properties"] = "id = " +
+					c + "\nname = " + c + "\nhandler = in-memory\n" + speaking + "\n"
 			}
 		}
 	}

@@ -2,8 +2,9 @@
 //
 //	go run ./internal/testing/goapi [DIR]
 //
-// DIR is a checkout of the module, by default the current folder. Each line is a package and one name with its type: a constant, a
-// variable, a function, a type, a field or a method. A line of an earlier version that is missing breaks the programs that use it.
+// DIR is a checkout of the module, by default the current folder. Each line is a package and one name with its type: a
+// constant, a variable, a function, a type, a field or a method. A line of an earlier version that is missing breaks
+// the programs that use it.
 package main
 
 import (
@@ -23,7 +24,8 @@ import (
 
 const module = "github.com/roboconf/workbench/"
 
-// offered are the packages that programs outside of the module may use, as patterns of the go command. docs/compatibility.md names them.
+// offered are the packages that programs outside of the module may use, as patterns of the go command.
+// docs/compatibility.md names them.
 var offered = []string{
 	"model/...",
 	"simulator", "simulator/fault", "simulator/profile", "simulator/property", "simulator/scenario", "simulator/trace",
@@ -81,7 +83,9 @@ func load(dir string, patterns []string) ([]*types.Package, error) {
 			matched = append(matched, p.ImportPath)
 		}
 	}
-	from := importer.ForCompiler(token.NewFileSet(), "gc", func(path string) (io.ReadCloser, error) { return os.Open(files[path]) })
+	from := importer.ForCompiler(token.NewFileSet(), "gc", func(path string) (io.ReadCloser, error) {
+		return os.Open(files[path])
+	})
 	var packages []*types.Package
 	slices.Sort(matched)
 	for _, path := range matched {
@@ -98,8 +102,8 @@ func load(dir string, patterns []string) ([]*types.Package, error) {
 type listing struct {
 	lines []string
 	whole map[*types.Package]bool
-	// used are types of other packages of the module that the offered ones mention. They are listed too, because a program that uses an
-	// offered package uses them.
+	// used are types of other packages of the module that the offered ones mention. They are listed too, because a
+	// program that uses an offered package uses them.
 	used map[*types.TypeName]bool
 	next []*types.TypeName // of used, not listed yet
 }
@@ -139,7 +143,8 @@ func (l *listing) aliases(p *types.Package) {
 		if !is || !o.Exported() || !o.IsAlias() {
 			continue
 		}
-		if named, is := types.Unalias(o.Type()).(*types.Named); is && (l.used[named.Obj()] || l.whole[named.Obj().Pkg()]) {
+		if named, is := types.Unalias(o.Type()).(*types.Named); is &&
+			(l.used[named.Obj()] || l.whole[named.Obj().Pkg()]) {
 			l.typeName(o)
 		}
 	}
@@ -162,8 +167,8 @@ func (l *listing) object(o types.Object) {
 	}
 }
 
-// valuesOf lists what a program needs to make values of a type that is used from elsewhere: its constants, and the types that implement it
-// when it is an interface that only its own package can implement.
+// valuesOf lists what a program needs to make values of a type that is used from elsewhere: its constants, and the
+// types that implement it when it is an interface that only its own package can implement.
 func (l *listing) valuesOf(t *types.TypeName) {
 	scope := t.Pkg().Scope()
 	for _, name := range scope.Names() {
@@ -173,7 +178,8 @@ func (l *listing) valuesOf(t *types.TypeName) {
 				l.object(o)
 			}
 		case *types.TypeName:
-			if i, ok := t.Type().Underlying().(*types.Interface); ok && o.Exported() && isClosed(i) && !types.IsInterface(o.Type()) && types.Implements(o.Type(), i) {
+			if i, ok := t.Type().Underlying().(*types.Interface); ok && o.Exported() &&
+				isClosed(i) && !types.IsInterface(o.Type()) && types.Implements(o.Type(), i) {
 				l.use(o)
 			}
 		}
@@ -254,7 +260,8 @@ func (l *listing) signature(f *types.Func) string {
 		return types.NewTuple(vars...)
 	}
 	s := f.Signature()
-	return strings.TrimPrefix(l.text(types.NewSignatureType(nil, nil, nil, unnamed(s.Params()), unnamed(s.Results()), s.Variadic())), "func")
+	return strings.TrimPrefix(l.text(types.NewSignatureType(nil, nil,
+		nil, unnamed(s.Params()), unnamed(s.Results()), s.Variadic())), "func")
 }
 
 // text writes a type, and notes the types of the module in it.

@@ -43,8 +43,10 @@ type alias struct {
 
 func newAlias(pkg, name, nowPkg, nowName string) alias {
 	return alias{
-		declared: regexp.MustCompile(`^` + pkg + ` (type|field|method) ` + name + `\b`), declaredNow: nowPkg + " $1 " + nowName,
-		used: regexp.MustCompile(`\b` + pkg + `\.` + name + `\b`), usedNow: nowPkg + "." + nowName,
+		declared:    regexp.MustCompile(`^` + pkg + ` (type|field|method) ` + name + `\b`),
+		declaredNow: nowPkg + " $1 " + nowName,
+		used:        regexp.MustCompile(`\b` + pkg + `\.` + name + `\b`),
+		usedNow:     nowPkg + "." + nowName,
 	}
 }
 
@@ -70,7 +72,8 @@ func TestMissingNames(t *testing.T) {
 		"bus field Settings.User string", "bus type Handler interface { Create }",
 	}
 	now := []string{
-		"bus func Open(bus.Subscriptions) error", "bus method Subscriptions.Bind(string)", "bus type Ears = bus.Subscriptions", "bus type Subscriptions struct",
+		"bus func Open(bus.Subscriptions) error", "bus method Subscriptions.Bind(string)",
+		"bus type Ears = bus.Subscriptions", "bus type Subscriptions struct",
 		"bus field Settings.User []string", "bus type Handler interface { Create; Destroy }", "bus type New struct",
 	}
 	want := []string{"bus type Gone struct", "bus field Settings.User string", "bus type Handler interface { Create }"}

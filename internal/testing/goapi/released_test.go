@@ -26,6 +26,7 @@ func TestExportedNamesStay(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, line := range missing(names, exports(packages)) {
-		t.Errorf("gone or changed: %s\nKeep the old name in its package as a deprecated alias, with //go:fix inline.", line)
+		t.Errorf("gone or changed: %s\nKeep the old name in its package as a deprecated alias, with //go:fix inline.",
+			line)
 	}
 }

@@ -42,7 +42,8 @@ func main() {
 		out: os.Stdout, logs: testenv.Failed, retry: *retry, verbose: slices.Contains(flags, "-v"),
 		strict: os.Getenv(testenv.Env) != "", times: *times,
 		test: func(events io.Writer, packages []string, more ...string) error {
-			return tool.run(events, os.Stderr, "test", slices.Concat([]string{"-json", "-vet=off"}, packages, flags, more)...)
+			return tool.run(events, os.Stderr, "test",
+				slices.Concat([]string{"-json", "-vet=off"}, packages, flags, more)...)
 		},
 	}
 	err := testenv.CheckNeeds(os.Getenv(testenv.Env))
@@ -68,7 +69,8 @@ type goTool struct {
 // compile compiles the tests, because a compiler beside them would slow down those with time limits.
 func (g goTool) compile(packages []string) error {
 	var messages strings.Builder
-	err := g.run(io.Discard, io.MultiWriter(os.Stderr, &messages), "list", slices.Concat([]string{"-export", "-test"}, packages)...)
+	err := g.run(io.Discard, io.MultiWriter(os.Stderr, &messages),
+		"list", slices.Concat([]string{"-export", "-test"}, packages)...)
 	for _, text := range []string{"matched no packages", "is not in std", "build constraints exclude all"} {
 		if strings.Contains(messages.String(), text) {
 			return errors.New("each word of PACKAGES begins with ./, and those below ./e2e are for make e2e")

@@ -97,7 +97,9 @@ func (rs *results) add(e event) *result {
 
 // tests returns the tests and subtests with an outcome.
 func (rs *results) tests(outcome action) []*result {
-	return slices.DeleteFunc(slices.Clone(rs.list), func(r *result) bool { return r.test == "" || r.outcome != outcome })
+	return slices.DeleteFunc(slices.Clone(rs.list), func(r *result) bool {
+		return r.test == "" || r.outcome != outcome
+	})
 }
 
 // countPassed returns how many tests passed, without subtests. A test does not count if -run matched none of its
@@ -105,7 +107,8 @@ func (rs *results) tests(outcome action) []*result {
 func (rs *results) countPassed() int {
 	return len(slices.DeleteFunc(rs.tests(passed), func(r *result) bool {
 		pkg := rs.byName[[2]string{r.pkg, ""}]
-		return strings.Contains(r.test, "/") || pkg != nil && bytes.Contains(pkg.output, []byte("warning: no tests to run"))
+		return strings.Contains(r.test, "/") ||
+			pkg != nil && bytes.Contains(pkg.output, []byte("warning: no tests to run"))
 	}))
 }
 
@@ -113,14 +116,18 @@ func (rs *results) countPassed() int {
 func (rs *results) failures() []*result {
 	all := rs.tests(failed)
 	return slices.DeleteFunc(slices.Clone(all), func(r *result) bool {
-		return slices.ContainsFunc(all, func(sub *result) bool { return sub.pkg == r.pkg && strings.HasPrefix(sub.test, r.test+"/") })
+		return slices.ContainsFunc(all, func(sub *result) bool {
+			return sub.pkg == r.pkg &&
+				strings.HasPrefix(sub.test, r.test+"/")
+		})
 	})
 }
 
 // final reports whether a test, or a test above or below it, has called testenv.NoRetry.
 func (rs *results) final(f *result) bool {
 	return slices.ContainsFunc(rs.list, func(r *result) bool {
-		return r.noRetry && r.pkg == f.pkg && (strings.HasPrefix(f.test+"/", r.test+"/") || strings.HasPrefix(r.test, f.test+"/"))
+		return r.noRetry && r.pkg == f.pkg &&
+			(strings.HasPrefix(f.test+"/", r.test+"/") || strings.HasPrefix(r.test, f.test+"/"))
 	})
 }
 

@@ -50,7 +50,8 @@ func (r *runner) run(packages []string) bool {
 	}
 	for _, p := range broken {
 		if accesses, raced := rs.race(p.pkg); raced {
-			fmt.Fprintf(r.out, "FAILED %s by a data race, which fails all tests that run beside it: %s\n", p, strings.Join(accesses, ", "))
+			fmt.Fprintf(r.out, "FAILED %s by a data race, which fails all tests that run beside it: %s\n",
+				p, strings.Join(accesses, ", "))
 			continue
 		}
 		fmt.Fprintf(r.out, "FAILED %s as a whole, so some of its tests may not have run; see %s\n", p, r.folder(p))
@@ -137,7 +138,8 @@ func (r *runner) printFailure(f *result, withOutput bool) {
 	}
 	lines := slices.Collect(strings.Lines(string(f.output)))
 	if cut := len(lines) - shownLines; cut > 0 && err == nil {
-		lines = slices.Replace(lines, shownLines/4, shownLines/4+cut, fmt.Sprintf("    [%d more lines in %s]\n", cut, file))
+		lines = slices.Replace(lines, shownLines/4, shownLines/4+cut,
+			fmt.Sprintf("    [%d more lines in %s]\n", cut, file))
 	}
 	fmt.Fprint(r.out, strings.Join(lines, ""))
 }
@@ -199,7 +201,8 @@ func (r *runner) printSkips(skips []*result) (allowed bool) {
 		tests := names(byReason[reason])
 		if r.strict && !missingNeed.MatchString(reason) {
 			allowed = false
-			fmt.Fprintf(r.out, "FAILED %s: skipped, which %s allows only for a missing need: %s\n", tests, testenv.Env, reason)
+			fmt.Fprintf(r.out, "FAILED %s: skipped, which %s allows only for a missing need: %s\n",
+				tests, testenv.Env, reason)
 			continue
 		}
 		fmt.Fprintf(r.out, "skip  %s: %s\n", tests, reason)

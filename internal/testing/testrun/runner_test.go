@@ -82,24 +82,66 @@ func TestVerdict(t *testing.T) {
 		ok     bool
 		want   string
 	}{
-		"passed":     {runner{}, [][]event{whole(good)}, true, "ok    p 0.0s\n1 passed, 0 failed, 0 skipped\n"},
-		"times":      {runner{times: true}, [][]event{whole(good)}, true, "0s  p TestA\n1 passed"},
-		"no retry":   {runner{}, [][]event{whole(good, bad)}, false, "got 1, want 2\nFAIL  p 0.0s\nFAILED p TestB"},
-		"no test":    {runner{}, [][]event{whole()}, false, "no test ran"},
-		"flaky":      {runner{retry: 2}, [][]event{whole(bad), whole(ran("TestB", passed, ""))}, true, "FLAKY\n  p TestB: failed after 0.0s, then passed"},
-		"twice":      {runner{retry: 2}, [][]event{whole(bad), whole(bad)}, false, "then did not pass"},
-		"not found":  {runner{retry: 2}, [][]event{whole(bad), whole()}, false, "then did not pass"},
-		"too many":   {runner{retry: 2}, [][]event{whole(bad, ran("TestC", failed, ""), ran("TestD", failed, ""))}, false, "3 failed"},
-		"panic":      {runner{retry: 2}, [][]event{append(ran("TestB", failed, "panic"), crashed)}, false, "FAILED p as a whole"},
-		"data race":  {runner{retry: 2}, [][]event{whole(ran("TestB", failed, raceReport))}, false, "write at a.go:5, read at b.go:7"},
-		"timeout":    {runner{retry: 2}, [][]event{append(ran("TestB", "", "timed out"), crashed)}, false, "TestB did not end:\n    a_test.go:7: timed out"},
-		"no subtest": {runner{}, [][]event{whole(good, []event{{Action: printed, Output: "testing: warning: no tests to run\n"}})}, false, "no test ran"},
-		"flaky sum":  {runner{retry: 2}, [][]event{whole(good, bad), whole(ran("TestB", passed, ""))}, true, "2 passed, 0 failed"},
-		"no end":     {runner{retry: 2}, [][]event{slices.Concat(whole(bad), ran("TestC", "", ""))}, false, "p TestC did not end"},
-		"no build":   {runner{retry: 2}, [][]event{{{Action: buildOutput, Output: "a.go:1: undefined\n"}, crashed}}, false, "a.go:1: undefined"},
-		"skip":       {runner{}, [][]event{whole(ran("TestS", skipped, "not today"))}, true, "skip  p TestS: not today\n0 passed, 0 failed, 1 skipped"},
-		"need":       {runner{strict: true}, [][]event{whole(ran("TestS", skipped, "needs podman: none"))}, true, "skip  p TestS: needs podman"},
-		"other skip": {runner{strict: true}, [][]event{whole(ran("TestA/b", skipped, "not today"), good)}, false, "FAILED p TestA/b: skipped"},
+		"passed":   {runner{}, [][]event{whole(good)}, true, "ok    p 0.0s\n1 passed, 0 failed, 0 skipped\n"},
+		"times":    {runner{times: true}, [][]event{whole(good)}, true, "0s  p TestA\n1 passed"},
+		"no retry": {runner{}, [][]event{whole(good, bad)}, false, "got 1, want 2\nFAIL  p 0.0s\nFAILED p TestB"},
+		"no test":  {runner{}, [][]event{whole()}, false, "no test ran"},
+		"flaky": {
+			runner{retry: 2},
+			[][]event{whole(bad), whole(ran("TestB", passed, ""))},
+			true, "FLAKY\n  p TestB: failed after 0.0s, then passed",
+		},
+		"twice":     {runner{retry: 2}, [][]event{whole(bad), whole(bad)}, false, "then did not pass"},
+		"not found": {runner{retry: 2}, [][]event{whole(bad), whole()}, false, "then did not pass"},
+		"too many": {
+			runner{retry: 2}, [][]event{
+				whole(bad, ran("TestC", failed, ""), ran("TestD", failed, "")),
+			}, false, "3 failed",
+		},
+		"panic": {
+			runner{retry: 2}, [][]event{append(ran("TestB", failed, "panic"), crashed)}, false, "FAILED p as a whole",
+		},
+		"data race": {
+			runner{retry: 2},
+			[][]event{whole(ran("TestB", failed, raceReport))},
+			false, "write at a.go:5, read at b.go:7",
+		},
+		"timeout": {
+			runner{retry: 2},
+			[][]event{append(ran("TestB", "", "timed out"), crashed)},
+			false, "TestB did not end:\n    a_test.go:7: timed out",
+		},
+		"no subtest": {
+			runner{}, [][]event{
+				whole(good, []event{{Action: printed, Output: "testing: warning: no tests to run\n"}}),
+			}, false, "no test ran",
+		},
+		"flaky sum": {
+			runner{retry: 2}, [][]event{whole(good, bad), whole(ran("TestB", passed, ""))}, true, "2 passed, 0 failed",
+		},
+		"no end": {
+			runner{retry: 2}, [][]event{slices.Concat(whole(bad), ran("TestC", "", ""))}, false, "p TestC did not end",
+		},
+		"no build": {
+			runner{retry: 2}, [][]event{{
+				{Action: buildOutput, Output: "a.go:1: undefined\n"}, crashed,
+			}}, false, "a.go:1: undefined",
+		},
+		"skip": {
+			runner{},
+			[][]event{whole(ran("TestS", skipped, "not today"))},
+			true, "skip  p TestS: not today\n0 passed, 0 failed, 1 skipped",
+		},
+		"need": {
+			runner{strict: true},
+			[][]event{whole(ran("TestS", skipped, "needs podman: none"))},
+			true, "skip  p TestS: needs podman",
+		},
+		"other skip": {
+			runner{strict: true},
+			[][]event{whole(ran("TestA/b", skipped, "not today"), good)},
+			false, "FAILED p TestA/b: skipped",
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			ok, output, _ := play(t, c.runner, c.calls...)
@@ -112,7 +154,8 @@ func TestVerdict(t *testing.T) {
 
 func TestOnlyTheFailedSubtestRunsAgain(t *testing.T) {
 	first := whole(ran("TestA/up", passed, ""), ran("TestA/a+b", failed, ""), ran("TestA", failed, ""))
-	ok, output, selected := play(t, runner{retry: 1}, first, whole(ran("TestA/a+b", passed, ""), ran("TestA", passed, "")))
+	ok, output, selected := play(t, runner{retry: 1}, first,
+		whole(ran("TestA/a+b", passed, ""), ran("TestA", passed, "")))
 	if want := []string{`-run=^TestA$/^a\+b$`}; !ok || !slices.Equal(selected, want) {
 		t.Errorf("passed: %v, ran %q, want %q\n%s", ok, selected, want, output)
 	}
@@ -120,7 +163,8 @@ func TestOnlyTheFailedSubtestRunsAgain(t *testing.T) {
 
 func TestLostRequestsGetNoSecondTry(t *testing.T) {
 	for _, marked := range []string{"TestA", "TestA/up", "TestA/up/first"} {
-		events := slices.Concat(ran("TestA/up/first", passed, ""), ran("TestA/up", failed, "3 requests failed"), ran("TestA", failed, ""))
+		events := slices.Concat(ran("TestA/up/first", passed, ""),
+			ran("TestA/up", failed, "3 requests failed"), ran("TestA", failed, ""))
 		events = append(events, event{Action: attribute, Test: marked, Key: testenv.NoRetryKey, Value: "true"})
 		if ok, output, _ := play(t, runner{retry: 2}, whole(events)); ok {
 			t.Errorf("it passes with the attribute on %s:\n%s", marked, output)
@@ -131,14 +175,16 @@ func TestLostRequestsGetNoSecondTry(t *testing.T) {
 func TestLongOutputIsCutAndKept(t *testing.T) {
 	logs, said := t.TempDir(), "first\n"+strings.Repeat("between\n", 500)+"last"
 	_, output, _ := play(t, runner{logs: logs}, whole(ran("TestB", failed, said)))
-	if strings.Count(output, "\n") > shownLines+10 || !strings.Contains(output, "first\n") || !strings.Contains(output, "last\n") {
+	if strings.Count(output, "\n") > shownLines+10 ||
+		!strings.Contains(output, "first\n") || !strings.Contains(output, "last\n") {
 		t.Errorf("it prints:\n%s", output)
 	}
 	files, _ := filepath.Glob(filepath.Join(logs, "TestB", "*"))
 	if len(files) != 1 {
 		t.Fatalf("kept: %q", files)
 	}
-	if kept, err := os.ReadFile(files[0]); !strings.Contains(string(kept), said) || !strings.Contains(output, files[0]) {
+	if kept, err := os.ReadFile(files[0]); !strings.Contains(string(kept), said) ||
+		!strings.Contains(output, files[0]) {
 		t.Errorf("%s has %d bytes, %v", files[0], len(kept), err)
 	}
 }

@@ -1,8 +1,8 @@
 // Package wait is how tests wait for what another goroutine or process does.
 //
-// A test records events in a [Log] and waits from a revision on, so it cannot miss a state that lasts for a moment only.
-// A wait ends at the first failure that the test does not expect. [Until] is the same wait for what sends no events,
-// such as a file or a process.
+// A test records events in a [Log] and waits from a revision on, so it cannot miss a state that lasts for a moment
+// only. A wait ends at the first failure that the test does not expect. [Until] is the same wait for what sends no
+// events, such as a file or a process.
 package wait
 
 import (
@@ -120,7 +120,9 @@ func Stop(err error) error { return final{err} }
 
 type final struct{ error }
 
-func (l *Log[E]) wait(t testing.TB, from Revision, what string, matches func(E) bool, check func() error) (found E, at Revision) {
+func (l *Log[E]) wait(
+	t testing.TB, from Revision, what string, matches func(E) bool, check func() error,
+) (found E, at Revision) {
 	t.Helper()
 	limit := time.NewTimer(Limit)
 	defer limit.Stop()

@@ -51,7 +51,9 @@ func TestHowAWaitEnds(t *testing.T) {
 			func(t testing.TB, l *Log[string]) { l.Until(t, 1, "all", never) },
 			time.Second, "waiting for all: it failed\nlast check: 3 of 4 started\nlast events, of 1:\n  failed",
 		},
-		"the failure that it waits for": {func(t testing.TB, l *Log[string]) { l.For(t, 0, "a failure", is("failed")) }, time.Second, ""},
+		"the failure that it waits for": {
+			func(t testing.TB, l *Log[string]) { l.For(t, 0, "a failure", is("failed")) }, time.Second, "",
+		},
 		"the end of the events": {
 			func(t testing.TB, l *Log[string]) {
 				l.Unexpected = nil

@@ -92,7 +92,12 @@ func (b *Manager) supply(scope, digest string) {
 		b.Send(scope, &message.BlobChunk{SHA256: digest, Missing: true})
 	}
 	for at := 0; at < len(data); at += 1000 {
-		b.Send(scope, &message.BlobChunk{SHA256: digest, Offset: int64(at), Total: int64(len(data)), Data: data[at:min(at+1000, len(data))]})
+		b.Send(scope, &message.BlobChunk{
+			SHA256: digest,
+			Offset: int64(at),
+			Total:  int64(len(data)),
+			Data:   data[at:min(at+1000, len(data))],
+		})
 	}
 }
 
@@ -154,19 +159,25 @@ func (b *Manager) Forget() { b.from = b.got.Revision() }
 // Result waits for the result of a request.
 func (b *Manager) Result(request string) *message.RequestResult {
 	b.t.Helper()
-	return Message(b, "the result of "+request, func(_ *message.Envelope, r *message.RequestResult) bool { return r.Request == request })
+	return Message(b, "the result of "+request, func(_ *message.Envelope, r *message.RequestResult) bool {
+		return r.Request == request
+	})
 }
 
 // State waits until an instance reports a state.
 func (b *Manager) State(path string, s lifecycle.State) {
 	b.t.Helper()
-	Message(b, path+" "+s.String(), func(_ *message.Envelope, c *message.InstanceChanged) bool { return c.Path == path && c.Status == s })
+	Message(b, path+" "+s.String(), func(_ *message.Envelope, c *message.InstanceChanged) bool {
+		return c.Path == path && c.Status == s
+	})
 }
 
 // Beat waits for a heartbeat of an agent, because its queue exists then.
 func (b *Manager) Beat(scope string) {
 	b.t.Helper()
-	Message(b, "a heartbeat of "+scope, func(m *message.Envelope, _ *message.AgentHeartbeat) bool { return m.From.Scope == scope })
+	Message(b, "a heartbeat of "+scope, func(m *message.Envelope, _ *message.AgentHeartbeat) bool {
+		return m.From.Scope == scope
+	})
 }
 
 // File registers the content of a file and returns its description.
@@ -183,11 +194,17 @@ func (b *Manager) File(name, content string) message.File {
 func Model(scope string) *message.ModelSet {
 	g := model.NewGraph([]*model.Component{
 		{Name: "VM", Installer: model.Ref{Name: "target"}, Children: []model.Ref{{Name: "Server"}, {Name: "Page"}}},
-		{Name: "Server", Installer: model.Ref{Name: "script"}, Exports: []model.Variable{{Name: "ip"}, {Name: "port", Value: model.Text("80")}}},
+		{
+			Name:      "Server",
+			Installer: model.Ref{Name: "script"},
+			Exports:   []model.Variable{{Name: "ip"}, {Name: "port", Value: model.Text("80")}},
+		},
 		{Name: "Page", Installer: model.Ref{Name: "script"}, Imports: []model.Import{{Prefix: "Db", Name: "*"}}},
 	}, nil)
 	return &message.ModelSet{Revision: 1, Gen: 1, Graph: g, Root: &model.Instance{
-		Name: scope[1:], Component: "VM", Children: []*model.Instance{{Name: "server", Component: "Server"}, {Name: "page", Component: "Page"}},
+		Name:      scope[1:],
+		Component: "VM",
+		Children:  []*model.Instance{{Name: "server", Component: "Server"}, {Name: "page", Component: "Page"}},
 	}}
 }
 

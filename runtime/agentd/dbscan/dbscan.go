@@ -29,7 +29,8 @@ const sqliteHeader = "SQLite format 3\x00"
 var (
 	// markerNames are in the data folders of PostgreSQL, MySQL, MariaDB, MongoDB, Redis and LMDB.
 	markerNames = []string{
-		"PG_VERSION", "ibdata1", "aria_log_control", "WiredTiger", "dump.rdb", "appendonly.aof", "appendonlydir", "data.mdb",
+		"PG_VERSION", "ibdata1", "aria_log_control", "WiredTiger",
+		"dump.rdb", "appendonly.aof", "appendonlydir", "data.mdb",
 	}
 	markerSuffixes = []string{".db", ".db3", ".sqlite", ".sqlite3", ".duckdb", ".bolt", ".leveldb"}
 )

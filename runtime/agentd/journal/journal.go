@@ -350,7 +350,8 @@ func (j *Journal) sweep() error {
 	keep := filepath.Base(j.logPath(j.about.Generation))
 	for _, e := range entries {
 		name := e.Name()
-		if strings.HasPrefix(name, "log.") && name != keep || strings.HasPrefix(name, atomicfile.Prefix) || name == "snapshot.new" {
+		if strings.HasPrefix(name, "log.") && name != keep ||
+			strings.HasPrefix(name, atomicfile.Prefix) || name == "snapshot.new" {
 			err = errors.Join(err, os.Remove(filepath.Join(j.dir, name)))
 		}
 	}

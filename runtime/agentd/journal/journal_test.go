@@ -88,8 +88,11 @@ func FuzzReadSnapshot(f *testing.F) {
 	c := agent.Config{App: "app", Scope: "/vm", Epoch: "e"}
 	j := &Journal{}
 	p := Pending{To: message.Manager("app"), Msg: &message.Envelope{
-		ID: "00000000-0000-8000-8000-000000000000", Type: "instance.removed", Domain: "d", Body: &message.InstanceRemoved{Path: "/a"},
-		From: message.From{Kind: message.FromManager, Epoch: "m", Seq: 1},
+		ID:     "00000000-0000-8000-8000-000000000000",
+		Type:   "instance.removed",
+		Domain: "d",
+		Body:   &message.InstanceRemoved{Path: "/a"},
+		From:   message.From{Kind: message.FromManager, Epoch: "m", Seq: 1},
 	}}
 	j.outbox.add(p)
 	data, err := j.snapshot(header{Config: c, Published: 1}, agent.New(c, nil).Journal(), []*message.Envelope{p.Msg})
@@ -130,7 +133,14 @@ func BenchmarkRecord(b *testing.B) {
 			m := &message.Envelope{
 				ID: "00000000-0000-8000-8000-000000000000", Type: "import.add", Domain: "default",
 				From: message.From{Kind: message.FromManager, Epoch: "m", Seq: 1},
-				Body: &message.ImportAdd{App: "app", Prefix: "Db", Path: "/db", Gen: 1, Seq: 1, Vars: []model.Variable{{Name: "Db.ip", Value: model.Text("1")}}},
+				Body: &message.ImportAdd{
+					App:    "app",
+					Prefix: "Db",
+					Path:   "/db",
+					Gen:    1,
+					Seq:    1,
+					Vars:   []model.Variable{{Name: "Db.ip", Value: model.Text("1")}},
+				},
 			}
 			raw, err := message.Encode(m)
 			if err != nil {
@@ -156,11 +166,17 @@ func BenchmarkOpen(b *testing.B) {
 	ids, start := message.NewIDs("bench", 0), time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 	send := func(body message.Body) {
 		m := &message.Envelope{
-			ID: ids.Next(), Type: body.Type(), Domain: "default", Body: body, From: message.From{Kind: message.FromManager, Epoch: "m", Seq: 1},
+			ID:     ids.Next(),
+			Type:   body.Type(),
+			Domain: "default",
+			Body:   body,
+			From:   message.From{Kind: message.FromManager, Epoch: "m", Seq: 1},
 		}
 		counts := a.Counts()
 		effects := a.Step(start, fsm.Delivered{Msg: m})
-		if err := j.Record([]Step{{At: start, Event: fsm.Delivered{Msg: m}, Counts: counts, Saves: true, Effects: effects}}, nil); err != nil {
+		if err := j.Record([]Step{
+			{At: start, Event: fsm.Delivered{Msg: m}, Counts: counts, Saves: true, Effects: effects},
+		}, nil); err != nil {
 			b.Fatal(err)
 		}
 	}

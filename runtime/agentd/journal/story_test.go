@@ -32,7 +32,9 @@ func world() *message.ModelSet {
 	root := &model.Instance{Name: "vm", Component: "VM"}
 	for k := range 3 {
 		root.Children = append(root.Children, &model.Instance{
-			Name: fmt.Sprintf("s%d", k), Component: "Server", Children: []*model.Instance{{Name: "page", Component: "Page"}},
+			Name:      fmt.Sprintf("s%d", k),
+			Component: "Server",
+			Children:  []*model.Instance{{Name: "page", Component: "Page"}},
 		})
 	}
 	return &message.ModelSet{Revision: 1, Gen: 1, Graph: g, Root: root}
@@ -85,9 +87,23 @@ type story struct {
 
 func newStory(t *testing.T, seed uint64, o Options) *story {
 	s := &story{
-		t: t, seed: seed, chance: rand.New(rand.NewPCG(seed, 1)), dir: t.TempDir(), ids: message.NewIDs(fmt.Sprint("story", seed), 0),
-		now: time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC), facts: facts{begun: map[string]int{}}, images: map[string]bool{}, pings: map[string]bool{},
-		cfg: agent.Config{App: "app", Scope: "/vm", Address: "10.0.0.1", Epoch: "first", BootID: "boot", Heartbeat: time.Second},
+		t:      t,
+		seed:   seed,
+		chance: rand.New(rand.NewPCG(seed, 1)),
+		dir:    t.TempDir(),
+		ids:    message.NewIDs(fmt.Sprint("story", seed), 0),
+		now:    time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC),
+		facts:  facts{begun: map[string]int{}},
+		images: map[string]bool{},
+		pings:  map[string]bool{},
+		cfg: agent.Config{
+			App:       "app",
+			Scope:     "/vm",
+			Address:   "10.0.0.1",
+			Epoch:     "first",
+			BootID:    "boot",
+			Heartbeat: time.Second,
+		},
 	}
 	o.NoSync = true
 	j, left, err := Open(s.dir, "boot", o)
@@ -254,12 +270,24 @@ func (s *story) event() fsm.Event {
 		s.running = s.running[1:]
 		return e
 	case n < 8:
-		states := []lifecycle.State{lifecycle.NotDeployed, lifecycle.DeployedStopped, lifecycle.DeployedStarted, lifecycle.DeployedStarted}
-		return s.message(&message.InstanceRequest{Path: paths[s.chance.IntN(len(paths))], Status: states[s.chance.IntN(4)]})
+		states := []lifecycle.State{
+			lifecycle.NotDeployed, lifecycle.DeployedStopped, lifecycle.DeployedStarted, lifecycle.DeployedStarted,
+		}
+		return s.message(&message.InstanceRequest{
+			Path:   paths[s.chance.IntN(len(paths))],
+			Status: states[s.chance.IntN(4)],
+		})
 	case n < 10:
 		s.seq++
 		if s.chance.IntN(3) == 0 {
-			return s.message(&message.ImportRemove{App: "app", Prefix: "Db", Path: "/db", Gen: 1, Seq: s.seq, Origin: message.FromAgent})
+			return s.message(&message.ImportRemove{
+				App:    "app",
+				Prefix: "Db",
+				Path:   "/db",
+				Gen:    1,
+				Seq:    s.seq,
+				Origin: message.FromAgent,
+			})
 		}
 		v := []model.Variable{{Name: "Db.ip", Value: model.Text(fmt.Sprint(s.seq))}}
 		return s.message(&message.ImportAdd{App: "app", Prefix: "Db", Path: "/db", Gen: 1, Seq: s.seq, Vars: v})
@@ -339,7 +367,8 @@ func (s *story) revive(w write, cut int64) {
 		}
 		step(agent.Ended{ID: runs[k].ID})
 	}
-	if left := a.InState(lifecycle.Starting) + a.InState(lifecycle.Deploying) + a.InState(lifecycle.Stopping); left > 0 {
+	if left := a.InState(lifecycle.Starting) + a.InState(lifecycle.Deploying) +
+		a.InState(lifecycle.Stopping); left > 0 {
 		t.Errorf("LC-5: cut at %d: %d instances rest in a transitive state", cut, left)
 	}
 }
@@ -368,7 +397,13 @@ func TestHandedOver(t *testing.T) {
 	for _, boot := range []string{"boot", "another boot", ""} {
 		s := newStory(t, 7, Options{})
 		request := s.message(&message.InstanceRequest{Path: "/vm/s0", Status: lifecycle.DeployedStopped})
-		step := Step{At: s.now, Event: request, Counts: s.a.Counts(), Saves: true, Effects: slices.Clone(s.a.Step(s.now, request))}
+		step := Step{
+			At:      s.now,
+			Event:   request,
+			Counts:  s.a.Counts(),
+			Saves:   true,
+			Effects: slices.Clone(s.a.Step(s.now, request)),
+		}
 		if err := s.j.Record([]Step{step}, nil); err != nil { // crash before Done
 			t.Fatal(err)
 		}
@@ -390,7 +425,8 @@ func TestHandedOver(t *testing.T) {
 			t.Fatalf("boot %q: %d messages are handed over", boot, len(left.Inbox))
 		}
 		if boot != "boot" {
-			if results := results(a.Step(s.now, fsm.Connected{})); len(results) != 1 || results[0].Outcome != message.Failed {
+			if results := results(a.Step(s.now, fsm.Connected{})); len(results) != 1 ||
+				results[0].Outcome != message.Failed {
 				t.Errorf("boot %q: results %+v", boot, results)
 			}
 			continue
@@ -407,7 +443,11 @@ func TestHandedOver(t *testing.T) {
 		a = agent.New(c, again.Memory)
 		a.Step(s.now, fsm.Delivered{Msg: again.Inbox[0]})
 		effects := a.Step(s.now, fsm.Connected{})
-		if n := slices.IndexFunc(effects, func(e fsm.Effect) bool { r, ok := e.(agent.Run); return ok && r.Request() == request.Msg.ID }); n < 0 {
+		if n := slices.IndexFunc(effects, func(e fsm.Effect) bool {
+			r, ok := e.(agent.Run)
+			return ok &&
+				r.Request() == request.Msg.ID
+		}); n < 0 {
 			t.Error("its recipe does not run")
 		}
 	}
@@ -468,7 +508,8 @@ func TestOutboxAfterADeath(t *testing.T) {
 		}
 	}
 	at := slices.Index(got, want[2].ID)
-	if at < 0 || slices.Contains(got, want[0].ID) || slices.Contains(got, want[1].ID) || !slices.Equal(got[at:at+4], ids(want[2:6])) {
+	if at < 0 || slices.Contains(got, want[0].ID) || slices.Contains(got, want[1].ID) ||
+		!slices.Equal(got[at:at+4], ids(want[2:6])) {
 		t.Errorf("sent again: %v\nof %v", got, ids(want))
 	}
 }

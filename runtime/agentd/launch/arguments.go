@@ -42,7 +42,8 @@ func (p *Program) arguments() (a arguments, err error) {
 		case !ok:
 			return a, fmt.Errorf("unknown option --%s; --help lists all options", name)
 		case s.secret:
-			return a, fmt.Errorf("--%s: all users of the machine can read arguments; use %s, a file or user data instead", name, variable(name))
+			return a, fmt.Errorf("--%s: all users of the machine can read arguments; use %s, a file or user data "+
+				"instead", name, variable(name))
 		case !joined && k+1 == len(p.Args):
 			return a, errors.New("--" + name + " needs a value")
 		case !joined:
@@ -56,7 +57,8 @@ func (p *Program) arguments() (a arguments, err error) {
 
 // usage prints the help text with all settings.
 func (p *Program) usage(w io.Writer) {
-	fmt.Fprint(w, "roboconf-agent deploys and runs the parts of an application on one machine.\n\nEach setting can be given as --NAME VALUE, ROBOCONF_AGENT_NAME,\nNAME = VALUE in a file or agent.NAME = VALUE in user data:\n\n")
+	fmt.Fprint(w, "roboconf-agent deploys and runs the parts of an application on one machine.\n\n"+
+		"Each setting can be given as --NAME VALUE, ROBOCONF_AGENT_NAME,\nNAME = VALUE in a file or agent.NAME = VALUE in user data:\n\n")
 	for _, s := range settings() {
 		fmt.Fprintf(w, "  %-36s %s", s.name, s.help)
 		if s.value != "" {
@@ -64,9 +66,10 @@ func (p *Program) usage(w io.Writer) {
 		}
 		fmt.Fprintln(w)
 	}
-	fmt.Fprint(w, "\n  --print-config   print the resulting settings, without secrets\n  --version        print the version\n\n"+
-		"SIGTERM finishes the current recipe, then ends the agent. SIGHUP reloads the settings.\n"+
-		"Exit codes: 0 ended on request, 1 error, 2 invalid settings.\n")
+	fmt.Fprint(w,
+		"\n  --print-config   print the resulting settings, without secrets\n  --version        print the version\n\n"+
+			"SIGTERM finishes the current recipe, then ends the agent. SIGHUP reloads the settings.\n"+
+			"Exit codes: 0 ended on request, 1 error, 2 invalid settings.\n")
 }
 
 // print prints the resulting settings in the form of a settings file, with masked secrets.

@@ -49,7 +49,8 @@ func run(ctx context.Context, program string, arguments ...string) (string, erro
 	return string(text), err
 }
 
-// configDrive reads from the disk that OpenStack attaches where machines reach no metadata service (documentation of Nova, "Metadata", config drives).
+// configDrive reads from the disk that OpenStack attaches where machines reach no metadata service (documentation of
+// Nova, "Metadata", config drives).
 func (s *source) configDrive(ctx context.Context) (machineData, error) {
 	if _, err := os.Stat(s.drive); err != nil {
 		return machineData{}, err
@@ -67,8 +68,8 @@ func (s *source) configDrive(ctx context.Context) (machineData, error) {
 	return machineData{text: plain(t.text)}, err
 }
 
-// azureService reads the user data of a machine, which are empty if it has none. The service does not have its custom data ("Azure Instance Metadata
-// Service", "Get user data").
+// azureService reads the user data of a machine, which are empty if it has none. The service does not have its custom
+// data ("Azure Instance Metadata Service", "Get user data").
 func (s *source) azureService(ctx context.Context) (machineData, error) {
 	const query = "?api-version=2021-01-01&format=text"
 	header := http.Header{"Metadata": {"true"}}
@@ -79,7 +80,8 @@ func (s *source) azureService(ctx context.Context) (machineData, error) {
 	if err != nil {
 		return machineData{}, err
 	}
-	address, _ := s.get(ctx, "/metadata/instance/network/interface/0/ipv4/ipAddress/0/privateIpAddress"+query, header) // or it is detected later
+	// or it is detected later
+	address, _ := s.get(ctx, "/metadata/instance/network/interface/0/ipv4/ipAddress/0/privateIpAddress"+query, header)
 	return machineData{text: plain(text), address: strings.TrimSpace(address)}, nil
 }
 
@@ -97,7 +99,9 @@ func (s *source) guestInfo(ctx context.Context) (machineData, error) {
 // service reads from the metadata service of EC2 and OpenStack, with a session token if the service issues one.
 func (s *source) service(ctx context.Context) (machineData, error) {
 	header := http.Header{}
-	if token, err := request(ctx, s.direct, http.MethodPut, s.metadata+"/latest/api/token", http.Header{"X-Aws-Ec2-Metadata-Token-Ttl-Seconds": {"300"}}); err == nil {
+	if token, err := request(ctx, s.direct, http.MethodPut, s.metadata+"/latest/api/token", http.Header{
+		"X-Aws-Ec2-Metadata-Token-Ttl-Seconds": {"300"},
+	}); err == nil {
 		header.Set("X-Aws-Ec2-Metadata-Token", strings.TrimSpace(token))
 	}
 	text, err := s.get(ctx, "/latest/user-data", header)
@@ -110,7 +114,8 @@ func (s *source) service(ctx context.Context) (machineData, error) {
 		names = names[1:]
 	}
 	for _, name := range names {
-		if address, err := s.get(ctx, "/latest/meta-data/"+name, header); err == nil && strings.TrimSpace(address) != "" {
+		if address, err := s.get(ctx, "/latest/meta-data/"+name, header); err == nil &&
+			strings.TrimSpace(address) != "" {
 			t.address = strings.TrimSpace(address)
 			break
 		}
@@ -121,7 +126,8 @@ func (s *source) service(ctx context.Context) (machineData, error) {
 // plain decodes the base64 that some clouds leave around user data.
 func plain(text string) string {
 	compact := strings.Join(strings.Fields(text), "")
-	if data, err := base64.StdEncoding.DecodeString(compact); err == nil && len(data) > 0 && !strings.Contains(text, "=\n") {
+	if data, err := base64.StdEncoding.DecodeString(compact); err == nil &&
+		len(data) > 0 && !strings.Contains(text, "=\n") {
 		return string(data)
 	}
 	return text
@@ -129,7 +135,8 @@ func plain(text string) string {
 
 // guest reads the files that the guest agent of Azure writes.
 func (s *source) guest(context.Context) (machineData, error) {
-	custom, err := element(filepath.Join(s.azure, "ovf-env.xml"), func(e xml.StartElement, d *xml.Decoder) (string, bool) {
+	custom, err := element(filepath.Join(s.azure,
+		"ovf-env.xml"), func(e xml.StartElement, d *xml.Decoder) (string, bool) {
 		var text string
 		ok := e.Name.Local == "CustomData" && d.DecodeElement(&text, &e) == nil
 		return text, ok
@@ -138,7 +145,8 @@ func (s *source) guest(context.Context) (machineData, error) {
 		return machineData{}, err
 	}
 	t := machineData{text: plain(custom)}
-	t.address, err = element(filepath.Join(s.azure, "SharedConfig.xml"), func(e xml.StartElement, _ *xml.Decoder) (string, bool) {
+	t.address, err = element(filepath.Join(s.azure,
+		"SharedConfig.xml"), func(e xml.StartElement, _ *xml.Decoder) (string, bool) {
 		for _, a := range e.Attr {
 			if e.Name.Local == "Instance" && a.Name.Local == "address" {
 				address, _, _ := strings.Cut(a.Value, ":")

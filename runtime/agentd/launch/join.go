@@ -18,8 +18,8 @@ import (
 	"github.com/roboconf/workbench/runtime/target/userdata"
 )
 
-// join exchanges the token in the user data of a cloud for the user data of this machine. The manager gives them only to
-// whoever came first, who can ask again.
+// join exchanges the token in the user data of a cloud for the user data of this machine. The manager gives them only
+// to whoever came first, who can ask again.
 func (s *source) join(ctx context.Context, j userdata.Join, dir string) (string, error) {
 	secret, err := ownSecret(filepath.Join(dir, "join-secret"))
 	if err != nil {

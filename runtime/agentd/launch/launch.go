@@ -292,8 +292,8 @@ func (r *resolved) userData(ctx context.Context) (map[string]string, error) {
 	return keys, err
 }
 
-// keep stores a copy of the user data for times when the source cannot be read. If the agent has joined its manager, or changed
-// its broker, since this user data was first read, the stored copy stays, except for the address.
+// keep stores a copy of the user data for times when the source cannot be read. If the agent has joined its manager, or
+// changed its broker, since this user data was first read, the stored copy stays, except for the address.
 func (r *resolved) keep(ctx context.Context, from *source, text string) (string, error) {
 	r.source = movedFrom(text)
 	j, joins, err := userdata.ParseJoin(text)
@@ -373,7 +373,9 @@ func (p *Program) agent(r *resolved) (c agentd.Config, end func(), err error) {
 		return c, nil, err
 	}
 	c.Level, c.Log = level, slog.New(slog.NewTextHandler(out, &slog.HandlerOptions{Level: level}))
-	c.Environ = slices.DeleteFunc(slices.Clone(p.Environ), func(s string) bool { return strings.HasPrefix(s, agentd.Prefix) })
+	c.Environ = slices.DeleteFunc(slices.Clone(p.Environ), func(s string) bool {
+		return strings.HasPrefix(s, agentd.Prefix)
+	})
 	takeImages(&c)
 	c.Secrets = secretenv.Secrets(p.Environ)
 	if s := r.data.Broker.Password; s != "" {
@@ -393,7 +395,8 @@ func (p *Program) agent(r *resolved) (c agentd.Config, end func(), err error) {
 			procmark.Set(procmark.Machine(id))
 		}
 	}
-	c.Plugins = plugin.NewRegistry(script.New(), puppet.New(puppet.Options{}), file.New(file.Options{}), logger.New(c.Log))
+	c.Plugins = plugin.NewRegistry(script.New(),
+		puppet.New(puppet.Options{}), file.New(file.Options{}), logger.New(c.Log))
 	c.Any = external.New()
 	if on, _ := scalar.Bool(r.values["simulate-plugins"]); on { // config reports an invalid value
 		c.Probes = false // they would look at what no recipe has started

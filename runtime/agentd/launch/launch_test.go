@@ -28,7 +28,12 @@ type caller struct {
 
 func call(t *testing.T, environ ...string) *caller {
 	c := &caller{t: t, dir: t.TempDir()}
-	c.Program = &Program{Out: &c.out, Err: &c.err, Version: "1.2.3", Environ: append(environ, "ROBOCONF_AGENT_DATA="+c.dir)}
+	c.Program = &Program{
+		Out:     &c.out,
+		Err:     &c.err,
+		Version: "1.2.3",
+		Environ: append(environ, "ROBOCONF_AGENT_DATA="+c.dir),
+	}
 	return c
 }
 
@@ -49,16 +54,22 @@ func (c *caller) write(name, text string) string {
 }
 
 var machine = userdata.Data{
-	Domain: "d", App: "shop", Scope: "/vm", Broker: bus.Settings{Addresses: []string{"127.0.0.1:5672"}, User: "u", Password: "s3cret"},
-	Agent: map[string]string{"heartbeat": "7s", "cascade": "deepest-first"},
+	Domain: "d",
+	App:    "shop",
+	Scope:  "/vm",
+	Broker: bus.Settings{Addresses: []string{"127.0.0.1:5672"}, User: "u", Password: "s3cret"},
+	Agent:  map[string]string{"heartbeat": "7s", "cascade": "deepest-first"},
 }
 
 // The precedence of settings file, user data, environment and arguments.
 func TestWhatWins(t *testing.T) {
 	c := call(t, "ROBOCONF_AGENT_DRAIN=3s", "ROBOCONF_AGENT_APPLICATION_NAME=fromEnvironment")
-	c.write("conf", "drain = 1s\nrecipe-timeout = 2m\nheartbeat = 9s\ndomain = fromFile\nnet.roboconf.messaging.rabbitmq.server.username = file")
+	c.write("conf", "drain = 1s\nrecipe-timeout = 2m\nheartbeat = 9s\ndomain = fromFile\n"+
+		"net.roboconf.messaging.rabbitmq.server.username = file")
 	user := c.write("told", userdata.Format(machine))
-	args, err := (&Program{Args: []string{"--config", filepath.Join(c.dir, "conf"), "--parameters=" + user, "--on-reboot", "trust"}}).arguments()
+	args, err := (&Program{
+		Args: []string{"--config", filepath.Join(c.dir, "conf"), "--parameters=" + user, "--on-reboot", "trust"},
+	}).arguments()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -70,11 +81,13 @@ func TestWhatWins(t *testing.T) {
 	if x.App != "shop" || x.Domain != "d" || x.Scope != "/vm" || r.data.Broker.User != "u" || x.Address != "127.0.0.1" {
 		t.Errorf("user data does not win: %+v, %+v", x, r.data)
 	}
-	if x.Drain != 3*time.Second || x.Timeout != 2*time.Minute || x.Heartbeat != 7*time.Second || x.Cascade != agent.DeepestFirst || x.OnReboot != agent.Trust {
+	if x.Drain != 3*time.Second || x.Timeout != 2*time.Minute || x.Heartbeat != 7*time.Second ||
+		x.Cascade != agent.DeepestFirst || x.OnReboot != agent.Trust {
 		t.Errorf("settings are %+v", x)
 	}
 	args.values["override-properties-with-user-data"] = "false"
-	if r, err = c.resolve(t.Context(), args); err != nil || r.config.App != "fromEnvironment" || r.config.Domain != "fromFile" || r.config.Scope != "/vm" {
+	if r, err = c.resolve(t.Context(), args); err != nil || r.config.App != "fromEnvironment" ||
+		r.config.Domain != "fromFile" || r.config.Scope != "/vm" {
 		t.Errorf("user data wins: %v, %+v", err, r)
 	}
 }
@@ -103,12 +116,14 @@ func TestMistakes(t *testing.T) {
 		{"--broker=", "", "the broker is missing"},
 	}
 	for _, test := range tests {
-		c := call(t, "ROBOCONF_AGENT_APPLICATION_NAME=a", "ROBOCONF_AGENT_SCOPED_INSTANCE_PATH=/vm", "ROBOCONF_AGENT_MESSAGING_TYPE=rabbitmq",
+		c := call(t, "ROBOCONF_AGENT_APPLICATION_NAME=a",
+			"ROBOCONF_AGENT_SCOPED_INSTANCE_PATH=/vm", "ROBOCONF_AGENT_MESSAGING_TYPE=rabbitmq",
 			"ROBOCONF_AGENT_BROKER_PASSWORD=s3cret")
 		if test.environ != "" {
 			c.Environ = append(c.Environ, test.environ)
 		}
-		if code := c.with(test.arg); code != Usage || !strings.Contains(c.err.String(), test.words) || strings.Contains(c.err.String(), "s3cret") {
+		if code := c.with(test.arg); code != Usage || !strings.Contains(c.err.String(), test.words) ||
+			strings.Contains(c.err.String(), "s3cret") {
 			t.Errorf("%s %s: code %d, %s", test.arg, test.environ, code, c.err.String())
 		}
 	}
@@ -125,10 +140,13 @@ func TestPrint(t *testing.T) {
 		t.Fatal(c.err.String())
 	}
 	out := c.out.String()
-	if strings.Contains(out, "s3cret") || strings.Contains(out, base64.StdEncoding.EncodeToString([]byte("s3cret key"))) {
+	if strings.Contains(out, "s3cret") ||
+		strings.Contains(out, base64.StdEncoding.EncodeToString([]byte("s3cret key"))) {
 		t.Errorf("secrets are printed:\n%s", out)
 	}
-	for _, line := range []string{"heartbeat = 7s", "application.name = shop", "server.username = u", "ip-address-of-the-agent = 127.0.0.1"} {
+	for _, line := range []string{
+		"heartbeat = 7s", "application.name = shop", "server.username = u", "ip-address-of-the-agent = 127.0.0.1",
+	} {
 		if !strings.Contains(out, line) {
 			t.Errorf("%q is missing in\n%s", line, out)
 		}
@@ -150,7 +168,9 @@ func TestPrint(t *testing.T) {
 func TestSources(t *testing.T) {
 	text := userdata.Format(machine)
 	answers := map[string]string{
-		"/data": text, "/latest/user-data": base64.StdEncoding.EncodeToString([]byte(text)), "/latest/meta-data/local-ipv4": "10.1.1.1",
+		"/data":                        text,
+		"/latest/user-data":            base64.StdEncoding.EncodeToString([]byte(text)),
+		"/latest/meta-data/local-ipv4": "10.1.1.1",
 	}
 	misses, token := 2, ""
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -161,7 +181,8 @@ func TestSources(t *testing.T) {
 		case misses > 0:
 			misses--
 			http.Error(w, "not yet", http.StatusServiceUnavailable)
-		case strings.HasPrefix(r.URL.Path, "/latest/") && r.Header.Get("X-Aws-Ec2-Metadata-Token") != "tok", answers[r.URL.Path] == "":
+		case strings.HasPrefix(r.URL.Path, "/latest/") && r.Header.Get("X-Aws-Ec2-Metadata-Token") != "tok",
+			answers[r.URL.Path] == "":
 			http.NotFound(w, r)
 		default:
 			fmt.Fprint(w, answers[r.URL.Path])
@@ -171,7 +192,8 @@ func TestSources(t *testing.T) {
 	dir := t.TempDir()
 	for name, content := range map[string]string{
 		"told": text, "roboconf.properties": text,
-		"ovf-env.xml":      `<Environment xmlns:w="x"><w:P><w:CustomData>` + base64.StdEncoding.EncodeToString([]byte(text)) + `</w:CustomData></w:P></Environment>`,
+		"ovf-env.xml": `<Environment xmlns:w="x"><w:P><w:CustomData>` +
+			base64.StdEncoding.EncodeToString([]byte(text)) + `</w:CustomData></w:P></Environment>`,
 		"SharedConfig.xml": `<SharedConfig><Instances><Instance id="x" address="10.2.2.2"/></Instances></SharedConfig>`,
 	} {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(content), 0o600); err != nil {
@@ -179,8 +201,14 @@ func TestSources(t *testing.T) {
 		}
 	}
 	for from, address := range map[string]string{
-		filepath.Join(dir, "told"): "", "file:" + filepath.Join(dir, "told"): "", "file://" + filepath.Join(dir, "told"): "",
-		server.URL + "/data": "", "@iaas-ec2": "10.1.1.1", "@iaas-openstack": "10.1.1.1", "@iaas-azure": "10.2.2.2", "@iaas-vmware": "",
+		filepath.Join(dir, "told"):             "",
+		"file:" + filepath.Join(dir, "told"):   "",
+		"file://" + filepath.Join(dir, "told"): "",
+		server.URL + "/data":                   "",
+		"@iaas-ec2":                            "10.1.1.1",
+		"@iaas-openstack":                      "10.1.1.1",
+		"@iaas-azure":                          "10.2.2.2",
+		"@iaas-vmware":                         "",
 	} {
 		s := newSource(values{"parameters": from, "metadata": server.URL + "/"})
 		s.azure, s.vmware, s.pause = dir, dir, time.Millisecond
@@ -218,8 +246,9 @@ func TestOtherSources(t *testing.T) {
 	defer server.Close()
 	dir := t.TempDir()
 	for name, content := range map[string]string{
-		"drive":          text,
-		"mount":          `#!/bin/sh` + "\n" + `[ "$2" = ro ] && mkdir -p "$4/openstack/latest" && cp "$3" "$4/openstack/latest/user_data"`,
+		"drive": text,
+		"mount": `#!/bin/sh` + "\n" +
+			`[ "$2" = ro ] && mkdir -p "$4/openstack/latest" && cp "$3" "$4/openstack/latest/user_data"`,
 		"umount":         `#!/bin/sh` + "\n" + `rm -r "$1/openstack"`,
 		"vmware-rpctool": `#!/bin/sh` + "\n" + `[ "$1" = "info-get guestinfo.roboconf.userdata" ] && echo ` + encoded,
 	} {
@@ -236,14 +265,16 @@ func TestOtherSources(t *testing.T) {
 		return s
 	}
 	for from, address := range map[string]string{"@iaas-openstack": "", "@iaas-azure": "10.3.3.3", "@iaas-vmware": ""} {
-		if got, err := source(from, "drive").read(t.Context()); err != nil || got.text != text || got.address != address {
+		if got, err := source(from, "drive").read(t.Context()); err != nil ||
+			got.text != text || got.address != address {
 			t.Errorf("%s: %v, %+v", from, err, got)
 		}
 	}
 	if left, _ := os.ReadDir(temporary); len(left) > 0 {
 		t.Errorf("the drive is still mounted: %v", left)
 	}
-	if _, err := source("@iaas-openstack", "no-drive").read(t.Context()); err == nil || !strings.Contains(err.Error(), "400") || !strings.Contains(err.Error(), "no-drive") {
+	if _, err := source("@iaas-openstack", "no-drive").read(t.Context()); err == nil ||
+		!strings.Contains(err.Error(), "400") || !strings.Contains(err.Error(), "no-drive") {
 		t.Errorf("the error does not name both places: %v", err)
 	}
 }

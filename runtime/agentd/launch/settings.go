@@ -28,11 +28,26 @@ type setting struct {
 // settings returns all settings, in the order of the help text.
 func settings() []setting {
 	return []setting{
-		{name: "config", help: "properties file with these settings; a missing file is an error only if it is named here"},
-		{name: "parameters", help: "location of the user data: a file, a file: or http(s): address, @iaas-ec2, @iaas-openstack, @iaas-azure, @iaas-vmware; @reset@ resets the agent"},
-		{name: "override-properties-with-user-data", value: "true", help: "user data overrides the settings for application, scope, domain, address and messaging"},
+		{
+			name: "config",
+			help: "properties file with these settings; a missing file is an error only if it is named here",
+		},
+		{
+			name: "parameters",
+			help: "location of the user data: a file, a file: or http(s): address, @iaas-ec2, @iaas-openstack, " +
+				"@iaas-azure, @iaas-vmware; @reset@ resets the agent",
+		},
+		{
+			name:  "override-properties-with-user-data",
+			value: "true",
+			help:  "user data overrides the settings for application, scope, domain, address and messaging",
+		},
 		{name: "application-name", key: userdata.KeyApp, help: "the application"},
-		{name: "scoped-instance-path", key: userdata.KeyScope, help: "path of the instance that stands for this machine, such as /vm"},
+		{
+			name: "scoped-instance-path",
+			key:  userdata.KeyScope,
+			help: "path of the instance that stands for this machine, such as /vm",
+		},
 		{name: "domain", key: userdata.KeyDomain, help: "domain of the manager; default when empty"},
 		{name: "messaging-type", key: userdata.KeyType, help: "rabbitmq"},
 		{name: "broker", key: userdata.KeyServer, help: "host:port of the broker; separate several with commas"},
@@ -40,26 +55,55 @@ func settings() []setting {
 		{name: "broker-password", key: userdata.KeyPassword, secret: true, help: "password of that user"},
 		{name: "data", value: "/var/lib/roboconf-agent", help: "folder of the agent"},
 		{name: "ip-address-of-the-agent", help: "address of this machine for other machines; detected when empty"},
-		{name: "network-interface", help: "network interface with that address; when empty or unknown, the one that reaches the broker"},
-		{name: userdata.VolumesSetting, help: "devices to mount before recipes: NAME:FOLDER:DEVICE, separated by commas"},
+		{
+			name: "network-interface",
+			help: "network interface with that address; when empty or unknown, the one that reaches the broker",
+		},
+		{
+			name: userdata.VolumesSetting,
+			help: "devices to mount before recipes: NAME:FOLDER:DEVICE, separated by commas",
+		},
 		{name: "simulate-plugins", value: "false", help: "simulate recipes instead of running them"},
 		{name: "simulation", help: "file with the durations and failures of simulated recipes; roboconf up writes it"},
 		{name: "heartbeat", value: "60s", help: "period of heartbeats"},
-		{name: "resync-grace", help: "how long imports of the previous process may stay unconfirmed; two heartbeats when empty"},
-		{name: "cascade", value: "parent-only", help: "whose recipes run when a parent stops: parent-only, deepest-first"},
+		{
+			name: "resync-grace",
+			help: "how long imports of the previous process may stay unconfirmed; two heartbeats when empty",
+		},
+		{
+			name:  "cascade",
+			value: "parent-only",
+			help:  "whose recipes run when a parent stops: parent-only, deepest-first",
+		},
 		{name: "boot-id", help: "changes when the machine reboots; read from the system when empty"},
-		{name: "on-reboot", value: "restart", help: "what to do with started instances after a reboot: restart, trust (assume that they run)"},
-		{name: "agent-script-on-restart", value: "false", help: "run the scripts of the target again when the agent restarts"},
+		{
+			name:  "on-reboot",
+			value: "restart",
+			help:  "what to do with started instances after a reboot: restart, trust (assume that they run)",
+		},
+		{
+			name:  "agent-script-on-restart",
+			value: "false",
+			help:  "run the scripts of the target again when the agent restarts",
+		},
 		{
 			name: "max-recipe-bytes", value: strconv.FormatInt(message.MaxRequestSize, 10),
 			help: "maximum size of the files of one request, in bytes",
 		},
 		{name: "recipe-timeout", value: "15m", help: "time limit of a recipe without its own"},
 		{name: "drain", value: "60s", help: "how long a recipe may continue after a shutdown request"},
-		{name: "ends-with-machine", value: "false", help: "a shutdown request stops the instances, because the machine ends"},
+		{
+			name:  "ends-with-machine",
+			value: "false",
+			help:  "a shutdown request stops the instances, because the machine ends",
+		},
 		{name: "run-as", help: "user that runs the recipes of an installer: script=app,puppet=root"},
 		{name: "probe-every", value: "10s", help: "time between two checks of a probe without its own"},
-		{name: "probe-delete-anywhere", value: "false", help: "probes may delete files outside of the directory of their instance and of temporary folders"},
+		{
+			name:  "probe-delete-anywhere",
+			value: "false",
+			help:  "probes may delete files outside of the directory of their instance and of temporary folders",
+		},
 		{name: "cfg-injection", help: "folder with templates of configuration files"},
 		{name: "log-level", value: "info", help: "off, error, warn, info, debug, trace"},
 		{name: "metadata", value: "http://169.254.169.254", help: "address of the cloud's metadata service"},
@@ -131,7 +175,8 @@ func fromText(text string) (values, error) {
 	}
 	var errs []error
 	for _, key := range slices.Sorted(maps.Keys(keys)) {
-		if _, ok := known(key); !ok && !strings.HasPrefix(strings.TrimPrefix(key, userdata.Embedded), userdata.Messaging) && !isIdentity(key) {
+		if _, ok := known(key); !ok &&
+			!strings.HasPrefix(strings.TrimPrefix(key, userdata.Embedded), userdata.Messaging) && !isIdentity(key) {
 			errs = append(errs, fmt.Errorf("unknown setting %s", key))
 		}
 	}
@@ -172,11 +217,19 @@ func (v values) join(told map[string]string) map[string]string {
 func (v values) config() (agentd.Config, error) {
 	r := &reader{v: v}
 	c := agentd.Config{
-		Dir: v["data"], Address: v["ip-address-of-the-agent"], BootID: v["boot-id"], Inject: v["cfg-injection"],
-		Heartbeat: r.duration("heartbeat"), ResyncGrace: r.duration("resync-grace"), Timeout: r.duration("recipe-timeout"), Drain: r.duration("drain"),
-		ScriptsOnRestart: r.flag("agent-script-on-restart"), MaxRecipeBytes: r.number("max-recipe-bytes"),
-		ProbeEvery: r.duration("probe-every"), DeleteAnywhere: r.flag("probe-delete-anywhere"),
-		EndsWithMachine: r.flag("ends-with-machine"),
+		Dir:              v["data"],
+		Address:          v["ip-address-of-the-agent"],
+		BootID:           v["boot-id"],
+		Inject:           v["cfg-injection"],
+		Heartbeat:        r.duration("heartbeat"),
+		ResyncGrace:      r.duration("resync-grace"),
+		Timeout:          r.duration("recipe-timeout"),
+		Drain:            r.duration("drain"),
+		ScriptsOnRestart: r.flag("agent-script-on-restart"),
+		MaxRecipeBytes:   r.number("max-recipe-bytes"),
+		ProbeEvery:       r.duration("probe-every"),
+		DeleteAnywhere:   r.flag("probe-delete-anywhere"),
+		EndsWithMachine:  r.flag("ends-with-machine"),
 	}
 	if r.choice("cascade", "parent-only", "deepest-first") == "deepest-first" {
 		c.Cascade = agent.DeepestFirst

@@ -30,9 +30,15 @@ type source struct {
 
 func newSource(v values) *source {
 	return &source{
-		from: v["parameters"], metadata: strings.TrimSuffix(v["metadata"], "/"), azure: "/var/lib/waagent", vmware: os.TempDir(),
-		drive: "/dev/disk/by-label/config-2", tries: 30, pause: 2 * time.Second,
-		client: &http.Client{Timeout: 10 * time.Second}, direct: &http.Client{Timeout: 10 * time.Second, Transport: &http.Transport{DisableKeepAlives: true}},
+		from:     v["parameters"],
+		metadata: strings.TrimSuffix(v["metadata"], "/"),
+		azure:    "/var/lib/waagent",
+		vmware:   os.TempDir(),
+		drive:    "/dev/disk/by-label/config-2",
+		tries:    30,
+		pause:    2 * time.Second,
+		client:   &http.Client{Timeout: 10 * time.Second},
+		direct:   &http.Client{Timeout: 10 * time.Second, Transport: &http.Transport{DisableKeepAlives: true}},
 	}
 }
 

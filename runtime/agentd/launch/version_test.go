@@ -10,7 +10,9 @@ func TestVersion(t *testing.T) {
 		t.Errorf("the linker said v1.2.3, the program says %s", got)
 	}
 	for recordedVersion, want := range map[string]string{
-		"v0.0.0-20261222030359-8edc7376ad09": "v0.0.0-20261222030359-8edc7376ad09", "(devel)": "unversioned", "": "unversioned",
+		"v0.0.0-20261222030359-8edc7376ad09": "v0.0.0-20261222030359-8edc7376ad09",
+		"(devel)":                            "unversioned",
+		"":                                   "unversioned",
 	} {
 		if got := recorded(&debug.BuildInfo{Main: debug.Module{Version: recordedVersion}}, true); got != want {
 			t.Errorf("recorded %q, linked %q, want %q", recordedVersion, got, want)

@@ -69,7 +69,8 @@ func variablesIn(settings string) (map[string]string, error) {
 func addressIn(hosts, name string) string {
 	for line := range strings.Lines(hosts) {
 		f := strings.Fields(line)
-		if len(f) > 1 && slices.Contains(f[1:], name) && f[0] != "::1" && f[0][0] != '#' && !strings.HasPrefix(f[0], "127.") {
+		if len(f) > 1 && slices.Contains(f[1:], name) && f[0] != "::1" &&
+			f[0][0] != '#' && !strings.HasPrefix(f[0], "127.") {
 			return f[0]
 		}
 	}

@@ -11,7 +11,8 @@ import (
 )
 
 func TestVariablesOfASettingsFile(t *testing.T) {
-	got, err := variablesIn("domain = d\n" + VariableLine("A", "b=\nc") + "\n# other\n" + VariableLine("EMPTY", "") + "\n")
+	got, err := variablesIn("domain = d\n" + VariableLine("A", "b=\nc") +
+		"\n# other\n" + VariableLine("EMPTY", "") + "\n")
 	if want := map[string]string{"A": "b=\nc", "EMPTY": ""}; err != nil || !maps.Equal(got, want) {
 		t.Errorf("got %q, %v", got, err)
 	}
@@ -48,7 +49,8 @@ func TestVolumeIsFilledOnce(t *testing.T) {
 	absent := Volume{Folder: filepath.Join(image, "absent"), Copy: filepath.Join(disk, "empty")}
 	seed := filepath.Join(image, "sub", "seed")
 	if err := errors.Join(
-		os.Mkdir(filepath.Dir(seed), 0o700), os.WriteFile(seed, []byte("first"), 0o600), os.Chmod(image, 0o777|os.ModeSticky),
+		os.Mkdir(filepath.Dir(seed), 0o700), os.WriteFile(seed,
+			[]byte("first"), 0o600), os.Chmod(image, 0o777|os.ModeSticky),
 		os.Symlink("sub/seed", filepath.Join(image, "link")), os.MkdirAll(v.Copy+".partial/sub", 0o700),
 		v.fill(), os.WriteFile(seed, []byte("second"), 0o600), v.fill(), absent.fill(),
 	); err != nil {

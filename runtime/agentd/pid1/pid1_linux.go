@@ -18,7 +18,8 @@ const (
 
 // Run runs this program again as the agent, until SIGTERM. It returns the exit code of the container.
 func Run() int {
-	_, _, _ = syscall.Syscall(syscall.SYS_PRCTL, setChildSubreaper, 1, 0) // needed if the container shares its processes
+	// needed if the container shares its processes
+	_, _, _ = syscall.Syscall(syscall.SYS_PRCTL, setChildSubreaper, 1, 0)
 	signals := make(chan os.Signal, 16)
 	signal.Notify(signals, syscall.SIGTERM, syscall.SIGINT, syscall.SIGHUP, syscall.SIGCHLD)
 	if proceed, err := prepare(signals); err != nil {
@@ -34,7 +35,10 @@ func Run() int {
 		self, err := os.Executable()
 		agent := 0
 		if err == nil {
-			agent, err = syscall.ForkExec(self, os.Args, &syscall.ProcAttr{Env: agentEnviron(), Files: []uintptr{0, log.Fd(), log.Fd()}})
+			agent, err = syscall.ForkExec(self, os.Args, &syscall.ProcAttr{
+				Env:   agentEnviron(),
+				Files: []uintptr{0, log.Fd(), log.Fd()},
+			})
 		}
 		if err != nil {
 			fmt.Fprintln(log, "roboconf-agent: start the agent:", err)

@@ -102,7 +102,8 @@ func copyEntry(from, to string, info fs.FileInfo) (err error) {
 		return err
 	}
 	return errors.Join(
-		os.Chown(to, int(owner.Uid), int(owner.Gid)), os.Chmod(to, info.Mode()), os.Chtimes(to, time.Time{}, info.ModTime()),
+		os.Chown(to, int(owner.Uid), int(owner.Gid)), os.Chmod(to,
+			info.Mode()), os.Chtimes(to, time.Time{}, info.ModTime()),
 	)
 }
 

@@ -82,7 +82,9 @@ func TestInterruptPassesUnreadInput(t *testing.T) {
 
 func TestDisconnectionIsNotTheEndOfTheInput(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "committed")
-	t.Run("session", func(t *testing.T) { must(open(t, plain, execwire.Pipes, "sh", "-c", `cat; : >"$0"`, file)).Close() })
+	t.Run("session", func(t *testing.T) {
+		must(open(t, plain, execwire.Pipes, "sh", "-c", `cat; : >"$0"`, file)).Close()
+	})
 	if _, err := os.Stat(file); err == nil {
 		t.Error("the program went on")
 	}
@@ -103,7 +105,10 @@ func TestConnectionIsClosedByHalves(t *testing.T) {
 func TestAStalledSessionDoesNotStopOthers(t *testing.T) {
 	mux := execwire.NewMux(must(open(t, plain, execwire.Multiplex)))
 	start := func(program string) *execwire.Session {
-		return must(execwire.Open(t.Context(), mux.Run, execwire.Request{Mode: execwire.Pipes, Args: []string{program}}))
+		return must(execwire.Open(t.Context(), mux.Run, execwire.Request{
+			Mode: execwire.Pipes,
+			Args: []string{program},
+		}))
 	}
 	defer start("yes").Close()
 	for range 3 {

@@ -138,7 +138,9 @@ func (c *Client) Manage(ctx context.Context, q api.ManagerRequest, progress func
 }
 
 // Remove removes the application.
-func (c *Client) Remove(ctx context.Context, q api.RemovalRequest, progress func(i18n.Text)) (r api.Removal, err error) {
+func (c *Client) Remove(
+	ctx context.Context, q api.RemovalRequest, progress func(i18n.Text),
+) (r api.Removal, err error) {
 	err = Stream(ctx, c, api.PostRemoval, q, func(part api.RemovalPart) error {
 		if part.Removed != nil {
 			r = *part.Removed

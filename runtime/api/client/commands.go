@@ -72,8 +72,8 @@ func (c *Client) RunCommand(ctx context.Context, op operation.RunCommand) (run C
 	return run, err
 }
 
-// PastCommands returns the history of rules and of a number of commands with their instructions, the oldest first. Page 1 has the
-// newest commands.
+// PastCommands returns the history of rules and of a number of commands with their instructions, the oldest first. Page
+// 1 has the newest commands.
 func (c *Client) PastCommands(ctx context.Context, app string, most, page int) ([]api.Record, error) {
 	all, err := List(ctx, c, api.GetHistory, api.HistoryQuery{})
 	all = slices.DeleteFunc(all, func(r api.Record) bool {
@@ -85,7 +85,8 @@ func (c *Client) PastCommands(ctx context.Context, app string, most, page int) (
 	return all[startOfLast(all, most):], err
 }
 
-// startOfLast returns where the records of the last commands begin. That of a command follows those of its instructions.
+// startOfLast returns where the records of the last commands begin. That of a command follows those of its
+// instructions.
 func startOfLast(records []api.Record, commands int) int {
 	for i, r := range slices.Backward(records) {
 		if r.Kind == commandKind {

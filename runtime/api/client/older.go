@@ -18,7 +18,8 @@ func classify(response any) {
 		classifyPlan(v)
 	case *api.Preflight:
 		for i, n := range v.Needs {
-			v.Needs[i].Unchecked = n.Unchecked || n.Problem.String() == "not checked, because its secrets are not read here"
+			v.Needs[i].Unchecked = n.Unchecked ||
+				n.Problem.String() == "not checked, because its secrets are not read here"
 		}
 	case *api.ApplyPart:
 		classifyPlan(v.Plan)

@@ -12,7 +12,9 @@ import (
 
 func partFrom(t *testing.T, response string) api.ApplyPart {
 	t.Helper()
-	c := &Client{Transport: func(_ context.Context, _ Request, take Take) error { return take(json.RawMessage(response)) }}
+	c := &Client{
+		Transport: func(_ context.Context, _ Request, take Take) error { return take(json.RawMessage(response)) },
+	}
 	part, err := Get(t.Context(), c, api.GetRollout, api.RolloutQuery{})
 	if err != nil {
 		t.Fatal(err)
@@ -39,7 +41,8 @@ func TestLinesOfAnOlderManagerGetKinds(t *testing.T) {
 			t.Errorf("%s: %#v", text, got)
 		}
 	}
-	part := partFrom(t, `{"text":"rollout 2 is at a gate: x","plan":{"conflict":{"cures":[{"text":"push --at-once"}]}}}`)
+	part := partFrom(t,
+		`{"text":"rollout 2 is at a gate: x","plan":{"conflict":{"cures":[{"text":"push --at-once"}]}}}`)
 	if part.Kind != api.PartGate || part.Plan.Conflict.Cures[0].Kind != api.CurePushAtOnce {
 		t.Errorf("%+v", part)
 	}

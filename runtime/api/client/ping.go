@@ -22,8 +22,8 @@ func Ping(ctx context.Context, socket string) error {
 	})
 }
 
-// watch calls ping repeatedly until ctx ends. It returns api.ErrUnresponsive if none returns for the time of limit. It counts
-// ticks instead of reading the clock, so that the time during which this process is suspended does not count.
+// watch calls ping repeatedly until ctx ends. It returns api.ErrUnresponsive if none returns for the time of limit. It
+// counts ticks instead of reading the clock, so that the time during which this process is suspended does not count.
 func watch(ctx context.Context, limit time.Duration, ping func(context.Context)) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()

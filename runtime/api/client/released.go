@@ -28,7 +28,8 @@ type releasedLine struct {
 func callReleased(ctx context.Context, socket string, r Request, take Take) error {
 	do, known := releasedNames[r.String()]
 	if !known {
-		return i18n.Errorf("the program that manages the deployment is an older version of roboconf: %w", api.ErrOldManager)
+		return i18n.Errorf("the program that manages the deployment is an older version of roboconf: %w",
+			api.ErrOldManager)
 	}
 	conn, err := dial(ctx, socket)
 	if err != nil {

@@ -65,7 +65,8 @@ func TCP(l Login) (_ Transport, disconnect func(), err error) {
 // pinned returns the settings that accept one certificate, whoever signed it. The handshake still proves that the
 // server has its key, see the example of tls.Config.VerifyConnection.
 func pinned(fingerprint string) (*tls.Config, error) {
-	digits := strings.ReplaceAll(strings.TrimPrefix(strings.ToLower(strings.TrimSpace(fingerprint)), "sha256:"), ":", "")
+	digits := strings.ReplaceAll(strings.TrimPrefix(strings.ToLower(strings.TrimSpace(fingerprint)), "sha256:"),
+		":", "")
 	want, err := hex.DecodeString(digits)
 	if err != nil || len(want) != sha256.Size {
 		return nil, i18n.Errorf("a fingerprint is written sha256: and 64 hexadecimal digits")

@@ -18,9 +18,17 @@ import (
 
 func FuzzParseAddress(f *testing.F) {
 	for address, valid := range map[string]bool{
-		"https://example.org:8443/": true, "http://[::1]:80": true, "http://localhost": true, "http://example.org": false,
-		"http://localhost.example.org": false, "https://ci:token@example.org": false, "example.org:8443": false,
-		"https://example.org/v1": false, "https://example.org/#link=x": false, "https://:1": false, "": false,
+		"https://example.org:8443/":    true,
+		"http://[::1]:80":              true,
+		"http://localhost":             true,
+		"http://example.org":           false,
+		"http://localhost.example.org": false,
+		"https://ci:token@example.org": false,
+		"example.org:8443":             false,
+		"https://example.org/v1":       false,
+		"https://example.org/#link=x":  false,
+		"https://:1":                   false,
+		"":                             false,
 	} {
 		if _, err := ParseAddress(address); (err == nil) != valid {
 			f.Errorf("%q: %v", address, err)

@@ -49,7 +49,8 @@ func Socket(path string) Transport {
 	return func(ctx context.Context, r Request, take Take) error {
 		err := watched(ctx, func(ctx context.Context) { ping(ctx, path) },
 			func(ctx context.Context) error { return send(ctx, transport, r, take) })
-		if errors.Is(err, api.ErrEnded) && strings.Contains(err.Error(), "malformed HTTP") { // net/http has no type for it
+		// net/http has no type for it
+		if errors.Is(err, api.ErrEnded) && strings.Contains(err.Error(), "malformed HTTP") {
 			return callReleased(ctx, path, r, take)
 		}
 		return err

@@ -60,7 +60,9 @@ func (c *Client) carry(ctx context.Context, conn net.Conn) error {
 	body, sent := io.Pipe()
 	context.AfterFunc(ctx, func() { _, _ = conn.Close(), sent.Close() })
 	go func() { _, _ = io.Copy(sent, conn); cancel() }()
-	err := Follow(ctx, c, api.PostTunnel, api.TunnelRequest{Body: api.Body{Content: body}}, func(p api.TunnelPart) error {
+	err := Follow(ctx, c, api.PostTunnel, api.TunnelRequest{
+		Body: api.Body{Content: body},
+	}, func(p api.TunnelPart) error {
 		if _, err := conn.Write(p.Data); err != nil {
 			cancel()
 		}

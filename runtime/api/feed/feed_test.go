@@ -82,7 +82,9 @@ func TestWhoComesBackGetsWhatWasMissed(t *testing.T) { // MG-73
 		since, from uint64
 		missed      bool
 		events      int
-	}{{0, 108, false, 0}, {108, 108, false, 0}, {106, 106, false, 2}, {103, 103, false, 5}, {102, 108, true, 0}, {500, 108, true, 0}} {
+	}{{
+		0, 108, false, 0,
+	}, {108, 108, false, 0}, {106, 106, false, 2}, {103, 103, false, 5}, {102, 108, true, 0}, {500, 108, true, 0}} {
 		s := f.Subscribe(c.since, 0)
 		got := taken(s)
 		if s.Missed != c.missed || s.From != c.from || len(got) != c.events {
@@ -159,7 +161,10 @@ func TestOrderOfManyWriters(t *testing.T) { // order per instance
 	first := seed.First(t)
 	f := New(0, Ring)
 	s := f.Subscribe(0, time.Millisecond)
-	states := []lifecycle.State{lifecycle.NotDeployed, lifecycle.Deploying, lifecycle.DeployedStopped, lifecycle.Starting, lifecycle.DeployedStarted}
+	states := []lifecycle.State{
+		lifecycle.NotDeployed, lifecycle.Deploying, lifecycle.DeployedStopped,
+		lifecycle.Starting, lifecycle.DeployedStarted,
+	}
 	var writers sync.WaitGroup
 	for w := range 8 {
 		writers.Go(func() {

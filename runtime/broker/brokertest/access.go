@@ -46,7 +46,9 @@ func (b *bench) connectAs(t *testing.T, u Account) *amqp.Connection {
 }
 
 func wrongPassword(t *testing.T, b *bench) {
-	for _, c := range [][2]string{{b.User, "wrong"}, {b.User, ""}, {"nobody-" + unique(t), "x"}, {"guest", "guest"}, {"", ""}} {
+	for _, c := range [][2]string{{
+		b.User, "wrong",
+	}, {b.User, ""}, {"nobody-" + unique(t), "x"}, {"guest", "guest"}, {"", ""}} {
 		t.Run(c[0]+" "+c[1], func(t *testing.T) {
 			t.Parallel() // a broker may delay clients with wrong credentials
 			if _, err := b.dialAs(c[0], c[1]); !errors.Is(err, amqp.ErrCredentials) {
@@ -58,7 +60,11 @@ func wrongPassword(t *testing.T, b *bench) {
 
 func wrongCredentials(t *testing.T, b *bench) {
 	for _, c := range []struct{ mechanism, response string }{
-		{"PLAIN", ""}, {"PLAIN", "no zero bytes"}, {"PLAIN", "\x00" + b.User}, {"NONSENSE", "x"}, {"EXTERNAL", ""}, {"ANONYMOUS", "x"},
+		{
+			"PLAIN", "",
+		}, {
+			"PLAIN", "no zero bytes",
+		}, {"PLAIN", "\x00" + b.User}, {"NONSENSE", "x"}, {"EXTERNAL", ""}, {"ANONYMOUS", "x"},
 	} {
 		t.Run(c.mechanism+" "+c.response, func(t *testing.T) {
 			t.Parallel()
@@ -155,20 +161,36 @@ func operationsOn(x, q, own, rich string) map[string]operation {
 			_, err := ch.QueueDeclare(rich, true, false, false, false, amqp.Table{"x-dead-letter-exchange": x})
 			return err
 		}, "crw"},
-		"declare an exchange": {func(ch *amqp.Channel) error { return ch.ExchangeDeclare(own, "topic", true, false, false, false, nil) }, "c"},
+		"declare an exchange": {
+			func(ch *amqp.Channel) error { return ch.ExchangeDeclare(own, "topic", true, false, false, false, nil) },
+			"c",
+		},
 		"with an alternate": {func(ch *amqp.Channel) error {
 			return ch.ExchangeDeclare(rich, "topic", true, false, false, false, amqp.Table{"alternate-exchange": x})
 		}, "crw"},
-		"delete a queue":            {func(ch *amqp.Channel) error { _, err := ch.QueueDelete(own, false, false, false); return err }, "c"},
-		"delete an exchange":        {func(ch *amqp.Channel) error { return ch.ExchangeDelete(own, false, false) }, "c"},
-		"bind":                      {func(ch *amqp.Channel) error { return ch.QueueBind(q, "k", x, false, nil) }, "rw"},
-		"unbind":                    {func(ch *amqp.Channel) error { return ch.QueueUnbind(q, "k", x, nil) }, "rw"},
-		"consume":                   {func(ch *amqp.Channel) error { _, err := ch.Consume(q, "", false, false, false, false, nil); return err }, "r"},
-		"get":                       {func(ch *amqp.Channel) error { _, _, err := ch.Get(q, false); return err }, "r"},
-		"purge":                     {func(ch *amqp.Channel) error { _, err := ch.QueuePurge(q, false); return err }, "r"},
-		"publish":                   {func(ch *amqp.Channel) error { return publishSynchronously(ch, x) }, "w"},
-		"publish to the default":    {func(ch *amqp.Channel) error { return publishSynchronously(ch, "") }, "-"},
-		"publish to one of its own": {func(ch *amqp.Channel) error { return publishSynchronously(ch, "amq.topic") }, "-"},
+		"delete a queue": {
+			func(ch *amqp.Channel) error { _, err := ch.QueueDelete(own, false, false, false); return err }, "c",
+		},
+		"delete an exchange": {
+			func(ch *amqp.Channel) error { return ch.ExchangeDelete(own, false, false) }, "c",
+		},
+		"bind": {
+			func(ch *amqp.Channel) error { return ch.QueueBind(q, "k", x, false, nil) }, "rw",
+		},
+		"unbind": {func(ch *amqp.Channel) error { return ch.QueueUnbind(q, "k", x, nil) }, "rw"},
+		"consume": {
+			func(ch *amqp.Channel) error { _, err := ch.Consume(q, "", false, false, false, false, nil); return err },
+			"r",
+		},
+		"get": {func(ch *amqp.Channel) error { _, _, err := ch.Get(q, false); return err }, "r"},
+		"purge": {
+			func(ch *amqp.Channel) error { _, err := ch.QueuePurge(q, false); return err }, "r",
+		},
+		"publish":                {func(ch *amqp.Channel) error { return publishSynchronously(ch, x) }, "w"},
+		"publish to the default": {func(ch *amqp.Channel) error { return publishSynchronously(ch, "") }, "-"},
+		"publish to one of its own": {
+			func(ch *amqp.Channel) error { return publishSynchronously(ch, "amq.topic") }, "-",
+		},
 	}
 }
 
@@ -199,7 +221,8 @@ func twoAgents(t *testing.T, b *bench) {
 	agent := func(scope string) (Account, string) {
 		queue := domain + ".q.agent.shop." + scope
 		b.forget(t, func(ch *amqp.Channel) error { _, err := ch.QueueDelete(queue, false, false, false); return err })
-		return b.user(t, "^"+quoted(queue)+"$", "^("+quoted(queue)+"|"+quoted(app)+")$", "^("+quoted(queue)+"|"+quoted(app)+")$"), queue
+		return b.user(t, "^"+quoted(queue)+"$", "^("+quoted(queue)+"|"+quoted(app)+")$",
+			"^("+quoted(queue)+"|"+quoted(app)+")$"), queue
 	}
 	one, ownQueue := agent("vm-1")
 	two, otherQueue := agent("vm-10") // its name begins with that of the first
@@ -224,8 +247,11 @@ func twoAgents(t *testing.T, b *bench) {
 			_, err := ch.Consume(otherQueue, "", true, false, false, false, nil)
 			return err
 		},
-		"purge":  func(ch *amqp.Channel) error { _, err := ch.QueuePurge(otherQueue, false); return err },
-		"delete": func(ch *amqp.Channel) error { _, err := ch.QueueDelete(otherQueue, false, false, false); return err },
+		"purge": func(ch *amqp.Channel) error { _, err := ch.QueuePurge(otherQueue, false); return err },
+		"delete": func(ch *amqp.Channel) error {
+			_, err := ch.QueueDelete(otherQueue, false, false, false)
+			return err
+		},
 		"declare": func(ch *amqp.Channel) error {
 			_, err := ch.QueueDeclare(otherQueue, true, false, false, false, nil)
 			return err

@@ -70,7 +70,10 @@ type check struct {
 func Run(t *testing.T, s Server) {
 	t.Helper()
 	b := &bench{Server: s}
-	all := [][]check{exchangeChecks, queueChecks, limitChecks, letterChecks, publishChecks, consumeChecks, orderChecks, connectionChecks, frameChecks, accessChecks, killChecks}
+	all := [][]check{
+		exchangeChecks, queueChecks, limitChecks, letterChecks, publishChecks, consumeChecks,
+		orderChecks, connectionChecks, frameChecks, accessChecks, killChecks,
+	}
 	if s.Quorum {
 		all = append(all, quorumChecks)
 	}

@@ -28,7 +28,10 @@ func serverProperties(t *testing.T, b *bench) {
 	if !ok {
 		t.Fatalf("the server's properties are %v", conn.Properties)
 	}
-	for _, name := range []string{"publisher_confirms", "consumer_cancel_notify", "basic.nack", "connection.blocked", "authentication_failure_close", "per_consumer_qos"} {
+	for _, name := range []string{
+		"publisher_confirms", "consumer_cancel_notify", "basic.nack",
+		"connection.blocked", "authentication_failure_close", "per_consumer_qos",
+	} {
 		if capabilities[name] != true {
 			t.Errorf("%s is %v", name, capabilities[name])
 		}

@@ -248,7 +248,11 @@ func roundRobin(t *testing.T, b *bench) {
 	conn := b.connect(t)
 	ch := channelOf(t, conn)
 	q := b.queue(t, ch, nil)
-	consumers := []<-chan amqp.Delivery{consume(t, plainChannel(t, conn), q), consume(t, plainChannel(t, conn), q), consume(t, plainChannel(t, conn), q)}
+	consumers := []<-chan amqp.Delivery{
+		consume(t, plainChannel(t, conn), q),
+		consume(t, plainChannel(t, conn), q),
+		consume(t, plainChannel(t, conn), q),
+	}
 	for i := range 9 {
 		put(t, ch, q, text("%d", i))
 	}
@@ -425,7 +429,8 @@ func fifo(t *testing.T, b *bench) {
 	ctx := within(t)
 	go func() {
 		for i := range n {
-			if err := ch.PublishWithContext(ctx, x, text("k.%d", i%7), false, false, amqp.Publishing{Body: []byte(text("%d", i))}); err != nil {
+			if err := ch.PublishWithContext(ctx, x, text("k.%d", i%7), false,
+				false, amqp.Publishing{Body: []byte(text("%d", i))}); err != nil {
 				sent <- err
 				return
 			}

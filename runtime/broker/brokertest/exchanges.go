@@ -43,8 +43,11 @@ func exchangeTypes(t *testing.T, b *bench) {
 
 // topicTable lists which of the patterns below match a key.
 var (
-	topicPatterns = []string{"#", "*", "a", "a.b", "a.*", "a.#", "*.b", "#.b", "a.*.c", "a.#.c", "*.*", "#.b.#", "*.#", "#.*", "a.#.#", "*.b.*", "#.a.#.b", ""}
-	topicTable    = map[string][]string{
+	topicPatterns = []string{
+		"#", "*", "a", "a.b", "a.*", "a.#", "*.b", "#.b", "a.*.c", "a.#.c",
+		"*.*", "#.b.#", "*.#", "#.*", "a.#.#", "*.b.*", "#.a.#.b", "",
+	}
+	topicTable = map[string][]string{
 		"":        {"#", ""}, // no words
 		"a":       {"#", "*", "a", "a.#", "*.#", "#.*", "a.#.#"},
 		"b":       {"#", "*", "#.b", "#.b.#", "*.#", "#.*"},
@@ -108,7 +111,8 @@ func exchangePassive(t *testing.T, b *bench) {
 	if err := ch.ExchangeDeclarePassive(x, "topic", true, false, false, false, nil); err != nil {
 		t.Error(err)
 	}
-	refused(t, "a missing exchange", ch.ExchangeDeclarePassive(unique(t), "topic", true, false, false, false, nil), amqp.NotFound)
+	refused(t, "a missing exchange",
+		ch.ExchangeDeclarePassive(unique(t), "topic", true, false, false, false, nil), amqp.NotFound)
 	lives(t, conn)
 }
 
@@ -146,7 +150,8 @@ func exchangeDefault(t *testing.T, b *bench) {
 		t.Errorf("got %q", got)
 	}
 	refused(t, "a binding to the default exchange", ch.QueueBind(q, "key", "", false, nil), amqp.AccessRefused)
-	refused(t, "its declaration", plainChannel(t, conn).ExchangeDeclare("", "direct", true, false, false, false, nil), amqp.AccessRefused)
+	refused(t, "its declaration",
+		plainChannel(t, conn).ExchangeDeclare("", "direct", true, false, false, false, nil), amqp.AccessRefused)
 	refused(t, "its end", plainChannel(t, conn).ExchangeDelete("", false, false), amqp.AccessRefused)
 	lives(t, conn)
 }
@@ -154,7 +159,13 @@ func exchangeDefault(t *testing.T, b *bench) {
 func exchangeReserved(t *testing.T, b *bench) {
 	conn := b.connect(t)
 	ch := plainChannel(t, conn)
-	for name, kind := range map[string]string{"amq.direct": "direct", "amq.fanout": "fanout", "amq.topic": "topic", "amq.headers": "headers", "amq.match": "headers"} {
+	for name, kind := range map[string]string{
+		"amq.direct":  "direct",
+		"amq.fanout":  "fanout",
+		"amq.topic":   "topic",
+		"amq.headers": "headers",
+		"amq.match":   "headers",
+	} {
 		if err := ch.ExchangeDeclarePassive(name, kind, true, false, false, false, nil); err != nil {
 			t.Fatalf("%s: %v", name, err)
 		}
@@ -162,10 +173,12 @@ func exchangeReserved(t *testing.T, b *bench) {
 			t.Fatalf("%s declared as it is: %v", name, err)
 		}
 	}
-	refused(t, "an exchange named amq.mine", ch.ExchangeDeclare("amq.mine", "direct", true, false, false, false, nil), amqp.AccessRefused)
+	refused(t, "an exchange named amq.mine",
+		ch.ExchangeDeclare("amq.mine", "direct", true, false, false, false, nil), amqp.AccessRefused)
 	_, err := plainChannel(t, conn).QueueDeclare("amq.mine", true, false, false, false, nil)
 	refused(t, "a queue named amq.mine", err, amqp.AccessRefused)
-	refused(t, "the end of amq.topic", plainChannel(t, conn).ExchangeDelete("amq.topic", false, false), amqp.AccessRefused)
+	refused(t, "the end of amq.topic",
+		plainChannel(t, conn).ExchangeDelete("amq.topic", false, false), amqp.AccessRefused)
 	lives(t, conn)
 }
 
@@ -200,7 +213,8 @@ func exchangeAutoDelete(t *testing.T, b *bench) {
 	if err := ch.QueueUnbind(q, "", x, nil); err != nil {
 		t.Fatal(err)
 	}
-	refused(t, "after the last binding", ch.ExchangeDeclarePassive(x, "fanout", true, true, false, false, nil), amqp.NotFound)
+	refused(t, "after the last binding",
+		ch.ExchangeDeclarePassive(x, "fanout", true, true, false, false, nil), amqp.NotFound)
 }
 
 func exchangeInternal(t *testing.T, b *bench) {
@@ -229,7 +243,8 @@ func exchangeAlternate(t *testing.T, b *bench) {
 	returned := ch.NotifyReturn(make(chan amqp.Return, 4))
 	for _, key := range []string{"known", "unknown"} {
 		// The alternate exchange counts as a route for mandatory, so nothing is returned.
-		c, err := ch.PublishWithDeferredConfirmWithContext(within(t), x, key, true, false, amqp.Publishing{Body: []byte(key)})
+		c, err := ch.PublishWithDeferredConfirmWithContext(within(t),
+			x, key, true, false, amqp.Publishing{Body: []byte(key)})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -23,7 +23,9 @@ var frameChecks = []check{
 }
 
 func otherProtocol(t *testing.T, b *bench) {
-	for _, header := range []string{"AMQP\x00\x01\x00\x00", "AMQP\x02\x01\x00\x00", "HTTP/1.1", "GET / HTTP/1.1\r\n\r\n"} {
+	for _, header := range []string{
+		"AMQP\x00\x01\x00\x00", "AMQP\x02\x01\x00\x00", "HTTP/1.1", "GET / HTTP/1.1\r\n\r\n",
+	} {
 		r := b.dialRaw(t)
 		r.write([]byte(header))
 		answer, _ := io.ReadAll(r.in) // a reset is accepted too
@@ -49,10 +51,15 @@ func brokenFrames(t *testing.T, b *bench) {
 			r.openChannel(1)
 			r.call(1, 60, 40, uint16(0), "", "k", uint8(0))
 			r.header(1, 1<<20, nil)
-			r.write(encodeFrame(frameBody, 1, make([]byte, r.tune.frame+1))[:1000]) // the broker need not read all of it
+			// the broker need not read all of it
+			r.write(encodeFrame(frameBody, 1, make([]byte, r.tune.frame+1))[:1000])
 		}, amqp.FrameError},
 		{"a kind of frame that does not exist", func(r *raw) { r.write(encodeFrame(99, 0, nil)) }, amqp.FrameError},
-		{"a method on a channel that is not open", func(r *raw) { r.call(7, 50, 10, uint16(0), "q", uint8(0), noTable) }, amqp.ChannelError},
+		{
+			"a method on a channel that is not open",
+			func(r *raw) { r.call(7, 50, 10, uint16(0), "q", uint8(0), noTable) },
+			amqp.ChannelError,
+		},
 		{"a channel opened twice", func(r *raw) { r.openChannel(1); r.call(1, 20, 10, "") }, amqp.ChannelError},
 		{"more channels than agreed", func(r *raw) {
 			for n := range r.tune.channels {
@@ -60,7 +67,11 @@ func brokenFrames(t *testing.T, b *bench) {
 			}
 			r.call(r.tune.channels+1, 20, 10, "")
 		}, amqp.NotAllowed},
-		{"a header without a publication", func(r *raw) { r.openChannel(1); r.header(1, 1, nil) }, amqp.UnexpectedFrame},
+		{
+			"a header without a publication",
+			func(r *raw) { r.openChannel(1); r.header(1, 1, nil) },
+			amqp.UnexpectedFrame,
+		},
 		{"a body without a header", func(r *raw) {
 			r.openChannel(1)
 			r.call(1, 60, 40, uint16(0), "", "k", uint8(0))
@@ -117,7 +128,8 @@ func (r *raw) closedWith(want uint16) {
 		} else if got < 500 {
 			r.t.Errorf("closed with %d, which ends only a channel", got)
 		}
-		r.conn.Write(encodeFrame(frameMethod, 0, encodeMethod(10, 51))) // the broker may have closed the connection already
+		// the broker may have closed the connection already
+		r.conn.Write(encodeFrame(frameMethod, 0, encodeMethod(10, 51)))
 		if err := r.ends(); err != nil {
 			r.t.Error(err)
 		}
@@ -143,7 +155,8 @@ func frameBoundaries(t *testing.T, b *bench) {
 	var all []byte
 	for _, text := range []string{"one", "two"} {
 		all = append(all, encodeFrame(frameMethod, 1, encodeMethod(60, 40, uint16(0), "", q, uint8(0)))...)
-		all = append(all, encodeFrame(frameHeader, 1, []byte{0, 60, 0, 0, 0, 0, 0, 0, 0, 0, 0, byte(len(text)), 0, 0})...)
+		all = append(all,
+			encodeFrame(frameHeader, 1, []byte{0, 60, 0, 0, 0, 0, 0, 0, 0, 0, 0, byte(len(text)), 0, 0})...)
 		for i := range text { // one frame for each byte
 			all = append(all, encodeFrame(frameBody, 1, []byte{text[i]})...)
 		}

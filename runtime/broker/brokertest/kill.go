@@ -183,7 +183,10 @@ func publishUntilCut(t *testing.T, ch *amqp.Channel, queue string, proxy *cutter
 			proxy.mute()
 		}
 
-		c, err := ch.PublishWithDeferredConfirmWithContext(t.Context(), "", queue, false, false, amqp.Publishing{Body: []byte(text("%d", i)), DeliveryMode: amqp.Persistent})
+		c, err := ch.PublishWithDeferredConfirmWithContext(t.Context(), "", queue, false, false, amqp.Publishing{
+			Body:         []byte(text("%d", i)),
+			DeliveryMode: amqp.Persistent,
+		})
 		if err != nil {
 			return last
 		}

@@ -29,7 +29,8 @@ func blocked(t *testing.T, b *bench) {
 	publish := func() {
 		t.Helper()
 		body := strconv.Itoa(len(sent))
-		c, err := ch.PublishWithDeferredConfirmWithContext(within(t), "", q, false, false, amqp.Publishing{Body: []byte(body)})
+		c, err := ch.PublishWithDeferredConfirmWithContext(within(t),
+			"", q, false, false, amqp.Publishing{Body: []byte(body)})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -103,13 +104,16 @@ func restart(t *testing.T, b *bench) {
 	conn = b.connect(t)
 	ch = channelOf(t, conn)
 	held, ok, err := ch.Get(q, true)
-	if err != nil || !ok || string(held.Body) != "held" || !held.Redelivered || held.Headers["n"] != int32(1) || held.MessageId != "held" {
+	if err != nil || !ok || string(held.Body) != "held" || !held.Redelivered ||
+		held.Headers["n"] != int32(1) || held.MessageId != "held" {
 		t.Errorf("what was out is %q, redelivered %v, %v, %v", held.Body, held.Redelivered, ok, err)
 	}
 	if got := take(t, ch, q); !slices.Equal(got, []string{"1", "2", "3"}) {
 		t.Errorf("the queue holds %q", got)
 	}
-	wait.True(t, "what expired is a dead letter", func() bool { return slices.Contains(take(t, ch, letters), "expires") })
+	wait.True(t, "what expired is a dead letter", func() bool {
+		return slices.Contains(take(t, ch, letters), "expires")
+	})
 	put(t, ch, q, "new")
 	if _, err := ch.QueueDeclare(q, true, false, false, false, keptArguments(dlx)); err != nil {
 		t.Errorf("the arguments of the queue are others: %v", err)
@@ -131,7 +135,12 @@ func restart(t *testing.T, b *bench) {
 func sendOfEachKind(t *testing.T, ch *amqp.Channel, x string) {
 	t.Helper()
 	for _, body := range []string{"held", "1", "passing", "2", "expires", "3"} {
-		msg := amqp.Publishing{Body: []byte(body), DeliveryMode: amqp.Persistent, Headers: amqp.Table{"n": int32(1)}, MessageId: body}
+		msg := amqp.Publishing{
+			Body:         []byte(body),
+			DeliveryMode: amqp.Persistent,
+			Headers:      amqp.Table{"n": int32(1)},
+			MessageId:    body,
+		}
 		switch body {
 		case "passing":
 			msg.DeliveryMode = amqp.Transient
@@ -143,7 +152,12 @@ func sendOfEachKind(t *testing.T, ch *amqp.Channel, x string) {
 }
 
 func keptArguments(dlx string) amqp.Table {
-	return amqp.Table{"x-dead-letter-exchange": dlx, "x-single-active-consumer": true, "x-max-length-bytes": int64(64 << 20), "x-overflow": "reject-publish"}
+	return amqp.Table{
+		"x-dead-letter-exchange":   dlx,
+		"x-single-active-consumer": true,
+		"x-max-length-bytes":       int64(64 << 20),
+		"x-overflow":               "reject-publish",
+	}
 }
 
 // kept declares the same objects as the agents: an exchange that is bound to a queue with dead letters.

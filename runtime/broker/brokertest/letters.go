@@ -41,7 +41,9 @@ func limitReject(t *testing.T, b *bench) {
 	if _, ok, err := ch.Get(q, true); !ok || err != nil {
 		t.Fatal(ok, err)
 	}
-	wait.True(t, "a queue with room takes a message", func() bool { return send(t, ch, "", q, amqp.Publishing{Body: []byte("5")}) })
+	wait.True(t, "a queue with room takes a message", func() bool {
+		return send(t, ch, "", q, amqp.Publishing{Body: []byte("5")})
+	})
 	if got := take(t, ch, q); !slices.Equal(got, []string{"2", "3", "5"}) {
 		t.Errorf("it holds %q", got)
 	}
@@ -103,7 +105,8 @@ func expiryWrong(t *testing.T, b *bench) {
 	for _, expiration := range []string{"soon", "-1", "1.5"} {
 		ch := channelOf(t, conn)
 		closed := ch.NotifyClose(make(chan *amqp.Error, 1))
-		if err := ch.PublishWithContext(within(t), "", "anything", false, false, amqp.Publishing{Expiration: expiration}); err != nil {
+		if err := ch.PublishWithContext(within(t), "", "anything", false,
+			false, amqp.Publishing{Expiration: expiration}); err != nil {
 			t.Fatal(err)
 		}
 		closes(t, "the expiration "+expiration, closed, amqp.PreconditionFailed)
@@ -166,7 +169,13 @@ func letterRejected(t *testing.T, b *bench) {
 	q, dlx, letters := dead(t, b, ch, nil)
 	deliveries := consume(t, ch, letters)
 	for _, how := range []string{"nack", "reject", "nack of several"} {
-		msg := amqp.Publishing{Body: []byte(how), MessageId: "id-1", ContentType: "application/json", DeliveryMode: amqp.Persistent, Headers: amqp.Table{"mine": "kept"}}
+		msg := amqp.Publishing{
+			Body:         []byte(how),
+			MessageId:    "id-1",
+			ContentType:  "application/json",
+			DeliveryMode: amqp.Persistent,
+			Headers:      amqp.Table{"mine": "kept"},
+		}
 		send(t, ch, "", q, msg)
 		d, ok, err := ch.Get(q, false)
 		if err != nil || !ok {
@@ -184,7 +193,8 @@ func letterRejected(t *testing.T, b *bench) {
 			t.Fatal(err)
 		}
 		got := next(t, deliveries)
-		if string(got.Body) != how || got.MessageId != "id-1" || got.ContentType != "application/json" || got.Headers["mine"] != "kept" || got.Redelivered {
+		if string(got.Body) != how || got.MessageId != "id-1" ||
+			got.ContentType != "application/json" || got.Headers["mine"] != "kept" || got.Redelivered {
 			t.Errorf("%s: the letter is %+v", how, got)
 		}
 		if got.Exchange != dlx || got.RoutingKey != q {
@@ -193,10 +203,15 @@ func letterRejected(t *testing.T, b *bench) {
 		entry := letter(t, got, 0)
 		keys, _ := entry["routing-keys"].([]any)
 		_, timed := entry["time"].(time.Time)
-		if entry["queue"] != q || entry["reason"] != "rejected" || entry["exchange"] != "" || entry["count"] != int64(1) || !timed || len(keys) != 1 || keys[0] != q {
+		if entry["queue"] != q || entry["reason"] != "rejected" || entry["exchange"] != "" ||
+			entry["count"] != int64(1) || !timed || len(keys) != 1 || keys[0] != q {
 			t.Errorf("%s: x-death is %#v", how, entry)
 		}
-		for k, want := range map[string]string{"x-first-death-queue": q, "x-first-death-reason": "rejected", "x-first-death-exchange": ""} {
+		for k, want := range map[string]string{
+			"x-first-death-queue":    q,
+			"x-first-death-reason":   "rejected",
+			"x-first-death-exchange": "",
+		} {
 			if got.Headers[k] != want {
 				t.Errorf("%s: %s is %v", how, k, got.Headers[k])
 			}
@@ -224,7 +239,8 @@ func letterReasons(t *testing.T, b *bench) {
 	q, _, letters := dead(t, b, ch, nil)
 	send(t, ch, "", q, amqp.Publishing{Body: []byte("short"), Expiration: "30"})
 	d := next(t, consume(t, ch, letters))
-	if entry := letter(t, d, 0); d.Expiration != "" || entry["original-expiration"] != "30" || entry["reason"] != "expired" {
+	if entry := letter(t, d, 0); d.Expiration != "" ||
+		entry["original-expiration"] != "30" || entry["reason"] != "expired" {
 		t.Errorf("expiration %q, %#v", d.Expiration, entry)
 	}
 }

@@ -31,9 +31,13 @@ func confirms(t *testing.T, b *bench) {
 	const n = 2000
 	ch := b.channel(t)
 	q := b.queue(t, ch, nil)
-	got := ch.NotifyPublish(make(chan amqp.Confirmation, n)) // the library splits confirmations of several messages and delivers them in order
+	// the library splits confirmations of several messages and delivers them in order
+	got := ch.NotifyPublish(make(chan amqp.Confirmation, n))
 	for i := range n {
-		if err := ch.PublishWithContext(within(t), "", q, false, false, amqp.Publishing{Body: []byte(text("%d", i)), DeliveryMode: amqp.Persistent}); err != nil {
+		if err := ch.PublishWithContext(within(t), "", q, false, false, amqp.Publishing{
+			Body:         []byte(text("%d", i)),
+			DeliveryMode: amqp.Persistent,
+		}); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -73,13 +77,17 @@ func mandatory(t *testing.T, b *bench) {
 	// The same with the library.
 	ch := b.channel(t)
 	returns := ch.NotifyReturn(make(chan amqp.Return, 1))
-	c, err := ch.PublishWithDeferredConfirmWithContext(within(t), "amq.topic", "nobody", true, false, amqp.Publishing{MessageId: "7", Body: []byte("x")})
+	c, err := ch.PublishWithDeferredConfirmWithContext(within(t), "amq.topic", "nobody", true, false, amqp.Publishing{
+		MessageId: "7",
+		Body:      []byte("x"),
+	})
 	if err != nil {
 		t.Fatal(err)
 	}
 	select {
 	case got := <-returns:
-		if got.ReplyCode != amqp.NoRoute || got.MessageId != "7" || got.Exchange != "amq.topic" || got.RoutingKey != "nobody" || string(got.Body) != "x" {
+		if got.ReplyCode != amqp.NoRoute || got.MessageId != "7" ||
+			got.Exchange != "amq.topic" || got.RoutingKey != "nobody" || string(got.Body) != "x" {
 			t.Errorf("returned %+v", got)
 		}
 	case <-within(t).Done():
@@ -105,16 +113,38 @@ func properties(t *testing.T, b *bench) {
 	ch := b.channel(t)
 	q := b.queue(t, ch, nil)
 	want := amqp.Publishing{
-		ContentType: "application/json", ContentEncoding: "identity", DeliveryMode: amqp.Persistent, Priority: 4, CorrelationId: "corr",
-		ReplyTo: "reply", Expiration: "3600000", MessageId: "0197a1f0-6f3e-7c21-9a57-2f1d0c9be001", Timestamp: time.Unix(1_700_000_000, 0),
-		Type: "instance.changed", UserId: b.User, AppId: "rbc", Body: []byte("b"), Headers: amqp.Table{"h": "v"},
+		ContentType:     "application/json",
+		ContentEncoding: "identity",
+		DeliveryMode:    amqp.Persistent,
+		Priority:        4,
+		CorrelationId:   "corr",
+		ReplyTo:         "reply",
+		Expiration:      "3600000",
+		MessageId:       "0197a1f0-6f3e-7c21-9a57-2f1d0c9be001",
+		Timestamp:       time.Unix(1_700_000_000, 0),
+		Type:            "instance.changed",
+		UserId:          b.User,
+		AppId:           "rbc",
+		Body:            []byte("b"),
+		Headers:         amqp.Table{"h": "v"},
 	}
 	send(t, ch, "", q, want)
 	d := next(t, consume(t, ch, q))
 	got := amqp.Publishing{
-		ContentType: d.ContentType, ContentEncoding: d.ContentEncoding, DeliveryMode: d.DeliveryMode, Priority: d.Priority, CorrelationId: d.CorrelationId,
-		ReplyTo: d.ReplyTo, Expiration: d.Expiration, MessageId: d.MessageId, Timestamp: d.Timestamp,
-		Type: d.Type, UserId: d.UserId, AppId: d.AppId, Body: d.Body, Headers: d.Headers,
+		ContentType:     d.ContentType,
+		ContentEncoding: d.ContentEncoding,
+		DeliveryMode:    d.DeliveryMode,
+		Priority:        d.Priority,
+		CorrelationId:   d.CorrelationId,
+		ReplyTo:         d.ReplyTo,
+		Expiration:      d.Expiration,
+		MessageId:       d.MessageId,
+		Timestamp:       d.Timestamp,
+		Type:            d.Type,
+		UserId:          d.UserId,
+		AppId:           d.AppId,
+		Body:            d.Body,
+		Headers:         d.Headers,
 	}
 	if !got.Timestamp.Equal(want.Timestamp) {
 		t.Errorf("the time is %v", got.Timestamp)
@@ -141,9 +171,21 @@ func tables(t *testing.T, b *bench) {
 	ch := b.channel(t)
 	q := b.queue(t, ch, nil)
 	want := amqp.Table{
-		"bool": true, "no": false, "byte": byte(200), "int8": int8(-5), "int16": int16(-300), "int32": int32(math.MinInt32), "int64": int64(math.MaxInt64),
-		"float32": float32(1.5), "float64": math.Pi, "decimal": amqp.Decimal{Scale: 2, Value: 12345}, "string": "with \x00 and é", "empty": "",
-		"bytes": []byte{0, 1, 255}, "time": time.Unix(1_700_000_000, 0).UTC(), "nil": nil,
+		"bool":             true,
+		"no":               false,
+		"byte":             byte(200),
+		"int8":             int8(-5),
+		"int16":            int16(-300),
+		"int32":            int32(math.MinInt32),
+		"int64":            int64(math.MaxInt64),
+		"float32":          float32(1.5),
+		"float64":          math.Pi,
+		"decimal":          amqp.Decimal{Scale: 2, Value: 12345},
+		"string":           "with \x00 and é",
+		"empty":            "",
+		"bytes":            []byte{0, 1, 255},
+		"time":             time.Unix(1_700_000_000, 0).UTC(),
+		"nil":              nil,
 		"table":            amqp.Table{"deep": amqp.Table{"deeper": int32(1)}, "list": []any{"x"}},
 		"array":            []any{int32(1), "two", nil, true, amqp.Table{"k": "v"}, []any{int64(3)}},
 		"":                 "an empty name",
@@ -205,7 +247,9 @@ func hugeBody(t *testing.T, b *bench) {
 	ch := channelOf(t, conn)
 	q := b.queue(t, ch, nil)
 	closed := ch.NotifyClose(make(chan *amqp.Error, 1))
-	if err := ch.PublishWithContext(within(t), "", q, false, false, amqp.Publishing{Body: make([]byte, 16<<20+1)}); err != nil && code(err) != amqp.ChannelError {
+	if err := ch.PublishWithContext(within(t), "", q, false, false, amqp.Publishing{
+		Body: make([]byte, 16<<20+1),
+	}); err != nil && code(err) != amqp.ChannelError {
 		t.Fatal(err) // the channel may be closed during the call
 	}
 	closes(t, "a channel with 16 MiB and a byte", closed, amqp.PreconditionFailed)
@@ -218,7 +262,8 @@ func unknownExchange(t *testing.T, b *bench) {
 	conn := b.connect(t)
 	ch := channelOf(t, conn)
 	closed := ch.NotifyClose(make(chan *amqp.Error, 1))
-	confirm, err := ch.PublishWithDeferredConfirmWithContext(within(t), unique(t), "k", false, false, amqp.Publishing{Body: []byte("x")})
+	confirm, err := ch.PublishWithDeferredConfirmWithContext(within(t),
+		unique(t), "k", false, false, amqp.Publishing{Body: []byte("x")})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -246,7 +291,8 @@ func userID(t *testing.T, b *bench) {
 		t.Error("one's own name is refused")
 	}
 	closed := ch.NotifyClose(make(chan *amqp.Error, 1))
-	if err := ch.PublishWithContext(within(t), "", q, false, false, amqp.Publishing{UserId: "somebody else"}); err != nil {
+	if err := ch.PublishWithContext(within(t), "", q, false,
+		false, amqp.Publishing{UserId: "somebody else"}); err != nil {
 		t.Fatal(err)
 	}
 	closes(t, "a channel that lies", closed, amqp.PreconditionFailed)
@@ -270,7 +316,8 @@ func transactions(t *testing.T, b *bench) {
 		end  func() error
 		want []string
 	}{{ch.TxRollback, nil}, {ch.TxCommit, []string{"m"}}} {
-		if err := ch.PublishWithContext(within(t), "", q, false, false, amqp.Publishing{Body: []byte("m")}); err != nil {
+		if err := ch.PublishWithContext(within(t), "", q, false,
+			false, amqp.Publishing{Body: []byte("m")}); err != nil {
 			t.Fatal(err)
 		}
 		if err := c.end(); err != nil {

@@ -46,7 +46,12 @@ func queuePassive(t *testing.T, b *bench) {
 
 func queueInequivalent(t *testing.T, b *bench) {
 	conn := b.connect(t)
-	args := amqp.Table{"x-max-length-bytes": int64(64 << 20), "x-overflow": "reject-publish", "x-single-active-consumer": true, "x-dead-letter-exchange": "d"}
+	args := amqp.Table{
+		"x-max-length-bytes":       int64(64 << 20),
+		"x-overflow":               "reject-publish",
+		"x-single-active-consumer": true,
+		"x-dead-letter-exchange":   "d",
+	}
 	q := b.queue(t, channelOf(t, conn), args)
 	with := func(key string, value any) amqp.Table {
 		other := amqp.Table{}
@@ -170,7 +175,9 @@ func consumeAck(t *testing.T, ch *amqp.Channel, queue string) <-chan amqp.Delive
 func queueNames(t *testing.T, b *bench) {
 	ch := b.channel(t)
 	head := unique(t)
-	for _, name := range []string{head + strings.Repeat("x", 255-len(head)), head + " a b", head + ".*.#", head + "%2F/é"} {
+	for _, name := range []string{
+		head + strings.Repeat("x", 255-len(head)), head + " a b", head + ".*.#", head + "%2F/é",
+	} {
 		b.forget(t, func(ch *amqp.Channel) error { _, err := ch.QueueDelete(name, false, false, false); return err })
 		q, err := ch.QueueDeclare(name, true, false, false, false, nil)
 		if err != nil || q.Name != name {
@@ -272,7 +279,8 @@ func get(t *testing.T, b *bench) {
 	put(t, ch, q, "1", "2", "3")
 	for i, want := range []string{"1", "2", "3"} {
 		d, ok, err := ch.Get(q, false)
-		if err != nil || !ok || string(d.Body) != want || int(d.MessageCount) != 2-i || d.Redelivered || d.RoutingKey != q || d.Exchange != "" {
+		if err != nil || !ok || string(d.Body) != want || int(d.MessageCount) != 2-i ||
+			d.Redelivered || d.RoutingKey != q || d.Exchange != "" {
 			t.Errorf("got %q, %d left, %v, %v", d.Body, d.MessageCount, ok, err)
 		}
 		if err := d.Ack(false); err != nil {

@@ -49,7 +49,10 @@ var noTable = table{}
 // consumers and a blocked broker.
 var capabilities = func() table {
 	var fields table
-	for _, name := range []string{"authentication_failure_close", "consumer_cancel_notify", "connection.blocked", "basic.nack", "publisher_confirms"} {
+	for _, name := range []string{
+		"authentication_failure_close", "consumer_cancel_notify",
+		"connection.blocked", "basic.nack", "publisher_confirms",
+	} {
 		fields = append(append(append(fields, byte(len(name))), name...), 't', 1)
 	}
 	out := append(table{byte(len("capabilities"))}, "capabilities"...)
@@ -197,13 +200,15 @@ type frame struct {
 // String returns the frame for error messages.
 func (f frame) String() string {
 	if f.kind == frameMethod && len(f.payload) >= 4 {
-		return fmt.Sprintf("method %d.%d on channel %d, %q", binary.BigEndian.Uint16(f.payload), binary.BigEndian.Uint16(f.payload[2:]), f.channel, f.payload[4:])
+		return fmt.Sprintf("method %d.%d on channel %d, %q",
+			binary.BigEndian.Uint16(f.payload), binary.BigEndian.Uint16(f.payload[2:]), f.channel, f.payload[4:])
 	}
 	return fmt.Sprintf("frame of kind %d on channel %d with %d bytes", f.kind, f.channel, len(f.payload))
 }
 
 func (f frame) isMethod(class, method uint16) bool {
-	return f.kind == frameMethod && len(f.payload) >= 4 && binary.BigEndian.Uint16(f.payload) == class && binary.BigEndian.Uint16(f.payload[2:]) == method
+	return f.kind == frameMethod && len(f.payload) >= 4 &&
+		binary.BigEndian.Uint16(f.payload) == class && binary.BigEndian.Uint16(f.payload[2:]) == method
 }
 
 // readFrame reads the next frame.
@@ -212,7 +217,11 @@ func (r *raw) readFrame() (frame, error) {
 	if _, err := io.ReadFull(r.in, head); err != nil {
 		return frame{}, err
 	}
-	f := frame{kind: head[0], channel: binary.BigEndian.Uint16(head[1:]), payload: make([]byte, binary.BigEndian.Uint32(head[3:]))}
+	f := frame{
+		kind:    head[0],
+		channel: binary.BigEndian.Uint16(head[1:]),
+		payload: make([]byte, binary.BigEndian.Uint32(head[3:])),
+	}
 	if _, err := io.ReadFull(r.in, f.payload); err != nil {
 		return frame{}, err
 	}

@@ -51,7 +51,10 @@ func (s *secured) dial(t *testing.T, auth amqp.Authentication, change func(*tls.
 		auth = &amqp.PlainAuth{Username: s.User, Password: s.Password}
 	}
 	conn, err := amqp.DialConfig("amqps://"+s.Address+"/", amqp.Config{
-		SASL: []amqp.Authentication{auth}, TLSClientConfig: config, Heartbeat: 10 * time.Second, Dial: amqp.DefaultDial(replyTimeout),
+		SASL:            []amqp.Authentication{auth},
+		TLSClientConfig: config,
+		Heartbeat:       10 * time.Second,
+		Dial:            amqp.DefaultDial(replyTimeout),
 	})
 	if err == nil {
 		t.Cleanup(func() { conn.Close() })
@@ -105,13 +108,17 @@ func tlsWithout(t *testing.T, s *secured) {
 }
 
 func tlsOld(t *testing.T, s *secured) {
-	if _, err := s.dial(t, nil, func(c *tls.Config) { c.MinVersion, c.MaxVersion = tls.VersionTLS10, tls.VersionTLS11 }); err == nil {
+	if _, err := s.dial(t, nil,
+		func(c *tls.Config) { c.MinVersion, c.MaxVersion = tls.VersionTLS10, tls.VersionTLS11 }); err == nil {
 		t.Error("TLS 1.1 is let in")
 	}
 }
 
 func tlsPassword(t *testing.T, s *secured) {
-	if _, err := s.dial(t, &amqp.PlainAuth{Username: s.User, Password: "wrong"}, nil); !errors.Is(err, amqp.ErrCredentials) {
+	if _, err := s.dial(t, &amqp.PlainAuth{
+		Username: s.User,
+		Password: "wrong",
+	}, nil); !errors.Is(err, amqp.ErrCredentials) {
 		t.Errorf("got %v", err)
 	}
 }
@@ -120,7 +127,12 @@ func tlsPassword(t *testing.T, s *secured) {
 func (s *secured) agent(t *testing.T) string {
 	t.Helper()
 	name := unique(t)
-	if err := s.Users.Ensure(within(t), Account{Name: name, Configure: "amq\\.gen-.*", Write: ".*", Read: ".*"}); err != nil {
+	if err := s.Users.Ensure(within(t), Account{
+		Name:      name,
+		Configure: "amq\\.gen-.*",
+		Write:     ".*",
+		Read:      ".*",
+	}); err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {

@@ -90,8 +90,14 @@ type chunk struct {
 // keep the bytes. An error of replay ends Open.
 func Open(dir string, opts Options, replay func(segment uint64, record []byte) error) (*Log, error) {
 	l := &Log{
-		dir: dir, opts: opts, batch: 1, flushed: make(chan struct{}),
-		wake: make(chan struct{}, 1), soon: make(chan struct{}, 1), stop: make(chan struct{}), done: make(chan struct{}),
+		dir:     dir,
+		opts:    opts,
+		batch:   1,
+		flushed: make(chan struct{}),
+		wake:    make(chan struct{}, 1),
+		soon:    make(chan struct{}, 1),
+		stop:    make(chan struct{}),
+		done:    make(chan struct{}),
 	}
 	if l.opts.SegmentSize == 0 {
 		l.opts.SegmentSize = 8 << 20

@@ -75,7 +75,8 @@ func TestTornTailIsLeftOut(t *testing.T) {
 	for cut := range len(whole) + 1 {
 		for _, tail := range []string{"", "\x00\x00\x00\x00\x00\x00\x00\x00\x00", "\x05\x00\x00\x00garbage..."} {
 			dir := t.TempDir()
-			if err := os.WriteFile(filepath.Join(dir, filepath.Base(file)), append(bytes.Clone(whole[:cut]), tail...), 0o600); err != nil {
+			if err := os.WriteFile(filepath.Join(dir, filepath.Base(file)),
+				append(bytes.Clone(whole[:cut]), tail...), 0o600); err != nil {
 				t.Fatal(err)
 			}
 			if cut > 0 && cut < len(magic) && tail != "" {
@@ -85,7 +86,8 @@ func TestTornTailIsLeftOut(t *testing.T) {
 				continue
 			}
 			l, got := open(t, dir, Options{})
-			if len(got) > len(want) || !slices.Equal(got, want[:len(got)]) || cut == len(whole) && len(got) != len(want) {
+			if len(got) > len(want) || !slices.Equal(got, want[:len(got)]) ||
+				cut == len(whole) && len(got) != len(want) {
 				t.Fatalf("cut at %d: %q", cut, got)
 			}
 			l.Append([]byte("next"), true)
@@ -197,7 +199,10 @@ func (f *faulty) Sync() error {
 func TestDiskThatFailsForAWhileLosesNothing(t *testing.T) {
 	dir := t.TempDir()
 	trouble, synced := make(chan error, 10), make(chan uint64, 10)
-	l, _ := open(t, dir, Options{Trouble: func(err error) { trouble <- err }, Synced: func(batch uint64) { synced <- batch }})
+	l, _ := open(t, dir, Options{
+		Trouble: func(err error) { trouble <- err },
+		Synced:  func(batch uint64) { synced <- batch },
+	})
 	broken := &faulty{file: l.file}
 	broken.writes.Store(1)
 	broken.syncs.Store(1)

@@ -46,7 +46,8 @@ func (l *Log) read(number uint64, last bool, replay func(uint64, []byte) error) 
 	}
 	rest, ok := []byte(nil), len(raw) >= len(magic)
 	if ok && string(raw[:len(magic)]) != magic {
-		return 0, fmt.Errorf("read the journal: %s is not a journal of this version; another program or a newer version wrote it: use another folder for the broker", name)
+		return 0, fmt.Errorf("read the journal: %s is not a journal of this version; another program or a newer "+
+			"version wrote it: use another folder for the broker", name)
 	}
 	if ok {
 		rest = raw[len(magic):]
@@ -71,10 +72,12 @@ func (l *Log) read(number uint64, last bool, replay func(uint64, []byte) error) 
 // cause. In others it is a disk error, so a copy is kept for analysis.
 func (l *Log) damaged(name string, raw []byte, whole int64, last bool) error {
 	if last {
-		l.opts.Log.Info("ignoring an incomplete record at the end of the journal", "file", name, "bytes", int64(len(raw))-whole)
+		l.opts.Log.Info("ignoring an incomplete record at the end of the journal",
+			"file", name, "bytes", int64(len(raw))-whole)
 		return nil
 	}
-	l.opts.Log.Error("the journal is damaged; keeping the readable records and a copy of the file", "file", name, "byte", whole)
+	l.opts.Log.Error("the journal is damaged; keeping the readable records and a copy of the file",
+		"file", name, "byte", whole)
 	if err := os.WriteFile(name+".damaged", raw, 0o600); err != nil {
 		return fmt.Errorf("keep a copy of a damaged segment: %w", err)
 	}

@@ -37,7 +37,8 @@ ok = case catch rabbit_auth_backend_internal:change_password(U, P, Me) of
   _ -> rabbit_auth_backend_internal:add_user(U, P, Me)
 end,
 ok = rabbit_auth_backend_internal:set_permissions(U, <<"/">>, %s, %s, %s, Me), %sdone.`,
-		binary(u.Name), binary(u.Password), binary(pattern(u.Configure)), binary(pattern(u.Write)), binary(pattern(u.Read)), topics(u))
+		binary(u.Name), binary(u.Password), binary(pattern(u.Configure)),
+		binary(pattern(u.Write)), binary(pattern(u.Read)), topics(u))
 	if err := a.s.eval(ctx, expr); err != nil {
 		return fmt.Errorf("create the RabbitMQ user %s: %w", u.Name, err)
 	}
@@ -49,7 +50,8 @@ func topics(u Account) string {
 	if u.Topic == "" {
 		return ""
 	}
-	return fmt.Sprintf(`ok = rabbit_auth_backend_internal:set_topic_permissions(U, <<"/">>, %s, <<".*">>, %s, Me), `, binary(u.Topic), binary(pattern(u.Keys)))
+	return fmt.Sprintf(`ok = rabbit_auth_backend_internal:set_topic_permissions(U, <<"/">>, %s, <<".*">>, %s, Me), `,
+		binary(u.Topic), binary(pattern(u.Keys)))
 }
 
 // Remove deletes a user and closes its connections. It succeeds if the user does not exist.
@@ -68,7 +70,8 @@ end.`, binary(name))
 
 // LimitMemory changes Options.MemoryLimit while the server runs. Publishers are blocked while the process is larger.
 func (s *Server) LimitMemory(ctx context.Context, bytes int64) error {
-	expr := fmt.Sprintf("case vm_memory_monitor:set_vm_memory_high_watermark({absolute, %d}) of {error, Why} -> Why; _ -> done end.", bytes)
+	expr := fmt.Sprintf("case vm_memory_monitor:set_vm_memory_high_watermark({absolute, %d}) of {error, Why} -> Why; _ -> done end.",
+		bytes)
 	if err := s.eval(ctx, expr); err != nil {
 		return fmt.Errorf("limit the memory of RabbitMQ to %d bytes: %w", bytes, err)
 	}
@@ -117,9 +120,11 @@ func (s *Server) eval(ctx context.Context, expr string) error {
 		s.asked++
 		name := fmt.Sprintf("roboconf-%d-%d", os.Getpid(), s.asked%maxNames)
 		s.mu.Unlock()
-		cmd = exec.CommandContext(ctx, program, "-h", name, "-e", "-address", net.JoinHostPort("127.0.0.1", strconv.Itoa(s.home.state.DistPort)))
+		cmd = exec.CommandContext(ctx, program, "-h", name, "-e", "-address",
+			net.JoinHostPort("127.0.0.1", strconv.Itoa(s.home.state.DistPort)))
 	} else {
-		cmd = exec.CommandContext(ctx, filepath.Join(filepath.Dir(s.opt.Program), "rabbitmqctl"), "-q", "-n", node, "eval")
+		cmd = exec.CommandContext(ctx,
+			filepath.Join(filepath.Dir(s.opt.Program), "rabbitmqctl"), "-q", "-n", node, "eval")
 	}
 	cmd.Env, cmd.Dir, cmd.Stdin = s.home.env(), s.home.dir, strings.NewReader(expr+"\n")
 	var out, errs bytes.Buffer

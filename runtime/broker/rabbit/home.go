@@ -88,7 +88,10 @@ func newHome(opt *Options) (*home, error) {
 // Find returns the path of an installed rabbitmq-server. It prefers the original program to Debian's wrapper in
 // /usr/sbin, which refuses ordinary users.
 func Find() (string, error) {
-	for _, pattern := range []string{"/usr/lib/rabbitmq/lib/rabbitmq_server-*/sbin/rabbitmq-server", "/opt/homebrew/opt/rabbitmq/sbin/rabbitmq-server"} {
+	for _, pattern := range []string{
+		"/usr/lib/rabbitmq/lib/rabbitmq_server-*/sbin/rabbitmq-server",
+		"/opt/homebrew/opt/rabbitmq/sbin/rabbitmq-server",
+	} {
 		installed, _ := filepath.Glob(pattern) // the patterns are well formed
 		if len(installed) > 0 {
 			return installed[len(installed)-1], nil
@@ -96,7 +99,8 @@ func Find() (string, error) {
 	}
 	path, err := exec.LookPath("rabbitmq-server")
 	if err != nil {
-		return "", errors.New("find RabbitMQ: rabbitmq-server is not installed: install it (Debian: rabbitmq-server), or use the embedded broker")
+		return "", errors.New("find RabbitMQ: rabbitmq-server is not installed: install it (Debian: " +
+			"rabbitmq-server), or use the embedded broker")
 	}
 	return path, nil
 }

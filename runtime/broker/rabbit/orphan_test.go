@@ -34,7 +34,9 @@ func TestCleaningEndsOursAlone(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	text, err := json.Marshal([]process{{"broker", ours.pid, started}, {"epmd", stranger.pid, "another time"}, {"gone", 1 << 30, "0"}})
+	text, err := json.Marshal([]process{{
+		"broker", ours.pid, started,
+	}, {"epmd", stranger.pid, "another time"}, {"gone", 1 << 30, "0"}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -80,12 +82,14 @@ func TestConfiguration(t *testing.T) {
 		t.Error("the password is short, or in the environment")
 	}
 	opt.TLS = &TLS{Demand: true}
-	if text := h.config(&opt); !strings.Contains(text, "listeners.tcp = none\n") || !strings.Contains(text, "fail_if_no_peer_cert = true\n") || strings.Contains(text, "tlsv1.1") {
+	if text := h.config(&opt); !strings.Contains(text, "listeners.tcp = none\n") ||
+		!strings.Contains(text, "fail_if_no_peer_cert = true\n") || strings.Contains(text, "tlsv1.1") {
 		t.Errorf("with TLS:\n%s", text)
 	}
 	for _, line := range h.env() {
 		name, value, _ := strings.Cut(line, "=")
-		if strings.HasPrefix(name, "RABBITMQ_") && strings.HasPrefix(value, "/") && value != "/dev/null" && !strings.HasPrefix(value, h.dir) {
+		if strings.HasPrefix(name, "RABBITMQ_") && strings.HasPrefix(value, "/") &&
+			value != "/dev/null" && !strings.HasPrefix(value, h.dir) {
 			t.Errorf("%s is outside of the folder", line)
 		}
 	}

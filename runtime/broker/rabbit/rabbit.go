@@ -146,8 +146,8 @@ func (s *Server) answers(ctx context.Context) error {
 	}, func() error { return s.home.failure("RabbitMQ ended during its start") })
 }
 
-// speaks reports whether a server answers the AMQP protocol header; with TLS, whether it presents its certificate. An open port is not
-// enough: another program may have taken it.
+// speaks reports whether a server answers the AMQP protocol header; with TLS, whether it presents its certificate. An
+// open port is not enough: another program may have taken it.
 func speaks(ctx context.Context, address string, secure *TLS) bool {
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
 	defer cancel()
@@ -169,10 +169,12 @@ func speaks(ctx context.Context, address string, secure *TLS) bool {
 	return err == nil && first[0] == 1 // a method frame: connection.start
 }
 
-// presents reports whether a server presents a certificate. The handshake may fail afterwards, because this client has none.
+// presents reports whether a server presents a certificate. The handshake may fail afterwards, because this client has
+// none.
 func presents(ctx context.Context, conn net.Conn, certificate string) (same bool) {
 	own, _ := pem.Decode([]byte(certificate))
-	_ = tls.Client(conn, &tls.Config{InsecureSkipVerify: true, VerifyConnection: func(c tls.ConnectionState) error { // clients check dates and names
+	// clients check dates and names
+	_ = tls.Client(conn, &tls.Config{InsecureSkipVerify: true, VerifyConnection: func(c tls.ConnectionState) error {
 		same = own != nil && bytes.Equal(c.PeerCertificates[0].Raw, own.Bytes)
 		return nil
 	}}).HandshakeContext(ctx)
@@ -288,7 +290,8 @@ func (s *Server) abandon() {
 			<-c.done
 		}
 	}
-	os.Remove(filepath.Join(s.home.dir, processFile)) // no process runs; a remaining file would be recognised as outdated
+	// no process runs; a remaining file would be recognised as outdated
+	os.Remove(filepath.Join(s.home.dir, processFile))
 	if s.lock != nil {
 		s.lock.Close()
 	}

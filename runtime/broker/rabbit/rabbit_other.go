@@ -9,7 +9,8 @@ import (
 )
 
 // errSystem is returned by all functions on this system, which lacks the required process control.
-var errSystem = errors.New("start RabbitMQ: a private process is supported only on Linux and macOS; use the embedded broker, or the address of a running broker")
+var errSystem = errors.New("start RabbitMQ: a private process is supported only on Linux and macOS; " +
+	"use the embedded broker, or the address of a running broker")
 
 // Server cannot be started on this system.
 type Server struct{}

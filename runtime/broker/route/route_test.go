@@ -101,7 +101,12 @@ func TestExchangesOfOtherKinds(t *testing.T) {
 	direct, fanout := r.Exchange("amq.direct"), r.Exchange("amq.fanout")
 	r.Bind(Binding{Source: "amq.direct", Destination: "a", Key: "k"})
 	r.Bind(Binding{Source: "amq.direct", Destination: "b", Key: "k"})
-	r.Bind(Binding{Source: "amq.direct", Destination: "b", Key: "k", Arguments: wire.Table{{Name: "n", Value: int32(1)}}})
+	r.Bind(Binding{
+		Source:      "amq.direct",
+		Destination: "b",
+		Key:         "k",
+		Arguments:   wire.Table{{Name: "n", Value: int32(1)}},
+	})
 	r.Bind(Binding{Source: "amq.fanout", Destination: "a", Key: "whatever"})
 	r.Bind(Binding{Source: "amq.fanout", Destination: "amq.direct", ToExchange: true})
 	if got := queues(r, direct, "k"); !slices.Equal(got, []string{"a", "b"}) {

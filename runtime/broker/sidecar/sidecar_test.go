@@ -57,9 +57,11 @@ func program(ctx context.Context, args []string) (net.Conn, error) {
 // login connects through the input and output of a program.
 func (p *place) login(t *testing.T, user, password string) error {
 	t.Helper()
-	conn, err := amqp.DialConfig("amqp://"+user+":"+password+"@broker/", amqp.Config{Dial: func(string, string) (net.Conn, error) {
-		return program(t.Context(), []string{reach, "tcp", p.clients.Addr().String()})
-	}})
+	conn, err := amqp.DialConfig("amqp://"+user+":"+password+"@broker/", amqp.Config{
+		Dial: func(string, string) (net.Conn, error) {
+			return program(t.Context(), []string{reach, "tcp", p.clients.Addr().String()})
+		},
+	})
 	if err == nil {
 		err = conn.Close()
 	}
@@ -80,7 +82,8 @@ func TestUsersOfABrokerElsewhere(t *testing.T) {
 	if err := p.login(t, "ann", "two"); err == nil {
 		t.Error("any password will do")
 	}
-	if err := users.Ensure(t.Context(), broker.User{Name: "bob", Read: "("}); err == nil || !strings.Contains(err.Error(), "bob") {
+	if err := users.Ensure(t.Context(), broker.User{Name: "bob", Read: "("}); err == nil ||
+		!strings.Contains(err.Error(), "bob") {
 		t.Errorf("a user that cannot be: %v", err)
 	}
 	p.end(t)
@@ -117,7 +120,8 @@ func TestWordsThatNobodyKnows(t *testing.T) {
 			t.Errorf("%q is done", args)
 		}
 	}
-	if err := Run(t.Context(), userRelayArgs(filepath.Join(t.TempDir(), "none")), strings.NewReader(""), io.Discard, nil); err == nil {
+	if err := Run(t.Context(), userRelayArgs(filepath.Join(t.TempDir(), "none")),
+		strings.NewReader(""), io.Discard, nil); err == nil {
 		t.Error("a socket that is not there is reached")
 	}
 }

@@ -123,7 +123,8 @@ func DecodeProperties(raw []byte) (Properties, error) {
 	c.short(&flags)
 	p.fields(&c, flags)
 	p.hasStrings = flags
-	p.hasMode, p.hasPrio, p.hasTimestamp = flags&flagDeliveryMode != 0, flags&flagPriority != 0, flags&flagTimestamp != 0
+	p.hasMode, p.hasPrio, p.hasTimestamp = flags&flagDeliveryMode != 0,
+		flags&flagPriority != 0, flags&flagTimestamp != 0
 	if flags&flagHeaders != 0 && p.Headers == nil {
 		p.Headers = Table{}
 	}

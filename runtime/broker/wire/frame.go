@@ -55,11 +55,24 @@ const (
 )
 
 var codeNames = map[uint16]string{
-	ContentTooLarge: "CONTENT_TOO_LARGE", NoRoute: "NO_ROUTE", NoConsumers: "NO_CONSUMERS", AccessRefused: "ACCESS_REFUSED",
-	NotFound: "NOT_FOUND", ResourceLocked: "RESOURCE_LOCKED", PreconditionFailed: "PRECONDITION_FAILED",
-	ConnectionForced: "CONNECTION_FORCED", InvalidPath: "INVALID_PATH", FrameError: "FRAME_ERROR", SyntaxError: "SYNTAX_ERROR",
-	CommandInvalid: "COMMAND_INVALID", ChannelError: "CHANNEL_ERROR", UnexpectedFrame: "UNEXPECTED_FRAME",
-	ResourceError: "RESOURCE_ERROR", NotAllowed: "NOT_ALLOWED", NotImplemented: "NOT_IMPLEMENTED", InternalError: "INTERNAL_ERROR",
+	ContentTooLarge:    "CONTENT_TOO_LARGE",
+	NoRoute:            "NO_ROUTE",
+	NoConsumers:        "NO_CONSUMERS",
+	AccessRefused:      "ACCESS_REFUSED",
+	NotFound:           "NOT_FOUND",
+	ResourceLocked:     "RESOURCE_LOCKED",
+	PreconditionFailed: "PRECONDITION_FAILED",
+	ConnectionForced:   "CONNECTION_FORCED",
+	InvalidPath:        "INVALID_PATH",
+	FrameError:         "FRAME_ERROR",
+	SyntaxError:        "SYNTAX_ERROR",
+	CommandInvalid:     "COMMAND_INVALID",
+	ChannelError:       "CHANNEL_ERROR",
+	UnexpectedFrame:    "UNEXPECTED_FRAME",
+	ResourceError:      "RESOURCE_ERROR",
+	NotAllowed:         "NOT_ALLOWED",
+	NotImplemented:     "NOT_IMPLEMENTED",
+	InternalError:      "INTERNAL_ERROR",
 }
 
 // Error is a violation of the protocol or a refused request, as sent to the peer.
@@ -126,7 +139,8 @@ func (f *Reader) Next() (Frame, error) {
 	head := f.buf[f.r:]
 	size := binary.BigEndian.Uint32(head[3:])
 	if uint64(size)+Overhead > uint64(f.Max) {
-		return Frame{}, Errorf(FrameError, "a frame of %d bytes is larger than the agreed %d", uint64(size)+Overhead, f.Max)
+		return Frame{}, Errorf(FrameError, "a frame of %d bytes is larger than the agreed %d",
+			uint64(size)+Overhead, f.Max)
 	}
 	whole := int(size) + Overhead
 	if err := f.fill(whole); err != nil {

@@ -96,17 +96,31 @@ func TestUnknownMethodHasItsCode(t *testing.T) {
 
 func TestPropertiesComeBack(t *testing.T) {
 	full := Properties{
-		ContentType: "a", ContentEncoding: "b", Headers: everything, DeliveryMode: 2, Priority: 3, CorrelationID: "c", ReplyTo: "d",
-		Expiration: "5000", MessageID: "e", Timestamp: 7, Type: "f", UserID: "u", AppID: "g", ClusterID: "h",
+		ContentType:     "a",
+		ContentEncoding: "b",
+		Headers:         everything,
+		DeliveryMode:    2,
+		Priority:        3,
+		CorrelationID:   "c",
+		ReplyTo:         "d",
+		Expiration:      "5000",
+		MessageID:       "e",
+		Timestamp:       7,
+		Type:            "f",
+		UserID:          "u",
+		AppID:           "g",
+		ClusterID:       "h",
 	}
 	for _, p := range []Properties{full, {}, {Headers: Table{}}, {Expiration: "1", UserID: "me"}} {
 		raw := p.Append(nil)
 		got, err := DecodeProperties(raw)
-		if err != nil || !bytes.Equal(got.Append(nil), raw) || !reflect.DeepEqual(got.Headers, p.Headers) || got.Expiration != p.Expiration || got.ClusterID != p.ClusterID {
+		if err != nil || !bytes.Equal(got.Append(nil), raw) || !reflect.DeepEqual(got.Headers, p.Headers) ||
+			got.Expiration != p.Expiration || got.ClusterID != p.ClusterID {
 			t.Errorf("%v\n got %+v\nwant %+v", err, got, p)
 		}
 		d, err := Scan(raw)
-		if err != nil || string(d.Expiration) != p.Expiration || string(d.UserID) != p.UserID || d.Persistent != (p.DeliveryMode == 2) || d.HasHeaders != (p.Headers != nil) {
+		if err != nil || string(d.Expiration) != p.Expiration || string(d.UserID) != p.UserID ||
+			d.Persistent != (p.DeliveryMode == 2) || d.HasHeaders != (p.Headers != nil) {
 			t.Errorf("%v: %+v of %+v", err, d, p)
 		}
 	}
@@ -122,12 +136,15 @@ func TestReaderTakesFramesInAnyPieces(t *testing.T) {
 		stream = AppendFrame(stream, FrameBody, uint16(i), bytes.Repeat([]byte{byte(i)}, n))
 	}
 	for name, src := range map[string]io.Reader{
-		"whole": bytes.NewReader(stream), "bytes": iotest.OneByteReader(bytes.NewReader(stream)), "halves": iotest.HalfReader(bytes.NewReader(stream)),
+		"whole":  bytes.NewReader(stream),
+		"bytes":  iotest.OneByteReader(bytes.NewReader(stream)),
+		"halves": iotest.HalfReader(bytes.NewReader(stream)),
 	} {
 		r := NewReader(src, 128<<10)
 		for i, n := range sizes {
 			f, err := r.Next()
-			if err != nil || f.Channel != uint16(i) || len(f.Payload) != n || bytes.Count(f.Payload, []byte{byte(i)}) != n {
+			if err != nil || f.Channel != uint16(i) || len(f.Payload) != n ||
+				bytes.Count(f.Payload, []byte{byte(i)}) != n {
 				t.Fatalf("%s: frame %d: %v", name, i, err)
 			}
 		}
@@ -169,7 +186,10 @@ func (s *oneByOne) Read(p []byte) (int, error) {
 func TestReaderRefusesBadFrames(t *testing.T) {
 	wrongEnd := AppendFrame(nil, FrameMethod, 0, []byte("abcd"))
 	wrongEnd[len(wrongEnd)-1] = 0
-	for name, raw := range map[string][]byte{"too large": AppendFrame(nil, FrameBody, 1, make([]byte, 4096)), "wrong end": wrongEnd} {
+	for name, raw := range map[string][]byte{
+		"too large": AppendFrame(nil, FrameBody, 1, make([]byte, 4096)),
+		"wrong end": wrongEnd,
+	} {
 		_, err := NewReader(bytes.NewReader(raw), 4096).Next()
 		if e := (*Error)(nil); !errors.As(err, &e) || e.Code != FrameError {
 			t.Errorf("%s: %v", name, err)
@@ -268,12 +288,21 @@ func properties(t *testing.T, payload []byte) {
 }
 
 func BenchmarkPublishIn(b *testing.B) {
-	raw, err := AppendMethod(nil, 1, &BasicPublish{Exchange: "rbc.default.app.shop", RoutingKey: "import.MySQL", Mandatory: true})
+	raw, err := AppendMethod(nil, 1, &BasicPublish{
+		Exchange:   "rbc.default.app.shop",
+		RoutingKey: "import.MySQL",
+		Mandatory:  true,
+	})
 	if err != nil {
 		b.Fatal(err)
 	}
 	payload := raw[7 : len(raw)-1]
-	props := Properties{ContentType: "application/json", DeliveryMode: 2, MessageID: "0197a1f0-6f3e-7c21-9a57-2f1d0c9be001", Headers: Table{{"a", "b"}}}.Append(nil)
+	props := Properties{
+		ContentType:  "application/json",
+		DeliveryMode: 2,
+		MessageID:    "0197a1f0-6f3e-7c21-9a57-2f1d0c9be001",
+		Headers:      Table{{"a", "b"}},
+	}.Append(nil)
 	var d Decoder
 	for b.Loop() {
 		if _, err := d.Method(payload); err != nil {
@@ -287,7 +316,12 @@ func BenchmarkPublishIn(b *testing.B) {
 }
 
 func BenchmarkDeliverOut(b *testing.B) {
-	m := &BasicDeliver{ConsumerTag: "ctag", DeliveryTag: 1, Exchange: "rbc.default.app.shop", RoutingKey: "import.MySQL"}
+	m := &BasicDeliver{
+		ConsumerTag: "ctag",
+		DeliveryTag: 1,
+		Exchange:    "rbc.default.app.shop",
+		RoutingKey:  "import.MySQL",
+	}
 	var buf []byte
 	for b.Loop() {
 		var err error

@@ -42,7 +42,8 @@ func TestWhatABuildGets(t *testing.T) {
 		"proxy": {
 			env: []string{"HTTPS_PROXY=ann:p%40ss@localhost:3128", "no_proxy=.corp"},
 			has: []string{
-				"export https_proxy=http://ann:p%40ss@localhost:3128", "export NO_PROXY=.corp", "<password>p@ss</password>",
+				"export https_proxy=http://ann:p%40ss@localhost:3128",
+				"export NO_PROXY=.corp", "<password>p@ss</password>",
 				"<nonProxyHosts>corp|*.corp<", "-Dhttps.proxyPort=3128",
 			},
 			masked: []string{"p@ss", "p%40ss"}, local: []string{"localhost:3128"},
@@ -57,7 +58,8 @@ func TestWhatABuildGets(t *testing.T) {
 			},
 			env: []string{"PIP_TIMEOUT=5", "POETRY_PYPI_TOKEN_PYPI=private", "POETRY_HTTP_BASIC_A_PASSWORD=poem"},
 			has: []string{
-				"PIP_INDEX_URL=https://ann:secret@pypi.corp/simple", "PIP_EXTRA_INDEX_URL=https://a/\n", "PIP_TIMEOUT=5",
+				"PIP_INDEX_URL=https://ann:secret@pypi.corp/simple",
+				"PIP_EXTRA_INDEX_URL=https://a/\n", "PIP_TIMEOUT=5",
 				"PIPENV_PYPI_MIRROR=https://ann", "[ -e uv.lock ] ||", "machine a login bob password word",
 				"machine pypi.corp login ann password secret", "POETRY_HTTP_BASIC_A_PASSWORD=poem",
 			},
@@ -65,7 +67,8 @@ func TestWhatABuildGets(t *testing.T) {
 		},
 		"passwords that are not escaped": {
 			env: []string{
-				"PIP_INDEX_URL=https://ann:a^b{c@pypi.corp/simple", "npm_config_registry=https://bob:100%sure@npm.corp/@a/",
+				"PIP_INDEX_URL=https://ann:a^b{c@pypi.corp/simple",
+				"npm_config_registry=https://bob:100%sure@npm.corp/@a/",
 				"http_proxy=http://eve:p#s/s@localhost:3128",
 			},
 			has: []string{
@@ -75,37 +78,48 @@ func TestWhatABuildGets(t *testing.T) {
 			masked: []string{"a^b{c", "100%sure", "p#s/s"}, local: []string{"localhost:3128"},
 		},
 		"tokens": {
-			files: texts{".m2/settings.xml": `<settings><mirrors><mirror><id>a</id><url>https://a/</url></mirror></mirrors>
+			files: texts{
+				".m2/settings.xml": `<settings><mirrors><mirror><id>a</id><url>https://a/</url></mirror></mirrors>
 <servers><server><id>a</id><configuration><httpHeaders>
 <property><name>Private-Token</name><value> first </value></property>
 <property><name>Authorization</name><value>Bearer second</value></property>
-</httpHeaders></configuration></server></servers></settings>`},
+</httpHeaders></configuration></server></servers></settings>`,
+			},
 			env: []string{"PIP_INDEX_URL=https://third:@b/", "GOPROXY=https://fourth@c"},
 			has: []string{"<value> first </value>"}, masked: []string{"first", "second", "third", "fourth"},
 		},
 		"uv": {
-			files: texts{".config/uv/uv.toml": "cache-dir = '/host'\n[[index]]\nname = 'a'\nurl = 'https://a/'\ndefault = true\n"},
-			has:   []string{"a=https://a/"}, lacks: []string{"/host"},
+			files: texts{
+				".config/uv/uv.toml": "cache-dir = '/host'\n[[index]]\nname = 'a'\nurl = 'https://a/'\ndefault = true\n",
+			},
+			has: []string{"a=https://a/"}, lacks: []string{"/host"},
 		},
 		"npm": {
-			files: texts{".npmrc": "registry=https://old/\n@a:registry = \"https://a/\" \n//npm.corp/:_authToken=${TOKEN} ; why\n" +
-				"prefix=/host\nnodedir=/host\nignore-scripts=true\n"},
+			files: texts{
+				".npmrc": "registry=https://old/\n@a:registry = \"https://a/\" \n//npm.corp/:_authToken=${TOKEN} ; why\n" +
+					"prefix=/host\nnodedir=/host\nignore-scripts=true\n",
+			},
 			env: []string{"TOKEN=secret", "npm_config_registry=https://npm.corp/all/", "NPM_CONFIG_CACHE=/host"},
 			has: []string{
 				`registry="https://npm.corp/all/"`, `@a:registry="https://a/"`, `//npm.corp/:_authToken="secret"`,
-				"COREPACK_NPM_REGISTRY=https://npm.corp/all\n", "COREPACK_NPM_TOKEN=secret", "YARN_NPM_AUTH_TOKEN=secret",
+				"COREPACK_NPM_REGISTRY=https://npm.corp/all\n",
+				"COREPACK_NPM_TOKEN=secret", "YARN_NPM_AUTH_TOKEN=secret",
 				"always-auth=true",
 			},
 			lacks: []string{"/host", "old", "ignore"}, masked: []string{"secret"},
 		},
 		"the token of npm goes to no other registry": {
-			files: texts{".npmrc": "registry=https://a/\n//a/:_authToken=secret\n"}, env: []string{"COREPACK_NPM_REGISTRY=https://b"},
+			files: texts{".npmrc": "registry=https://a/\n//a/:_authToken=secret\n"},
+			env:   []string{"COREPACK_NPM_REGISTRY=https://b"},
 			lacks: []string{"COREPACK_NPM_TOKEN"},
 		},
 		"go": {
-			files: texts{".config/go/env": "GOPROXY=file:///host,go.corp|http://[::1]:3000,direct\nGOPRIVATE=a\nGOFLAGS=-race\n"},
+			files: texts{
+				".config/go/env": "GOPROXY=file:///host,go.corp|http://[::1]:3000,direct\nGOPRIVATE=a\nGOFLAGS=-race\n",
+			},
 			env:   []string{"GOPRIVATE=b", "GOPATH=/host"},
-			has:   []string{"https://go.corp|http://[::1]:3000,direct", "GOPRIVATE=b"}, lacks: []string{"/host", "race"},
+			has:   []string{"https://go.corp|http://[::1]:3000,direct", "GOPRIVATE=b"},
+			lacks: []string{"/host", "race"},
 			local: []string{"[::1]:3000"},
 		},
 		"maven": {
@@ -118,8 +132,11 @@ func TestWhatABuildGets(t *testing.T) {
 <server><id>own</id><password>second</password></server><server><id>deploy</id><password>private</password></server></servers>
 <profiles><profile><id>p</id><properties><gpg.passphrase>private</gpg.passphrase></properties></profile></profiles></settings>`,
 			},
-			env:   []string{"WORD=a<b&c"},
-			has:   []string{"<url>https://maven.corp/<", "a&lt;b&amp;c", "second", "MVNW_REPOURL=https://maven.corp\n", "init.gradle"},
+			env: []string{"WORD=a<b&c"},
+			has: []string{
+				"<url>https://maven.corp/<", "a&lt;b&amp;c", "second",
+				"MVNW_REPOURL=https://maven.corp\n", "init.gradle",
+			},
 			lacks: []string{"/host", "private"}, masked: []string{"a<b&c", "second"},
 		},
 	} {
@@ -129,7 +146,8 @@ func TestWhatABuildGets(t *testing.T) {
 		}
 		script := s.script("/in")
 		for _, part := range slices.Concat(c.has, c.lacks) {
-			if want := slices.Contains(c.has, part); strings.Contains(strings.ReplaceAll(script, "'", ""), part) != want {
+			if want := slices.Contains(c.has,
+				part); strings.Contains(strings.ReplaceAll(script, "'", ""), part) != want {
 				t.Errorf("%s: want %q: %v\n%s", name, part, want, script)
 			}
 		}
@@ -147,7 +165,8 @@ func TestWhatABuildGets(t *testing.T) {
 func TestABrokenFileIsNamedWithoutItsContent(t *testing.T) {
 	for _, name := range []string{".m2/settings.xml", ".config/uv/uv.toml"} {
 		_, err := read(t, texts{name: "<settings>&secret"})
-		if err == nil || !strings.Contains(err.Error(), name+" is not valid") || strings.Contains(err.Error(), "secret") {
+		if err == nil || !strings.Contains(err.Error(), name+" is not valid") ||
+			strings.Contains(err.Error(), "secret") {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
@@ -166,7 +185,8 @@ func TestCertificatesTravelOnceAndWithoutKeys(t *testing.T) {
 	if got := string(files[pemFile]); err != nil || got != "\n"+text {
 		t.Errorf("the bundle is %q, %v", got, err)
 	}
-	if certs, err := pkcs12.DecodeTrustStore(files[storeFile], storePassword); len(certs) != 1 || !certs[0].Equal(server.Certificate()) {
+	if certs, err := pkcs12.DecodeTrustStore(files[storeFile], storePassword); len(certs) != 1 ||
+		!certs[0].Equal(server.Certificate()) {
 		t.Errorf("the trust store has %d certificates, %v", len(certs), err)
 	}
 }

@@ -240,7 +240,8 @@ func (r *Route) byRules(file string, built Effect) (e Effect, has bool) {
 		}
 		if rule.Target != "" {
 			place := dockerfile.Place{Path: path.Join(rule.Target, name)}
-			if at := slices.IndexFunc(built.Places, func(p dockerfile.Place) bool { return p.Path == place.Path }); at >= 0 {
+			if at := slices.IndexFunc(built.Places,
+				func(p dockerfile.Place) bool { return p.Path == place.Path }); at >= 0 {
 				place = built.Places[at] // with its owner
 			}
 			e.Places, e.Left = append(e.Places, place), r.Reloads.later(place.Path)

@@ -41,7 +41,9 @@ func TestEffects(t *testing.T) {
 	scripted.Setup.Name, copied.Setup.Name, deleting.Setup = "a.sh", "a.sh", route.Setup{Name: "a.sh", Deletes: true}
 	ruled.Setup = copied.Setup
 	ignore, _ := patternmatcher.New([]string{"cache/"})
-	for _, text := range []string{"sync /p/web:/srv", "rebuild /p/web/lib", "restart /p/a.ini", "ignore /p/docs", "sync+exec /p/c:/c"} {
+	for _, text := range []string{
+		"sync /p/web:/srv", "rebuild /p/web/lib", "restart /p/a.ini", "ignore /p/docs", "sync+exec /p/c:/c",
+	} {
 		w, err := image.ParseWatch(text)
 		if err != nil {
 			t.Fatal(err)
@@ -131,7 +133,8 @@ func TestSetup(t *testing.T) {
 		"bash -ec KEY=x psql --password y; app": {Name: "psql"},
 		"sh -c python manage.py migrate && app": {Name: "python manage.py migrate"},
 	} {
-		if got := route.SetupOf(strings.Fields(line), scripts, func(word string) string { return files[word] }); got != want {
+		if got := route.SetupOf(strings.Fields(line), scripts,
+			func(word string) string { return files[word] }); got != want {
 			t.Errorf("%s: %+v, want %+v", line, got, want)
 		}
 	}

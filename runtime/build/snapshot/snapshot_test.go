@@ -63,7 +63,8 @@ func TestTheCopyFollowsItsSource(t *testing.T) {
 	step("a mode", true, os.Chmod(at("a/b"), 0o755))
 	step("a folder becomes a file", true, os.RemoveAll(at("a")), write("a", "4"))
 	step("a link becomes a folder", true, os.Remove(at("link")), write("link/c", "5"))
-	step("a damaged copy", false, os.Remove(filepath.Join(copied, "a")), os.WriteFile(filepath.Join(copied, "stray"), nil, 0o644))
+	step("a damaged copy", false, os.Remove(filepath.Join(copied, "a")),
+		os.WriteFile(filepath.Join(copied, "stray"), nil, 0o644))
 	if now, _ := os.Stat(filepath.Join(copied, "kept")); !now.ModTime().Equal(kept.ModTime()) {
 		t.Error("an unchanged file was copied again")
 	}

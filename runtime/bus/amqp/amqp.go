@@ -70,8 +70,16 @@ func Open(cfg Config, id bus.Identity, l bus.Listener) (*Client, error) {
 		d.cfg.Log.Warn(warning)
 	}
 	return reconnect.Open(reconnect.Config{
-		Addresses: cfg.Settings.Addresses, Codec: message.Codec{MaxBytes: cfg.MaxBytes}, Outbox: cfg.Outbox, OutboxBytes: cfg.OutboxBytes,
-		Retry: cfg.Retry, Backoff: cfg.Pace, Warning: warning, Trusts: d.trusts(), Chance: cfg.Chance, Log: d.cfg.Log,
+		Addresses:   cfg.Settings.Addresses,
+		Codec:       message.Codec{MaxBytes: cfg.MaxBytes},
+		Outbox:      cfg.Outbox,
+		OutboxBytes: cfg.OutboxBytes,
+		Retry:       cfg.Retry,
+		Backoff:     cfg.Pace,
+		Warning:     warning,
+		Trusts:      d.trusts(),
+		Chance:      cfg.Chance,
+		Log:         d.cfg.Log,
 	}, d.id, l, d.dial)
 }
 

@@ -75,7 +75,8 @@ func (l *connection) watch() {
 	inClosed := l.in.NotifyClose(make(chan *amqp.Error, 1))
 	cancelled := l.in.NotifyCancel(make(chan string, 1))
 	l.running.Go(func() {
-		for confirms != nil || returns != nil || closed != nil || consumingClosed != nil || outClosed != nil || inClosed != nil {
+		for confirms != nil || returns != nil || closed != nil ||
+			consumingClosed != nil || outClosed != nil || inClosed != nil {
 			select {
 			case c, ok := <-confirms:
 				if !ok {
@@ -172,8 +173,14 @@ func (l *connection) Serve() {
 
 func (l *connection) deliver(d *amqp.Delivery) {
 	l.handler.Delivered(reconnect.Incoming{
-		Body: d.Body, Again: d.Redelivered, Exchange: d.Exchange, Key: d.RoutingKey, ID: d.MessageId, Type: d.Type, User: d.UserId,
-		Ack: l.acks.track(d.DeliveryTag),
+		Body:     d.Body,
+		Again:    d.Redelivered,
+		Exchange: d.Exchange,
+		Key:      d.RoutingKey,
+		ID:       d.MessageId,
+		Type:     d.Type,
+		User:     d.UserId,
+		Ack:      l.acks.track(d.DeliveryTag),
 	})
 }
 
@@ -188,8 +195,14 @@ func (l *connection) Publish(p reconnect.Publication) error {
 	}
 	m := p.Msg
 	msg := amqp.Publishing{
-		DeliveryMode: amqp.Persistent, ContentType: "application/json", MessageId: short(m.ID), CorrelationId: short(m.Corr),
-		Timestamp: m.Time, Type: short(m.Body.Type()), AppId: short(sender(m.From)), Body: p.Body,
+		DeliveryMode:  amqp.Persistent,
+		ContentType:   "application/json",
+		MessageId:     short(m.ID),
+		CorrelationId: short(m.Corr),
+		Timestamp:     m.Time,
+		Type:          short(m.Body.Type()),
+		AppId:         short(sender(m.From)),
+		Body:          p.Body,
 	}
 	if message.Transient(m.Body) {
 		msg.DeliveryMode = amqp.Transient
@@ -294,7 +307,9 @@ func (l *connection) DeleteAgent(_ context.Context, app, scope string) error {
 func (l *connection) DeleteApplication(_ context.Context, app string) error {
 	name := message.Agent(app, "/").Exchange(l.d.id.Domain)
 	delete(l.apps, name)
-	return l.aside("delete exchange "+name, func(ch *amqp.Channel) error { return ch.ExchangeDelete(name, false, false) })
+	return l.aside("delete exchange "+name, func(ch *amqp.Channel) error {
+		return ch.ExchangeDelete(name, false, false)
+	})
 }
 
 // aside runs an operation on its own channel, because an error closes the channel. It succeeds if the object does not

@@ -34,7 +34,12 @@ const letterKey = "letter"
 func (l *connection) publishDeadLetter(p reconnect.Publication) error {
 	in := p.Dead.In
 	msg := amqp.Publishing{
-		DeliveryMode: amqp.Persistent, MessageId: in.ID, Type: in.Type, Timestamp: time.Now(), AppId: short(clientName(l.d.id)), Body: in.Body,
+		DeliveryMode: amqp.Persistent,
+		MessageId:    in.ID,
+		Type:         in.Type,
+		Timestamp:    time.Now(),
+		AppId:        short(clientName(l.d.id)),
+		Body:         in.Body,
 		Headers: amqp.Table{
 			headerReason: p.Dead.Reason, headerDetail: p.Dead.Detail, headerExchange: in.Exchange, headerKey: in.Key,
 			headerQueue: l.d.id.Own().Queue(l.d.id.Domain),
@@ -181,8 +186,13 @@ func (d *DeadLetters) replay(ctx context.Context, ch *letterChannel, m *amqp.Del
 		return fmt.Errorf("letter %s: its origin %q is not in the domain %s", l.Ref, l.Exchange, d.d.id.Domain)
 	}
 	confirm, err := ch.PublishWithDeferredConfirm(l.Exchange, l.Key, true, false, amqp.Publishing{
-		DeliveryMode: amqp.Persistent, ContentType: "application/json", MessageId: m.MessageId, Type: m.Type, Timestamp: time.Now(), Body: m.Body,
-		UserId: d.d.as(),
+		DeliveryMode: amqp.Persistent,
+		ContentType:  "application/json",
+		MessageId:    m.MessageId,
+		Type:         m.Type,
+		Timestamp:    time.Now(),
+		Body:         m.Body,
+		UserId:       d.d.as(),
 	})
 	if err != nil {
 		return fmt.Errorf("letter %s: %w", l.Ref, err)
@@ -255,7 +265,8 @@ func read(m *amqp.Delivery) Letter {
 		l.Exchange, l.Key = text(m.Headers, headerExchange), text(m.Headers, headerKey)
 	} else if deaths, _ := m.Headers["x-death"].([]any); len(deaths) > 0 {
 		death, _ := deaths[0].(amqp.Table)
-		l.Reason, l.Queue, l.Exchange, l.Key = text(death, "reason"), text(death, "queue"), text(death, "exchange"), m.RoutingKey
+		l.Reason, l.Queue, l.Exchange, l.Key = text(death, "reason"),
+			text(death, "queue"), text(death, "exchange"), m.RoutingKey
 		if at, ok := death["time"].(time.Time); ok {
 			l.At = at
 		}

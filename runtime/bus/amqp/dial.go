@@ -157,13 +157,16 @@ func (d *dialer) loginError(err error, address string) error {
 	}
 	switch {
 	case errors.As(err, &cert):
-		return permanentError("verify the certificate of the broker at %s: %w: check the certificate authority, the server name and the dates", address, err)
+		return permanentError("verify the certificate of the broker at %s: %w: check the certificate authority, "+
+			"the server name and the dates", address, err)
 	case errors.As(err, &plain):
 		return permanentError("open a TLS connection to the broker at %s: %w: is this the port for TLS?", address, err)
 	case isAlert(err):
-		return permanentError("open a TLS connection to the broker at %s: it refuses: %w: check the certificate of the client", address, err)
+		return permanentError("open a TLS connection to the broker at %s: it refuses: %w: check the certificate of "+
+			"the client", address, err)
 	case errors.Is(err, amqp.ErrSASL):
-		return permanentError("log in at the broker %s as %s: it offers no supported authentication method: %w", address, as, err)
+		return permanentError("log in at the broker %s as %s: it offers no supported authentication method: %w",
+			address, as, err)
 	case errors.Is(err, amqp.ErrCredentials):
 		// A broker may close the connection without a reason when it refuses a login, but also when it is being
 		// stopped. So only the second time counts.
@@ -190,7 +193,8 @@ func (d *dialer) classified(what string, err error) error {
 			return permanentError("%s: the broker does not allow it: %w", what, err)
 		case amqp.PreconditionFailed, amqp.ContentTooLarge:
 			if strings.Contains(said.Reason, "inequivalent") {
-				return permanentError("%s: it exists with settings that differ from those of this version: %w: remove it when it is empty, or use another domain", what, err)
+				return permanentError("%s: it exists with settings that differ from those of this version: %w: "+
+					"remove it when it is empty, or use another domain", what, err)
 			}
 			if d.learn(said.Reason) {
 				break
@@ -227,7 +231,12 @@ func (d *dialer) learn(reason string) bool {
 // dial opens a connection. Only one goroutine calls it.
 func (d *dialer) dial(ctx context.Context, address string, handler reconnect.ConnHandler) (reconnect.Conn, error) {
 	l := &connection{
-		d: d, handler: handler, quit: make(chan struct{}), closed: make(chan struct{}), apps: map[string]bool{}, routes: map[route]names{},
+		d:       d,
+		handler: handler,
+		quit:    make(chan struct{}),
+		closed:  make(chan struct{}),
+		apps:    map[string]bool{},
+		routes:  map[route]names{},
 	}
 	var err error
 	if l.conn, l.raw[0], err = d.connect(ctx, address); err != nil {

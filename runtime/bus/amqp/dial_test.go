@@ -33,7 +33,8 @@ func TestOneSilentEndOfALoginIsNoRefusal(t *testing.T) {
 		t.Fatal(err)
 	}
 	var h *reconnect.PermanentError
-	if errors.As(d.loginError(amqp.ErrCredentials, "h:1"), &h) || !errors.As(d.loginError(amqp.ErrCredentials, "h:1"), &h) {
+	if errors.As(d.loginError(amqp.ErrCredentials, "h:1"), &h) ||
+		!errors.As(d.loginError(amqp.ErrCredentials, "h:1"), &h) {
 		t.Error("the first silent end is believed, or the second is not")
 	}
 }

@@ -80,7 +80,8 @@ func (l *connection) declareDead() error {
 	if err := l.declareQueue(name, args); err != nil {
 		return err
 	}
-	for _, key := range []string{letterKey, "app.#", "machine.#", "import.#", "export.#"} { // expired heartbeats are not stored
+	// expired heartbeats are not stored
+	for _, key := range []string{letterKey, "app.#", "machine.#", "import.#", "export.#"} {
 		if err := l.out.QueueBind(name, key, message.DeadExchange(domain), false, nil); err != nil {
 			return l.because("bind queue "+name, err)
 		}
@@ -128,7 +129,8 @@ func (l *connection) alone(ctx context.Context, queue string, passive func(error
 			return nil
 		case !said && time.Since(since) >= l.d.grace():
 			said = true
-			passive(fmt.Errorf("%w: %s: it consumes the queue %s, so this client gets no messages until the other one ends: stop one of them",
+			passive(fmt.Errorf("%w: %s: it consumes the queue %s, so this client gets no messages until the other "+
+				"one ends: stop one of them",
 				bus.ErrConflict, clientName(l.d.id), queue))
 		}
 		select {

@@ -164,7 +164,14 @@ func (c *client) end() {
 func (c *client) msg(body message.Body) *message.Envelope {
 	c.from.Seq++
 	ids := message.NewIDs(c.from.Epoch, c.from.Seq*8)
-	return &message.Envelope{ID: ids.Next(), Type: body.Type(), Time: time.Now(), Domain: c.w.domain, From: c.from, Body: body}
+	return &message.Envelope{
+		ID:     ids.Next(),
+		Type:   body.Type(),
+		Time:   time.Now(),
+		Domain: c.w.domain,
+		From:   c.from,
+		Body:   body,
+	}
 }
 
 func (c *client) publish(to message.Target, body message.Body) *message.Envelope {

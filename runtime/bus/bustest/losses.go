@@ -268,7 +268,11 @@ func coalesced(t *testing.T, w *world) {
 	const n = 50
 	for i := range n {
 		for _, path := range []string{"/a", "/a/b"} {
-			a.publish(message.Manager("shop"), &message.InstanceChanged{Path: path, Status: lifecycle.DeployedStarted, StateSeq: uint64(i + 1)})
+			a.publish(message.Manager("shop"), &message.InstanceChanged{
+				Path:     path,
+				Status:   lifecycle.DeployedStarted,
+				StateSeq: uint64(i + 1),
+			})
 		}
 	}
 	if s := a.State(); s.Outbox != 2 {

@@ -92,7 +92,9 @@ func isolated(_ *testing.T, w *world) {
 
 func names(_ *testing.T, w *world) {
 	long := strings.Repeat("x", 297)
-	paths := []string{"/a.b/c", "/a/b.c", "/a b", "/a%20b", "/#", "/*", "/" + long + "1", "/" + long + "2", "/é", "/a/b/c"}
+	paths := []string{
+		"/a.b/c", "/a/b.c", "/a b", "/a%20b", "/#", "/*", "/" + long + "1", "/" + long + "2", "/é", "/a/b/c",
+	}
 	prefixes := []string{"*", "#", "a.b", "a", "a.*", "a b", "export", long + "1", long + "2"}
 	m := w.manager()
 	var agents []*client
@@ -142,7 +144,8 @@ func fifo(t *testing.T, w *world) {
 		go func() {
 			defer func() { done <- true }()
 			for n := range each {
-				if err := s.Publish(message.Manager("shop"), s.msg(&message.Ping{Text: fmt.Sprintf("%d %04d", i, n), Nonce: "n"})); err != nil {
+				if err := s.Publish(message.Manager("shop"),
+					s.msg(&message.Ping{Text: fmt.Sprintf("%d %04d", i, n), Nonce: "n"})); err != nil {
 					t.Error(err)
 				}
 			}
@@ -205,7 +208,8 @@ func counted(_ *testing.T, w *world) {
 
 func bindingsStay(_ *testing.T, w *world) {
 	a := w.agent("shop", "/a")
-	kept, gone, late := message.Importers("shop", "P", false), message.Importers("shop", "Q", false), message.Importers("shop", "R", true)
+	kept, gone, late := message.Importers("shop", "P", false),
+		message.Importers("shop", "Q", false), message.Importers("shop", "R", true)
 	a.Bind(kept)
 	a.Bind(gone)
 	a.settle()

@@ -51,8 +51,15 @@ func Open(cfg Config, id bus.Identity, l bus.Listener, dial Dial) (*Client, erro
 	cfg = cfg.withDefaults()
 	ctx, quit := context.WithCancel(context.Background())
 	c := &Client{
-		cfg: cfg, id: id, dial: dial, notifier: newNotifier(l), quit: quit, ended: make(chan struct{}), flushed: make(chan struct{}),
-		out: newOutbox(cfg.Outbox, cfg.OutboxBytes), odd: map[string]bool{},
+		cfg:      cfg,
+		id:       id,
+		dial:     dial,
+		notifier: newNotifier(l),
+		quit:     quit,
+		ended:    make(chan struct{}),
+		flushed:  make(chan struct{}),
+		out:      newOutbox(cfg.Outbox, cfg.OutboxBytes),
+		odd:      map[string]bool{},
 	}
 	chance := cfg.Chance
 	if chance == nil {

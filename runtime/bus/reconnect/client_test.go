@@ -80,14 +80,15 @@ func TestAnHourWithoutABrokerMS76(t *testing.T) {
 		var w *wire
 		l := &countingListener{}
 		start := time.Now()
-		c, err := Open(Config{Addresses: []string{"a"}}, bus.Identity{}, l, func(_ context.Context, _ string, handler ConnHandler) (Conn, error) {
-			attempts++
-			if time.Since(start) < time.Hour {
-				return nil, errors.New("nobody answers")
-			}
-			w = newWire(handler)
-			return w, nil
-		})
+		c, err := Open(Config{Addresses: []string{"a"}}, bus.Identity{}, l,
+			func(_ context.Context, _ string, handler ConnHandler) (Conn, error) {
+				attempts++
+				if time.Since(start) < time.Hour {
+					return nil, errors.New("nobody answers")
+				}
+				w = newWire(handler)
+				return w, nil
+			})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -115,10 +116,11 @@ func TestBlockedBrokerMS76(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var w *wire
 		l := &countingListener{}
-		c, err := Open(Config{Addresses: []string{"a"}}, bus.Identity{}, l, func(_ context.Context, _ string, handler ConnHandler) (Conn, error) {
-			w = newWire(handler)
-			return w, nil
-		})
+		c, err := Open(Config{Addresses: []string{"a"}}, bus.Identity{}, l,
+			func(_ context.Context, _ string, handler ConnHandler) (Conn, error) {
+				w = newWire(handler)
+				return w, nil
+			})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -196,11 +198,12 @@ func FuzzIncoming(f *testing.F) {
 	connected := make(chan struct{}, 1)
 	var w *wire
 	l := &countingListener{}
-	c, err := Open(Config{Addresses: []string{"a"}}, bus.Identity{}, l, func(_ context.Context, _ string, handler ConnHandler) (Conn, error) {
-		w = newWire(handler)
-		connected <- struct{}{}
-		return w, nil
-	})
+	c, err := Open(Config{Addresses: []string{"a"}}, bus.Identity{}, l,
+		func(_ context.Context, _ string, handler ConnHandler) (Conn, error) {
+			w = newWire(handler)
+			connected <- struct{}{}
+			return w, nil
+		})
 	if err != nil {
 		f.Fatal(err)
 	}
@@ -216,7 +219,14 @@ func FuzzIncoming(f *testing.F) {
 		delivered := l.delivered
 		l.mu.Unlock()
 		acks := make(chan bool, 2)
-		w.listener.Delivered(Incoming{Body: body, ID: id, Type: kind, Exchange: exchange, Key: key, Ack: func() { acks <- true }})
+		w.listener.Delivered(Incoming{
+			Body:     body,
+			ID:       id,
+			Type:     kind,
+			Exchange: exchange,
+			Key:      key,
+			Ack:      func() { acks <- true },
+		})
 		after := c.Counts()
 		_, err := message.Decode(body)
 		switch {

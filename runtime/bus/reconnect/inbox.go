@@ -34,10 +34,14 @@ func (s *session) Delivered(in Incoming) {
 	case s.c.cfg.Trusts != nil && !s.c.cfg.Trusts(msg.From, in.User):
 		s.sendToDeadLetters(in, &message.Error{
 			Reason: errSender, Type: msg.Type,
-			Detail: fmt.Sprintf("its sender is %s %s %s, but the broker account %q published it", msg.From.Kind, msg.From.App, msg.From.Scope, in.User),
+			Detail: fmt.Sprintf("its sender is %s %s %s, but the broker account %q published it",
+				msg.From.Kind, msg.From.App, msg.From.Scope, in.User),
 		})
 	default:
-		s.c.notifier.enqueue(event{kind: deliveredEvent, delivery: bus.Delivery{Msg: msg, Raw: in.Body, Again: in.Again, Ack: in.Ack}})
+		s.c.notifier.enqueue(event{
+			kind:     deliveredEvent,
+			delivery: bus.Delivery{Msg: msg, Raw: in.Body, Again: in.Again, Ack: in.Ack},
+		})
 	}
 }
 

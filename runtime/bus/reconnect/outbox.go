@@ -16,7 +16,8 @@ type outbox struct {
 	cursor           *entry // no entry before it can be sent now
 	last             uint64 // order of the newest entry
 	lastPublished    uint64 // order of the newest publication
-	suspect          uint64 // order of the newest entry that the broker may have rejected; entries up to it are sent one at a time
+	// order of the newest entry that the broker may have rejected; entries up to it are sent one at a time
+	suspect uint64
 
 	count, bytes int // of messages
 	flying       int // messages and dead letters that were sent and not answered

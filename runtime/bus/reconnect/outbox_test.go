@@ -109,9 +109,16 @@ func TestOutboxLosesNothingMS72(t *testing.T) {
 	first := seed.First(t)
 	for n := range uint64(300) {
 		s := &story{
-			o: newOutbox(50, 1<<20), now: time.Unix(0, 0), rand: rand.New(rand.NewPCG(first, n)),
-			want: map[message.Target][]string{}, got: map[message.Target][]string{}, seen: map[string]bool{},
-			bound: map[message.Target]bool{}, wanted: map[message.Target]bool{}, nobody: map[message.Target]bool{}, refuses: map[message.Target]bool{},
+			o:       newOutbox(50, 1<<20),
+			now:     time.Unix(0, 0),
+			rand:    rand.New(rand.NewPCG(first, n)),
+			want:    map[message.Target][]string{},
+			got:     map[message.Target][]string{},
+			seen:    map[string]bool{},
+			bound:   map[message.Target]bool{},
+			wanted:  map[message.Target]bool{},
+			nobody:  map[message.Target]bool{},
+			refuses: map[message.Target]bool{},
 		}
 		for i := range 400 {
 			s.now = s.now.Add(time.Duration(s.rand.IntN(2000)) * time.Millisecond)

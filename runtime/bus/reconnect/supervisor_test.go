@@ -110,11 +110,19 @@ func TestSupervisorMS76(t *testing.T) {
 }
 
 func newSupervisor(addresses []string, chance func() float64) supervisor {
-	return supervisor{pace: Config{}.withDefaults().Backoff, addresses: addresses, chance: func() float64 { return min(chance(), 0.999999) }}
+	return supervisor{
+		pace:      Config{}.withDefaults().Backoff,
+		addresses: addresses,
+		chance:    func() float64 { return min(chance(), 0.999999) },
+	}
 }
 
 func TestPausesMoveByAFifthMS76(t *testing.T) {
-	for chance, want := range map[float64]time.Duration{0: 400 * time.Millisecond, 0.5: 500 * time.Millisecond, 0.75: 550 * time.Millisecond} {
+	for chance, want := range map[float64]time.Duration{
+		0:    400 * time.Millisecond,
+		0.5:  500 * time.Millisecond,
+		0.75: 550 * time.Millisecond,
+	} {
 		m := newSupervisor([]string{"a"}, func() float64 { return chance })
 		m.step(time.Time{}, begun, nil)
 		if got := m.step(time.Time{}, broke, errGone)[0].after; got != want {

@@ -46,7 +46,9 @@ func (u *user) git(args ...string) {
 	if _, err := exec.LookPath("git"); err != nil {
 		u.Skip(err)
 	}
-	options := []string{"-C", filepath.Dir(u.dir), "-c", "user.name=a", "-c", "user.email=a@b", "-c", "commit.gpgsign=false"}
+	options := []string{
+		"-C", filepath.Dir(u.dir), "-c", "user.name=a", "-c", "user.email=a@b", "-c", "commit.gpgsign=false",
+	}
 	u.must(exec.Command("git", append(options, args...)...).Run())
 }
 
@@ -61,19 +63,29 @@ func (u *user) project() *Project {
 }
 
 func (u *user) client() *client.Client {
-	return &client.Client{Transport: u.project().Wrap(func(ctx context.Context, r client.Request, take client.Take) error {
-		switch q := r.Parameters.(type) {
-		case *api.ApplyRequest:
-			u.releases = append(u.releases, api.Release{
-				Number: len(u.releases) + 1, Origin: api.ParseOrigin(api.CallerOf(ctx).Origin), Changes: []string{"lock"},
-			})
-		case *api.DiffQuery:
-			old, next := u.releases[q.From-1].Origin, u.releases[q.Release-1].Origin
-			text, _ := json.Marshal(api.Diff{From: q.From, To: q.Release, Old: old, New: next, Images: []string{"Web"}})
-			return take(text)
-		}
-		return nil
-	})}
+	return &client.Client{
+		Transport: u.project().Wrap(func(ctx context.Context, r client.Request, take client.Take) error {
+			switch q := r.Parameters.(type) {
+			case *api.ApplyRequest:
+				u.releases = append(u.releases, api.Release{
+					Number:  len(u.releases) + 1,
+					Origin:  api.ParseOrigin(api.CallerOf(ctx).Origin),
+					Changes: []string{"lock"},
+				})
+			case *api.DiffQuery:
+				old, next := u.releases[q.From-1].Origin, u.releases[q.Release-1].Origin
+				text, _ := json.Marshal(api.Diff{
+					From:   q.From,
+					To:     q.Release,
+					Old:    old,
+					New:    next,
+					Images: []string{"Web"},
+				})
+				return take(text)
+			}
+			return nil
+		}),
+	}
 }
 
 // push plans and applies. The user goes on typing meanwhile, which is not in the image.

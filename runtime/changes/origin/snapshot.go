@@ -78,7 +78,8 @@ func readEntry(file string) entry {
 	default:
 		return e
 	}
-	if err == nil { // it has the name that git gives it, so a commit of the same content is no change (git-hash-object(1))
+	// it has the name that git gives it, so a commit of the same content is no change (git-hash-object(1))
+	if err == nil {
 		e.ID = fmt.Sprintf("%x", sha1.Sum(fmt.Appendf(nil, "blob %d\x00%s", len(content), content)))
 		e.Content, e.Size = content, int64(len(content))
 	}

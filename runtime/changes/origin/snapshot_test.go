@@ -9,7 +9,8 @@ import (
 func TestKeyWithAnOrdinaryNameIsNotKept(t *testing.T) {
 	const name = "account.json"
 	dir := t.TempDir()
-	if err := os.WriteFile(filepath.Join(dir, name), []byte(`{"k": "-----BEGIN PRIVATE KEY-----"}`), 0o600); err != nil {
+	if err := os.WriteFile(filepath.Join(dir, name),
+		[]byte(`{"k": "-----BEGIN PRIVATE KEY-----"}`), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	if e := takeSnapshot(dir, []string{name}).Files[name]; e.ID == "" || e.Content != nil {

@@ -16,7 +16,9 @@ import (
 
 func TestEveryTruncationIsRefused(t *testing.T) {
 	var out bytes.Buffer
-	if err := Write(&out, Manifest{Application: "shop"}, fstest.MapFS{"files/shop/run": {Data: []byte("true")}}); err != nil {
+	if err := Write(&out, Manifest{Application: "shop"}, fstest.MapFS{
+		"files/shop/run": {Data: []byte("true")},
+	}); err != nil {
 		t.Fatal(err)
 	}
 	file := append(out.Bytes(), 0)

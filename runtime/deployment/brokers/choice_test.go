@@ -48,7 +48,8 @@ func TestAddresses(t *testing.T) { // MS-76
 	} {
 		s, err := Choice(c.address).settings()
 		switch {
-		case c.wrong != "" && (err == nil || !strings.Contains(err.Error(), c.wrong) || strings.Contains(err.Error(), "secret")):
+		case c.wrong != "" &&
+			(err == nil || !strings.Contains(err.Error(), c.wrong) || strings.Contains(err.Error(), "secret")):
 			t.Errorf("%s: %v", c.address, err)
 		case c.wrong == "" && (err != nil || s.Addresses[0] != c.want || s.User != c.user):
 			t.Errorf("%s: %+v, %v", c.address, s.Addresses, err)

@@ -127,14 +127,26 @@ func skipsSeries(data, server, skipped Version) Change {
 }
 
 func converts(data, server Version) Change {
-	return Change{Risky, i18n.Textf("%s converts the data of %s, and a rollback cannot undo that; save them with %s first",
-		server.String(), data.String(), dumpTool(data))}
+	return Change{
+		Risky, i18n.Textf("%s converts the data of %s, and a rollback cannot undo that; save them with %s first",
+			server.String(), data.String(), dumpTool(data)),
+	}
 }
 
 func dumpTool(v Version) string {
-	return map[Product]string{PostgreSQL: "pg_dumpall", MySQL: "mysqldump", MariaDB: "mariadb-dump", MongoDB: "mongodump"}[v.Product]
+	return map[Product]string{
+		PostgreSQL: "pg_dumpall",
+		MySQL:      "mysqldump",
+		MariaDB:    "mariadb-dump",
+		MongoDB:    "mongodump",
+	}[v.Product]
 }
 
 func loadTool(v Version) string {
-	return map[Product]string{PostgreSQL: "psql", MySQL: "mysql", MariaDB: "mariadb", MongoDB: "mongorestore"}[v.Product]
+	return map[Product]string{
+		PostgreSQL: "psql",
+		MySQL:      "mysql",
+		MariaDB:    "mariadb",
+		MongoDB:    "mongorestore",
+	}[v.Product]
 }

@@ -17,7 +17,11 @@ func TestDetect(t *testing.T) {
 		{"sh -c postgres -D /srv", "PG_MAJOR=15 PGDATA=/data", "PostgreSQL 15 /srv"},
 		{entry + "mysqld", "MYSQL_MAJOR=innovation MYSQL_VERSION=9.1.0-1.el9", "MySQL 9.1 /var/lib/mysql"},
 		{entry + "--datadir=/db", "MYSQL_MAJOR=8.0 MYSQL_VERSION=latest", "MySQL 8.0 /db"},
-		{entry + "mysqld", "MARIADB_VERSION=1:10.11.14+maria~ubu2204 MYSQL_VERSION=8.0", "MariaDB 10.11 /var/lib/mysql"},
+		{
+			entry + "mysqld",
+			"MARIADB_VERSION=1:10.11.14+maria~ubu2204 MYSQL_VERSION=8.0",
+			"MariaDB 10.11 /var/lib/mysql",
+		},
 		{entry + "mongod --dbpath /db", "MONGO_MAJOR=testing MONGO_VERSION=8.0.1~rc0", "MongoDB 8.0 /db"},
 
 		{entry + "pg_dump -h postgres -U postgres", "PG_MAJOR=16", ""},

@@ -89,7 +89,13 @@ type officialImage struct {
 // MariaDB comes before MySQL, because it also runs as mysqld.
 var officialImages = []officialImage{
 	{PostgreSQL, []string{"PG_MAJOR", "PG_VERSION"}, []string{"postgres"}, "-D", "/var/lib/postgresql/data"},
-	{MariaDB, []string{"MARIADB_MAJOR", "MARIADB_VERSION"}, []string{"mariadbd", "mysqld"}, "--datadir", "/var/lib/mysql"},
+	{
+		MariaDB,
+		[]string{"MARIADB_MAJOR", "MARIADB_VERSION"},
+		[]string{"mariadbd", "mysqld"},
+		"--datadir",
+		"/var/lib/mysql",
+	},
 	{MySQL, []string{"MYSQL_MAJOR", "MYSQL_VERSION"}, []string{"mysqld"}, "--datadir", "/var/lib/mysql"},
 	{MongoDB, []string{"MONGO_MAJOR", "MONGO_VERSION"}, []string{"mongod"}, "--dbpath", "/data/db"},
 }

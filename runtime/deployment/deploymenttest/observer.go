@@ -49,7 +49,10 @@ func (o *Observer) Reach(t testing.TB, state lifecycle.State, paths ...string) {
 		return
 	}
 	o.Await(t, strings.Join(paths, ", ")+" to be "+state.String(), func(a managerd.App) bool {
-		return !slices.ContainsFunc(paths, func(p string) bool { st, ok := a.Status(p); return !ok || st.State != state })
+		return !slices.ContainsFunc(paths, func(p string) bool {
+			st, ok := a.Status(p)
+			return !ok || st.State != state
+		})
 	})
 }
 

@@ -36,7 +36,8 @@ func (s *Injector) restoreBroker(ctx context.Context, f fault.Fault) error {
 		return s.startBroker(ctx)
 	case fault.RestartBroker:
 		if f.Away == 0 {
-			return s.startBroker(context.WithoutCancel(ctx)) // the client may end: the broker must not stay away for that
+			// the client may end: the broker must not stay away for that
+			return s.startBroker(context.WithoutCancel(ctx))
 		}
 		s.startLater(f.Away)
 	}

@@ -46,13 +46,23 @@ func TestTheBrokerGoesAndComes(t *testing.T) {
 		faults []fault.Fault // one each second
 		want   string
 	}{
-		"at once":            {[]fault.Fault{fault.RestartBroker{}}, "stop 0s, start 0s"},
-		"later":              {[]fault.Fault{fault.RestartBroker{Away: away}}, "stop 0s, start 10s"},
-		"earlier than said":  {[]fault.Fault{fault.RestartBroker{Away: away}, fault.StartBroker{}}, "stop 0s, start 1s"},
-		"for good":           {[]fault.Fault{fault.StopBroker{}}, "stop 0s"},
-		"healed":             {[]fault.Fault{fault.StopBroker{}, fault.Heal{}}, "stop 0s, start 1s"},
-		"stopped once more":  {[]fault.Fault{fault.RestartBroker{Away: away}, fault.Heal{}, fault.StopBroker{}}, "stop 0s, start 1s, stop 2s"},
-		"a second for later": {[]fault.Fault{fault.RestartBroker{Away: away}, fault.StartBroker{}, fault.RestartBroker{Away: away}}, "stop 0s, start 1s, stop 2s, start 12s"},
+		"at once": {[]fault.Fault{fault.RestartBroker{}}, "stop 0s, start 0s"},
+		"later":   {[]fault.Fault{fault.RestartBroker{Away: away}}, "stop 0s, start 10s"},
+		"earlier than said": {
+			[]fault.Fault{fault.RestartBroker{Away: away}, fault.StartBroker{}}, "stop 0s, start 1s",
+		},
+		"for good": {[]fault.Fault{fault.StopBroker{}}, "stop 0s"},
+		"healed":   {[]fault.Fault{fault.StopBroker{}, fault.Heal{}}, "stop 0s, start 1s"},
+		"stopped once more": {
+			[]fault.Fault{
+				fault.RestartBroker{Away: away}, fault.Heal{}, fault.StopBroker{},
+			}, "stop 0s, start 1s, stop 2s",
+		},
+		"a second for later": {
+			[]fault.Fault{
+				fault.RestartBroker{Away: away}, fault.StartBroker{}, fault.RestartBroker{Away: away},
+			}, "stop 0s, start 1s, stop 2s, start 12s",
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -90,7 +100,8 @@ func TestABrokerThatDoesNotComeBack(t *testing.T) {
 	h := &host{}
 	s := h.saboteur()
 	h.refuses = errors.New("its port is taken")
-	if err := s.Do(t.Context(), app, fault.RestartBroker{}); !errors.Is(err, h.refuses) || !strings.Contains(err.Error(), "broker start tries again") {
+	if err := s.Do(t.Context(), app, fault.RestartBroker{}); !errors.Is(err, h.refuses) ||
+		!strings.Contains(err.Error(), "broker start tries again") {
 		t.Errorf("restart: %v", err)
 	}
 	for _, f := range []fault.Fault{fault.StopBroker{}, fault.RestartBroker{}} {
@@ -105,7 +116,8 @@ func TestABrokerThatDoesNotComeBack(t *testing.T) {
 	if err := s.Do(t.Context(), app, fault.StartBroker{}); err != nil || len(s.List(app)) != 0 || !h.runs {
 		t.Errorf("start: %v, there holds %+v", err, s.List(app))
 	}
-	if err := s.Do(t.Context(), app, fault.StartBroker{}); err == nil || !strings.Contains(err.Error(), "runs already") {
+	if err := s.Do(t.Context(), app, fault.StartBroker{}); err == nil ||
+		!strings.Contains(err.Error(), "runs already") {
 		t.Errorf("a second start: %v", err)
 	}
 }

@@ -12,10 +12,12 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// endOrder is the order in which faults end: an agent that returns needs the broker, a running machine and a working link.
+// endOrder is the order in which faults end: an agent that returns needs the broker, a running machine and a working
+// link.
 var endOrder = []string{ended, paused, slow, cut, drop, delay, limit, down}
 
-// heal ends every fault of a machine and of the machines in it. Without a path, it ends all faults of the application and those of everything.
+// heal ends every fault of a machine and of the machines in it. Without a path, it ends all faults of the application
+// and those of everything.
 func (s *Injector) heal(ctx context.Context, at place) error {
 	if at.path != "" {
 		if _, err := s.machine(at); err != nil {
@@ -26,7 +28,8 @@ func (s *Injector) heal(ctx context.Context, at place) error {
 	held := s.subjects()
 	for _, what := range endOrder {
 		for _, a := range held {
-			if a.what == what && (at.path != "" && a.in(at) || at.path == "" && (at.app == a.app || a.place == (place{}))) {
+			if a.what == what &&
+				(at.path != "" && a.in(at) || at.path == "" && (at.app == a.app || a.place == (place{}))) {
 				wrong = errors.Join(wrong, s.endFault(ctx, a))
 			}
 		}
@@ -124,7 +127,8 @@ func (s *Injector) subjects() []subject {
 	})
 }
 
-// Recover resumes machines that are suspended or disconnected, because an earlier process died before it could end its faults.
+// Recover resumes machines that are suspended or disconnected, because an earlier process died before it could end its
+// faults.
 func (s *Injector) Recover(ctx context.Context) error {
 	all, err := s.o.Machines()
 	for _, m := range all {

@@ -7,8 +7,8 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// Guard returns a handler that leaves machines alone that a fault ended. Otherwise the manager would start them again at once. Faults of a
-// machine that it destroys are removed.
+// Guard returns a handler that leaves machines alone that a fault ended. Otherwise the manager would start them again
+// at once. Faults of a machine that it destroys are removed.
 func (s *Injector) Guard(h target.Handler) target.Handler { return guarded{h, s} }
 
 type guarded struct {

@@ -1,7 +1,7 @@
 // Package faults injects the faults of scenarios into real machines.
 //
-// Agents reach the broker through links that it can disturb; faults of machines are injected by their target. A fault lasts until a
-// user ends it, or the process that injected it ends.
+// Agents reach the broker through links that it can disturb; faults of machines are injected by their target. A fault
+// lasts until a user ends it, or the process that injected it ends.
 package faults
 
 import (
@@ -29,7 +29,8 @@ type Options struct {
 	File string
 	// Machines returns the existing machines, outer ones first.
 	Machines func() ([]Machine, error)
-	// StopBroker ends the broker of the deployment, which keeps its data; an error says why it cannot. StartBroker starts it again.
+	// StopBroker ends the broker of the deployment, which keeps its data; an error says why it cannot. StartBroker
+	// starts it again.
 	StopBroker, StartBroker func(ctx context.Context) error
 	// Tell receives events about faults that begin or end.
 	Tell func(feed.Event)
@@ -119,7 +120,9 @@ func (s *Injector) do(ctx context.Context, app string, f fault.Fault) error {
 		if m, found := s.hostOf(place{app, f.Machine}); found {
 			return killService(ctx, m, f.Machine)
 		}
-		return s.withInner(place{app, f.Machine}, func(m Machine) error { return s.end(ctx, m.at(), "crash", target.PowerOff) })
+		return s.withInner(place{app, f.Machine}, func(m Machine) error {
+			return s.end(ctx, m.at(), "crash", target.PowerOff)
+		})
 	case fault.Destroy:
 		return s.withInner(place{app, f.Machine}, func(m Machine) error { return s.destroy(ctx, m) })
 	case fault.Evict:
@@ -213,7 +216,8 @@ func inject(ctx context.Context, m Machine, what target.FaultKind) error {
 	return b.Harm(ctx, m.Spec, what)
 }
 
-// end ends an agent, alone or with its machine. The fault is set first, so that the manager does not start the machine again.
+// end ends an agent, alone or with its machine. The fault is set first, so that the manager does not start the machine
+// again.
 func (s *Injector) end(ctx context.Context, at place, verb string, what target.FaultKind) error {
 	m, err := s.machine(at)
 	if err != nil {
@@ -230,8 +234,8 @@ func (s *Injector) end(ctx context.Context, at place, verb string, what target.F
 	return nil
 }
 
-// destroy ends a machine with its disk. It is reported as gone from the start, because its end may take longer than the manager needs to notice
-// the silent agent, and the manager checks only once.
+// destroy ends a machine with its disk. It is reported as gone from the start, because its end may take longer than the
+// manager needs to notice the silent agent, and the manager checks only once.
 func (s *Injector) destroy(ctx context.Context, m Machine) error {
 	s.pauseSlowdown(m.at()) // a suspended machine could not end
 	s.mu.Lock()
@@ -256,8 +260,8 @@ func (s *Injector) endAgent(ctx context.Context, at place, verb string, what tar
 	return s.end(ctx, at, verb, what)
 }
 
-// Silenced reports whether a fault silences an agent or removed its machine, and when the manager could reach its broker again: from then on it
-// gives all agents time to return.
+// Silenced reports whether a fault silences an agent or removed its machine, and when the manager could reach its
+// broker again: from then on it gives all agents time to return.
 func (s *Injector) Silenced() (silent bool, back time.Time) {
 	all, _ := s.o.Machines()
 	s.mu.Lock()

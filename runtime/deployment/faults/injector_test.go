@@ -34,13 +34,15 @@ func (b *box) Observe(_ context.Context, s target.Spec) (target.Machine, error) 
 	return target.Machine{Key: s.Key, ID: s.ID, Phase: b.phase}, nil
 }
 
-// A fault needs what it harms, as in the simulation: no agent ends twice, nothing is done to a machine that was destroyed, although the manager does not
-// know yet. What is undeployed is not healed.
+// A fault needs what it harms, as in the simulation: no agent ends twice, nothing is done to a machine that was
+// destroyed, although the manager does not know yet. What is undeployed is not healed.
 func TestFaultsOfWhatIsNotThere(t *testing.T) {
 	b := &box{phase: target.Stopped}
 	vm := Machine{Handler: b, Spec: target.Spec{ID: "1", Key: target.Key{App: app, Scope: "/vm", Gen: 1}}}
 	s, err := Open(Options{
-		File: filepath.Join(t.TempDir(), "links.json"), Tell: func(feed.Event) {}, Ours: func(string) bool { return true },
+		File:     filepath.Join(t.TempDir(), "links.json"),
+		Tell:     func(feed.Event) {},
+		Ours:     func(string) bool { return true },
 		Machines: func() ([]Machine, error) { return []Machine{vm}, nil },
 	})
 	if err != nil {
@@ -79,7 +81,11 @@ func TestFaultsOfWhatIsNotThere(t *testing.T) {
 	vm.Ending = false
 	done(fault.Destroy{Machine: "/vm"})
 	for _, f := range []fault.Fault{
-		fault.Heal{Machine: "/vm"}, fault.Destroy{Machine: "/vm"}, fault.Slow{Path: "/vm", Factor: 2}, fault.Pause{Machine: "/vm"}, fault.Crash{Machine: "/vm"},
+		fault.Heal{Machine: "/vm"},
+		fault.Destroy{Machine: "/vm"},
+		fault.Slow{Path: "/vm", Factor: 2},
+		fault.Pause{Machine: "/vm"},
+		fault.Crash{Machine: "/vm"},
 	} {
 		refused(f, "there is no machine at /vm now")
 	}

@@ -20,7 +20,8 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// link is the connection of one client to a broker: of the agent of a machine, or of the manager, which has the zero key.
+// link is the connection of one client to a broker: of the agent of a machine, or of the manager, which has the zero
+// key.
 type link struct {
 	*proxy.Link `json:"-"`
 	Key         target.Key `json:"key"`
@@ -31,11 +32,15 @@ type link struct {
 // at returns the place of the agent; the zero value for the manager.
 func (k *link) at() place { return place{k.Key.App, k.Key.Scope} }
 
-// Open returns an Injector without active faults. It restores the links that an earlier process gave to agents, if they lead to an own
-// broker.
+// Open returns an Injector without active faults. It restores the links that an earlier process gave to agents, if they
+// lead to an own broker.
 func Open(o Options) (*Injector, error) {
 	s := &Injector{
-		o: o, active: map[subject]api.Fault{}, wrong: map[place]proxy.Trouble{}, slow: map[place]*slowdown{}, gone: map[target.Key]bool{},
+		o:      o,
+		active: map[subject]api.Fault{},
+		wrong:  map[place]proxy.Trouble{},
+		slow:   map[place]*slowdown{},
+		gone:   map[target.Key]bool{},
 	}
 	text, err := os.ReadFile(o.File)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -101,7 +106,8 @@ func (s *Injector) Connect(ctx context.Context, network, address string) (net.Co
 	return (&net.Dialer{}).DialContext(ctx, network, address)
 }
 
-// link finds or creates a link. The caller holds mu. It listens on the host of the broker, because clients reach both or none.
+// link finds or creates a link. The caller holds mu. It listens on the host of the broker, because clients reach both
+// or none.
 func (s *Injector) link(key target.Key, server string) (*link, error) {
 	if i := slices.IndexFunc(s.links, func(k *link) bool { return k.Key == key && k.Server == server }); i >= 0 {
 		return s.links[i], nil
@@ -157,7 +163,9 @@ func (s *Injector) changeLinks(ctx context.Context, app string, f fault.Fault) e
 	case fault.Drop:
 		return s.change(placeOf(app, f.Machine), f, drop, f.Rate > 0, func(t *proxy.Trouble) { t.Loss = f.Rate })
 	case fault.Delay:
-		return s.change(placeOf(app, f.Machine), f, delay, max(f.By, f.Most) > 0, func(t *proxy.Trouble) { t.Delay, t.Jitter = f.By, max(0, f.Most-f.By) })
+		return s.change(placeOf(app, f.Machine), f, delay, max(f.By, f.Most) > 0, func(t *proxy.Trouble) {
+			t.Delay, t.Jitter = f.By, max(0, f.Most-f.By)
+		})
 	case fault.Limit:
 		return s.change(placeOf(app, f.Machine), f, limit, true, func(t *proxy.Trouble) { t.Rate = f.Rate })
 	case fault.Partition:
@@ -176,7 +184,8 @@ func (s *Injector) changeLinks(ctx context.Context, app string, f fault.Fault) e
 	return i18n.Errorf("%T is no fault that is known here", f)
 }
 
-// plug disconnects or connects the network of a machine. Without a network of its own, done is false; its links can be cut instead.
+// plug disconnects or connects the network of a machine. Without a network of its own, done is false; its links can be
+// cut instead.
 func (s *Injector) plug(ctx context.Context, at place, what target.FaultKind) (done bool, err error) {
 	m, err := s.machine(at)
 	if err != nil {
@@ -189,7 +198,8 @@ func (s *Injector) plug(ctx context.Context, at place, what target.FaultKind) (d
 	return err == nil, err
 }
 
-// linked returns an error if a machine does not exist or has no links; for the zero value, if there are no links at all.
+// linked returns an error if a machine does not exist or has no links; for the zero value, if there are no links at
+// all.
 func (s *Injector) linked(at place) error {
 	if at != (place{}) {
 		if _, err := s.machine(at); err != nil {

@@ -13,7 +13,8 @@ import (
 // turn is how long a slowed machine runs without a pause.
 const turn = 50 * time.Millisecond
 
-// slowdown makes a machine slow whose target cannot do that: it runs for a turn, then is suspended for a time that depends on the factor.
+// slowdown makes a machine slow whose target cannot do that: it runs for a turn, then is suspended for a time that
+// depends on the factor.
 type slowdown struct {
 	machine Machine
 	factor  float64

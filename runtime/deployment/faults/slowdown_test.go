@@ -25,7 +25,10 @@ func (o old) Harm(_ context.Context, _ target.Spec, what target.FaultKind) error
 
 // What has no slower processor stands still in between.
 func TestAMachineIsSlowedDownWithoutItsEngine(t *testing.T) {
-	vm := Machine{Handler: old{harmed: make(chan target.FaultKind, 100)}, Spec: target.Spec{Key: target.Key{App: app, Scope: "/vm"}}}
+	vm := Machine{
+		Handler: old{harmed: make(chan target.FaultKind, 100)},
+		Spec:    target.Spec{Key: target.Key{App: app, Scope: "/vm"}},
+	}
 	s, err := Open(Options{
 		File: filepath.Join(t.TempDir(), "links.json"), Tell: func(feed.Event) {},
 		Machines: func() ([]Machine, error) { return []Machine{vm}, nil },
@@ -62,7 +65,8 @@ func TestSlowdownOfAHostIsRefused(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer s.Close()
-	if err := s.Do(t.Context(), app, fault.Slow{Path: "/vm", Factor: 2}); !errors.Is(err, errors.ErrUnsupported) || len(s.List(app)) > 0 {
+	if err := s.Do(t.Context(), app, fault.Slow{Path: "/vm", Factor: 2}); !errors.Is(err, errors.ErrUnsupported) ||
+		len(s.List(app)) > 0 {
 		t.Errorf("%v, %v", err, s.List(app))
 	}
 }

@@ -12,7 +12,10 @@ import (
 )
 
 func piece(run, path, text string, offset int64) Piece {
-	return Piece{Offset: offset, LogLine: api.LogLine{Time: time.Unix(1, 0).UTC(), Path: path, Op: "start", Run: run, Stream: "out", Text: text}}
+	return Piece{
+		Offset:  offset,
+		LogLine: api.LogLine{Time: time.Unix(1, 0).UTC(), Path: path, Op: "start", Run: run, Stream: "out", Text: text},
+	}
 }
 
 func texts(lines []api.LogLine) string {

@@ -13,7 +13,8 @@ import (
 	"github.com/roboconf/workbench/runtime/api"
 )
 
-// Read returns the stored lines of the instances at a path or below it; all lines for "". Without a file there are none.
+// Read returns the stored lines of the instances at a path or below it; all lines for "". Without a file there are
+// none.
 func Read(file, path string) ([]api.LogLine, error) {
 	var all []api.LogLine
 	c := Cursor{Path: path}

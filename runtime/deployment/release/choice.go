@@ -61,7 +61,8 @@ func (s *Store) Choose(w Wanted, app api.App, source string) (Choice, error) {
 		if target, there = kept.find(w.Release); !there {
 			return p, kept.noRelease(w.Release)
 		}
-	} else if !there || (target.sameFiles(now) && !undoneAlready && (now.Result == api.ReleaseGood || now.runsIn(app))) {
+	} else if !there ||
+		(target.sameFiles(now) && !undoneAlready && (now.Result == api.ReleaseGood || now.runsIn(app))) {
 		return p, kept.noVersion()
 	}
 	p.Target, p.Dir, p.Foreign = &target, s.path(target.Folder), target.Foreign || now.Foreign
@@ -90,7 +91,8 @@ func (p Choice) RolloutNote(r manager.RolloutStatus, empty bool) planline.Line {
 	case p.Resumes:
 		return planline.Notef("this follows rollout %d, which has these files and is running", r.ID)
 	case r.Open() && r.NoReturn != "" && !empty:
-		return planline.Warningf("this replaces rollout %d past its point of no return, and cannot be aborted either", r.ID)
+		return planline.Warningf("this replaces rollout %d past its point of no return, and cannot be aborted either",
+			r.ID)
 	case r.HasSteps() && (!p.Same || !empty):
 		return planline.Notef("this replaces rollout %d, which is %s", r.ID, r.State.Label())
 	}
@@ -130,7 +132,8 @@ func (w Wanted) Automatic() bool { return w.undoes != 0 }
 func (list List) noVersion() error {
 	for _, r := range slices.Backward(list) {
 		if r.Result == api.ReleaseGood && !r.sameFiles(list.Current()) {
-			return api.ErrNoVersion.Errorf("the last good files are deployed already; for earlier ones, add --release %d", r.Number)
+			return api.ErrNoVersion.Errorf("the last good files are deployed already; for earlier ones, add --release %d",
+				r.Number)
 		}
 	}
 	return api.ErrNoVersion

@@ -134,8 +134,9 @@ func fileVersions(dir, other string) map[fileVersion]bool {
 // contentOf returns the digest of what a deployment gets from a template. Other files in its folder do not count.
 func contentOf(t *template.Template) string {
 	create := manager.Create{Template: t.App, Recipes: managerd.RecipesOf(t)}
-	text, _ := manager.EncodeEventAs(manager.Do{Op: create}, manager.DigestFormat) // a plan fails if they cannot be encoded
-	p, _ := preferences.Read(t.Dir)                                                // applying the plan reports errors
+	// a plan fails if they cannot be encoded
+	text, _ := manager.EncodeEventAs(manager.Do{Op: create}, manager.DigestFormat)
+	p, _ := preferences.Read(t.Dir) // applying the plan reports errors
 	text = fmt.Appendf(text, "%q %t %q", t.ID, t.App.Rollout, p.All())
 	for _, target := range t.Targets {
 		text = fmt.Appendf(text, " %q %q", target.Component, target.Text)

@@ -16,10 +16,12 @@ import (
 func TestOnlyEditedFilesAreChanges(t *testing.T) {
 	release := func(text string, more int) string {
 		files := fstest.MapFS{
-			".rbcignore":                        {Data: []byte(".env\n")},
-			"descriptor/application.properties": {Data: []byte("name = a\nversion = 1\ngraph-entry-point = main.graph\n")},
-			"graph/main.graph":                  {Data: []byte("Web {\n installer: script;\n}\n")},
-			"graph/Web/recipe.properties":       {Data: []byte("source = .\nsource.files = git\nrun = true\n")},
+			".rbcignore": {Data: []byte(".env\n")},
+			"descriptor/application.properties": {
+				Data: []byte("name = a\nversion = 1\ngraph-entry-point = main.graph\n"),
+			},
+			"graph/main.graph":            {Data: []byte("Web {\n installer: script;\n}\n")},
+			"graph/Web/recipe.properties": {Data: []byte("source = .\nsource.files = git\nrun = true\n")},
 		}
 		project, kept := t.TempDir(), t.TempDir()
 		err := os.CopyFS(kept, files)

@@ -45,14 +45,16 @@ func relapse(app api.App) i18n.Text {
 	const crashes = 3
 	for _, st := range app.Statuses {
 		f := st.Failure
-		if f == nil || f.Operation != lifecycle.Crashed || !f.Time.After(app.Rollout.Began) || f.Time.Sub(app.Rollout.Ended) >= probation {
+		if f == nil || f.Operation != lifecycle.Crashed ||
+			!f.Time.After(app.Rollout.Began) || f.Time.Sub(app.Rollout.Ended) >= probation {
 			continue
 		}
 		if st.Crashes >= crashes {
 			return i18n.Textf("%s crashed %d times: %s", st.Path, st.Crashes, f.Reason())
 		}
 		machine, _ := app.Status(model.Parent(st.Path))
-		if app.Graph != nil && app.Graph.Policy(st.Component).Image && f.Next.IsZero() && machine.Since.After(app.Rollout.Began) {
+		if app.Graph != nil && app.Graph.Policy(st.Component).Image &&
+			f.Next.IsZero() && machine.Since.After(app.Rollout.Began) {
 			return i18n.Textf("%s crashed: %s", st.Path, f.Reason())
 		}
 	}

@@ -13,7 +13,9 @@ import (
 func TestNewImageThatStaysDownFailsItsRelease(t *testing.T) {
 	const s = time.Second
 	began := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
-	graph := model.NewGraph([]*model.Component{{Name: "Web"}}, nil).WithPolicies(map[string]model.Policy{"Web": {Image: true}})
+	graph := model.NewGraph([]*model.Component{{Name: "Web"}}, nil).WithPolicies(map[string]model.Policy{
+		"Web": {Image: true},
+	})
 	for name, c := range map[string]struct {
 		created, crashed time.Duration
 		next             time.Time
@@ -24,7 +26,12 @@ func TestNewImageThatStaysDownFailsItsRelease(t *testing.T) {
 		"an older one":    {-s, 5 * s, time.Time{}, ""},
 		"after probation": {s, 70 * s, time.Time{}, ""},
 	} {
-		f := &lifecycle.Failure{Operation: lifecycle.Crashed, Message: "exit 1", Time: began.Add(c.crashed), Next: c.next}
+		f := &lifecycle.Failure{
+			Operation: lifecycle.Crashed,
+			Message:   "exit 1",
+			Time:      began.Add(c.crashed),
+			Next:      c.next,
+		}
 		app := api.App{Graph: graph, Rollout: manager.RolloutStatus{Began: began, Ended: began.Add(2 * s)}}
 		app.Statuses = []manager.Status{
 			{Path: "/web", Since: began.Add(c.created)}, {Path: "/web/web", Component: "Web", Crashes: 1, Failure: f},

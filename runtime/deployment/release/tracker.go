@@ -108,7 +108,8 @@ func (t *Tracker[P]) Start(ctx context.Context, begin func(context.Context) (int
 	return begin(ctx)
 }
 
-// awaitConfirmation gives agents a moment to answer, so that a release that has just settled is good when it is replaced.
+// awaitConfirmation gives agents a moment to answer, so that a release that has just settled is good when it is
+// replaced.
 func (t *Tracker[P]) awaitConfirmation(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()

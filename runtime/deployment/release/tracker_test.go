@@ -142,7 +142,8 @@ func (a *fakeApp) list() List {
 
 func (a *fakeApp) want(results ...api.Result) {
 	a.t.Helper()
-	if list := a.list(); !slices.EqualFunc(list, results, func(r Release, want api.Result) bool { return r.Result == want }) {
+	if list := a.list(); !slices.EqualFunc(list, results,
+		func(r Release, want api.Result) bool { return r.Result == want }) {
 		a.t.Errorf("the releases are %+v, want %v", list, results)
 	}
 }
@@ -219,7 +220,8 @@ func TestReasonIsStoredInEnglishAndAsAValue(t *testing.T) {
 	a.tracker.Review()
 	a.open(a.tracker.config)
 	text, _ := os.ReadFile(a.tracker.path(indexFile))
-	if a.list().Current().Reason.Pack() != reason.Pack() || !strings.Contains(string(text), `"reason": "`+reason.String()) {
+	if a.list().Current().Reason.Pack() != reason.Pack() ||
+		!strings.Contains(string(text), `"reason": "`+reason.String()) {
 		t.Errorf("the index is %s", text)
 	}
 }

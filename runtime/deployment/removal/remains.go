@@ -69,7 +69,10 @@ func (r Remains) EndMachines(ctx context.Context, application string, progress f
 		}
 	}
 	left, failed := r.removable(ctx, here, lost, progress) // those that can be reached end in any case
-	left = slices.DeleteFunc(left, func(m platform.Machine) bool { return application != "" && m.Key.App != application })
+	left = slices.DeleteFunc(left, func(m platform.Machine) bool {
+		return application != "" &&
+			m.Key.App != application
+	})
 	if len(left) > 0 {
 		progress(i18n.Textf("ending what is left of machines: %d", len(left)))
 	}

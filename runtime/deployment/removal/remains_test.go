@@ -103,7 +103,8 @@ func TestMachinesOfOthersStay(t *testing.T) {
 		}
 		r.Superseded = target.ErrSuperseded
 		err := r.Remove(t.Context(), quiet)
-		if left := p.machines(t.Context()); !errors.Is(err, r.Superseded) || len(left) != 1 || left[0].Key.App != "blog" {
+		if left := p.machines(t.Context()); !errors.Is(err, r.Superseded) ||
+			len(left) != 1 || left[0].Key.App != "blog" {
 			t.Errorf("%v; left: %v", err, left)
 		}
 	})

@@ -97,7 +97,8 @@ func (u Undeployment) EndMachines(ctx context.Context) error {
 		return err
 	}
 	u.Manager.Abandon(u.App) // the rest of such a machine is found by its label
-	if err := u.awaitProgress(ctx, func(st manager.Status) bool { return st.State != lifecycle.NotDeployed }); err != nil {
+	if err := u.awaitProgress(ctx,
+		func(st manager.Status) bool { return st.State != lifecycle.NotDeployed }); err != nil {
 		return err
 	}
 	return u.Manager.Delete(ctx, u.App)
@@ -120,7 +121,8 @@ func (u Undeployment) undeploySoftware(ctx context.Context) error {
 		}
 	}
 	if len(silent) > 0 {
-		u.Progress.Say(i18n.Textf("nothing is undeployed on machines whose agents are silent: %s", strings.Join(silent, ", ")))
+		u.Progress.Say(i18n.Textf("nothing is undeployed on machines whose agents are silent: %s",
+			strings.Join(silent, ", ")))
 	}
 	var tops []string
 	for _, st := range app.Statuses {
@@ -161,7 +163,8 @@ func undeployPending(earlier api.App, tops []string, st manager.Status) bool {
 
 // newFailure returns the failure of an instance unless it had that one earlier.
 func newFailure(earlier api.App, st manager.Status) *lifecycle.Failure {
-	if was, _ := earlier.Status(st.Path); st.Failure != nil && was.Failure != nil && was.Failure.Time.Equal(st.Failure.Time) {
+	if was, _ := earlier.Status(st.Path); st.Failure != nil &&
+		was.Failure != nil && was.Failure.Time.Equal(st.Failure.Time) {
 		return nil
 	}
 	return st.Failure
@@ -194,7 +197,8 @@ func (u Undeployment) graceOf(all []manager.Status, usual time.Duration) time.Du
 	return usual
 }
 
-// awaitProgress waits until no instance is pending, as long as a state changes or a recipe prints. It reports what it waits for.
+// awaitProgress waits until no instance is pending, as long as a state changes or a recipe prints. It reports what it
+// waits for.
 func (u Undeployment) awaitProgress(ctx context.Context, pending func(manager.Status) bool) error {
 	usual := cmp.Or(u.Grace, Grace)
 	var grace atomic.Int64

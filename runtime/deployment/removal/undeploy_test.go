@@ -130,7 +130,8 @@ func TestOrderOfAnUndeployment(t *testing.T) {
 			}
 			u.State.AddOperation("7")
 			done := u.Run(t.Context())
-			if strings.Join(m.calls, ", ") != c.calls || done != slices.Contains(m.calls, "delete") || unclean != c.hangs {
+			if strings.Join(m.calls, ", ") != c.calls ||
+				done != slices.Contains(m.calls, "delete") || unclean != c.hangs {
 				t.Errorf("%s: %q; done: %v, unclean: %v", name, m.calls, done, unclean)
 			}
 		})

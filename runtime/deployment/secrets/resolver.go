@@ -145,7 +145,8 @@ func (r Resolver) Check(names []string) error {
 			command += shellword.Join("--at", r.Environment) + " "
 		}
 		return api.ErrSecrets.With("names", strings.Join(missing, ",")).Errorf(
-			"its machines need secrets that are not kept here; give them first:%s", command+strings.Join(missing, command))
+			"its machines need secrets that are not kept here; give them first:%s",
+			command+strings.Join(missing, command))
 	}
 	return nil
 }

@@ -18,7 +18,10 @@ func TestStampsHideNoChange(t *testing.T) {
 	for i := range views {
 		views[i].App.Name = []string{"shop", "blog"}[chance.IntN(2)]
 		for k := range 3 + chance.IntN(2) {
-			views[i].App.Statuses = append(views[i].App.Statuses, manager.Status{Path: fmt.Sprint(k), Gen: chance.IntN(2)})
+			views[i].App.Statuses = append(views[i].App.Statuses, manager.Status{
+				Path: fmt.Sprint(k),
+				Gen:  chance.IntN(2),
+			})
 		}
 	}
 	var readers [3]stamped

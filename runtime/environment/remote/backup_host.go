@@ -47,7 +47,8 @@ func BackupHostKeys(ctx context.Context, p offsite.Settings, login environment.L
 // backupBlockers refuses a first push whose server could not ask for earlier backups, before anything is installed.
 func (r *Application) backupBlockers(ctx context.Context) []i18n.Text {
 	s, _ := offsite.Read(r.env.Target) // the plan reports errors
-	if r.state.Deployed || r.off != nil || s.Kind != offsite.SFTP || BackupHostKeys(ctx, s, r.env.Manager.Login) != nil {
+	if r.state.Deployed || r.off != nil || s.Kind != offsite.SFTP ||
+		BackupHostKeys(ctx, s, r.env.Manager.Login) != nil {
 		return nil
 	}
 	return []i18n.Text{i18n.Textf("your ssh does not know %s, the host of the backups: log in there once, "+

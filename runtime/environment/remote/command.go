@@ -57,8 +57,8 @@ func (w untilClosed) Write(p []byte) (int, error) {
 	return n, err
 }
 
-// Dial runs an installed program on the host, and returns a connection to its input and output. Closing it ends the program.
-// wait returns what the program or ssh complained of, after their end.
+// Dial runs an installed program on the host, and returns a connection to its input and output. Closing it ends the
+// program. wait returns what the program or ssh complained of, after their end.
 func (c *Connection) Dial(program string, arguments ...string) (conn net.Conn, wait func() error, err error) {
 	near, far := net.Pipe()
 	var complaints bytes.Buffer

@@ -103,7 +103,8 @@ func (m *Manager) onlyApplication(ctx context.Context) (string, error) {
 		names = append(names, a.Name)
 	}
 	if len(names) != 1 {
-		return "", cmp.Or(err, i18n.Errorf("%s manages %s: choose one with --site", m.address, strings.Join(names, ", ")))
+		return "", cmp.Or(err, i18n.Errorf("%s manages %s: choose one with --site",
+			m.address, strings.Join(names, ", ")))
 	}
 	return names[0], nil
 }
@@ -163,7 +164,8 @@ func (m *Manager) exit(ctx context.Context, c *client.Client, take client.Take) 
 	} else if errors.Is(err, client.ErrConnection) {
 		return err
 	}
-	return i18n.Errorf("ask %s: %w: %w", m.address, client.ErrConnection, cmp.Or(err, i18n.Errorf("it was interrupted")))
+	return i18n.Errorf("ask %s: %w: %w",
+		m.address, client.ErrConnection, cmp.Or(err, i18n.Errorf("it was interrupted")))
 }
 
 // join answers api.PostManager. The manager runs, but a push may have to add the application to it.

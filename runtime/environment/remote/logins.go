@@ -59,8 +59,9 @@ func (env Logins) Find(n Named) (client.Login, error) {
 	switch {
 	case errors.Is(err, secret.ErrNone):
 	case err != nil, json.Unmarshal([]byte(text), &stored) != nil:
-		return client.Login{}, i18n.Errorf("read the login for %s: %s or its key %s is damaged; run roboconf login again",
-			n.Environment, filepath.Join(store.Dir, name), store.Key)
+		return client.Login{},
+			i18n.Errorf("read the login for %s: %s or its key %s is damaged; run roboconf login again",
+				n.Environment, filepath.Join(store.Dir, name), store.Key)
 	case stored.Format > loginFormat:
 		return client.Login{}, i18n.Errorf("read the login for %s: it has the format %d of a newer roboconf; "+
 			"use that, or run roboconf login again", n.Environment, stored.Format)

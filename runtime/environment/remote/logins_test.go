@@ -18,7 +18,10 @@ func newLogins(t *testing.T) (_ Logins, variables map[string]string) {
 
 func TestALoginBelongsToAFolderAndAnEnvironment(t *testing.T) {
 	logins, variables := newLogins(t)
-	own, login := Named{Dir: t.TempDir(), Environment: "staging"}, client.Login{Address: "https://example.org", Token: "t"}
+	own, login := Named{Dir: t.TempDir(), Environment: "staging"}, client.Login{
+		Address: "https://example.org",
+		Token:   "t",
+	}
 	if err := logins.Set(own, login); err != nil {
 		t.Fatal(err)
 	}

@@ -85,8 +85,8 @@ func (r *Application) removeUnusedMachine(ctx context.Context, volume bool) erro
 	return r.Machine.Remove(ctx, volume, r.Progress)
 }
 
-// removeSilentMachine removes a machine that has no gateway. One that is off or lost may have a protected deployment, so
-// that needs the name of the environment.
+// removeSilentMachine removes a machine that has no gateway. One that is off or lost may have a protected deployment,
+// so that needs the name of the environment.
 func (r *Application) removeSilentMachine(ctx context.Context, volume, lost bool, take client.Take) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()

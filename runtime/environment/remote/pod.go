@@ -37,7 +37,8 @@ func (r *Application) withoutPod(ctx context.Context, request client.Request, ta
 	}
 	_, removes := request.Parameters.(*api.RemovalRequest)
 	if removes && !exists {
-		r.Progress(i18n.Textf("%s does not exist; a deployment in another namespace or cluster is not found", r.Pod.String()))
+		r.Progress(i18n.Textf("%s does not exist; a deployment in another namespace or cluster is not found",
+			r.Pod.String()))
 	}
 	if removes && exists && r.Pod != nil {
 		// Only a gateway can ask for the confirmation of a protected environment, so the files stay.
@@ -81,8 +82,9 @@ func (r *Application) openPod(ctx context.Context, installs, updates bool) error
 	return r.Pod.Await(ctx, r.Progress)
 }
 
-// removePod removes the pod unless it manages other applications. Its files stay while they have passwords for data that
-// is kept or secrets that a user has set, and unless all is set, also for permissions and the keys of sealed values.
+// removePod removes the pod unless it manages other applications. Its files stay while they have passwords for data
+// that is kept or secrets that a user has set, and unless all is set, also for permissions and the keys of sealed
+// values.
 func (r *Application) removePod(ctx context.Context, all bool) error {
 	has, err := r.conn.call(ctx, nil, "holds")
 	if err != nil || has["deployments"] != "" {

@@ -42,7 +42,9 @@ type Connection struct{ Runner }
 const sshFailed = 255
 
 // call runs a command of the script and returns what it says.
-func (c *Connection) call(ctx context.Context, in io.Reader, command string, arguments ...string) (map[string]string, error) {
+func (c *Connection) call(
+	ctx context.Context, in io.Reader, command string, arguments ...string,
+) (map[string]string, error) {
 	var out, complaints bytes.Buffer
 	if err := c.script(ctx, append([]string{command}, arguments...), in, &out, &complaints); err != nil {
 		ended, _ := errors.AsType[*exec.ExitError](err)

@@ -79,11 +79,15 @@ func (r *Application) sudoPassword() io.Reader {
 }
 
 func isStored(value string) bool {
-	return !slices.ContainsFunc(secret.References(value), func(r secret.Reference) bool { return r.Kind != secret.Kept })
+	return !slices.ContainsFunc(secret.References(value), func(r secret.Reference) bool {
+		return r.Kind != secret.Kept
+	})
 }
 
 // beforeServer answers a request unless that needs the gateway on the server. Only an approved plan prepares that.
-func (r *Application) beforeServer(ctx context.Context, request client.Request, take client.Take) (done bool, err error) {
+func (r *Application) beforeServer(
+	ctx context.Context, request client.Request, take client.Take,
+) (done bool, err error) {
 	removal, removes := request.Parameters.(*api.RemovalRequest)
 	stage, err := r.look(ctx)
 	if removes && r.Machine != nil && (err == nil && stage != prepared || err != nil && len(removal.Lost) > 0) {
@@ -151,7 +155,8 @@ func (r *Application) planWithoutServer(ctx context.Context, request client.Requ
 	if off {
 		return r.planLater("the plan of the application follows when the server runs", take)
 	}
-	err := r.standIn.Transport(ctx, request, changingPlan(take, func(p *api.Plan) error { // only the server knows volumes
+	// only the server knows volumes
+	err := r.standIn.Transport(ctx, request, changingPlan(take, func(p *api.Plan) error {
 		p.SetLines(slices.DeleteFunc(p.Lines, func(l planline.Line) bool { return l.Topic == planline.Volume }))
 		return nil
 	}))

@@ -30,11 +30,19 @@ func TestReviewOfAServer(t *testing.T) {
 		"refused: another program has the port 443": {"ports": "0016 01BB"},
 		"the server one has Linux":                  {"ports": "0050", "engine": "answers", "sudo": ""},
 	} {
-		facts := said{"account": "me", "disk": "9000000", "engine": "absent", "sudo": "yes", "apt": "yes", "systemd": "yes"}
+		facts := said{
+			"account": "me",
+			"disk":    "9000000",
+			"engine":  "absent",
+			"sudo":    "yes",
+			"apt":     "yes",
+			"systemd": "yes",
+		}
 		maps.Copy(facts, change)
 		var p api.Plan
 		surveyOf(facts).review("one", true).addTo(&p)
-		if !strings.Contains(strings.Join(p.English, "\n"), want) || (p.Blocked() != nil) != strings.HasPrefix(want, "refused") {
+		if !strings.Contains(strings.Join(p.English, "\n"), want) ||
+			(p.Blocked() != nil) != strings.HasPrefix(want, "refused") {
 			t.Errorf("%v: %q lacks %q", change, p.English, want)
 		}
 	}

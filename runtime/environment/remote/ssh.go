@@ -88,7 +88,8 @@ func (c *sshRunner) ssh(ctx context.Context, options ...string) *exec.Cmd {
 		args = append(args, "-o", "BatchMode=yes")
 	}
 	if c.dir != "" { // a killed client leaves a connection that ends by itself
-		args = append(args, "-o", "ControlMaster=auto", "-o", "ControlPersist=30", "-o", "ControlPath="+filepath.Join(c.dir, "s"))
+		args = append(args, "-o", "ControlMaster=auto", "-o",
+			"ControlPersist=30", "-o", "ControlPath="+filepath.Join(c.dir, "s"))
 	}
 	if c.host.Port() != "" {
 		args = append(args, "-p", c.host.Port())

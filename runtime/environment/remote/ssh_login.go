@@ -15,7 +15,8 @@ func loginOptions(l environment.Login) (args []string) {
 	unlisted := []string{"UserKnownHostsFile=/dev/null", "GlobalKnownHostsFile=/dev/null"}
 	switch {
 	case l.HostKey != "": // KnownHostsCommand came with OpenSSH 8.5
-		options = append(unlisted, "StrictHostKeyChecking=yes", "CheckHostIP=no", "KnownHostsCommand="+pinCommand(l.HostKey))
+		options = append(unlisted, "StrictHostKeyChecking=yes",
+			"CheckHostIP=no", "KnownHostsCommand="+pinCommand(l.HostKey))
 	case l.AnyHost:
 		options = append(unlisted, "StrictHostKeyChecking=no", "LogLevel=ERROR")
 	case l.KnownHosts != "":

@@ -34,8 +34,15 @@ func surveyOf(said map[string]string) survey {
 	memory, _ := strconv.Atoi(said["memory"]) // 0 stands for unknown
 	disk, _ := strconv.Atoi(said["disk"])
 	s := survey{
-		system: said["name"], processor: said["processor"], account: said["account"], memory: memory >> 10, disk: disk >> 10,
-		engine: engineState(said["engine"]), root: said["sudo"] != "", apt: said["apt"] != "", systemd: said["systemd"] != "",
+		system:        said["name"],
+		processor:     said["processor"],
+		account:       said["account"],
+		memory:        memory >> 10,
+		disk:          disk >> 10,
+		engine:        engineState(said["engine"]),
+		root:          said["sudo"] != "",
+		apt:           said["apt"] != "",
+		systemd:       said["systemd"] != "",
 		lease:         said["lease"],
 		triedPassword: said["password"] != "",
 	}

@@ -28,7 +28,9 @@ func TestAClusterForImages(t *testing.T) {
 		"graph/a.graph": {Data: []byte("VM {\ninstaller: target;\nchildren: Web;\n}\n" +
 			"Web {\ninstaller: script;\n}\n")},
 		"graph/Web/recipe.properties": {Data: []byte("build = .\n")},
-		"instances/a.instances":       {Data: []byte("instance of VM {\nname: vm;\ninstance of Web {\nname: web;\n}\n}\n")},
+		"instances/a.instances": {
+			Data: []byte("instance of VM {\nname: vm;\ninstance of Web {\nname: web;\n}\n}\n"),
+		},
 	}); err != nil {
 		t.Fatal(err)
 	}

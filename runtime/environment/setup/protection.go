@@ -26,7 +26,9 @@ func protectionQuestions(d Draft, own target.Answers) []target.Question {
 		return nil
 	}
 
-	return []target.Question{{Topic: TopicProtected, Value: "no", Choices: []target.Choice{{Value: "yes"}, {Value: "no"}}}}
+	return []target.Question{
+		{Topic: TopicProtected, Value: "no", Choices: []target.Choice{{Value: "yes"}, {Value: "no"}}},
+	}
 }
 
 func (a Application) checkProtection(d Draft) error {
@@ -44,7 +46,9 @@ func (a Application) describeProtection(d Draft) []string {
 	case d.isProtected():
 		return []string{a.say("It is protected: commands that stop or remove it need its name, also in scripts.")}
 	case d.OffersProtection:
-		return []string{a.say("It is not protected: a script can remove it without naming it. Protect it for production.")}
+		return []string{
+			a.say("It is not protected: a script can remove it without naming it. Protect it for production."),
+		}
 	}
 
 	return nil

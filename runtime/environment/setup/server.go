@@ -132,7 +132,8 @@ func (a Application) checkLayout(d Draft, own target.Answers) error {
 		return a.checkServer(d, own)
 	case "":
 		if own[TopicLayout] != "" {
-			return a.mistake(TopicLayout, "a cluster places the machines itself; for one server, use --on ssh or a cloud")
+			return a.mistake(TopicLayout,
+				"a cluster places the machines itself; for one server, use --on ssh or a cloud")
 		}
 	case MachineEach:
 		for _, topic := range []target.Topic{TopicDomain, TopicBackup} {
@@ -149,7 +150,8 @@ func (a Application) checkLayout(d Draft, own target.Answers) error {
 func (a Application) checkServer(d Draft, own target.Answers) error {
 	switch hosts := d.hosts(); {
 	case len(hosts) > 1 && d.demand.images > 0:
-		return a.mistake(target.TopicHosts, "the images of the model run on one server; name one host, or use a cluster")
+		return a.mistake(target.TopicHosts,
+			"the images of the model run on one server; name one host, or use a cluster")
 	case len(hosts) > 1:
 		return a.mistake(target.TopicHosts, "one server is one host; name only one, or choose --machine-each")
 	case own[TopicManager] != "":
@@ -159,7 +161,8 @@ func (a Application) checkServer(d Draft, own target.Answers) error {
 	}
 	for _, name := range targetkeys.Items(own[TopicDomain]) {
 		if _, err := netip.ParseAddr(name); err == nil {
-			return a.mistake(TopicDomain, "%s is an address; without a domain, the server answers there with HTTP", name)
+			return a.mistake(TopicDomain, "%s is an address; without a domain, the server answers there with HTTP",
+				name)
 		}
 		if !domainName.MatchString(name) {
 			return a.mistake(TopicDomain, "write a name such as shop.example.org, in ASCII and without a port, "+

@@ -116,10 +116,15 @@ func TestOptionsReachTheFiles(t *testing.T) {
 
 func TestMistakesNameTheirField(t *testing.T) {
 	for topic, values := range map[target.Topic][]string{
-		"name": {"../up", "a b", "-x", "x@y", strings.Repeat("n", 33), "PROD"}, "region": {"mars-1"},
-		"allow": {"everybody", "::/0", ","}, "expires": {"8", "5s", "1h\nprotected = true"}, "manager": {"http://host", "a b"},
-		"budget": {"-1", "12 EUR"}, "hosts": {"web1"}, "layout": {"both"},
-		"domain": {"192.0.2.7", "shop", "shop.example.org:8443", "https://example.org/shop", "*.example.org"},
+		"name":    {"../up", "a b", "-x", "x@y", strings.Repeat("n", 33), "PROD"},
+		"region":  {"mars-1"},
+		"allow":   {"everybody", "::/0", ","},
+		"expires": {"8", "5s", "1h\nprotected = true"},
+		"manager": {"http://host", "a b"},
+		"budget":  {"-1", "12 EUR"},
+		"hosts":   {"web1"},
+		"layout":  {"both"},
+		"domain":  {"192.0.2.7", "shop", "shop.example.org:8443", "https://example.org/shop", "*.example.org"},
 	} {
 		for _, value := range values {
 			u := newUser(t)

@@ -20,7 +20,8 @@ const (
 )
 
 var ownTopics = []target.Topic{
-	TopicName, TopicAllow, TopicExpires, TopicManager, TopicBudget, TopicLayout, TopicDomain, TopicBackup, TopicRegistry,
+	TopicName, TopicAllow, TopicExpires, TopicManager, TopicBudget,
+	TopicLayout, TopicDomain, TopicBackup, TopicRegistry,
 	TopicProtected,
 }
 

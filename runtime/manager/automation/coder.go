@@ -171,7 +171,8 @@ func (c coder) order(o *order) {
 	codec.Number(c.Coder, &o.line)
 	c.Flags(&o.skipped)
 	for _, s := range []*string{
-		&o.text, &o.verb, &o.path, &o.under, &o.target, &o.status, &o.component, &o.name, &o.file, &o.content, &o.command,
+		&o.text, &o.verb, &o.path, &o.under, &o.target, &o.status,
+		&o.component, &o.name, &o.file, &o.content, &o.command,
 	} {
 		c.Text(s)
 	}

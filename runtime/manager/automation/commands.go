@@ -92,7 +92,14 @@ func (r *run) innermost() *run {
 // RunCommand queues a command for a user.
 func (x *Engine) RunCommand(id string, op operation.RunCommand) error {
 	if op.Command == operation.TestAlarm && x.Has.Brakes { // with a key of its own, it waits for no other command
-		test := run{id: id, command: operation.TestAlarm, origin: status.FromUser, by: op.By, key: operation.TestAlarm, urgent: true}
+		test := run{
+			id:      id,
+			command: operation.TestAlarm,
+			origin:  status.FromUser,
+			by:      op.By,
+			key:     operation.TestAlarm,
+			urgent:  true,
+		}
 		x.runs = append(x.runs, test)
 		x.proceed()
 		return nil
@@ -195,10 +202,22 @@ func (p *scripts) orders(name string, c command.Context) (list, checks []order, 
 
 func orderOf(f *command.File, in *command.Instruction) order {
 	o := order{
-		kind: in.Kind, line: status.LineOf(f, in.Line.Start), text: in.Text, skipped: in.Disabled,
-		verb: in.Verb, path: in.Path.Text, under: in.Under.Text,
-		target: in.Target.Text, status: in.Status.Text, component: in.Component.Text, name: in.Name.Text, file: in.File.Text,
-		content: in.Content.Text, command: in.Command.Text, given: in.Parameters(), lasts: in.For,
+		kind:      in.Kind,
+		line:      status.LineOf(f, in.Line.Start),
+		text:      in.Text,
+		skipped:   in.Disabled,
+		verb:      in.Verb,
+		path:      in.Path.Text,
+		under:     in.Under.Text,
+		target:    in.Target.Text,
+		status:    in.Status.Text,
+		component: in.Component.Text,
+		name:      in.Name.Text,
+		file:      in.File.Text,
+		content:   in.Content.Text,
+		command:   in.Command.Text,
+		given:     in.Parameters(),
+		lasts:     in.For,
 	}
 	if in.Kind == command.Email || in.Kind == command.Webhook {
 		o.content = in.Message.Text

@@ -64,7 +64,8 @@ func (p *scripts) condition(event string) *condition {
 func (p *scripts) lastingCheck(component, event string) *measure.Check {
 	checks := p.checks[component]
 	for k := range checks {
-		if c := &checks[k]; !c.Gauge && !c.Delete && (c.Event == event || c.OnChange && c.Event+measure.Cleared == event) {
+		if c := &checks[k]; !c.Gauge && !c.Delete &&
+			(c.Event == event || c.OnChange && c.Event+measure.Cleared == event) {
 			return c
 		}
 	}

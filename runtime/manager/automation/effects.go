@@ -55,8 +55,8 @@ type (
 		ID, App string
 		Op      operation.Op
 	}
-	// Outside is an effect: execute an instruction that sends a message or writes a file, then report OutsideDone. Again
-	// means that an earlier process may have done it already.
+	// Outside is an effect: execute an instruction that sends a message or writes a file, then report OutsideDone.
+	// Again means that an earlier process may have done it already.
 	Outside struct {
 		ID, App, Kind string // of the instruction: email, webhook, write, append; or CheckFile, TestAlarm
 		To            []string
@@ -75,7 +75,8 @@ type (
 func (e RuleRan) Words() i18n.Text {
 	switch {
 	case e.Scaling != "" && e.Observed:
-		return i18n.Textf("[[scaling]]rule %s would run its commands because of %s; accept it to let it do so", e.Rule, e.Scaling)
+		return i18n.Textf("[[scaling]]rule %s would run its commands because of %s; accept it to let it do so",
+			e.Rule, e.Scaling)
 	case e.Scaling != "":
 		return i18n.Textf("[[scaling]]rule %s runs its commands because of %s", e.Rule, e.Scaling)
 	}
@@ -111,7 +112,8 @@ func (e CommandEnded) Words() i18n.Text {
 	case e.Command == rule.Repair:
 		return i18n.Textf("command %s, run by %s, has begun", e.Command, by)
 	case skipped > 0:
-		return i18n.Textf("command %s, run by %s, done; %d of %d instructions were skipped", e.Command, by, skipped, len(e.Lines))
+		return i18n.Textf("command %s, run by %s, done; %d of %d instructions were skipped",
+			e.Command, by, skipped, len(e.Lines))
 	}
 	return i18n.Textf("command %s, run by %s, done", e.Command, by)
 }

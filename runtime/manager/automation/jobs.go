@@ -68,8 +68,13 @@ func (x *Engine) runJobs() {
 	})
 	for _, j := range skipped {
 		x.Host.Emit(CommandEnded{
-			ID: x.Host.NextID(), App: x.App, Command: j.Command, Origin: status.FromSchedule, By: j.Name, Started: x.Now,
-			Error: "its previous run has not ended",
+			ID:      x.Host.NextID(),
+			App:     x.App,
+			Command: j.Command,
+			Origin:  status.FromSchedule,
+			By:      j.Name,
+			Started: x.Now,
+			Error:   "its previous run has not ended",
 		})
 	}
 	for _, j := range run {

@@ -140,7 +140,9 @@ func (x *Engine) operationsOf(o order) (ops []operation.Op) {
 		state, _ := lifecycle.ParseState(o.status) // command.Run has checked it
 		return []operation.Op{operation.Request{Path: o.path, State: state}}
 	case command.Create:
-		return []operation.Op{operation.Add{Parent: o.under, Instance: &model.Instance{Name: o.name, Component: o.component}}}
+		return []operation.Op{
+			operation.Add{Parent: o.under, Instance: &model.Instance{Name: o.name, Component: o.component}},
+		}
 	case command.Replicate:
 		return []operation.Op{operation.Replicate{Path: o.path, Name: o.name}}
 	case command.Rename:
@@ -186,7 +188,15 @@ func (x *Engine) outside(r *run, o order) (done bool, err error) {
 	if !again {
 		r.asked = x.Host.NextID()
 	}
-	x.Host.Emit(Outside{ID: r.asked, App: x.App, Kind: string(o.kind), To: o.to, Text: o.content, File: o.file, Again: again})
+	x.Host.Emit(Outside{
+		ID:    r.asked,
+		App:   x.App,
+		Kind:  string(o.kind),
+		To:    o.to,
+		Text:  o.content,
+		File:  o.file,
+		Again: again,
+	})
 	return false, nil
 }
 

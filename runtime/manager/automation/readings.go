@@ -173,7 +173,12 @@ func countSample(p *status.ProbeStatus, s *sample, failing *time.Time) {
 		p.Numbers = &status.Numbers{Count: 1, Mean: v, Min: v, Max: v}
 	case ok:
 		n := p.Numbers
-		*n = status.Numbers{Count: n.Count + 1, Mean: status.MeanWith(n.Mean, v, n.Count+1), Min: min(n.Min, v), Max: max(n.Max, v)}
+		*n = status.Numbers{
+			Count: n.Count + 1,
+			Mean:  status.MeanWith(n.Mean, v, n.Count+1),
+			Min:   min(n.Min, v),
+			Max:   max(n.Max, v),
+		}
 	case p.Text == "" || s.Holds && p.Holding == 1:
 		p.Text = oneLine(s.Value)
 	}

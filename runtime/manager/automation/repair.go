@@ -114,7 +114,8 @@ func (x world) OtherRepair(path string, queued bool) (other string, begun time.T
 	}
 	for k := range x.runs {
 		r := &x.runs[k]
-		if of := r.given["EVENT_INSTANCE"]; queued && r.command == rule.Repair && !model.Within(of, path) && r.fired.After(begun) {
+		if of := r.given["EVENT_INSTANCE"]; queued && r.command == rule.Repair &&
+			!model.Within(of, path) && r.fired.After(begun) {
 			other, begun = of, r.fired
 		}
 	}

@@ -100,8 +100,13 @@ func (x *Engine) launch(fired []reaction.Firing) {
 		}
 		id := x.Host.NextID()
 		x.Host.Emit(RuleRan{
-			ID: id, App: x.App, Rule: f.Rule.Name.Text, Event: last.Event, Instance: last.Instance, Observed: f.Observed,
-			Scaling: f.Resize.Reason,
+			ID:       id,
+			App:      x.App,
+			Rule:     f.Rule.Name.Text,
+			Event:    last.Event,
+			Instance: last.Instance,
+			Observed: f.Observed,
+			Scaling:  f.Resize.Reason,
 		})
 		if f.Observed {
 			continue
@@ -109,8 +114,17 @@ func (x *Engine) launch(fired []reaction.Firing) {
 		causes := x.causesOf(f)
 		for k, c := range f.Rule.Commands {
 			x.runs = append(x.runs, run{
-				id: id, command: c.Text, origin: status.FromRule, by: f.Rule.Name.Text, key: key, given: variables(f.Rule, k, last),
-				replace: f.Replace, fired: x.Now, causes: causes, urgent: f.Rule.Urgent, orders: x.scaleOrders(f.Resize),
+				id:      id,
+				command: c.Text,
+				origin:  status.FromRule,
+				by:      f.Rule.Name.Text,
+				key:     key,
+				given:   variables(f.Rule, k, last),
+				replace: f.Replace,
+				fired:   x.Now,
+				causes:  causes,
+				urgent:  f.Rule.Urgent,
+				orders:  x.scaleOrders(f.Resize),
 			})
 		}
 	}

@@ -41,7 +41,13 @@ func (x *Engine) Reconsider(quantity string) {
 // scaleOrders returns the instructions of rule.Scaling, as a command file would have them.
 func (x *Engine) scaleOrders(z reaction.Resize) (list []order) {
 	bulk := func(verb, path string) {
-		list = append(list, order{kind: command.Bulk, line: len(list) + 1, text: verb + " " + path, verb: verb, path: path})
+		list = append(list, order{
+			kind: command.Bulk,
+			line: len(list) + 1,
+			text: verb + " " + path,
+			verb: verb,
+			path: path,
+		})
 	}
 	stem := strings.TrimRight(z.Original, "0123456789")
 	for index, copies := 2, 0; copies < z.Copies; index++ {
@@ -97,7 +103,11 @@ func (x world) health(i int32) reaction.Progress {
 	if x.Tree.Is(i, Serving) {
 		return reaction.Progress{Since: n.Since}
 	}
-	p := reaction.Progress{Health: reaction.Stopped, Since: n.Since, Reason: i18n.Textf("[[state]]%s is %s", n.Path, n.State)}
+	p := reaction.Progress{
+		Health: reaction.Stopped,
+		Since:  n.Since,
+		Reason: i18n.Textf("[[state]]%s is %s", n.Path, n.State),
+	}
 	if n.Failure != nil {
 		p.Reason = i18n.Textf("%s: %s", n.Path, n.Failure)
 		if output := n.Failure.Output(); output != "" {

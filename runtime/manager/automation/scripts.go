@@ -120,7 +120,11 @@ func (p *scripts) compile(r rule.Rule, every map[string]time.Duration) reaction.
 			return out
 		}
 		e := command.EffectOf(p.commands[c.Text], p.commands)
-		all = command.Effect{Adds: all.Adds || e.Adds, Removes: all.Removes || e.Removes, Machines: all.Machines || e.Machines}
+		all = command.Effect{
+			Adds:     all.Adds || e.Adds,
+			Removes:  all.Removes || e.Removes,
+			Machines: all.Machines || e.Machines,
+		}
 		out.Urgent = out.Urgent || e.Adds || e.Removes || command.Starts(p.commands[c.Text], p.commands)
 	}
 	out.Machines = all.Machines
@@ -143,7 +147,9 @@ func (p *scripts) rule(name string) *reaction.Rule {
 
 // RulesAddMachines reports whether a rule among the files of an application can add machines.
 func RulesAddMachines(files []model.Script) bool {
-	return slices.ContainsFunc(parseScripts(files).rules, func(r reaction.Rule) bool { return r.Machines && r.Effect != reaction.Shrinks })
+	return slices.ContainsFunc(parseScripts(files).rules, func(r reaction.Rule) bool {
+		return r.Machines && r.Effect != reaction.Shrinks
+	})
 }
 
 // ChangeScripts replaces the scripts of an application, unless that would end a job by a mistake in its file (SCH-3).
@@ -153,15 +159,16 @@ func (x *Engine) ChangeScripts(list []model.Script) error {
 		id, is := job.IDOf(s.Name)
 		same := func(j job.Job) bool { return j.ID == id }
 		if is && slices.ContainsFunc(x.files().jobs, same) && !slices.ContainsFunc(valid, same) {
-			return i18n.Errorf("change the job %s: %s lacks a name, a command or a valid time; the job stays as it is", id, s.Name)
+			return i18n.Errorf("change the job %s: %s lacks a name, a command or a valid time; the job stays as it is",
+				id, s.Name)
 		}
 	}
 	x.setScripts(list)
 	return nil
 }
 
-// setScripts replaces the scripts of an application. Commands that run continue as they were. A rule that does something else
-// now must be accepted again.
+// setScripts replaces the scripts of an application. Commands that run continue as they were. A rule that does
+// something else now must be accepted again.
 func (x *Engine) setScripts(list []model.Script) {
 	before := x.files()
 	x.scripts, x.parsed = slices.Clone(list), nil

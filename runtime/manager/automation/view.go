@@ -65,7 +65,8 @@ func (x *Engine) ruleStatus(r *reaction.Rule, now time.Time, w world) status.Rul
 			s.Event, instance = rec.Latest, of
 		}
 	}
-	if hold := x.rules.Holds(r, instance, now, w); !s.Event.IsZero() || hold.Until.IsZero() || hold.Until.Equal(x.rules.Push.Until) {
+	if hold := x.rules.Holds(r, instance, now, w); !s.Event.IsZero() ||
+		hold.Until.IsZero() || hold.Until.Equal(x.rules.Push.Until) {
 		s.HoldText, s.Until = hold.Reason, hold.Until
 	}
 	if r.Scale != nil {

@@ -23,7 +23,8 @@ func (s *State) alarm(r *Rule, rec *Record, instance string, h Hold) i18n.Text {
 }
 
 func questionText(name, instance string, question i18n.Text) i18n.Text {
-	return i18n.Textf("rule %s does not repair %s any more: %s (%s)", name, instance, question, "roboconf do continue rules "+name)
+	return i18n.Textf("rule %s does not repair %s any more: %s (%s)",
+		name, instance, question, "roboconf do continue rules "+name)
 }
 
 func outageText(h Hold) i18n.Text { return i18n.Textf("nothing is repaired: %s", h.Reason) }

@@ -13,8 +13,9 @@ const (
 
 	minEventDuration = 30 * time.Second // how long an event must last before instances are added
 	perMinute        = 2                // that many instances may be added in a minute, or as many as there are
-	newSoftware      = time.Minute      // how long an instance counts as new, and how long to wait at most until it is started
-	newMachine       = 5 * time.Minute  // the same for machines
+	// how long an instance counts as new, and how long to wait at most until it is started
+	newSoftware = time.Minute
+	newMachine  = 5 * time.Minute // the same for machines
 
 	lowSoftware = 5 * time.Minute // how long the need must be low before software is removed
 	lowMachine  = 10 * time.Minute
@@ -91,7 +92,10 @@ func (s *State) hold(r *Rule, key string, rec Record, now time.Time, w World) Ho
 	case r.Effect == Shrinks && r.Least.Set() && w.Count(r.Least.Component.Text) <= r.Least.Count:
 		return Hold{Reason: i18n.Textf("its limit is reached: at least %d %s", r.Least.Count, r.Least.Component.Text)}
 	case !rec.Last.IsZero() && now.Before(sleep):
-		return Hold{Until: sleep, Reason: i18n.Textf("its sleep period is %s", time.Duration(r.SleepPeriod)*time.Second)}
+		return Hold{
+			Until:  sleep,
+			Reason: i18n.Textf("its sleep period is %s", time.Duration(r.SleepPeriod)*time.Second),
+		}
 	case r.Effect != Other && w.Running(key): // more runs would still change instances long after the need has ended
 		return Hold{Reason: "its last run has not ended"}
 	case r.Settled && !w.Settled(rec.Touched):

@@ -29,7 +29,11 @@ func (p *Push) hold(now time.Time, w World) Hold {
 	case p.Running:
 		return Hold{Until: p.Until, Reason: "a plan is being applied", push: true}
 	case !w.Calm():
-		return Hold{Until: p.Until, Reason: "what the last plan changed is not finished (sooner once it is)", push: true}
+		return Hold{
+			Until:  p.Until,
+			Reason: "what the last plan changed is not finished (sooner once it is)",
+			push:   true,
+		}
 	}
 	return Hold{}
 }

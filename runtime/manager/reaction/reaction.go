@@ -14,8 +14,8 @@ import (
 	"github.com/roboconf/workbench/model/rule"
 )
 
-// Effect is what the commands of a rule do to an application. It selects the defaults that prevent two rules from undoing each
-// other's work all the time.
+// Effect is what the commands of a rule do to an application. It selects the defaults that prevent two rules from
+// undoing each other's work all the time.
 type Effect uint8
 
 // The effects of a rule.
@@ -61,7 +61,8 @@ func (r *Rule) Same(other *Rule) bool {
 	}
 	return slices.EqualFunc(r.Events, other.Events, same) && slices.EqualFunc(r.Commands, other.Commands, same) &&
 		slices.EqualFunc(r.Parameters, other.Parameters, maps.Equal) &&
-		r.Any == other.Any && r.PerInstance == other.PerInstance && r.Effect == other.Effect && r.Machines == other.Machines
+		r.Any == other.Any && r.PerInstance == other.PerInstance &&
+		r.Effect == other.Effect && r.Machines == other.Machines
 }
 
 func (r *Rule) waitsFor(event string) bool {
@@ -326,14 +327,14 @@ func (r *Rule) keep(unused []Occurrence, o Occurrence) []Occurrence {
 	return list
 }
 
-// wants reports whether the rule would run if nothing held it. Low load is reported all the time: while there is nothing to remove, that must not begin a
-// sleep period.
+// wants reports whether the rule would run if nothing held it. Low load is reported all the time: while there is
+// nothing to remove, that must not begin a sleep period.
 func (r *Rule) wants(rec Record, now time.Time, w World) bool {
 	return len(rec.Unused) > 0 && r.met(rec.Unused, now) && (r.Effect == Repaired || !w.Vain(r, rec.cause()))
 }
 
-// met reports whether the unused events start the rule: all of its events or any of them, as often as it says, within its time
-// window (AU-23, AU-24).
+// met reports whether the unused events start the rule: all of its events or any of them, as often as it says, within
+// its time window (AU-23, AU-24).
 func (r *Rule) met(unused []Occurrence, now time.Time) bool {
 	counts := map[string]int{}
 	total := 0

@@ -113,7 +113,13 @@ func TestEvaluation(t *testing.T) {
 		{"three times, too rarely", "time window is 60s\noccurrences is 3", "busy", every("busy", 40, 0, 400), ""},
 		{"both", "time window is 60s", "busy and slow", "0:busy 70:slow 80:busy 90:busy 95:slow", "80 95"},
 		{"one of them", "sleep period is 50s", "busy or slow", "0:busy 30:slow 60:slow", "0 60"},
-		{"for each instance", "sleep period is 60s", "for each instance busy", "0:busy/a 10:busy/b 20:busy/a 70:busy/a", "0 10 70"},
+		{
+			"for each instance",
+			"sleep period is 60s",
+			"for each instance busy",
+			"0:busy/a 10:busy/b 20:busy/a 70:busy/a",
+			"0 10 70",
+		},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			rules := parse(t, "rule \"r\"\n"+tt.attributes+"\nwhen\n"+tt.when+"\nthen\nc\nend\n", Other)
@@ -137,12 +143,30 @@ func TestDefaults(t *testing.T) {
 		{"growth needs an event that lasts", Grows, idleWorld{alike: 2}, "0:on 100:on 200:on", ""},
 		{"two instances in a minute", Grows, idleWorld{alike: 2}, every("on", 10, 0, 120), "30 40 90 100"},
 		{"or as many as there are", Grows, idleWorld{alike: 8}, every("on", 10, 0, 80), "30 40 50 60"},
-		{"not while the last ones start", Grows, idleWorld{alike: 2, unsettled: true}, every("on", 10, 0, 170), "30 90 150"},
+		{
+			"not while the last ones start",
+			Grows,
+			idleWorld{alike: 2, unsettled: true},
+			every("on", 10, 0, 170),
+			"30 90 150",
+		},
 		{"a new instance does not count for a minute", Grows, idleWorld{instance: start}, every("on", 10, 0, 90), "90"},
 		{"a new machine for five", Grows, idleWorld{instance: start, machine: start}, every("on", 10, 0, 330), "330"},
 		{"nor does its low load", Shrinks, idleWorld{machine: start}, every("on", 20, 0, 600), "600"},
-		{"repairs long ago do not count", Repaired, idleWorld{}, every("on", 20, 0, 220) + every("on", 20, 9000, 9040), "40 100 220 9040"},
-		{"software is removed after five minutes", Shrinks, idleWorld{}, every("on", 20, 0, 420), "300 320 340 360 380 400 420"},
+		{
+			"repairs long ago do not count",
+			Repaired,
+			idleWorld{},
+			every("on", 20, 0, 220) + every("on", 20, 9000, 9040),
+			"40 100 220 9040",
+		},
+		{
+			"software is removed after five minutes",
+			Shrinks,
+			idleWorld{},
+			every("on", 20, 0, 420),
+			"300 320 340 360 380 400 420",
+		},
 		{"not while the last one is removed", Shrinks, idleWorld{unsettled: true}, every("on", 20, 0, 420), "300"},
 		{"a repair needs three reports", Repaired, idleWorld{all: 4, silent: 1}, every("on", 20, 0, 40), "40"},
 		{
@@ -167,7 +191,8 @@ func TestQuestion(t *testing.T) {
 	rules := parse(t, "rule \"r\"\nwhen\non\nthen\nc\nend\n", Repaired)
 	s := &State{Accepted: map[string]bool{"r": true}}
 	run(s, rules, idleWorld{all: 4}, every("on", 20, 0, 1200))
-	if got := run(s, rules, idleWorld{all: 4}, every("on", 20, 1220, 20_000)); got != "1900 alarm" || len(s.Alarms(idleWorld{})) != 1 {
+	if got := run(s, rules, idleWorld{all: 4}, every("on", 20, 1220, 20_000)); got != "1900 alarm" ||
+		len(s.Alarms(idleWorld{})) != 1 {
 		t.Fatalf("it runs at %q, and asks %q", got, s.Alarms(idleWorld{}))
 	}
 	if s.Answer("other") || !s.Answer("r") || len(s.Alarms(idleWorld{})) > 0 {
@@ -225,7 +250,8 @@ func TestForget(t *testing.T) {
 	copied := s.Clone()
 	s.Forget(func(name, instance string) bool { return name == "r" && instance != "/b" })
 	if len(s.Records) != 1 || len(s.Accepted) != 1 || len(copied.Records) != 2 || len(copied.Accepted) != 2 {
-		t.Errorf("%d records and %d names stay, the copy has %d and %d", len(s.Records), len(s.Accepted), len(copied.Records), len(copied.Accepted))
+		t.Errorf("%d records and %d names stay, the copy has %d and %d",
+			len(s.Records), len(s.Accepted), len(copied.Records), len(copied.Accepted))
 	}
 }
 

@@ -94,7 +94,10 @@ func holdCommonCause(instance string, replaces bool, w World) Hold {
 
 func holdSick(component string, w World) Hold {
 	if sick, all := w.Sick(component); all > 1 && 2*sick > all {
-		return Hold{Reason: i18n.Textf("most instances of %s are sick; look for a common cause", component), sick: component}
+		return Hold{
+			Reason: i18n.Textf("most instances of %s are sick; look for a common cause", component),
+			sick:   component,
+		}
 	}
 	return Hold{}
 }

@@ -199,7 +199,8 @@ func (c *scaler) record() {
 		if c.growth.Failures < fewAdditions {
 			c.growth.Stopped = ""
 		}
-	} else if c.growth.measured(c.Mean, c.At, i18n.Textf("[[value]]%s is still %s", c.Quantity.Text, number(c.Mean))); c.High.IsZero() {
+	} else if c.growth.measured(c.Mean, c.At, i18n.Textf("[[value]]%s is still %s",
+		c.Quantity.Text, number(c.Mean))); c.High.IsZero() {
 		c.High = c.At
 	}
 	// An instance without a value may be busy, so it counts as one at the target.

@@ -77,7 +77,8 @@ func (c *Census) add(s counted, sign int) {
 		c.classes[s.class], c.known = of, append(c.known, s.class)
 		for k, l := range c.lines {
 			for side, subject := range []spec.Subject{l.Subject, l.Other} {
-				if (subject.Age == spec.AnyAge || subject.Age == s.age) && spec.Is(c.r.Graph(), s.component, subject.Type) {
+				if (subject.Age == spec.AnyAge || subject.Age == s.age) &&
+					spec.Is(c.r.Graph(), s.component, subject.Type) {
 					of.subjects = append(of.subjects, &c.counts[k][side])
 				}
 			}
@@ -220,8 +221,8 @@ func (c *Census) try(op operation.Op) error {
 	return c.worse()
 }
 
-// needsSilent refuses to take an unreachable instance out of service while too few serve. That changes no count now, but
-// it may still serve, and would stop as soon as its agent is back.
+// needsSilent refuses to take an unreachable instance out of service while too few serve. That changes no count now,
+// but it may still serve, and would stop as soon as its agent is back.
 func (c *Census) needsSilent(op operation.Op) error {
 	r := c.r
 	list := r.turnOf(op)

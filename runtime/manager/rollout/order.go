@@ -10,8 +10,8 @@ import (
 	"github.com/roboconf/workbench/runtime/operation"
 )
 
-// In a rollout with an order, an old instance is pinned until its turn: whatever starts or deploys it meanwhile gives it
-// the former version. So a repair or a rule cannot spread a version that has not passed its gates.
+// In a rollout with an order, an old instance is pinned until its turn: whatever starts or deploys it meanwhile gives
+// it the former version. So a repair or a rule cannot spread a version that has not passed its gates.
 
 // Former is the model that the application had when the rollout began.
 type Former struct {
@@ -169,7 +169,8 @@ func copiesOf(op operation.Op, follows map[string][]string) (ops []operation.Op)
 		var tops []string
 		for _, leader := range slices.Sorted(maps.Keys(follows)) { // parents come first
 			for _, path := range follows[leader] {
-				if model.Within(leader, op.Path) && !slices.ContainsFunc(tops, func(top string) bool { return model.Within(path, top) }) {
+				if model.Within(leader, op.Path) &&
+					!slices.ContainsFunc(tops, func(top string) bool { return model.Within(path, top) }) {
 					ops, tops = append(ops, operation.Restart{Path: path}), append(tops, path)
 				}
 			}

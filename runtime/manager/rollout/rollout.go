@@ -164,7 +164,8 @@ func (r *Run) Discard() bool {
 	return true
 }
 
-// HoldStop revokes a stop and pauses the rollout, because importers may still use the instance. It reports whether it did.
+// HoldStop revokes a stop and pauses the rollout, because importers may still use the instance. It reports whether it
+// did.
 func (r *Run) HoldStop(path string, problem i18n.Text, revoke func()) bool {
 	at := slices.IndexFunc(r.open, func(o openStep) bool { return o.path == path })
 	if at < 0 || r.open[at].forced {

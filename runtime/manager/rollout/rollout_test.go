@@ -19,7 +19,9 @@ import (
 var restartA, restartB = operation.Restart{Path: "/a"}, operation.Restart{Path: "/b"}
 
 func ordered(invariants ...spec.Line) operation.Rollout {
-	return operation.Rollout{Order: &operation.Order{Invariants: invariants, Changing: []string{"Web"}, Old: []string{"/a", "/b"}}}
+	return operation.Rollout{
+		Order: &operation.Order{Invariants: invariants, Changing: []string{"Web"}, Old: []string{"/a", "/b"}},
+	}
 }
 
 func TestStepWaitsForItsImporters(t *testing.T) {
@@ -73,7 +75,12 @@ func TestRefusedStartFailsAtTheEnd(t *testing.T) {
 func TestInvariantHoldsStepsAndRules(t *testing.T) {
 	f := newFleet(t, "/a", "/b")
 	f.nodes[1].State = lifecycle.DeployedStopped
-	one := spec.Line{File: "main.rollout", Kind: spec.AtLeast, Subject: spec.Subject{Type: "Web"}, Amount: spec.Amount{N: 1}}
+	one := spec.Line{
+		File:    "main.rollout",
+		Kind:    spec.AtLeast,
+		Subject: spec.Subject{Type: "Web"},
+		Amount:  spec.Amount{N: 1},
+	}
 	f.begin(ordered(one), restartA)
 	if f.timeout != silentTimeout {
 		t.Errorf("it stalls after %s", f.timeout)
@@ -89,7 +96,12 @@ func TestInvariantHoldsStepsAndRules(t *testing.T) {
 
 func TestGateWithoutDataPauses(t *testing.T) {
 	f := newFleet(t, "/a", "/b")
-	f.begin(ordered(), restartA, operation.Watch{Type: "Web", Stage: "half", For: time.Minute, Events: []string{"slow"}}, restartB)
+	f.begin(ordered(), restartA, operation.Watch{
+		Type:   "Web",
+		Stage:  "half",
+		For:    time.Minute,
+		Events: []string{"slow"},
+	}, restartB)
 	f.end(0, nil)
 	f.expect(status.RolloutRunning, status.CauseWait, "/a")
 	if !f.run.Watches("slow", "/a") || f.run.Watches("slow", "/b") || f.run.Watches("busy", "/a") {

@@ -65,8 +65,8 @@ func (r *Run) CensusForRule(standing []spec.Line, repairs string) *Census {
 	return c
 }
 
-// Try refuses an operation of a rule that would make an invariant worse, and else counts it as begun. What it adds counts
-// as started, so that nothing is left half made.
+// Try refuses an operation of a rule that would make an invariant worse, and else counts it as begun. What it adds
+// counts as started, so that nothing is left half made.
 func (c *Census) Try(op operation.Op) error {
 	if len(c.lines) == 0 {
 		return nil

@@ -234,8 +234,8 @@ func (r *Run) startStopped(o *openStep) {
 	}
 }
 
-// largeBatch is the number of open steps above which the message of an agent only advances those on its machine, and the
-// first ones. The others are closed when they have become the first.
+// largeBatch is the number of open steps above which the message of an agent only advances those on its machine, and
+// the first ones. The others are closed when they have become the first.
 const largeBatch = 8
 
 // closeSteps removes the open steps that have had their effect. It returns the progress of another one: of the first
@@ -313,8 +313,8 @@ func (r *Run) outdatedWhileStarted(o *openStep) bool {
 	return ok && n.started() && r.Outdated(i)
 }
 
-// crashSinceUpgrade fails for a service that has crashed since an earlier step upgraded it, if the next step would begin
-// another batch of upgrades. A bad version then does not reach the other instances.
+// crashSinceUpgrade fails for a service that has crashed since an earlier step upgraded it, if the next step would
+// begin another batch of upgrades. A bad version then does not reach the other instances.
 func (r *Run) crashSinceUpgrade() progress {
 	next := r.steps[r.next]
 	if r.next == 0 || upgraded(next.Op) == "" || slices.Equal(next.After, r.steps[r.next-1].After) {

@@ -24,7 +24,9 @@ func (s *State) Code(c *codec.Coder, with Coders) {
 	if codec.Number(c, &st.ID); st.ID == 0 {
 		return
 	}
-	for _, n := range []*int{&st.Release, &st.Begun, &st.Done, &st.Steps, &st.Upgraded, &st.Upgrades, &s.next, &s.accepted} {
+	for _, n := range []*int{
+		&st.Release, &st.Begun, &st.Done, &st.Steps, &st.Upgraded, &st.Upgrades, &s.next, &s.accepted,
+	} {
 		codec.Number(c, n)
 	}
 	c.Text((*string)(&st.State))

@@ -96,8 +96,8 @@ type Activity interface {
 type Barrier interface {
 	// Importers returns the paths of the instances of this application that import from a subtree.
 	Importers(top int32) []string
-	// AwaitImporters continues the wait until the importers of some subtrees have what the exporters publish. open is the
-	// result of the last call. It returns the path of an instance that is waited for; "" at the end.
+	// AwaitImporters continues the wait until the importers of some subtrees have what the exporters publish. open is
+	// the result of the last call. It returns the path of an instance that is waited for; "" at the end.
 	AwaitImporters(exporters, tops []int32, open []barrier.Check) ([]barrier.Check, string)
 	Unanswered(checks []barrier.Check) (paths []string)
 	// Restarts reports whether one of the importers has a turn.

@@ -33,7 +33,14 @@ type fleet struct {
 func newFleet(t *testing.T, paths ...string) *fleet {
 	f := &fleet{t: t, graph: model.NewGraph([]*model.Component{{Name: "Web"}}, nil), pending: map[int32]bool{}}
 	f.run = &Run{&State{}, World{
-		App: "shop", Now: time.Unix(1e9, 0).UTC(), Online: true, Tree: f, Activity: f, Barrier: f, Agents: f, Observer: f,
+		App:      "shop",
+		Now:      time.Unix(1e9, 0).UTC(),
+		Online:   true,
+		Tree:     f,
+		Activity: f,
+		Barrier:  f,
+		Agents:   f,
+		Observer: f,
 	}}
 	for _, path := range paths {
 		f.add(path)
@@ -43,7 +50,13 @@ func newFleet(t *testing.T, paths ...string) *fleet {
 
 func (f *fleet) add(path string) int32 {
 	i := f.Slots()
-	f.nodes = append(f.nodes, Instance{Path: path, Component: "Web", Host: i, State: lifecycle.DeployedStarted, Reachable: true})
+	f.nodes = append(f.nodes, Instance{
+		Path:      path,
+		Component: "Web",
+		Host:      i,
+		State:     lifecycle.DeployedStarted,
+		Reachable: true,
+	})
 	return i
 }
 
@@ -75,7 +88,8 @@ func (f *fleet) expect(state status.RolloutState, cause status.CauseKind, reques
 	f.run.Advance()
 	s := f.run.Status()
 	if s.State != state || s.Cause.Kind != cause || !slices.Equal(f.requests, requests) {
-		f.t.Fatalf("%s (%s) after %q, want %s (%s) after %q", s.Headline(), s.Cause.Kind, f.requests, state, cause, requests)
+		f.t.Fatalf("%s (%s) after %q, want %s (%s) after %q",
+			s.Headline(), s.Cause.Kind, f.requests, state, cause, requests)
 	}
 	if !reflect.DeepEqual(s, s.Completed()) {
 		f.t.Fatalf("strings and texts differ: %+v", s)

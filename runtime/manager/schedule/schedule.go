@@ -12,7 +12,8 @@ import (
 	"github.com/roboconf/workbench/model/job"
 )
 
-// maxDelay is how late a run may begin, because the process was busy or restarted. After that it counts as missed (SCH-5).
+// maxDelay is how late a run may begin, because the process was busy or restarted. After that it counts as missed
+// (SCH-5).
 const maxDelay = time.Minute
 
 // State is the memory of the jobs of an application. The zero State knows no job.
@@ -82,8 +83,8 @@ func Next(j job.Job, now time.Time) (time.Time, bool) {
 	return j.Schedule.Next(now)
 }
 
-// Forget removes the memory of all jobs but these. That of disabled jobs is removed too, so that runs in the meantime do
-// not count as missed (SCH-6).
+// Forget removes the memory of all jobs but these. That of disabled jobs is removed too, so that runs in the meantime
+// do not count as missed (SCH-6).
 func (s *State) Forget(jobs []job.Job) {
 	maps.DeleteFunc(s.Records, func(id string, _ Record) bool {
 		return !slices.ContainsFunc(jobs, func(j job.Job) bool { return j.ID == id && j.Enabled })

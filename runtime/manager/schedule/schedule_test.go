@@ -60,7 +60,8 @@ func (w *world) down(clock string) {
 func (w *world) time(clock string) time.Time {
 	w.t.Helper()
 	day, hour, _ := strings.Cut(clock, " ")
-	at, err := time.ParseInLocation("2006-1-2 15:04:05", fmt.Sprintf("%d-%d-%s %s", w.now.Year(), w.now.Month(), day, hour), w.zone)
+	at, err := time.ParseInLocation("2006-1-2 15:04:05",
+		fmt.Sprintf("%d-%d-%s %s", w.now.Year(), w.now.Month(), day, hour), w.zone)
 	if err != nil {
 		w.t.Fatal(err)
 	}
@@ -172,7 +173,12 @@ func TestDue(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			w := &world{t: t, zone: paris, now: time.Date(2027, 3, 5, 0, 0, 0, 0, paris), jobs: []job.Job{daily(t, "a", "0 0 20 * * ?")}}
+			w := &world{
+				t:    t,
+				zone: paris,
+				now:  time.Date(2027, 3, 5, 0, 0, 0, 0, paris),
+				jobs: []job.Job{daily(t, "a", "0 0 20 * * ?")},
+			}
 			test.do(w)
 			if got := strings.Join(w.log, ", "); got != test.want {
 				t.Errorf("got %s", got)

@@ -66,8 +66,8 @@ func (p Preferences) list(key string) (values []string) {
 // flag returns the value of a key that is true or false.
 func (p Preferences) flag(key string) bool { return p.value(key) == "true" }
 
-// Mail returns how messages are sent. files is for messages that are written instead. resolve returns the password that a
-// reference such as ${secret:mail} stands for.
+// Mail returns how messages are sent. files is for messages that are written instead. resolve returns the password that
+// a reference such as ${secret:mail} stands for.
 func (p Preferences) Mail(files mail.Folder, resolve func(string) (string, error)) (mail.Sender, error) {
 	by := mail.Sender{From: p.value("mail.from"), To: p.list("email.default.recipients")}
 	by.Optional = p.value("email.on-failure") == "continue"

@@ -16,7 +16,8 @@ import (
 func with(t *testing.T, text string) Preferences {
 	t.Helper()
 	dir := t.TempDir()
-	if err := errors.Join(os.Mkdir(filepath.Join(dir, ".roboconf"), 0o755), os.WriteFile(path(dir), []byte(text), 0o600)); err != nil {
+	if err := errors.Join(os.Mkdir(filepath.Join(dir, ".roboconf"), 0o755),
+		os.WriteFile(path(dir), []byte(text), 0o600)); err != nil {
 		t.Fatal(err)
 	}
 	p, err := Read(dir)
@@ -33,17 +34,57 @@ func TestMail(t *testing.T) {
 		problem    string
 	}{
 		{"defaults", "mail.smtp.host = h\nunknown = kept\n", mail.SMTP{Host: "h", Port: "587"}, ""},
-		{"a password", "mail.smtp.host = h\nmail.user = u\nmail.password = ${secret:p}", mail.SMTP{Host: "h", Port: "587", User: "u", Password: "the value of ${secret:p}"}, ""},
-		{"no password wanted", "mail.smtp.host = h\nmail.user = u\nmail.smtp.auth = false", mail.SMTP{Host: "h", Port: "587"}, ""},
-		{"an unknown password", "mail.smtp.host = h\nmail.user = u\nmail.password = none", nil, "mail.password: there is none"},
-		{"encrypted from the start", "mail.smtp.host = h\nmail.smtp.port = 465", mail.SMTP{Host: "h", Port: "465", Encryption: mail.TLS}, ""},
-		{"not encrypted", "mail.smtp.host = h\nmail.smtp.starttls.enable = false", mail.SMTP{Host: "h", Port: "587", Encryption: mail.Plain}, ""},
-		{"a trusted server", "mail.smtp.host = h\nmail.smtp.ssl.trust = g, h", mail.SMTP{Host: "h", Port: "587", AnyCertificate: true}, ""},
-		{"another trusted server", "mail.smtp.host = h\nmail.smtp.ssl.trust = g", mail.SMTP{Host: "h", Port: "587"}, ""},
+		{
+			"a password",
+			"mail.smtp.host = h\nmail.user = u\nmail.password = ${secret:p}",
+			mail.SMTP{Host: "h", Port: "587", User: "u", Password: "the value of ${secret:p}"},
+			"",
+		},
+		{
+			"no password wanted",
+			"mail.smtp.host = h\nmail.user = u\nmail.smtp.auth = false",
+			mail.SMTP{Host: "h", Port: "587"},
+			"",
+		},
+		{
+			"an unknown password",
+			"mail.smtp.host = h\nmail.user = u\nmail.password = none",
+			nil,
+			"mail.password: there is none",
+		},
+		{
+			"encrypted from the start",
+			"mail.smtp.host = h\nmail.smtp.port = 465",
+			mail.SMTP{Host: "h", Port: "465", Encryption: mail.TLS},
+			"",
+		},
+		{
+			"not encrypted",
+			"mail.smtp.host = h\nmail.smtp.starttls.enable = false",
+			mail.SMTP{Host: "h", Port: "587", Encryption: mail.Plain},
+			"",
+		},
+		{
+			"a trusted server",
+			"mail.smtp.host = h\nmail.smtp.ssl.trust = g, h",
+			mail.SMTP{Host: "h", Port: "587", AnyCertificate: true},
+			"",
+		},
+		{
+			"another trusted server",
+			"mail.smtp.host = h\nmail.smtp.ssl.trust = g",
+			mail.SMTP{Host: "h", Port: "587"},
+			"",
+		},
 		{"files", "mail.transport = files", mail.Folder{Dir: "d"}, ""},
 		{"any letter case", "mail.transport = Files", mail.Folder{Dir: "d"}, ""},
 		{"no server", "mail.from = a@b.org", nil, "write mail.smtp.host into .roboconf/preferences.properties"},
-		{"no flag", "mail.smtp.host = h\nmail.smtp.auth = maybe", nil, "properties:2: The value of mail.smtp.auth is not valid"},
+		{
+			"no flag",
+			"mail.smtp.host = h\nmail.smtp.auth = maybe",
+			nil,
+			"properties:2: The value of mail.smtp.auth is not valid",
+		},
 		{"no transport", "mail.transport = pigeon", nil, "one of smtp, files"},
 	} {
 		by, err := with(t, test.text).Mail(mail.Folder{Dir: "d"}, func(text string) (string, error) {
@@ -57,7 +98,8 @@ func TestMail(t *testing.T) {
 			t.Errorf("%s: got %+v, %v", test.name, by.Transport, err)
 		}
 	}
-	by, err := with(t, "mail.transport = files\nemail.default.recipients = a@b.org, , c@d.org,a@b.org").Mail(mail.Folder{}, nil)
+	by, err := with(t, "mail.transport = files\nemail.default.recipients = a@b.org, , c@d.org,a@b.org").
+		Mail(mail.Folder{}, nil)
 	if err != nil || by.From != "rbc@localhost" || !slices.Equal(by.To, []string{"a@b.org", "c@d.org"}) {
 		t.Errorf("got %+v, %v", by, err)
 	}

@@ -116,7 +116,8 @@ func templates(dir, below string) (list []template, err error) {
 		if textfile.IsStray(e.Name()) {
 			continue
 		}
-		if info, err := os.Stat(filepath.Join(dir, below, e.Name())); err == nil && info.Mode().IsRegular() && strings.HasSuffix(e.Name(), suffix) {
+		if info, err := os.Stat(filepath.Join(dir, below, e.Name())); err == nil &&
+			info.Mode().IsRegular() && strings.HasSuffix(e.Name(), suffix) {
 			list = append(list, template{path.Join(below, e.Name()), info})
 		}
 	}

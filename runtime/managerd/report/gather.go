@@ -26,7 +26,12 @@ const belowKey = "\x00below"
 
 // gather returns the values that templates can use.
 func gather(app App) mustache.Tree {
-	g := gatherer{app: app, status: make(map[string]*manager.Status, len(app.Statuses)), byPath: map[string]mustache.Tree{}, byType: mustache.Tree{}}
+	g := gatherer{
+		app:    app,
+		status: make(map[string]*manager.Status, len(app.Statuses)),
+		byPath: map[string]mustache.Tree{},
+		byType: mustache.Tree{},
+	}
 	var last time.Time
 	for i := range app.Statuses {
 		s := &app.Statuses[i]
@@ -57,7 +62,12 @@ func gather(app App) mustache.Tree {
 		modified = last.UTC().Format(time.RFC3339)
 	}
 	return mustache.Tree{
-		"name": app.Name, "description": app.Description, "lastModified": modified, "instances": all, "components": components, "instancesByType": g.byType,
+		"name":            app.Name,
+		"description":     app.Description,
+		"lastModified":    modified,
+		"instances":       all,
+		"components":      components,
+		"instancesByType": g.byType,
 	}
 }
 
@@ -81,9 +91,16 @@ func (g *gatherer) instance(above, address string, parent mustache.Tree, i *mode
 	c := g.app.Graph.Component(i.Component)
 	exports := model.ResolvedExports(g.app.Graph, path, i, address, model.FinderOf(g.app.Instances))
 	t := mustache.Tree{
-		"name": i.Name, "path": path, "status": s.State.String(), "statusIsStable": !s.State.Transitive() && s.State != lifecycle.Problem, "component": i.Component,
-		"types": g.types(c), "ip": address, "installer": g.app.Graph.Installer(c), "exports": variables(exports),
-		"data": pairs(i.Data),
+		"name":           i.Name,
+		"path":           path,
+		"status":         s.State.String(),
+		"statusIsStable": !s.State.Transitive() && s.State != lifecycle.Problem,
+		"component":      i.Component,
+		"types":          g.types(c),
+		"ip":             address,
+		"installer":      g.app.Graph.Installer(c),
+		"exports":        variables(exports),
+		"data":           pairs(i.Data),
 	}
 	if parent != nil {
 		t["parent"] = parent

@@ -122,7 +122,8 @@ func (f *filler) all(s mustache.Section) error {
 	}
 	alternatives, problems := parseSelector(selector)
 	for _, text := range problems {
-		f.warnings = append(f.warnings, "the selector "+selector+" has an empty element in "+text+", which matches nothing")
+		f.warnings = append(f.warnings,
+			"the selector "+selector+" has an empty element in "+text+", which matches nothing")
 	}
 	var found []mustache.Tree
 	for _, i := range among {

@@ -23,8 +23,17 @@ func shop() App {
 		return list
 	}
 	g := model.NewGraph([]*model.Component{
-		{Name: "VM", Installer: model.Ref{Name: "target"}, Children: ref("MySQL", "TomcatServer"), Exports: []model.Variable{{Name: "ip"}}},
-		{Name: "MySQL", Installer: model.Ref{Name: "puppet"}, Exports: []model.Variable{{Name: "ip"}, {Name: "port", Value: model.Text("3306")}}},
+		{
+			Name:      "VM",
+			Installer: model.Ref{Name: "target"},
+			Children:  ref("MySQL", "TomcatServer"),
+			Exports:   []model.Variable{{Name: "ip"}},
+		},
+		{
+			Name:      "MySQL",
+			Installer: model.Ref{Name: "puppet"},
+			Exports:   []model.Variable{{Name: "ip"}, {Name: "port", Value: model.Text("3306")}},
+		},
 		{Name: "Server", Installer: model.Ref{Name: "script"}},
 		{Name: "TomcatServer", Extends: model.Ref{Name: "Server"}, Facets: ref("web"), Children: ref("Page")},
 		{Name: "Page", Installer: model.Ref{Name: "file"}},
@@ -33,18 +42,29 @@ func shop() App {
 		return &model.Instance{Name: name, Component: component, Children: children}
 	}
 	app := App{Name: "shop", Description: "a <shop>", Graph: g, Instances: []*model.Instance{
-		on("db", "VM", on("mysql", "MySQL")), on("vm1", "VM", on("tomcat", "TomcatServer", on("page", "Page"))), on("vm2", "VM", on("tomcat", "TomcatServer")),
+		on("db", "VM", on("mysql", "MySQL")), on("vm1", "VM", on("tomcat", "TomcatServer", on("page", "Page"))),
+		on("vm2", "VM", on("tomcat", "TomcatServer")),
 	}}
 	app.Instances[0].Data = map[string]string{"size": "large", "color": "red"}
 	for path, i := range model.Walk(app.Instances) {
-		s := manager.Status{Path: path, Component: i.Component, State: lifecycle.DeployedStarted, Since: time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)}
+		s := manager.Status{
+			Path:      path,
+			Component: i.Component,
+			State:     lifecycle.DeployedStarted,
+			Since:     time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC),
+		}
 		if s.Machine = i.Component == "VM"; s.Machine {
 			s.Address = "10.0.0." + path[len(path)-1:]
 		}
 		if path == "/vm1/tomcat" {
 			s.State = lifecycle.Starting
 			s.Imports = []manager.Import{
-				message.Import{Prefix: "MySQL", App: "shop", Path: "/db/mysql", Vars: []model.Variable{{Name: "MySQL.port", Value: model.Text("3306")}}},
+				message.Import{
+					Prefix: "MySQL",
+					App:    "shop",
+					Path:   "/db/mysql",
+					Vars:   []model.Variable{{Name: "MySQL.port", Value: model.Text("3306")}},
+				},
 				message.Import{Prefix: "Mail", App: "other", Path: "/db/mysql"},
 			}
 		}
@@ -58,29 +78,62 @@ func TestDocuments(t *testing.T) {
 	for _, c := range []struct{ name, template, want string }{
 		{"application", "{{name}}: {{description}}, {{lastModified}}", "shop: a <shop>, 2026-01-02T03:04:05Z"},
 		{"escaped", "{{! roboconf-escape: html }}{{description}} {{{description}}}", "a &lt;shop&gt; a <shop>"},
-		{"all, breadth first for each root", "{{#all}}" + paths + "{{/all}}", "/db /db/mysql /vm1 /vm1/tomcat /vm1/tomcat/page /vm2 /vm2/tomcat "},
+		{
+			"all, breadth first for each root",
+			"{{#all}}" + paths + "{{/all}}",
+			"/db /db/mysql /vm1 /vm1/tomcat /vm1/tomcat/page /vm2 /vm2/tomcat ",
+		},
 		{"a component", "{{#all VM}}" + paths + "{{/all}}", "/db /vm1 /vm2 "},
-		{"quoted, a star", "{{#all 'VM/Tomcat*' installer='script'}}{{path}} {{status}} {{/all}}", "/vm1/tomcat STARTING /vm2/tomcat DEPLOYED_STARTED "},
+		{
+			"quoted, a star",
+			"{{#all 'VM/Tomcat*' installer='script'}}{{path}} {{status}} {{/all}}",
+			"/vm1/tomcat STARTING /vm2/tomcat DEPLOYED_STARTED ",
+		},
 		{"what it extends", "{{#all \"Server\"}}" + paths + "{{/all}}", "/vm1/tomcat /vm2/tomcat "},
 		{"a facet, with a child", "{{#all web/*}}" + paths + "{{/all}}", "/vm1/tomcat/page "},
 		{"alternatives", "{{#all MySQL | Page}}" + paths + "{{/all}}", "/db/mysql /vm1/tomcat/page "},
 		{"roots", "{{#all /*}}" + paths + "{{/all}}{{#all /MySQL}}no{{/all}}", "/db /vm1 /vm2 "},
 		{"an installer", "{{#all installer=\"puppet\"}}" + paths + "{{/all}}", "/db/mysql "},
-		{"below an instance, depth first", "{{#all /VM}}{{name}}({{#all}}{{name}} {{/all}}) {{/all}}", "db(mysql ) vm1(tomcat page ) vm2(tomcat ) "},
+		{
+			"below an instance, depth first",
+			"{{#all /VM}}{{name}}({{#all}}{{name}} {{/all}}) {{/all}}",
+			"db(mysql ) vm1(tomcat page ) vm2(tomcat ) ",
+		},
 		{"nobody", "{{#all Nobody}}x{{else}}none{{/all}}", "none"},
-		{"places", "{{#all VM}}{{@index}}{{#if @first}}f{{/if}}{{#if @last}}l{{/if}}{{#if @odd}}o{{/if}} {{/all}}", "0f 1o 2l "},
-		{"each, around", "{{#each components}}{{name}} of {{../name}}{{#unless @last}}, {{/unless}}{{/each}}", "VM of shop, MySQL of shop, Server of shop, TomcatServer of shop, Page of shop"},
-		{"types", "{{#all Page}}{{#with parent}}{{#each types}}{{this}} {{/each}}{{/with}}{{/all}}", "TomcatServer Server web "},
+		{
+			"places",
+			"{{#all VM}}{{@index}}{{#if @first}}f{{/if}}{{#if @last}}l{{/if}}{{#if @odd}}o{{/if}} {{/all}}",
+			"0f 1o 2l ",
+		},
+		{
+			"each, around",
+			"{{#each components}}{{name}} of {{../name}}{{#unless @last}}, {{/unless}}{{/each}}",
+			"VM of shop, MySQL of shop, Server of shop, TomcatServer of shop, Page of shop",
+		},
+		{
+			"types",
+			"{{#all Page}}{{#with parent}}{{#each types}}{{this}} {{/each}}{{/with}}{{/all}}",
+			"TomcatServer Server web ",
+		},
 		{"by type", "{{#each instancesByType.MySQL}}{{ip}} {{parent.name}}{{/each}}", "10.0.0.b db"},
 		{"a root has no parent", "{{#all VM}}{{#if parent}}x{{else}}-{{/if}}{{/all}}", "---"},
 		{"data", "{{#all /VM}}{{#each data}}{{#is-key 'size'}}ignored{{/is-key}}{{/each}}{{/all}}", "large"},
-		{"exports", "{{#all MySQL}}{{#each exports}}{{name}}={{value}} {{/each}}{{/all}}", "MySQL.ip=10.0.0.b MySQL.port=3306 "},
 		{
-			"imports", "{{#all TomcatServer}}{{#each imports}}{{component}} {{#if instance}}{{instance.path}}{{else}}outside{{/if}} {{#each variables}}{{value}}{{/each}};{{/each}}{{/all}}",
+			"exports",
+			"{{#all MySQL}}{{#each exports}}{{name}}={{value}} {{/each}}{{/all}}",
+			"MySQL.ip=10.0.0.b MySQL.port=3306 ",
+		},
+		{
+			"imports", "{{#all TomcatServer}}{{#each imports}}{{component}} {{#if " +
+				"instance}}{{instance.path}}{{else}}outside{{/if}} {{#each variables}}{{value}}{{/each}};{{/each}}{{/all}}",
 			"MySQL /db/mysql 3306;Mail outside ;",
 		},
 		{"steady", "{{#all web}}{{statusIsStable}} {{/all}}", "false true "},
-		{"comments, else on its line", "a\n{{!-- not {{this}} --}}\n{{#if nothing}}\nx\n{{else}}\ny\n{{/if}}\n", "a\ny\n"},
+		{
+			"comments, else on its line",
+			"a\n{{!-- not {{this}} --}}\n{{#if nothing}}\nx\n{{else}}\ny\n{{/if}}\n",
+			"a\ny\n",
+		},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			got, warnings, err := Fill(c.template, shop())
@@ -111,7 +164,8 @@ func TestFolder(t *testing.T) {
 	put := func(name, text string) {
 		t.Helper()
 		name = filepath.Join(f.Templates, name)
-		if err := errors.Join(os.MkdirAll(filepath.Dir(name), 0o755), os.WriteFile(name, []byte(text), 0o600)); err != nil {
+		if err := errors.Join(os.MkdirAll(filepath.Dir(name), 0o755),
+			os.WriteFile(name, []byte(text), 0o600)); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -102,7 +102,8 @@ func (s *Store) Sweep(wanted map[string]bool) (removed int, err error) {
 		if errors.Is(err, fs.ErrNotExist) {
 			return nil
 		}
-		if err != nil || d.IsDir() || wanted[d.Name()] || filepath.Dir(path) == root { // files at the top are still being written
+		// files at the top are still being written
+		if err != nil || d.IsDir() || wanted[d.Name()] || filepath.Dir(path) == root {
 			return err
 		}
 		if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {

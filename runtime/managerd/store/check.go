@@ -93,7 +93,12 @@ func check(file io.ReaderAt) error {
 	if meta == nil {
 		return damaged("it does not begin like a store")
 	}
-	c := &checker{file: file, pageSize: uint64(order.Uint32(meta[8:])), end: order.Uint64(meta[40:]), seen: map[uint64]bool{}}
+	c := &checker{
+		file:     file,
+		pageSize: uint64(order.Uint32(meta[8:])),
+		end:      order.Uint64(meta[40:]),
+		seen:     map[uint64]bool{},
+	}
 	// bbolt maps as much memory as the file is long, and later uses free pages up to the end that the store names.
 	if _, err := file.ReadAt(make([]byte, 1), int64(c.end*c.pageSize)-1); err != nil {
 		return damaged("it is shorter than its %d pages: %w", c.end, err)
@@ -116,7 +121,8 @@ func check(file io.ReaderAt) error {
 
 // newestMeta returns the valid one of the two meta records: the newer one, unless its write was interrupted.
 func newestMeta(file io.ReaderAt) (newest []byte) {
-	for at := int64(0); at <= 1<<24; at = max(1<<10, 2*at) { // the second record is on the second page, whose position depends on the page size
+	// the second record is on the second page, whose position depends on the page size
+	for at := int64(0); at <= 1<<24; at = max(1<<10, 2*at) {
 		b := make([]byte, pageHead+metaSize)
 		if _, err := file.ReadAt(b, at); err != nil {
 			break
@@ -124,8 +130,10 @@ func newestMeta(file io.ReaderAt) (newest []byte) {
 		m := b[pageHead:]
 		sum := fnv.New64a()
 		_, _ = sum.Write(m[:metaSize-8]) // a hash never fails
-		good := order.Uint32(m) == metaMagic && order.Uint32(m[4:]) == metaVersion && order.Uint64(m[metaSize-8:]) == sum.Sum64()
-		if good && (at == 0 || at == int64(order.Uint32(m[8:]))) && (newest == nil || order.Uint64(m[48:]) > order.Uint64(newest[48:])) {
+		good := order.Uint32(m) == metaMagic && order.Uint32(m[4:]) == metaVersion &&
+			order.Uint64(m[metaSize-8:]) == sum.Sum64()
+		if good && (at == 0 || at == int64(order.Uint32(m[8:]))) &&
+			(newest == nil || order.Uint64(m[48:]) > order.Uint64(newest[48:])) {
 			newest = m
 		}
 	}
@@ -241,7 +249,8 @@ func elements(id uint64, p []byte, keys span) ([]element, error) {
 			return nil, damaged("an entry of page %d exceeds the page", id)
 		}
 		key := p[from : from+size]
-		if i > 0 && bytes.Compare(list[i-1].key, key) >= 0 || bytes.Compare(key, keys.from) < 0 || keys.before != nil && bytes.Compare(key, keys.before) >= 0 {
+		if i > 0 && bytes.Compare(list[i-1].key, key) >= 0 || bytes.Compare(key, keys.from) < 0 ||
+			keys.before != nil && bytes.Compare(key, keys.before) >= 0 {
 			return nil, damaged("the entries of page %d are not in order", id)
 		}
 		list[i] = element{head, key, p[from+size : from+size+more]}

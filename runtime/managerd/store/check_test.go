@@ -92,7 +92,8 @@ func TestCutAnywhere(t *testing.T) {
 			l, list, err := use(t, data[:size])
 			switch {
 			case errors.Is(err, ErrDamaged):
-			case err != nil, !reflect.DeepEqual(l.Steps, whole.Steps), l.Journal == nil, !reflect.DeepEqual(list, history):
+			case err != nil, !reflect.DeepEqual(l.Steps, whole.Steps),
+				l.Journal == nil, !reflect.DeepEqual(list, history):
 				t.Errorf("cut to %d of %d bytes: %v", size, len(data), err)
 			}
 		}

@@ -28,8 +28,8 @@ type File struct {
 }
 
 // Readable returns the data of an application as files for users: descriptor, bindings, instances with their states.
-// The files are only an export and are never loaded. Readable only reads m, so it is fast. Write the files with Export in
-// another goroutine.
+// The files are only an export and are never loaded. Readable only reads m, so it is fast. Write the files with Export
+// in another goroutine.
 func Readable(m *manager.Manager, app string) []File {
 	about, ok := m.Summary(app)
 	if !ok {
@@ -253,7 +253,8 @@ func (s *Store) export(f File) error {
 
 // exported returns the path of an exported file, or an error if it is outside of the export folders.
 func (s *Store) exported(name string) (string, error) {
-	if !filepath.IsLocal(filepath.FromSlash(name)) || path.Clean(name) != name || !strings.HasPrefix(name, "applications/") && !strings.HasPrefix(name, "targets/") {
+	if !filepath.IsLocal(filepath.FromSlash(name)) || path.Clean(name) != name ||
+		!strings.HasPrefix(name, "applications/") && !strings.HasPrefix(name, "targets/") {
 		return "", i18n.Errorf("%q is not a name for an export", name)
 	}
 	return filepath.Join(s.dir, filepath.FromSlash(name)), nil

@@ -47,7 +47,8 @@ type Step struct {
 type Loaded struct {
 	Journal *manager.Journal // nil for a new store
 	Steps   []Step           // the events since that journal, in order, without history
-	Damaged []string         // descriptions of what could not be read (MG-53); a backup of the file is in the same folder
+	// descriptions of what could not be read (MG-53); a backup of the file is in the same folder
+	Damaged []string
 }
 
 // Empty reports whether the store is new.
@@ -132,7 +133,11 @@ func openFile(file string) (*bbolt.DB, error) {
 	if err := checkFile(file); err != nil {
 		return nil, err
 	}
-	return bbolt.Open(file, 0o600, &bbolt.Options{Timeout: lockWait, NoFreelistSync: true, FreelistType: bbolt.FreelistMapType})
+	return bbolt.Open(file, 0o600, &bbolt.Options{
+		Timeout:        lockWait,
+		NoFreelistSync: true,
+		FreelistType:   bbolt.FreelistMapType,
+	})
 }
 
 // holder describes the process that uses the store.
@@ -174,8 +179,8 @@ func (s *Store) Close() error {
 	return nil
 }
 
-// Copy writes the database to another folder. It reads in one transaction, so steps may be appended meanwhile (README of
-// bbolt, "Database backups").
+// Copy writes the database to another folder. It reads in one transaction, so steps may be appended meanwhile (README
+// of bbolt, "Database backups").
 func (s *Store) Copy(dir string) error {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return err

@@ -50,7 +50,10 @@ func loaded(t testing.TB, s *Store) *Loaded {
 func events(n int) []Step {
 	steps := make([]Step, n)
 	for i := range steps {
-		steps[i] = Step{At: noon.Add(time.Duration(i)), Event: manager.MachineCreated{App: "shop", Path: "/vm", Gen: i + 1, MachineID: "m"}}
+		steps[i] = Step{
+			At:    noon.Add(time.Duration(i)),
+			Event: manager.MachineCreated{App: "shop", Path: "/vm", Gen: i + 1, MachineID: "m"},
+		}
 	}
 	return steps
 }
@@ -179,7 +182,8 @@ func TestDamage(t *testing.T) {
 		t.Fatal(err)
 	}
 	l := loaded(t, s)
-	if len(l.Steps) != 2 || len(l.Damaged) != 2 || !strings.Contains(l.Damaged[0], "event 3") || !strings.Contains(l.Damaged[1], "the application two") {
+	if len(l.Steps) != 2 || len(l.Damaged) != 2 || !strings.Contains(l.Damaged[0], "event 3") ||
+		!strings.Contains(l.Damaged[1], "the application two") {
 		t.Errorf("MG-53: %d steps, damaged: %q", len(l.Steps), l.Damaged)
 	}
 	back := manager.Restore(manager.Config{}, l.Journal)
@@ -301,7 +305,13 @@ func TestExportIsReadable(t *testing.T) {
 			}
 		}
 	}
-	do("", manager.SetTarget{Target: manager.Target{ID: "here", Text: "# mine\nhandler: local\n", Properties: map[string]string{"handler": "local"}}})
+	do("", manager.SetTarget{
+		Target: manager.Target{
+			ID:         "here",
+			Text:       "# mine\nhandler: local\n",
+			Properties: map[string]string{"handler": "local"},
+		},
+	})
 	do("shop", manager.Create{Template: app, Description: "a shop: with = signs"})
 	do("shop", manager.Associate{Target: "here"})
 	do("shop", manager.Request{Path: "/db-vm", State: lifecycle.DeployedStarted})
@@ -309,10 +319,13 @@ func TestExportIsReadable(t *testing.T) {
 	m.Step(noon, manager.MachineConfigured{App: "shop", Path: "/db-vm", Gen: 1})
 	m.Step(noon, fsm.Connected{})
 	m.Step(noon, fsm.Delivered{Msg: &message.Envelope{
-		ID: "0", Domain: "default", From: message.From{Kind: message.FromAgent, App: "shop", Scope: "/db-vm", Epoch: "e"},
-		Body: &message.AgentHeartbeat{Address: "10.0.0.7", ModelRequired: true},
+		ID:     "0",
+		Domain: "default",
+		From:   message.From{Kind: message.FromAgent, App: "shop", Scope: "/db-vm", Epoch: "e"},
+		Body:   &message.AgentHeartbeat{Address: "10.0.0.7", ModelRequired: true},
 	}})
-	if err := s.Export(append(Readable(m, "shop"), ReadableTargets(m, func(t manager.Target) map[string]string { return t.Properties })...)); err != nil {
+	if err := s.Export(append(Readable(m, "shop"),
+		ReadableTargets(m, func(t manager.Target) map[string]string { return t.Properties })...)); err != nil {
 		t.Fatal(err)
 	}
 	text, err := os.ReadFile(filepath.Join(dir, "applications/shop/instances/current.instances"))
@@ -328,13 +341,17 @@ func TestExportIsReadable(t *testing.T) {
 		graph.WriteString(";\n}\n")
 	}
 	r := load.Dir(fstest.MapFS{
-		"descriptor/application.properties": {Data: []byte("application-name = shop\ngraph-entry-point = g.graph\ninstance-entry-point = i.instances\n")},
-		"graph/g.graph":                     {Data: []byte(strings.ReplaceAll(graph.String(), "\tchildren: ;\n", ""))},
-		"instances/i.instances":             {Data: text},
+		"descriptor/application.properties": {
+			Data: []byte("application-name = shop\ngraph-entry-point = g.graph\ninstance-entry-point = i.instances\n"),
+		},
+		"graph/g.graph":         {Data: []byte(strings.ReplaceAll(graph.String(), "\tchildren: ;\n", ""))},
+		"instances/i.instances": {Data: text},
 	}, load.Options{}, nil)
 	db := model.Find(r.App.Instances, "/db-vm")
-	if len(model.Find(r.App.Instances, "/db-vm").Children) != 1 || db.State != "DEPLOYED_STARTED" || db.Data["size"] != "large" ||
-		db.Data["ip.address"] != "10.0.0.7" || db.Data["application.name"] != "shop" || db.Data["machine.id"] != "" || db.Data["odd"] != "" ||
+	if len(model.Find(r.App.Instances, "/db-vm").Children) != 1 ||
+		db.State != "DEPLOYED_STARTED" || db.Data["size"] != "large" ||
+		db.Data["ip.address"] != "10.0.0.7" || db.Data["application.name"] != "shop" ||
+		db.Data["machine.id"] != "" || db.Data["odd"] != "" ||
 		len(db.Overrides) != 1 || db.Overrides[0].Value != ` "quoted" ` {
 		t.Errorf("MG-50: loaded again: %+v\n%s", db, text)
 	}
@@ -494,12 +511,18 @@ func fleet(b *testing.B, machines int) *manager.Manager {
 	for i := range machines {
 		root := &model.Instance{Name: fmt.Sprintf("vm-%d", i), Component: "VM"}
 		for k := range 9 {
-			root.Children = append(root.Children, &model.Instance{Name: fmt.Sprintf("tomcat-%d", k), Component: "Tomcat"})
+			root.Children = append(root.Children, &model.Instance{
+				Name:      fmt.Sprintf("tomcat-%d", k),
+				Component: "Tomcat",
+			})
 		}
 		roots = append(roots, root)
 	}
 	m := manager.New(manager.Config{Epoch: "m", Pretend: true})
-	m.Step(noon, manager.Do{App: "fleet", Op: manager.Create{Template: &model.Application{Graph: graph, Instances: roots}}})
+	m.Step(noon, manager.Do{
+		App: "fleet",
+		Op:  manager.Create{Template: &model.Application{Graph: graph, Instances: roots}},
+	})
 	m.Step(noon, manager.Do{App: "fleet", Op: manager.DeployAndStart{}})
 	if n := len(m.Statuses("fleet")); n != machines*10 {
 		b.Fatalf("%d instances", n)

@@ -13,7 +13,10 @@ import (
 func TestCopyModel(t *testing.T) {
 	for _, base := range []string{"", "src/main/model"} {
 		files, want := map[string]string{}, []string{".roboconf/prices/ec2", "cloud/extra.yaml", "pom.xml"}
-		for _, name := range []string{"descriptor/d", "graph/main.graph", "graph/Web/files/.env", "instances/i", "commands/c", "rules.autonomic/r", "probes/p", "scheduler/s"} {
+		for _, name := range []string{
+			"descriptor/d", "graph/main.graph", "graph/Web/files/.env", "instances/i",
+			"commands/c", "rules.autonomic/r", "probes/p", "scheduler/s",
+		} {
 			want = append(want, path.Join(base, name))
 		}
 		want = append(want, path.Join(base, ".gitattributes"), path.Join(base, "packages/.gitattributes"))
@@ -23,7 +26,9 @@ func TestCopyModel(t *testing.T) {
 		if base != "" {
 			delete(files, "graph/.env") // that folder would be the one of the model
 		}
-		for _, name := range append([]string{".roboconf/targets/production.properties", ".roboconf/.env", "cloud/key"}, want...) {
+		for _, name := range append([]string{
+			".roboconf/targets/production.properties", ".roboconf/.env", "cloud/key",
+		}, want...) {
 			files[name] = ""
 		}
 		from, to := t.TempDir(), t.TempDir()

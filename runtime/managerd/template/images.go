@@ -83,7 +83,9 @@ func (t *Template) UsedImages() (components []string) {
 
 // Unbuilt returns the UsedImages that a lock lacks, or has with other settings.
 func (t *Template) Unbuilt(l Lock) []string {
-	return slices.DeleteFunc(t.UsedImages(), func(c string) bool { return l.Components[c].Recipe == SpecDigest(t.Images[c]) })
+	return slices.DeleteFunc(t.UsedImages(), func(c string) bool {
+		return l.Components[c].Recipe == SpecDigest(t.Images[c])
+	})
 }
 
 // WithImages returns a template whose machines have the properties of the images on them. They go into the target of a
@@ -131,7 +133,9 @@ func imagesOn(g *model.Graph, machine *model.Component) (names []string) {
 // addToTarget adds properties to the DockerTarget of a component. It gets one of its own if it has none among the
 // written ones.
 func (t *Template) addToTarget(written []Target, component string, properties map[string]string) {
-	t.editTarget(written, component, func(own map[string]string) map[string]string { return merged(own, nil, properties) })
+	t.editTarget(written, component, func(own map[string]string) map[string]string {
+		return merged(own, nil, properties)
+	})
 }
 
 // editTarget is addToTarget for any change.

@@ -19,7 +19,9 @@ func (t *Template) WithMachines(changes map[string]map[string]string) *Template 
 	}
 	for _, c := range app.Graph.Components() {
 		if change := changes[c.Name]; change != nil {
-			with.editTarget(t.Targets, c.Name, func(own map[string]string) map[string]string { return changed(own, change) })
+			with.editTarget(t.Targets, c.Name, func(own map[string]string) map[string]string {
+				return changed(own, change)
+			})
 		}
 	}
 	for k, root := range app.Instances {

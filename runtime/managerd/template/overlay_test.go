@@ -64,16 +64,21 @@ func TestOverlays(t *testing.T) { // MOD-55, MOD-58
 	loaded := load.Dir(fsys, load.Options{}, nil)
 	got := contents(t, fsys, loaded)
 	for name, want := range map[string]string{
-		"App scripts/start.sh": "packaged start", "App files/Procfile": "",
-		"Task scripts/start.sh": "own start", "Task scripts/stop.sh": "packaged stop", "Task files/Procfile": "web: serve",
-		"Heir scripts/stop.sh": "heir stop", "Heir scripts/start.sh": "",
-		"Play installers/tool": "#!/bin/sh",
+		"App scripts/start.sh":  "packaged start",
+		"App files/Procfile":    "",
+		"Task scripts/start.sh": "own start",
+		"Task scripts/stop.sh":  "packaged stop",
+		"Task files/Procfile":   "web: serve",
+		"Heir scripts/stop.sh":  "heir stop",
+		"Heir scripts/start.sh": "",
+		"Play installers/tool":  "#!/bin/sh",
 	} {
 		if got[name] != want {
 			t.Errorf("%s is %q, want %q", name, got[name], want)
 		}
 	}
-	if text := got["Shop recipe.properties"]; !strings.Contains(text, "timeout.stop = 1s") || strings.Contains(text, "9s") {
+	if text := got["Shop recipe.properties"]; !strings.Contains(text, "timeout.stop = 1s") ||
+		strings.Contains(text, "9s") {
 		t.Errorf("the merged settings are %q", text)
 	}
 	g := loaded.App.Graph

@@ -216,7 +216,10 @@ func digest(fsys fs.FS, name, as string) (source, error) {
 	if info.Mode().Perm()&0o111 != 0 {
 		mode = "0755"
 	}
-	return source{File: message.File{Name: as, SHA256: hex.EncodeToString(h.Sum(nil)), Size: size, Mode: mode}, at: name}, nil
+	return source{
+		File: message.File{Name: as, SHA256: hex.EncodeToString(h.Sum(nil)), Size: size, Mode: mode},
+		at:   name,
+	}, nil
 }
 
 func withinLimits(files []source) error {

@@ -66,11 +66,20 @@ func TestFilesOfEditorsChangeNothing(t *testing.T) {
 	}
 	lock := link("user@host.42")
 	got, littered, err := deploy(t, map[string]creator{
-		"graph/Web/scripts/.#start": lock, "graph/.#main.graph": lock, "graph/VM/.#target.properties": lock,
-		"graph/Web/scripts/start~": text("a"), "graph/Web/scripts/stop.sh.bak": text("a"), "graph/main.graph~": text("a"),
-		"graph/Web/scripts/.start.swp": text("a"), "graph/Web/.DS_Store": text("a"), "graph/__MACOSX/a": text("a"),
-		"graph/VM/._target.properties": text("a"), "commands/a.commands~": text("a"), "probes/#Web.measures#": text("a"),
-		".roboconf/environments/._test.properties": text("a = b"), ".idea/a": lock,
+		"graph/Web/scripts/.#start":                lock,
+		"graph/.#main.graph":                       lock,
+		"graph/VM/.#target.properties":             lock,
+		"graph/Web/scripts/start~":                 text("a"),
+		"graph/Web/scripts/stop.sh.bak":            text("a"),
+		"graph/main.graph~":                        text("a"),
+		"graph/Web/scripts/.start.swp":             text("a"),
+		"graph/Web/.DS_Store":                      text("a"),
+		"graph/__MACOSX/a":                         text("a"),
+		"graph/VM/._target.properties":             text("a"),
+		"commands/a.commands~":                     text("a"),
+		"probes/#Web.measures#":                    text("a"),
+		".roboconf/environments/._test.properties": text("a = b"),
+		".idea/a": lock,
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -95,7 +104,10 @@ func TestWhatIsRefusedIsAFindingFirst(t *testing.T) {
 		"a large file":      {map[string]creator{"graph/Web/data": huge}, diag.XTooLarge},
 		"a pattern":         {map[string]creator{"graph/Web/.rbcignore": text("a\n[\n")}, diag.XIgnorePattern},
 		"the name of a probe": {
-			map[string]creator{"graph/Web/Web.measures.json": text(""), "probes/Web.measures": text("")}, diag.XRecipeFileName,
+			map[string]creator{
+				"graph/Web/Web.measures.json": text(""),
+				"probes/Web.measures":         text(""),
+			}, diag.XRecipeFileName,
 		},
 		"an ignored link":  {map[string]creator{"graph/Web/a": link("none"), ".rbcignore": text("a\n")}, ""},
 		"a link in output": {map[string]creator{"output/a": link("none")}, ""},
@@ -115,7 +127,8 @@ func TestRefusalCountsAndQuotes(t *testing.T) {
 	p := diag.Problem{Code: diag.RMMissingApplicationExportPrefix}
 	for n, want := range map[int]string{1: ": 1 severe problem: ", 2: ": 2 severe problems, the first: "} {
 		got := (&Refused{Dir: "/a/mon café", Problems: slices.Repeat([]diag.Problem{p}, n)}).Error()
-		if !strings.Contains(got, want) || strings.Contains(got, ".;") || !strings.HasSuffix(got, "check '/a/mon café'") {
+		if !strings.Contains(got, want) || strings.Contains(got, ".;") ||
+			!strings.HasSuffix(got, "check '/a/mon café'") {
 			t.Error(got)
 		}
 	}
@@ -137,7 +150,8 @@ func TestHugeRecipeIsRefusedUnread(t *testing.T) {
 	if err := errors.Join(text("")(file), os.Truncate(file, 3<<30)); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := digestAll(unreadable{os.DirFS(dir)}, ".", recipe.Ignore{}); err == nil || errors.Is(err, fs.ErrPermission) {
+	if _, err := digestAll(unreadable{os.DirFS(dir)}, ".", recipe.Ignore{}); err == nil ||
+		errors.Is(err, fs.ErrPermission) {
 		t.Errorf("reading it: %v", err)
 	}
 	stored := t.TempDir()

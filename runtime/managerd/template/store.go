@@ -263,7 +263,8 @@ func (s *Store) check(source string, id ID, app *model.Application, replace bool
 	if _, known := s.all[id]; known && !replace {
 		return i18n.Errorf("load %s: %s: %w; give it another version, or delete that one", source, id, ErrKnown)
 	}
-	if rel, err := filepath.Rel(s.dir, source); err == nil && rel != ".." && !strings.HasPrefix(rel, ".."+string(filepath.Separator)) {
+	if rel, err := filepath.Rel(s.dir, source); err == nil && rel != ".." &&
+		!strings.HasPrefix(rel, ".."+string(filepath.Separator)) {
 		return i18n.Errorf("load %s: it is in the manager's own folder; load the application from its source folder",
 			source)
 	}

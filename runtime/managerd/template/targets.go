@@ -41,7 +41,8 @@ const DockerHandler = "docker"
 // DockerTarget returns the target with which a model describes the machines of a component; the zero value for none.
 func DockerTarget(targets []Target, component string) (found Target) {
 	for _, t := range targets {
-		describes := t.Component == component && strings.EqualFold(strings.TrimSpace(t.Properties()["handler"]), DockerHandler)
+		describes := t.Component == component &&
+			strings.EqualFold(strings.TrimSpace(t.Properties()["handler"]), DockerHandler)
 		if describes && (found.Component == "" || t.Default) {
 			found = t
 		}

@@ -72,7 +72,13 @@ func names(t *testing.T, dir string) []string {
 
 func TestLoadKeepsACopyThatSurvives(t *testing.T) { // MG-10, MG-11
 	s, dir := shelf(t)
-	source := sample(t, "lamp", map[string]string{".git/HEAD": "ref", "output/log.txt": "x", "graph/MySQL/.git/x": "y", ".rbcignore": "*.bak\n", "graph/MySQL/old.bak": "x"})
+	source := sample(t, "lamp", map[string]string{
+		".git/HEAD":           "ref",
+		"output/log.txt":      "x",
+		"graph/MySQL/.git/x":  "y",
+		".rbcignore":          "*.bak\n",
+		"graph/MySQL/old.bak": "x",
+	})
 	loaded, err := s.Load(t.Context(), source, Loading{})
 	if err != nil {
 		t.Fatal(err)
@@ -121,7 +127,8 @@ func TestLoadMavenProject(t *testing.T) {
 	}
 	write(t, project, map[string]string{
 		"pom.xml": "<project><artifactId>shop</artifactId><version>1.2</version></project>",
-		"src/main/model/descriptor/application.properties": "name = ${project.artifactId}\nversion = ${project.version}\ndsl-id = roboconf-1.0\n" +
+		"src/main/model/descriptor/application.properties": "name = ${project.artifactId}\n" +
+			"version = ${project.version}\ndsl-id = roboconf-1.0\n" +
 			"graph-entry-point = main.graph\ninstance-entry-point = model.instances\n",
 	})
 	loaded, err := s.Load(t.Context(), project, Loading{})
@@ -134,7 +141,8 @@ func TestLoadMavenProject(t *testing.T) {
 	if again, err := Open(dir); err != nil || len(again.All()) != 1 || again.All()[0].ID != loaded.ID {
 		t.Errorf("after a restart: %v, %v", again, err)
 	}
-	if list, err := Targets(os.DirFS(project), loaded.App.Graph); err != nil || len(list) != 1 || list[0].File != loaded.Targets[0].File {
+	if list, err := Targets(os.DirFS(project), loaded.App.Graph); err != nil ||
+		len(list) != 1 || list[0].File != loaded.Targets[0].File {
 		t.Errorf("targets of the project: %v, %v", list, err)
 	}
 }
@@ -151,9 +159,19 @@ func TestLoadRefuses(t *testing.T) { // MG-10, MG-11, PL-11, MG-14
 		change     func(*testing.T, string)
 	}{
 		{"a severe finding", "severe", map[string]string{"graph/main.graph": "VM {\n\tinstaller: target\n}\n"}, nil},
-		{"no application", "severe", nil, func(t *testing.T, dir string) { _ = os.RemoveAll(filepath.Join(dir, "descriptor")) }},
+		{
+			"no application",
+			"severe",
+			nil,
+			func(t *testing.T, dir string) { _ = os.RemoveAll(filepath.Join(dir, "descriptor")) },
+		},
 		{"a link", "symbolic link", nil, link},
-		{"a second target with one id", "conflict", map[string]string{"graph/VM/more.properties": "id = hello-docker\nhandler = local\n"}, nil},
+		{
+			"a second target with one id",
+			"conflict",
+			map[string]string{"graph/VM/more.properties": "id = hello-docker\nhandler = local\n"},
+			nil,
+		},
 		{"a list that is no list", "is not a valid pattern", map[string]string{".rbcignore": "[\n"}, nil},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -182,12 +200,16 @@ func TestLoadTwice(t *testing.T) { // MG-10, MG-11 step 2
 	if _, err := s.Load(t.Context(), source, Loading{}); !errors.Is(err, ErrKnown) {
 		t.Errorf("the second time: %v", err)
 	}
-	if _, err := s.Load(t.Context(), filepath.Join(dir, "Hello - 1.0"), Loading{Replace: true}); err == nil || !strings.Contains(err.Error(), "manager's own folder") {
+	if _, err := s.Load(t.Context(), filepath.Join(dir, "Hello - 1.0"), Loading{Replace: true}); err == nil ||
+		!strings.Contains(err.Error(), "manager's own folder") {
 		t.Errorf("from the storage itself: %v", err)
 	}
 	write(t, source, map[string]string{"graph/Server/scripts/update.sh": "#!/bin/sh\n"})
 	failing := errors.New("no room")
-	if _, err := s.Load(t.Context(), source, Loading{Replace: true, Keep: func(*Template) error { return failing }}); !errors.Is(err, failing) {
+	if _, err := s.Load(t.Context(), source, Loading{
+		Replace: true,
+		Keep:    func(*Template) error { return failing },
+	}); !errors.Is(err, failing) {
 		t.Errorf("when a part cannot be kept: %v", err)
 	}
 	if old, _ := s.Find(ID{"Hello", "1.0"}); len(old.Recipes) != 1 || len(old.Recipes[0].Files) != 2 {
@@ -201,9 +223,12 @@ func TestLoadTwice(t *testing.T) { // MG-10, MG-11 step 2
 
 func TestAPrefixBelongsToOneTemplate(t *testing.T) { // MG-11 step 2
 	s, _ := shelf(t)
-	descriptor := "name = %\nversion = 1.0\ndsl-id = roboconf-1.0\ngraph-entry-point = main.graph\ninstance-entry-point = model.instances\nexports-prefix = H\nexports = Server.ip as ip\n"
+	descriptor := "name = %\nversion = 1.0\ndsl-id = roboconf-1.0\ngraph-entry-point = main.graph\n" +
+		"instance-entry-point = model.instances\nexports-prefix = H\nexports = Server.ip as ip\n"
 	for i, name := range []string{"One", "Two"} {
-		_, err := s.Load(t.Context(), sample(t, "hello", map[string]string{"descriptor/application.properties": strings.Replace(descriptor, "%", name, 1)}), Loading{})
+		_, err := s.Load(t.Context(), sample(t, "hello", map[string]string{
+			"descriptor/application.properties": strings.Replace(descriptor, "%", name, 1),
+		}), Loading{})
 		if (err != nil) != (i == 1) {
 			t.Errorf("%s: %v", name, err)
 		}
@@ -236,7 +261,10 @@ func TestRecipes(t *testing.T) { // PL-10, PL-11, PL-12
 	part := func(name, installer, super string) *model.Component {
 		return &model.Component{Name: name, Installer: model.Ref{Name: installer}, Extends: model.Ref{Name: super}}
 	}
-	g := model.NewGraph([]*model.Component{part("VM", "target", ""), part("Base", "script", ""), part("Derived", "", "Base"), part("Own", "", "Base"), part("Bare", "script", "")}, nil)
+	g := model.NewGraph([]*model.Component{
+		part("VM", "target", ""), part("Base", "script", ""),
+		part("Derived", "", "Base"), part("Own", "", "Base"), part("Bare", "script", ""),
+	}, nil)
 	fsys := fstest.MapFS{
 		"graph/VM/vm.properties":          {Data: []byte("id = x")},
 		"graph/Base/scripts/start.sh":     {Data: []byte("start"), Mode: 0o755},
@@ -264,15 +292,22 @@ func TestRecipes(t *testing.T) { // PL-10, PL-11, PL-12
 				t.Fatal(err)
 			}
 			text, err := io.ReadAll(content)
-			if sum := sha256.Sum256(text); err != nil || f.Size != int64(len(text)) || f.SHA256 != hex.EncodeToString(sum[:]) {
+			if sum := sha256.Sum256(text); err != nil ||
+				f.Size != int64(len(text)) || f.SHA256 != hex.EncodeToString(sum[:]) {
 				t.Errorf("%s of %s: %+v, %v", f.Name, r.Component, f, err)
 			}
-			if f.Name == "VM.measures.json" && string(text) != `[{"handler":"file","event":"up","source":"/x","name":"exists"}]` {
+			if f.Name == "VM.measures.json" &&
+				string(text) != `[{"handler":"file","event":"up","source":"/x","name":"exists"}]` {
 				t.Errorf("the parsed probes are %s", text)
 			}
 		}
 	}
-	want := map[string]string{"Base": "keep.txt:0644 scripts/start.sh:0755 ", "Derived": "Derived.measures:0644 Derived.measures.json:0644 keep.txt:0644 scripts/start.sh:0755 ", "Own": "scripts/start.sh:0644 ", "VM": "VM.measures:0644 VM.measures.json:0644 VM.measures.properties:0644 "}
+	want := map[string]string{
+		"Base":    "keep.txt:0644 scripts/start.sh:0755 ",
+		"Derived": "Derived.measures:0644 Derived.measures.json:0644 keep.txt:0644 scripts/start.sh:0755 ",
+		"Own":     "scripts/start.sh:0644 ",
+		"VM":      "VM.measures:0644 VM.measures.json:0644 VM.measures.properties:0644 ",
+	}
 	for c, files := range want {
 		if got[c] != files {
 			t.Errorf("%s: %q, want %q", c, got[c], files)
@@ -298,14 +333,16 @@ func TestRecipes(t *testing.T) { // PL-10, PL-11, PL-12
 func TestTargets(t *testing.T) { // TG-4, MG-40, D-17
 	g := model.NewGraph([]*model.Component{{Name: "VM", Installer: model.Ref{Name: "target"}}}, nil)
 	list, err := Targets(fstest.MapFS{
-		"graph/VM/a.properties": {Data: []byte("# mine\nid = a\nhandler = local\n")}, "graph/VM/a/dm.configure.script.sh": {Data: []byte("x")},
-		"graph/VM/target.properties": {Data: []byte("handler = local\nid=b\nx = 1")},
+		"graph/VM/a.properties":             {Data: []byte("# mine\nid = a\nhandler = local\n")},
+		"graph/VM/a/dm.configure.script.sh": {Data: []byte("x")},
+		"graph/VM/target.properties":        {Data: []byte("handler = local\nid=b\nx = 1")},
 	}, g)
 	if err != nil || len(list) != 2 {
 		t.Fatal(list, err)
 	}
 	a, b := list[0], list[1]
-	if a.Default || a.Scripts != "graph/VM/a" || a.Text != "# mine\nhandler = local\n" || !b.Default || b.Properties()["x"] != "1" || b.Properties()["id"] != "b" {
+	if a.Default || a.Scripts != "graph/VM/a" || a.Text != "# mine\nhandler = local\n" ||
+		!b.Default || b.Properties()["x"] != "1" || b.Properties()["id"] != "b" {
 		t.Errorf("%+v\n%+v", a, b)
 	}
 	for _, id := range []string{"", "..", "../x", "a/b", ".x", "a b ", "a\x00", strings.Repeat("x", 101)} {

@@ -29,7 +29,8 @@ type Options struct {
 	Inherited string // InheritedPrefix; "" for none
 	// Mounts returns the points of all mounts but the root.
 	Mounts func() ([]string, error)
-	// Source returns the folder of a recipe's source that has a path, and when it was written; "" for a path of the image.
+	// Source returns the folder of a recipe's source that has a path, and when it was written; "" for a path of the
+	// image.
 	Source func(name string) (folder string, written time.Time)
 	// Keep are folders that stay when they are empty, because programs run in them.
 	Keep []string
@@ -110,7 +111,9 @@ func (t *Tree) Reset(folder string) (changed bool, err error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	entries := t.ledger.entries
-	names := slices.DeleteFunc(slices.Sorted(maps.Keys(entries)), func(name string) bool { return !within(name, folder) })
+	names := slices.DeleteFunc(slices.Sorted(maps.Keys(entries)), func(name string) bool {
+		return !within(name, folder)
+	})
 	if len(names) == 0 {
 		return false, nil
 	}

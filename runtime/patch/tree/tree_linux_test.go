@@ -70,7 +70,8 @@ func (c *container) write(files project, age time.Duration) {
 		if target, is := strings.CutPrefix(text, ">"); is {
 			c.must(os.Symlink(target, name))
 		} else {
-			c.must(errors.Join(os.WriteFile(name, []byte(text), 0o644), os.Chtimes(name, time.Time{}, time.Now().Add(age))))
+			c.must(errors.Join(os.WriteFile(name, []byte(text), 0o644),
+				os.Chtimes(name, time.Time{}, time.Now().Add(age))))
 		}
 	}
 }
@@ -168,7 +169,8 @@ func TestSavesLeaveNothingBehind(t *testing.T) {
 		seconds[lstat(c.app+"/app.py").ModTime().Unix()] = true
 	}
 	originals, _ := os.ReadDir(c.state + "/originals")
-	if size := lstat(path.Join(c.state, LedgerFile)).Size(); len(originals) != 1 || size > 12<<10 || len(seconds) != 100 {
+	if size := lstat(path.Join(c.state, LedgerFile)).Size(); len(originals) != 1 ||
+		size > 12<<10 || len(seconds) != 100 {
 		t.Errorf("%d originals, a ledger of %d bytes, %d different times", len(originals), size, len(seconds))
 	}
 	c.reset()
@@ -199,7 +201,9 @@ func TestDataStay(t *testing.T) {
 func TestBadFilesChangeNothing(t *testing.T) {
 	c := newContainer(t, project{"a": "old"})
 	a := c.app + "/a"
-	for _, f := range []patch.File{{Path: "a"}, {Path: a + "\xff"}, {Path: a, Owner: "no one"}, {Path: a, Source: a + "b"}} {
+	for _, f := range []patch.File{
+		{Path: "a"}, {Path: a + "\xff"}, {Path: a, Owner: "no one"}, {Path: a, Source: a + "b"},
+	} {
 		if _, err := c.conn.Apply(t.Context(), []patch.File{f}); err == nil || errors.Is(err, patch.ErrClosed) {
 			t.Errorf("%+v: %v", f, err)
 		}

@@ -13,8 +13,12 @@ func Have(app api.App) plan.Have {
 		Descriptor: model.Descriptor{
 			Name: app.Name, Description: app.Description, ExportsPrefix: app.ExportsPrefix, Exports: app.Exports,
 		},
-		Template: app.Template, Graph: app.Graph, Instances: app.Instances, Statuses: app.Statuses, Recipes: app.Recipes,
-		Scripts: app.Automation.Scripts,
+		Template:  app.Template,
+		Graph:     app.Graph,
+		Instances: app.Instances,
+		Statuses:  app.Statuses,
+		Recipes:   app.Recipes,
+		Scripts:   app.Automation.Scripts,
 	}
 }
 

@@ -117,7 +117,9 @@ func (v *solver) unsolvablePart(whole *space) *run {
 	const widest = 4
 	v.work = largeBudget
 	start := whole.start()
-	holding := slices.DeleteFunc(whole.lines(), func(k int) bool { return whole.excess(start, whole.invariants[k]) > 0 })
+	holding := slices.DeleteFunc(whole.lines(), func(k int) bool {
+		return whole.excess(start, whole.invariants[k]) > 0
+	})
 	for distance := range widest {
 		for g, group := range v.Groups {
 			if group.Change == Keep || v.work <= 0 {

@@ -214,7 +214,8 @@ func (x *space) raise(s state, preferred []int) (starts []Action) {
 	return starts
 }
 
-// lower stops the members that could run in an earlier state, and no longer can. byLine is set if only a line stops one.
+// lower stops the members that could run in an earlier state, and no longer can. byLine is set if only a line stops
+// one.
 func (x *space) lower(from, s state) (stops []Action, byLine bool) {
 	for more := true; more; {
 		more = false

@@ -64,7 +64,11 @@ func (c *provider) reachability(app *model.Application) reach.Answer {
 	var machines []reach.Machine
 	for m := range platform.Machines(app) {
 		p := c.Properties(m, nil)
-		machines = append(machines, reach.Machine{Path: m.Path, Network: target.NetworkOf(c.machines, p), Joins: c.joins(p)})
+		machines = append(machines, reach.Machine{
+			Path:    m.Path,
+			Network: target.NetworkOf(c.machines, p),
+			Joins:   c.joins(p),
+		})
 	}
 	return reach.Check(machines, linksOf(app), c.Target[target.ManagerAddress])
 }
@@ -102,7 +106,8 @@ func foreignAddress(ctx context.Context, address string) []i18n.Text {
 	own, _ := net.InterfaceAddrs() // without them, it warns
 	for _, a := range own {
 		at, err := netip.ParsePrefix(a.String())
-		if err == nil && slices.ContainsFunc(named, func(n netip.Addr) bool { return n.Unmap() == at.Addr() || n.IsLoopback() }) {
+		if err == nil &&
+			slices.ContainsFunc(named, func(n netip.Addr) bool { return n.Unmap() == at.Addr() || n.IsLoopback() }) {
 			return nil
 		}
 	}

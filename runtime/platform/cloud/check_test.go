@@ -31,9 +31,14 @@ func TestReachabilityOfTwoClouds(t *testing.T) {
 		},
 	} {
 		f := platform.Deployment{Target: map[string]string{
-			target.ManagerAddress: "manager.example.org:28568", "handler": ec2.Name, "ec2.endpoint": "ec2.eu-west-1.amazonaws.com",
-			"/back handler": azure.Name, "/back azure.location": "westeurope",
-			"/front handler": ec2.Name, "/front ec2.endpoint": "ec2.us-east-1.amazonaws.com", "/front address": "public",
+			target.ManagerAddress:  "manager.example.org:28568",
+			"handler":              ec2.Name,
+			"ec2.endpoint":         "ec2.eu-west-1.amazonaws.com",
+			"/back handler":        azure.Name,
+			"/back azure.location": "westeurope",
+			"/front handler":       ec2.Name,
+			"/front ec2.endpoint":  "ec2.us-east-1.amazonaws.com",
+			"/front address":       "public",
 		}}
 		for key, value := range tt.more {
 			f.Target[key] = value
@@ -47,7 +52,8 @@ func TestReachabilityOfTwoClouds(t *testing.T) {
 		})
 		a := where.reachability(app)
 		where.Close()
-		if got := strings.Join(i18n.Strings(a.Blockers), "\n"); !strings.Contains(got, tt.barrier) || (got == "") != (tt.barrier == "") {
+		if got := strings.Join(i18n.Strings(a.Blockers), "\n"); !strings.Contains(got, tt.barrier) ||
+			(got == "") != (tt.barrier == "") {
 			t.Errorf("%s: %s", tt.name, got)
 		}
 		if tt.barrier == "" && len(a.Ways) == 0 {

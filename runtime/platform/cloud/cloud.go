@@ -24,7 +24,8 @@ import (
 	sshtarget "github.com/roboconf/workbench/runtime/target/ssh"
 )
 
-// Kind is the kind of the machines of clouds, and of hosts and containers in an environment with several kinds of places.
+// Kind is the kind of the machines of clouds, and of hosts and containers in an environment with several kinds of
+// places.
 const Kind platform.Kind = "cloud"
 
 // Handlers return new handlers of clouds, by name.
@@ -67,8 +68,11 @@ func open(d platform.Deployment, clouds Handlers) *provider {
 	c := &provider{Deployment: d, clouds: clouds, hosts: ssh.Open(d)}
 	all := target.Mux{sshtarget.Name: c.hosts.Handler()}
 	c.machines = &machines{
-		Mux: all, hosts: c.hosts.Handler().(hostHandler), keys: &keyStore{dir: filepath.Join(d.Dir, "ssh")}, end: d.EndOf,
-		seen: map[target.Key]sighting{},
+		Mux:   all,
+		hosts: c.hosts.Handler().(hostHandler),
+		keys:  &keyStore{dir: filepath.Join(d.Dir, "ssh")},
+		end:   d.EndOf,
+		seen:  map[target.Key]sighting{},
 	}
 	for _, p := range target.Each(d.Target) {
 		switch name := platform.HandlerOf(p); {

@@ -15,7 +15,8 @@ func TestFactsOfMixedMachines(t *testing.T) {
 	facts := c.Facts(t.Context(), "shop", []manager.Status{
 		{Path: "/web", MachineID: "i-1"}, {Path: "/db", MachineID: "db.example"}, {Path: "/new"},
 	})
-	if len(facts) != 2 || facts["/web"].Kind.String() != "machine i-1" || facts["/db"].Kind.String() != "host db.example" {
+	if len(facts) != 2 || facts["/web"].Kind.String() != "machine i-1" ||
+		facts["/db"].Kind.String() != "host db.example" {
 		t.Errorf("%+v", facts)
 	}
 }

@@ -125,7 +125,8 @@ func (c *provider) Tunnel(ctx context.Context, s target.Spec, dial func(context.
 // Immovable implements platform.Claimer.
 func (c *provider) Immovable() error {
 	if slices.ContainsFunc(c.Targets(), c.joins) {
-		return i18n.Errorf("it has machines that connect to the " + target.ManagerAddress + " of the manager that made them")
+		return i18n.Errorf("it has machines that connect to the " +
+			target.ManagerAddress + " of the manager that made them")
 	}
 	return nil
 }

@@ -77,12 +77,14 @@ func TestBudget(t *testing.T) {
 		if err := errors.Join(os.MkdirAll(filepath.Dir(file), 0o700), os.WriteFile(file, text, 0o600)); err != nil {
 			t.Fatal(err)
 		}
-		e, err := withQuotas().Estimate(t.Context(), dir, &template.Template{App: app}, func(string) bool { return tt.exists })
+		e, err := withQuotas().Estimate(t.Context(),
+			dir, &template.Template{App: app}, func(string) bool { return tt.exists })
 		if err != nil {
 			t.Fatalf("%+v: %v", tt, err)
 		}
 		fits := func(got, want string) bool { return (got != "") == (want != "") && strings.Contains(got, want) }
-		if !fits(strings.Join(i18n.Strings(e.Expenses.Refused), ""), tt.refused) || !fits(e.Expenses.Warning.String(), tt.warning) {
+		if !fits(strings.Join(i18n.Strings(e.Expenses.Refused), ""), tt.refused) ||
+			!fits(e.Expenses.Warning.String(), tt.warning) {
 			t.Errorf("%+v: %+v", tt, e.Expenses)
 		}
 	}
@@ -94,7 +96,8 @@ func TestQuotaOfSeveralTargets(t *testing.T) {
 	for name, refused := range map[string]int{"": 0, "one": 1} {
 		var e api.Expenses
 		c := withQuotas(target.Usage{Account: name, Name: "machines", Limit: 10, Each: 1})
-		if err := c.admit(t.Context(), &e, "shop", map[string]int{"": 6, "/vm": 6}); err != nil || len(e.Refused) != refused {
+		if err := c.admit(t.Context(), &e, "shop", map[string]int{"": 6, "/vm": 6}); err != nil ||
+			len(e.Refused) != refused {
 			t.Errorf("account %q: refused %q, %v", name, e.Refused, err)
 		}
 	}
@@ -115,7 +118,8 @@ func TestElasticCosts(t *testing.T) {
 		{"autonomic.maximum.vm.number = 5\n", price.Bill{Unknown: 1}, "up to 5 machines, whose costs are unknown"},
 	} {
 		file := filepath.Join(dir, filepath.FromSlash(preferences.File))
-		if err := errors.Join(os.MkdirAll(filepath.Dir(file), 0o700), os.WriteFile(file, []byte(tt.limit), 0o600)); err != nil {
+		if err := errors.Join(os.MkdirAll(filepath.Dir(file), 0o700),
+			os.WriteFile(file, []byte(tt.limit), 0o600)); err != nil {
 			t.Fatal(err)
 		}
 		if got, err := elastic(dir, tt.bill); err != nil || !strings.Contains(got.String(), tt.want) {

@@ -122,7 +122,8 @@ func (i *inspection) review(ctx context.Context) {
 		i.checkOutsiders(r.PublicMembers)
 	}
 	if created := append(r.Created, i18n.RawAll(r.Creates)...); len(created) > 0 {
-		i.notes = append(i.notes, i18n.Textf("also created, and removed with the machines: %s", i18n.Join(", ", created...)))
+		i.notes = append(i.notes,
+			i18n.Textf("also created, and removed with the machines: %s", i18n.Join(", ", created...)))
 	}
 	for _, text := range append(r.Cautions, i18n.RawAll(r.Warnings)...) {
 		i.notes = append(i.notes, i18n.Textf("warning: %s", text))

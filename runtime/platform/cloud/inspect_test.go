@@ -53,7 +53,10 @@ func (s *sky) Remove(_ context.Context, _ map[string]string, l target.Leftover) 
 }
 
 func (s *sky) provider(more map[string]string) *provider {
-	d := platform.Deployment{Domain: "d", Target: map[string]string{"handler": "sky", target.ConnectKey: target.ConnectSSH}}
+	d := platform.Deployment{
+		Domain: "d",
+		Target: map[string]string{"handler": "sky", target.ConnectKey: target.ConnectSSH},
+	}
 	d.End = func(map[string]string) time.Time { return time.Now().Add(time.Hour) }
 	maps.Copy(d.Target, more)
 	return open(d, Handlers{"sky": func() target.Handler { return s }})
@@ -81,7 +84,9 @@ while this host sleeps, no rule acts; manager = ssh://HOST avoids that`
 	if !strings.HasPrefix(notes, "open to 192.0.2.7/32, 203.0.113.0/24: SSH;") {
 		t.Error(notes)
 	}
-	if _, blockers := s.inspect(t, map[string]string{target.AddressKey: "public"}); !strings.Contains(blockers, "keeps it out") {
+	if _, blockers := s.inspect(t, map[string]string{
+		target.AddressKey: "public",
+	}); !strings.Contains(blockers, "keeps it out") {
 		t.Errorf("members that use public addresses: %q", blockers)
 	}
 }
@@ -117,7 +122,10 @@ func TestThePlanDoubtsTheAddressOfTheManager(t *testing.T) {
 func TestRemoveWaitsForWhatIsStillUsed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		own := target.Key{Domain: "d"}
-		stay := []target.Leftover{{Key: own, Kind: "volume", Kept: true}, {Key: target.Key{Domain: "other"}, Kind: "group"}}
+		stay := []target.Leftover{
+			{Key: own, Kind: "volume", Kept: true},
+			{Key: target.Key{Domain: "other"}, Kind: "group"},
+		}
 		s := &sky{usedUntil: time.Now().Add(15 * time.Minute)}
 		s.left = append([]target.Leftover{{Key: own, Kind: "network", ID: "n-1"}, {Key: own, Kind: "group"}}, stay...)
 		if err := s.provider(nil).Remove(t.Context()); err == nil || !strings.Contains(err.Error(), "network n-1") {

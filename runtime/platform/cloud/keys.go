@@ -118,7 +118,8 @@ func keyLine(key ssh.PublicKey) string {
 	return strings.TrimSpace(string(ssh.MarshalAuthorizedKey(key)))
 }
 
-// hostFile returns the file with the host key of a machine. A cloud may have made several for one key, one after another.
+// hostFile returns the file with the host key of a machine. A cloud may have made several for one key, one after
+// another.
 func (k *keyStore) hostFile(machine target.Key, id string) string {
 	return filepath.Join(k.dir, fmt.Sprintf("%s-%.8x.pub", machine.Token(), sha256.Sum256([]byte(id))))
 }

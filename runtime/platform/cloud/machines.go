@@ -125,7 +125,12 @@ func (h *machines) Advance(ctx context.Context, s target.Spec, seen target.Machi
 	}
 	m, end := h.last(s.Key).Machine, h.end(s.Properties)
 	if s.EndsItself = !end.IsZero(); s.EndsItself && m.Phase == target.Stopped && !time.Now().Before(end) {
-		return false, 0, &target.Error{Op: i18n.Key("start the machine"), Scope: s.Key.Scope, Class: target.Invalid, Err: errEnded}
+		return false, 0, &target.Error{
+			Op:    i18n.Key("start the machine"),
+			Scope: s.Key.Scope,
+			Class: target.Invalid,
+			Err:   errEnded,
+		}
 	}
 	if done, again, err := h.Mux.Advance(ctx, s, m); !done || err != nil || m.Phase != target.Running {
 		return false, again, err
@@ -133,7 +138,8 @@ func (h *machines) Advance(ctx context.Context, s target.Spec, seen target.Machi
 	host, err := h.host(s, m)
 	if errors.Is(err, errNotConnected) {
 		err = h.connect(ctx, s, m)
-		if class := target.ClassOf(err); class == target.Credentials || class == target.Unavailable || class == target.Timeout {
+		if class := target.ClassOf(err); class == target.Credentials ||
+			class == target.Unavailable || class == target.Timeout {
 			h.note(s.Key, func(seen *sighting) { seen.waiting = waitingForSSH(s.Properties, m.Address, err) })
 			return false, connectPause, nil
 		}

@@ -100,7 +100,13 @@ func newPromotion(t *testing.T) *promotion {
 		Key:        target.Key{Domain: "d", App: "shop", Scope: "/vm", Gen: 1},
 		Properties: map[string]string{"handler": fake.Name, "fake.image": "any", target.ConnectKey: target.ConnectSSH},
 	}}
-	p.guest = &guest{infra: infra, reachable: infra.Now().Add(30 * time.Second), own: keyLine(own), agent: target.Absent, left: -1}
+	p.guest = &guest{
+		infra:     infra,
+		reachable: infra.Now().Add(30 * time.Second),
+		own:       keyLine(own),
+		agent:     target.Absent,
+		left:      -1,
+	}
 	p.booted = func() string {
 		keys, _ := (&keyStore{dir: p.dir}).of(p.spec.Key) // without a key, no login succeeds
 		return keys.hostPublic

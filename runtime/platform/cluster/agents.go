@@ -20,8 +20,9 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// agentStore keeps the programs of agents in a folder. A machine fetches the one that it was created with at each start,
-// so that stays after an upgrade of the manager. DIGEST is a program; the empty file DIGEST.TOKEN says who may need it.
+// agentStore keeps the programs of agents in a folder. A machine fetches the one that it was created with at each
+// start, so that stays after an upgrade of the manager. DIGEST is a program; the empty file DIGEST.TOKEN says who may
+// need it.
 type agentStore struct {
 	dir     string
 	digests map[string]string // of the agents for new machines, by the names of uname -m

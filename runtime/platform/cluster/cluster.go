@@ -30,10 +30,22 @@ type Engine = cluster.Engine
 // Platform returns the platform of an engine. name is that of its handler, and the kind of its machines.
 func Platform(name string, noun i18n.Text, engine func() Engine) platform.Platform {
 	return platform.Platform{
-		Kind: platform.Kind(name), Handlers: []string{name}, Noun: noun,
-		Remote: true, Regional: true, Containers: true, Restarts: true, EmbeddedBroker: true, Recipes: platform.Run, Format: 4,
-		BootTimeout: 10 * time.Minute, CreateTimeout: target.DefaultLimits().Unknown, Connect: connect,
-		Open: func(d platform.Deployment) platform.Provider { return &provider{Deployment: d, engine: engine()} },
+		Kind:           platform.Kind(name),
+		Handlers:       []string{name},
+		Noun:           noun,
+		Remote:         true,
+		Regional:       true,
+		Containers:     true,
+		Restarts:       true,
+		EmbeddedBroker: true,
+		Recipes:        platform.Run,
+		Format:         4,
+		BootTimeout:    10 * time.Minute,
+		CreateTimeout:  target.DefaultLimits().Unknown,
+		Connect:        connect,
+		Open: func(d platform.Deployment) platform.Provider {
+			return &provider{Deployment: d, engine: engine()}
+		},
 	}
 }
 

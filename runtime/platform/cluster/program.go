@@ -69,7 +69,8 @@ func addNames(all, described map[string]string, machine string) {
 func addProgram(all, described map[string]string) {
 	all[cluster.ProgramImageKey] = described[model.DockerImage]
 	if IsBuilt(described) && all[registryKey] != "" {
-		all[cluster.ProgramImageKey], all[cluster.ProgramBuiltKey] = inRegistry(all, described[model.DockerImage]), "true"
+		all[cluster.ProgramImageKey], all[cluster.ProgramBuiltKey] = inRegistry(all, described[model.DockerImage]),
+			"true"
 	}
 	volumes := targetkeys.Items(all[target.VolumesKey])
 	for _, v := range image.Mounts(described) {
@@ -129,7 +130,8 @@ func (p *provider) refusals(t *template.Template) (blockers []i18n.Text) {
 			continue
 		}
 		own := target.For(p.Target, m.Path, m.Component)
-		for _, r := range slices.Concat(volumeRefusals(described, users), settingRefusals(path.Base(m.Path), own, described)) {
+		for _, r := range slices.Concat(volumeRefusals(described, users),
+			settingRefusals(path.Base(m.Path), own, described)) {
 			if r.key == image.KeyBuild && lineOf(t, m.Path, r.key) == "" { // a pulled image with copies of its mounts
 				r.key = image.KeyVolumes
 			}
@@ -196,7 +198,9 @@ func settingRefusals(machine string, own, described map[string]string) (list []r
 		}
 		name, is := strings.CutPrefix(key, model.DockerLabelPrefix)
 		if is && len(secret.References(described[key])) > 0 {
-			list = append(list, refusal{image.KeyLabel + name, "has a secret, which all users of the cluster could read"})
+			list = append(list, refusal{
+				image.KeyLabel + name, "has a secret, which all users of the cluster could read",
+			})
 		}
 	}
 	for _, name := range []struct{ key, property string }{
@@ -204,7 +208,9 @@ func settingRefusals(machine string, own, described map[string]string) (list []r
 	} {
 		for _, item := range targetkeys.Items(described[name.property]) {
 			if !cluster.IsHostName(item) && (item != machine || name.key != image.KeyAliases) {
-				list = append(list, refusal{name.key, i18n.Textf("has %s, which is no host name of at most 63 characters", item)})
+				list = append(list, refusal{
+					name.key, i18n.Textf("has %s, which is no host name of at most 63 characters", item),
+				})
 			}
 		}
 	}

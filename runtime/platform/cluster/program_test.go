@@ -96,7 +96,8 @@ func TestRefusalsNameTheKey(t *testing.T) {
 		"recipe:4: the key label.key has a secret":            {{model.DockerLabelPrefix + "key": "${secret:key}"}},
 		"/a: the key hostname has " + strings.Repeat("x", 64): {{model.DockerHostname: strings.Repeat("x", 64)}},
 	} {
-		if got, _ := reviewReplacement(t, machines[0], machines[1]); len(got) != 1 || !strings.HasPrefix(got[0].String(), want) {
+		if got, _ := reviewReplacement(t, machines[0], machines[1]); len(got) != 1 ||
+			!strings.HasPrefix(got[0].String(), want) {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	}

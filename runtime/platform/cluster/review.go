@@ -29,7 +29,8 @@ func (p *provider) Review(ctx context.Context, q platform.Review) (lines []planl
 			continue
 		}
 		if strings.Count(m.Path, "/") > 1 {
-			blockers = append(blockers, i18n.Textf("%s is a machine inside another one, which a cluster cannot run", m.Path))
+			blockers = append(blockers,
+				i18n.Textf("%s is a machine inside another one, which a cluster cannot run", m.Path))
 			continue
 		}
 		described := p.SharedProperties(platform.ModelProperties(q.Template.App.Graph, q.Template.Targets, m.Component))
@@ -70,7 +71,8 @@ func (p *provider) Review(ctx context.Context, q platform.Review) (lines []planl
 	lines, refused := p.askEngine(ctx, specs)
 	notes := slices.Concat(
 		warn("not published, because engine.ports of the target lacks them: %s", closed),
-		warn("no volume, so all files are lost when the cluster moves them: %s; machine.volumes keeps folders", volatile),
+		warn("no volume, so all files are lost when the cluster moves them: %s; machine.volumes keeps folders",
+			volatile),
 		warn("packages that the image lacks are installed again after each move: %s", installing),
 		warn("the registry must have %s; roboconf image push sends it", leftToUser(q, pushed)),
 		warn("a cluster does not use %s", slices.Compact(slices.Sorted(slices.Values(unused)))),

@@ -29,9 +29,16 @@ const Kind platform.Kind = "containers"
 // Platform returns the platform. Its agents reach the broker directly.
 func Platform() platform.Platform {
 	return platform.Platform{
-		Kind: Kind, Handlers: []string{docker.Name}, Noun: "a container engine",
-		Local: true, Containers: true, Publishes: true, ModelTarget: true, Recipes: platform.Run, PendingTimeout: 20 * time.Second,
-		Open: func(d platform.Deployment) platform.Provider { return Open(d) },
+		Kind:           Kind,
+		Handlers:       []string{docker.Name},
+		Noun:           "a container engine",
+		Local:          true,
+		Containers:     true,
+		Publishes:      true,
+		ModelTarget:    true,
+		Recipes:        platform.Run,
+		PendingTimeout: 20 * time.Second,
+		Open:           func(d platform.Deployment) platform.Provider { return Open(d) },
 		FindEngine: func(ctx context.Context, d platform.Deployment) (address string, err error) {
 			err = withEngine(ctx, Engines(d), func(e *docker.Engine) error {
 				address = e.Host()

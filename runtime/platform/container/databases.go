@@ -10,7 +10,9 @@ import (
 )
 
 // SearchFolders implements platform.VolumeSearcher.
-func (p *Provider) SearchFolders(ctx context.Context, machine target.Spec, folders []string) ([]platform.FolderContent, error) {
+func (p *Provider) SearchFolders(
+	ctx context.Context, machine target.Spec, folders []string,
+) ([]platform.FolderContent, error) {
 	results, err := p.machines.SearchFolders(ctx, machine, folders)
 	if errors.Is(err, patch.ErrOlderAgent) {
 		return nil, platform.ErrCannotSearch

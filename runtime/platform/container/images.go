@@ -30,7 +30,8 @@ func imagesFor(app *model.Application, targets []template.Target, concerns func(
 	for m := range platform.Machines(app) {
 		if concerns(m) {
 			properties, _ := platform.Described(app.Graph, m, targets)
-			if i := docker.ImageOf(properties); properties[model.DockerImageID] == "" || i.On != nil { // else it was built
+			// else it was built
+			if i := docker.ImageOf(properties); properties[model.DockerImageID] == "" || i.On != nil {
 				list = append(list, i)
 			}
 		}

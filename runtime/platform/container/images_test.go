@@ -16,7 +16,11 @@ func TestImageUses(t *testing.T) {
 		{"nginx:1.25", "", ""},
 		{"", "jq", ""},
 		{"debian:bookworm-slim", "jq", ""},
-		{"evil:1", "jq", "! install packages with this host's network, by programs of the image evil:1  docker.image, /vm"},
+		{
+			"evil:1",
+			"jq",
+			"! install packages with this host's network, by programs of the image evil:1  docker.image, /vm",
+		},
 	} {
 		uses := ImageUses(map[string]string{"docker.image": tt.image, "docker.packages": tt.packages},
 			func(string) string { return "/vm" })

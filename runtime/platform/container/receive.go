@@ -38,7 +38,8 @@ func (p *Provider) ReceiveImage(ctx context.Context, q api.ImageContent, kept []
 		return api.ErrBadRequest.Errorf("%w", err)
 	}
 	err = withEngine(ctx, p.engines, func(e *docker.Engine) error {
-		defer e.PruneReceived(ctx, p.deployment.Domain, kept, time.Now().Add(-pushTime)) // they may have the shared layers
+		// they may have the shared layers
+		defer e.PruneReceived(ctx, p.deployment.Domain, kept, time.Now().Add(-pushTime))
 		return e.Receive(ctx, p.deployment.Domain, q.Image, stream)
 	})
 	if errors.Is(err, docker.ErrNoSpace) {

@@ -52,7 +52,9 @@ func Backends(app api.App) (list []Backend) {
 func backendAt(app api.App, machine string, address netip.AddrPort) Backend {
 	b := Backend{Server: upstream.Server{Address: address}, Machine: machine}
 	all := only(app.Statuses, func(st manager.Status) bool { return model.Within(st.Path, machine) && !st.Job })
-	serving := only(all, func(st manager.Status) bool { return exported(app, st.Path, "port", 0) == int(address.Port()) })
+	serving := only(all, func(st manager.Status) bool {
+		return exported(app, st.Path, "port", 0) == int(address.Port())
+	})
 	if len(serving) == 0 {
 		serving = only(all, func(st manager.Status) bool { return !st.Machine })
 	}

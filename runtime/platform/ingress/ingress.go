@@ -111,7 +111,8 @@ func Read(keys map[string]string) (s Settings, err error) {
 		if err != nil || strings.Contains(item, ":") {
 			return s, i18n.Errorf("publish: %q is no port such as 1883 or 5353/udp", item)
 		} else if p.Protocol == "tcp" && (p.Machine == HTTPPort || p.Machine == HTTPSPort) {
-			return s, i18n.Errorf("publish: port %s belongs to the proxy; the key web says what gets its visitors", item)
+			return s, i18n.Errorf("publish: port %s belongs to the proxy; the key web says what gets its visitors",
+				item)
 		}
 		s.Publish = append(s.Publish, Port{p.Machine, p.Protocol})
 	}

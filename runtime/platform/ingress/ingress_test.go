@@ -188,7 +188,8 @@ func FuzzRead(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, key, value string) {
 		s, err := Read(map[string]string{key: value})
-		if words := strings.Join(s.Names, "") + s.Email + s.Directory; err == nil && strings.ContainsAny(words, " \n{}\"#") {
+		if words := strings.Join(s.Names, "") + s.Email + s.Directory; err == nil &&
+			strings.ContainsAny(words, " \n{}\"#") {
 			t.Errorf("%q would change the configuration of the proxy", words)
 		}
 	})

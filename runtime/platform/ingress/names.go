@@ -77,7 +77,8 @@ func CheckName(ctx context.Context, name string) (problem i18n.Text, certain boo
 func compareAddresses(name, server string, found, own []netip.Addr) (problem i18n.Text, certain bool) {
 	others := slices.DeleteFunc(slices.Clone(found), func(a netip.Addr) bool { return slices.Contains(own, a) })
 	mayBeNAT := func(a netip.Addr) bool {
-		return isPublic(a) && !slices.ContainsFunc(own, func(o netip.Addr) bool { return isPublic(o) && o.Is4() == a.Is4() })
+		return isPublic(a) &&
+			!slices.ContainsFunc(own, func(o netip.Addr) bool { return isPublic(o) && o.Is4() == a.Is4() })
 	}
 	switch {
 	case len(found) == 0:

@@ -74,10 +74,12 @@ func DevelopmentNotes(t *template.Template, environment string) (lines []planlin
 		variables := spec.Family(image.KeyEnv)
 		for _, name := range slices.Sorted(maps.Keys(variables)) {
 			value := variables[name]
-			written := passwordName.MatchString(name) && !noPassword.MatchString(value) || passwordInURL.MatchString(value)
+			written := passwordName.MatchString(name) && !noPassword.MatchString(value) ||
+				passwordInURL.MatchString(value)
 			if _, replaced := configured[name]; written && !replaced {
 				lines = append(lines, planline.Warningf("%s:%d: the password in %s is written in the project; "+
-					"give %s its own with roboconf config set", spec.File, spec.Lines[image.KeyEnv+name], name, environment))
+					"give %s its own with roboconf config set", spec.File,
+					spec.Lines[image.KeyEnv+name], name, environment))
 			}
 		}
 		for _, item := range image.Items(spec.Values[image.KeyVolumes]) {
@@ -129,8 +131,11 @@ func HoldNotes(before api.App, p plan.Plan, atOnce bool) []planline.Line {
 		p.CopyServes(backends[0].Machine) {
 		return dependencyNotes(backends, p)
 	}
-	return []planline.Line{planline.Warningf("no second machine serves while %s is stopped: requests wait in the proxy, "+
-		"and fail after %d seconds", backends[0].Machine, int(upstream.HoldTime.Seconds())).About(planline.Visitors)}
+	return []planline.Line{
+		planline.Warningf("no second machine serves while %s is stopped: requests wait in the proxy, "+
+			"and fail after %d seconds", backends[0].Machine,
+			int(upstream.HoldTime.Seconds())).About(planline.Visitors),
+	}
 }
 
 // dependencyNotes names the replaced dependencies that visitors wait for.

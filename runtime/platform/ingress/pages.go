@@ -35,7 +35,12 @@ func (s Settings) pageChecks(t *template.Template, machines []machine, web candi
 
 		switch {
 		case m.resembles(web.machine) && len(images) == 1:
-			pages[m.Component] = program.Page{Port: web.port.Machine, Host: page.Host, Path: page.Path, Secure: page.Secure}
+			pages[m.Component] = program.Page{
+				Port:   web.port.Machine,
+				Host:   page.Host,
+				Path:   page.Path,
+				Secure: page.Secure,
+			}
 		case isProgramBehind:
 			pages[m.Component] = page
 		}

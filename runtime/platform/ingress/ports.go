@@ -174,7 +174,10 @@ func (s Settings) AllowNames(t *template.Template, server string) *template.Temp
 			if strings.Contains(value, " ") && !strings.Contains(value, ",") {
 				separator = " "
 			}
-			variables[config.Variable{Component: component, Name: name}] = value + separator + strings.Join(names, separator)
+			variables[config.Variable{
+				Component: component,
+				Name:      name,
+			}] = value + separator + strings.Join(names, separator)
 		}
 	}
 	with := *t.WithVariables(variables)

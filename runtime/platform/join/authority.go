@@ -50,7 +50,8 @@ func openAuthority(dir string) (*authority, error) {
 	first, rest := pem.Decode(text)
 	second, _ := pem.Decode(rest)
 	if first == nil || second == nil {
-		return nil, i18n.Errorf("open the certificate authority: %s is damaged; its machines would not trust another one", file)
+		return nil, i18n.Errorf("open the certificate authority: %s is damaged; its machines would not trust another one",
+			file)
 	}
 	cert, err := x509.ParseCertificate(first.Bytes)
 	if err != nil {
@@ -78,14 +79,16 @@ func newAuthority() ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	return append(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: cert}), pem.EncodeToMemory(&pem.Block{Type: "EC PRIVATE KEY", Bytes: private})...), nil
+	return append(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: cert}),
+		pem.EncodeToMemory(&pem.Block{Type: "EC PRIVATE KEY", Bytes: private})...), nil
 }
 
 func certificate(name string, lasts time.Duration) *x509.Certificate {
 	number, _ := rand.Int(rand.Reader, new(big.Int).Lsh(big.NewInt(1), 127)) // never fails
 	return &x509.Certificate{
 		SerialNumber: number, Subject: pkix.Name{CommonName: name},
-		NotBefore: time.Now().Add(-24 * time.Hour), NotAfter: time.Now().Add(lasts), // clocks of new machines may be wrong
+		// clocks of new machines may be wrong
+		NotBefore: time.Now().Add(-24 * time.Hour), NotAfter: time.Now().Add(lasts),
 	}
 }
 

@@ -38,7 +38,8 @@ func (s *Server) UserData(j userdata.Join, b Boot) string {
 	return b.userData(j, s.offer())
 }
 
-// Sample returns user data that are no shorter than those of a machine, also when they are compressed. It needs no server.
+// Sample returns user data that are no shorter than those of a machine, also when they are compressed. It needs no
+// server.
 func (b Boot) Sample(address string) string {
 	random := func(n int) string {
 		data := make([]byte, n/4*3)

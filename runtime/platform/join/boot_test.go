@@ -20,7 +20,8 @@ func TestSampleIsNoShorter(t *testing.T) {
 		return b.Len()
 	}
 	if len(sample) < len(real) || packed(sample) < packed(real) {
-		t.Errorf("the sample has %d bytes, %d compressed; a machine gets %d, %d", len(sample), packed(sample), len(real), packed(real))
+		t.Errorf("the sample has %d bytes, %d compressed; a machine gets %d, %d",
+			len(sample), packed(sample), len(real), packed(real))
 	}
 }
 

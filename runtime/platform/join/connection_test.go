@@ -13,7 +13,9 @@ import (
 func TestAgentsOfOtherProcessors(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	d := platform.Deployment{Programs: linuxbin.Finder{Own: []string{filepath.Join(dir, "roboconf")}, Store: t.TempDir()}}
+	d := platform.Deployment{
+		Programs: linuxbin.Finder{Own: []string{filepath.Join(dir, "roboconf")}, Store: t.TempDir()},
+	}
 	own := elftest.Write(t, filepath.Join(dir, "roboconf-agent"), "arm64")
 	if all := agents(d); len(all) != 1 {
 		t.Errorf("one agent serves %d processors", len(all))

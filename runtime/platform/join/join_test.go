@@ -36,7 +36,11 @@ func open(t *testing.T, dir string, change ...func(*Config)) *Server {
 	at := free.Addr().String()
 	_ = free.Close()
 	c := Config{
-		Dir: dir, Listen: at, Address: at, Agents: agentOf("#!/bin/sh\necho \"started $*\"\n"), Log: slog.New(slog.DiscardHandler),
+		Dir:      dir,
+		Listen:   at,
+		Address:  at,
+		Agents:   agentOf("#!/bin/sh\necho \"started $*\"\n"),
+		Log:      slog.New(slog.DiscardHandler),
 		Settings: func(_ context.Context, machine string) (string, error) { return "of " + machine, nil },
 		Awaits:   func(machine string) (bool, error) { return machine == web.Token(), nil },
 		Report:   func(string, error) {},
@@ -253,7 +257,8 @@ func TestSilentClients(t *testing.T) {
 			continue
 		}
 		go func() { // it ends with the connection
-			_, _ = io.WriteString(tls.Client(c, trusting(t, j.CA, "127.0.0.1")), "POST /join HTTP/1.1\r\nHost: x\r\nContent-Type: application/x-www-form-urlencoded\r\nContent-Length: 100\r\n\r\nt")
+			_, _ = io.WriteString(tls.Client(c, trusting(t, j.CA, "127.0.0.1")),
+				"POST /join HTTP/1.1\r\nHost: x\r\nContent-Type: application/x-www-form-urlencoded\r\nContent-Length: 100\r\n\r\nt")
 		}()
 	}
 	if code, text := ask(t, j, j.Token, "mine"); code != http.StatusOK {

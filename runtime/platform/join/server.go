@@ -1,7 +1,7 @@
 // Package join is the port of a manager that machines of clouds know.
 //
-// A new machine has a token, and trusts the certificate authority of the manager. Here it gets its agent, exchanges the token
-// for its settings, and then reaches the broker.
+// A new machine has a token, and trusts the certificate authority of the manager. Here it gets its agent, exchanges the
+// token for its settings, and then reaches the broker.
 package join
 
 import (
@@ -50,7 +50,8 @@ type Config struct {
 	Log  *slog.Logger
 	// Patience is how long a client may take for a request, or to say that it wants the broker; 10 seconds when zero.
 	Patience time.Duration
-	// Unknown is the most connections of clients that are not connected to the broker; 256 when zero. More of them wait.
+	// Unknown is the most connections of clients that are not connected to the broker; 256 when zero. More of them
+	// wait.
 	Unknown int
 }
 
@@ -100,7 +101,11 @@ func Start(c Config) (*Server, error) {
 	s.ctx, s.stop = context.WithCancel(context.Background())
 	s.requests = queue{conns: make(chan net.Conn), done: s.ctx.Done(), at: s.listener.Addr()}
 	s.web = &http.Server{
-		Handler: s.routes(), ReadTimeout: c.Patience, IdleTimeout: c.Patience, MaxHeaderBytes: mostBytes, ErrorLog: slog.NewLogLogger(c.Log.Handler(), slog.LevelDebug),
+		Handler:        s.routes(),
+		ReadTimeout:    c.Patience,
+		IdleTimeout:    c.Patience,
+		MaxHeaderBytes: mostBytes,
+		ErrorLog:       slog.NewLogLogger(c.Log.Handler(), slog.LevelDebug),
 	}
 	s.work.Go(func() { _ = s.web.Serve(&s.requests) }) // it ends with the queue
 	s.work.Go(s.accept)
@@ -312,8 +317,8 @@ func (s *Server) Invite(key target.Key) userdata.Join {
 	return userdata.Join{URL: "https://" + s.Address, CA: s.authority.pem, Token: s.token(key.Token(), time.Now())}
 }
 
-// Route changes the settings of the broker to those with which a machine reaches it here. The name in the certificate says which
-// machine it is.
+// Route changes the settings of the broker to those with which a machine reaches it here. The name in the certificate
+// says which machine it is.
 func (s *Server) Route(key target.Key, to bus.Settings) bus.Settings {
 	to.Addresses, to.TLS, to.CA, to.ServerName = []string{s.Address}, true, s.authority.pem, key.Token()+machines
 	return to

@@ -42,7 +42,8 @@ func (s *Server) sign(text string) string {
 
 // invitation is what a token says, after its signature was checked.
 type invitation struct {
-	name    string // unique for the token: a machine has the same key again after its application was removed and deployed again
+	// unique for the token: a machine has the same key again after its application was removed and deployed again
+	name    string
 	machine string
 	until   time.Time
 }

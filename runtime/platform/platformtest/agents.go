@@ -142,7 +142,8 @@ func (m *Machines) stop(k target.Key, silent bool) {
 	m.mu.Unlock()
 	if was.cancel != nil {
 		m.options.Cut(identity(k), silent)
-		if silent { // the agent notices the cut first: otherwise chance decides how long it tries to send its last messages
+		// the agent notices the cut first: otherwise chance decides how long it tries to send its last messages
+		if silent {
 			time.Sleep(time.Millisecond)
 		}
 		was.cancel()

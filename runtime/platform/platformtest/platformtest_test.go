@@ -51,7 +51,10 @@ func TestDeploymentOnANewPlatform(t *testing.T) {
 		s, err := deployment.Open(ctx, deployment.Options{
 			Root: t.TempDir(), Source: deploymenttest.Sample(t, "lamp"),
 			Platforms: platform.Registry{machines.Platform()},
-			Brokers:   brokers.Drivers{Own: map[brokers.Choice]brokers.Driver{brokers.Embedded: broker}, Client: broker},
+			Brokers: brokers.Drivers{
+				Own:    map[brokers.Choice]brokers.Driver{brokers.Embedded: broker},
+				Client: broker,
+			},
 		})
 		if err != nil {
 			t.Fatal(err)

@@ -117,7 +117,9 @@ func (b *Bill) Add(t Table, parts []target.Part) {
 			b.Date = date
 		}
 		b.Month += cost
-		at := slices.IndexFunc(b.Lines, func(l Line) bool { return l.What.String() == what.String() && l.Unknown != known })
+		at := slices.IndexFunc(b.Lines, func(l Line) bool {
+			return l.What.String() == what.String() && l.Unknown != known
+		})
 		if at < 0 {
 			at = len(b.Lines)
 			b.Lines = append(b.Lines, Line{What: what, Unknown: !known})

@@ -1,6 +1,7 @@
 // Package reach decides which machines of an environment can reach each other.
 //
-// It knows networks only from the properties of targets. What it cannot know, such as the routers of a company, it assumes to work.
+// It knows networks only from the properties of targets. What it cannot know, such as the routers of a company, it
+// assumes to work.
 package reach
 
 import (
@@ -55,7 +56,8 @@ func Check(machines []Machine, links []Link, manager string) Answer {
 		switch {
 		case !importer || !exporter || l.From == l.To || from.Name == to.Name:
 		case to.Public:
-			say(&a.Ways, i18n.Textf("%s reaches %s by public addresses", i18n.FromKey(from.Name), i18n.FromKey(to.Name)))
+			say(&a.Ways, i18n.Textf("%s reaches %s by public addresses",
+				i18n.FromKey(from.Name), i18n.FromKey(to.Name)))
 		case to.Inner:
 			say(&a.Blockers, i18n.Textf("%s imports from %s, whose address is private to %s: %s",
 				l.From, l.To, i18n.FromKey(to.Name), fixInner))
@@ -82,12 +84,14 @@ func (a *Answer) broker(machines []Machine, manager string) {
 			if m.Network.Far && isPrivate(manager) {
 				a.Blockers = append(a.Blockers, i18n.Textf(
 					"%s cannot reach its manager at %s, a private address: "+
-						"write connect = ssh into its target, or set manager.address to a public one", m.Network.Name, manager))
+						"write connect = ssh into its target, or set manager.address to a public one",
+					m.Network.Name, manager))
 			}
 		}
 	}
 	if len(names) > 0 && a.Blockers == nil {
-		a.Ways = append(a.Ways, i18n.Textf("%s: machines must reach their manager at %s", strings.Join(names, ", "), manager))
+		a.Ways = append(a.Ways, i18n.Textf("%s: machines must reach their manager at %s",
+			strings.Join(names, ", "), manager))
 	}
 }
 

@@ -56,7 +56,8 @@ func TestManager(t *testing.T) {
 		"203.0.113.7:28568":         {Ways: i18n.RawAll([]string{way + "203.0.113.7:28568"})},
 		"":                          {},
 	} {
-		if a := Check(machines, nil, manager); !slices.Equal(i18n.Strings(a.Ways), i18n.Strings(want.Ways)) || a.Blockers != nil {
+		if a := Check(machines, nil, manager); !slices.Equal(i18n.Strings(a.Ways), i18n.Strings(want.Ways)) ||
+			a.Blockers != nil {
 			t.Errorf("%s: %+v", manager, a)
 		}
 	}
@@ -65,7 +66,9 @@ func TestManager(t *testing.T) {
 			t.Errorf("%s: %+v", manager, a)
 		}
 	}
-	if a := Check([]Machine{{"/c", laptop, true}, {"/a", ireland, false}}, nil, "192.168.1.5:28568"); a.Blockers != nil {
+	if a := Check([]Machine{{
+		"/c", laptop, true,
+	}, {"/a", ireland, false}}, nil, "192.168.1.5:28568"); a.Blockers != nil {
 		t.Errorf("containers reach this host, and it reaches the cloud: %+v", a)
 	}
 }

@@ -62,7 +62,13 @@ func (p *Provider) FreeVolumes(ctx context.Context, app string) (list []platform
 		}
 		list = append(list, platform.HostVolume{
 			Volume: api.Volume{
-				Name: name, Deployment: v.Domain, App: app, Path: v.Scope, Folder: v.Folder, Host: v.Host, Stays: v.Stays,
+				Name:       name,
+				Deployment: v.Domain,
+				App:        app,
+				Path:       v.Scope,
+				Folder:     v.Folder,
+				Host:       v.Host,
+				Stays:      v.Stays,
 			},
 			Remove: func(ctx context.Context) error {
 				own := Open(p.deployment) // p may be closed by now
@@ -104,7 +110,11 @@ func (p *Provider) reclaim(ctx context.Context) {
 	resolved := map[string]string{}
 	for target.Pause(ctx, reclaimEvery) == nil {
 		for _, m := range p.machines.LostMachines() {
-			properties := p.Properties(manager.Machine{Path: m.Key.Scope, Component: m.Component, MachineID: m.Host}, nil)
+			properties := p.Properties(manager.Machine{
+				Path:      m.Key.Scope,
+				Component: m.Component,
+				MachineID: m.Host,
+			}, nil)
 			if p.resolve(properties, resolved) {
 				_ = p.machines.Reclaim(ctx, properties, m) // most such hosts never answer
 			}

@@ -52,7 +52,13 @@ var _ interface {
 
 // Open returns the provider for a deployment.
 func Open(d platform.Deployment) *Provider {
-	o := sshtarget.Options{SSHAgent: d.SSHAgent, Planned: d.PlannedHosts, Term: d.Term, Domain: d.Domain, Origin: d.Origin}
+	o := sshtarget.Options{
+		SSHAgent: d.SSHAgent,
+		Planned:  d.PlannedHosts,
+		Term:     d.Term,
+		Domain:   d.Domain,
+		Origin:   d.Origin,
+	}
 	if d.Dir != "" && d.User.HostsDir != "" {
 		o.Ledger = filepath.Join(d.User.HostsDir, d.Domain+".json")
 	}
@@ -170,7 +176,8 @@ func (p *Provider) Inspect(ctx context.Context, q platform.Inspection) (notes, b
 		switch {
 		case asksPassword && (errors.Is(problem, sshtarget.ErrNoSudo) || errors.Is(problem, sshtarget.ErrHidden)):
 		case problem.Severity == sshtarget.Denied && q.Unadmitted:
-			notes = append(notes, i18n.Textf("%s is not checked: the manager gets access to it with the push", problem.Host))
+			notes = append(notes,
+				i18n.Textf("%s is not checked: the manager gets access to it with the push", problem.Host))
 		case problem.Severity == sshtarget.Denied, problem.Severity == sshtarget.Unfit:
 			blockers = append(blockers, i18n.FromError(problem))
 		default:

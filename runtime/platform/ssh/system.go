@@ -31,9 +31,10 @@ func judgeSystem(
 		lacking = slices.DeleteFunc(lacking, func(name string) bool { return slices.Contains(has, name) })
 	}
 	if len(lacking) > 0 {
-		blockers = append(blockers, i18n.Textf("%s needs %s, which apt does not know on %s (%s); run roboconf packages "+
-			"upgrade, or name a package without a version, or add a source there and run apt-get update",
-			machine, strings.Join(lacking, ", "), on.Host, on.System.String()))
+		blockers = append(blockers,
+			i18n.Textf("%s needs %s, which apt does not know on %s (%s); run roboconf packages "+
+				"upgrade, or name a package without a version, or add a source there and run apt-get update",
+				machine, strings.Join(lacking, ", "), on.Host, on.System.String()))
 	}
 	return notes, blockers
 }

@@ -47,8 +47,8 @@ func (o *Output) Add(line string) {
 	o.lines = append(o.lines, line)
 }
 
-// AddFrom is Add for a program with two pipes. Of lines that arrive at the same moment, those of the standard error count
-// as the last ones, because they usually tell the failure.
+// AddFrom is Add for a program with two pipes. Of lines that arrive at the same moment, those of the standard error
+// count as the last ones, because they usually tell the failure.
 func (o *Output) AddFrom(stderr bool, line string, at time.Time) {
 	if strings.TrimSpace(line) == "" {
 		return

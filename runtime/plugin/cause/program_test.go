@@ -36,7 +36,8 @@ func TestFinding(t *testing.T) {
 		},
 		"gunicorn": {
 			gunicorn + "[ERROR] Exception in worker process\n" + traceback + noModule + "\n" +
-				gunicorn + "[INFO] Worker exiting (pid: 8)\n" + gunicorn + "[ERROR] Worker (pid:8) exited with code 3\n" +
+				gunicorn + "[INFO] Worker exiting (pid: 8)\n" + gunicorn +
+				"[ERROR] Worker (pid:8) exited with code 3\n" +
 				traceback + "gunicorn.errors.HaltServer: <HaltServer 'Worker failed to boot.' 3>\n" +
 				gunicorn + "[ERROR] Shutting down: Master\n" + gunicorn + "[ERROR] Reason: Worker failed to boot.",
 			Finding{Exception, noModule},
@@ -79,7 +80,8 @@ func TestFinding(t *testing.T) {
 		},
 		"a panic": {
 			"panic: runtime error: index out of range\n[signal SIGSEGV]\n\ngoroutine 1 [running]:\n" +
-				strings.Repeat("main.(*T).run(0x1, {0x2})\n\t/app/main.go:7 +0x1d\n", 30) + "main.main()\nexit status 2",
+				strings.Repeat("main.(*T).run(0x1, {0x2})\n\t/app/main.go:7 +0x1d\n", 30) +
+				"main.main()\nexit status 2",
 			Finding{Exception, "panic: runtime error: index out of range"},
 		},
 		"a panic in a handler": {

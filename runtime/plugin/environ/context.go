@@ -26,19 +26,34 @@ func Context(c *plugin.Call) Tree {
 	v := &c.View
 	t := Tree{
 		"instance": Tree{
-			"name": v.Name, "path": v.Path, "cleanPath": Clean(v.Path), "reversedCleanPath": CleanReversed(v.Path), "component": v.Component,
-			"application": c.Who.App, "scope": c.Who.Scope,
+			"name":              v.Name,
+			"path":              v.Path,
+			"cleanPath":         Clean(v.Path),
+			"reversedCleanPath": CleanReversed(v.Path),
+			"component":         v.Component,
+			"application":       c.Who.App,
+			"scope":             c.Who.Scope,
 		},
 		"exports":     variables(v.Exports),
 		"importLists": importLists(v.Imports),
 	}
 	ancestors := make([]Tree, len(v.Ancestors))
 	for i, a := range v.Ancestors {
-		ancestors[i] = Tree{"component": a.Component, "name": lastName(a.Path), "path": a.Path, "exports": variables(a.Exports)}
+		ancestors[i] = Tree{
+			"component": a.Component,
+			"name":      lastName(a.Path),
+			"path":      a.Path,
+			"exports":   variables(a.Exports),
+		}
 	}
 	t["ancestors"] = ancestors
 	if ch := c.Change; c.Op == lifecycle.Update && ch != nil {
-		t["update"] = Tree{"status": ch.Status.String(), "prefix": ch.Prefix, "instancePath": ch.Path, "vars": byLocalName(ch.Vars)}
+		t["update"] = Tree{
+			"status":       ch.Status.String(),
+			"prefix":       ch.Prefix,
+			"instancePath": ch.Path,
+			"vars":         byLocalName(ch.Vars),
+		}
 	}
 	return t
 }
@@ -101,15 +116,22 @@ func byLocalName(vars []model.Variable) Tree {
 // importLists returns an entry for each prefix with an import, sorted.
 func importLists(all []agent.Imports) []Tree {
 	lists := make([]Tree, 0, len(all))
-	for _, p := range slices.SortedFunc(slices.Values(all), func(a, b agent.Imports) int { return cmp.Compare(a.Prefix, b.Prefix) }) {
+	for _, p := range slices.SortedFunc(slices.Values(all), func(a, b agent.Imports) int {
+		return cmp.Compare(a.Prefix, b.Prefix)
+	}) {
 		if len(p.From) == 0 {
 			continue
 		}
 		imports := make([]Tree, len(p.From))
 		for i, imp := range p.From {
 			imports[i] = Tree{
-				"exportedVars": variables(imp.Vars), "instancePath": imp.Path, "instanceName": lastName(imp.Path), "index": i,
-				"first": i == 0, "last": i == len(p.From)-1, "vars": byLocalName(imp.Vars),
+				"exportedVars": variables(imp.Vars),
+				"instancePath": imp.Path,
+				"instanceName": lastName(imp.Path),
+				"index":        i,
+				"first":        i == 0,
+				"last":         i == len(p.From)-1,
+				"vars":         byLocalName(imp.Vars),
 			}
 		}
 		lists = append(lists, Tree{"prefix": p.Prefix, "imports": imports})

@@ -143,7 +143,8 @@ func (b *builder) put(v variable) {
 	case b.list[i].line < v.line:
 		b.list[i] = v
 	case b.list[i].from != v.from:
-		b.warnings = append(b.warnings, fmt.Sprintf("%s and %s both have the name %s in the environment: the recipe gets the first one", b.list[i].from, v.from, v.name))
+		b.warnings = append(b.warnings, fmt.Sprintf("%s and %s both have the name %s in the environment: "+
+			"the recipe gets the first one", b.list[i].from, v.from, v.name))
 	}
 }
 
@@ -299,14 +300,17 @@ func (b *builder) environ() (Environ, error) {
 		total += n
 		switch {
 		case strings.IndexByte(v.value, 0) >= 0:
-			return e, fmt.Errorf("set %s for the recipe: the value of %s contains a zero byte, which is not allowed in an environment", v.name, v.from)
+			return e, fmt.Errorf("set %s for the recipe: the value of %s contains a zero byte, which is not allowed "+
+				"in an environment", v.name, v.from)
 		case n > MaxVariable:
-			return e, fmt.Errorf("set %s for the recipe: %s has %d bytes, the limit of a variable is %d; export something shorter, such as the address of a file", v.name, v.from, n, MaxVariable)
+			return e, fmt.Errorf("set %s for the recipe: %s has %d bytes, the limit of a variable is %d; "+
+				"export something shorter, such as the address of a file", v.name, v.from, n, MaxVariable)
 		}
 		e.Vars = append(e.Vars, v.name+"="+v.value)
 	}
 	if total > MaxTotal {
-		return e, fmt.Errorf("set the environment of the recipe: it has %d bytes in %d variables, the limit is %d; import or export less", total, len(b.list), MaxTotal)
+		return e, fmt.Errorf("set the environment of the recipe: it has %d bytes in %d variables, the limit is %d; "+
+			"import or export less", total, len(b.list), MaxTotal)
 	}
 	return e, nil
 }

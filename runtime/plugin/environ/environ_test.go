@@ -31,7 +31,11 @@ func vars(list ...string) (out []model.Variable) {
 
 // apache returns the update of a load balancer after a second Tomcat appeared.
 func apache() *plugin.Call {
-	two := agent.Import{Prefix: "Tomcat", Path: "/tc-vm-2/tomcat", Vars: vars("Tomcat.ip=192.168.4.4", "Tomcat.portAJP=8009", "Tomcat.none")}
+	two := agent.Import{
+		Prefix: "Tomcat",
+		Path:   "/tc-vm-2/tomcat",
+		Vars:   vars("Tomcat.ip=192.168.4.4", "Tomcat.portAJP=8009", "Tomcat.none"),
+	}
 	return &plugin.Call{
 		Op: lifecycle.Update, Dir: "/data/instances/script/lb-vm+apache", Environ: []string{"PATH=/bin", "LANG=C"},
 		View: agent.View{
@@ -39,7 +43,16 @@ func apache() *plugin.Call {
 			Ancestors: []agent.Ancestor{{Path: "/lb-vm", Component: "VM", Exports: vars("VM.ip=192.168.4.3")}},
 			Imports: []agent.Imports{
 				{Prefix: "Cache"},
-				{Prefix: "Tomcat", From: []agent.Import{{Prefix: "Tomcat", Path: "/tc-vm-1/tomcat", Vars: vars("Tomcat.ip=192.168.4.2", "Tomcat.portAJP=8009")}, two}},
+				{
+					Prefix: "Tomcat",
+					From: []agent.Import{
+						{
+							Prefix: "Tomcat",
+							Path:   "/tc-vm-1/tomcat",
+							Vars:   vars("Tomcat.ip=192.168.4.2", "Tomcat.portAJP=8009"),
+						}, two,
+					},
+				},
 			},
 		},
 		Change: &agent.Change{Prefix: "Tomcat", Import: two, Status: lifecycle.DeployedStarted},
@@ -67,9 +80,11 @@ func TestExample(t *testing.T) {
 		"Tomcat_size=2", "Tomcat_0_name=/tc-vm-1/tomcat", "Tomcat_0_ip=192.168.4.2", "Tomcat_0_portAJP=8009",
 		"Tomcat_1_name=/tc-vm-2/tomcat", "Tomcat_1_ip=192.168.4.4", "Tomcat_1_portAJP=8009",
 		"ROBOCONF_FILES_DIR=/data/instances/script/lb-vm+apache/files",
-		"ROBOCONF_UPDATE_STATUS=DEPLOYED_STARTED", "ROBOCONF_IMPORT_CHANGED_INSTANCE_PATH=/tc-vm-2/tomcat", "ROBOCONF_IMPORT_CHANGED_COMPONENT=Tomcat",
+		"ROBOCONF_UPDATE_STATUS=DEPLOYED_STARTED", "ROBOCONF_IMPORT_CHANGED_INSTANCE_PATH=/tc-vm-2/tomcat",
+		"ROBOCONF_IMPORT_CHANGED_COMPONENT=Tomcat",
 		"ROBOCONF_IMPORT_CHANGED_ip=192.168.4.4", "ROBOCONF_IMPORT_CHANGED_portAJP=8009",
-		"ROBOCONF_APPLICATION_NAME=lamp", "ROBOCONF_SCOPED_INSTANCE_PATH=/lb-vm", "ROBOCONF_DOMAIN=d", "ROBOCONF_ACTION=update", "ROBOCONF_REQUEST_ID=r1",
+		"ROBOCONF_APPLICATION_NAME=lamp", "ROBOCONF_SCOPED_INSTANCE_PATH=/lb-vm",
+		"ROBOCONF_DOMAIN=d", "ROBOCONF_ACTION=update", "ROBOCONF_REQUEST_ID=r1",
 		"ROBOCONF_CONTEXT_FILE=/run/context.json",
 	}
 	e := of(t, apache())
@@ -88,9 +103,23 @@ func TestExample(t *testing.T) {
 // PL-36: if several exports have the same local name, that of the component wins. All exports are also set with their
 // prefix. Variables without a value are not set.
 func TestLocalNames(t *testing.T) {
-	c := &plugin.Call{Op: lifecycle.Start, View: agent.View{Component: "Sub", Exports: vars("port=4", "Facet.port=3", "My.port=2", "Sub.port=1", "Sub.none", "free=x", "My.only=y")}}
+	c := &plugin.Call{
+		Op: lifecycle.Start,
+		View: agent.View{
+			Component: "Sub",
+			Exports:   vars("port=4", "Facet.port=3", "My.port=2", "Sub.port=1", "Sub.none", "free=x", "My.only=y"),
+		},
+	}
 	e := of(t, c)
-	for name, want := range map[string]string{"port": "1", "Sub_port": "1", "My_port": "2", "Facet_port": "3", "free": "x", "only": "y", "My_only": "y"} {
+	for name, want := range map[string]string{
+		"port":       "1",
+		"Sub_port":   "1",
+		"My_port":    "2",
+		"Facet_port": "3",
+		"free":       "x",
+		"only":       "y",
+		"My_only":    "y",
+	} {
 		if got, _ := e.Lookup(name); got != want {
 			t.Errorf("%s is %q, want %q", name, got, want)
 		}
@@ -110,7 +139,12 @@ func TestPrecedence(t *testing.T) {
 		{Path: "/a", Component: "Box", Exports: vars("Box.ip=far", "Box.more=far")},
 	}
 	e := of(t, c)
-	for name, want := range map[string]string{"PATH": "/mine", "ROBOCONF_INSTANCE_NAME": "apache", "Tomcat_size": "2", "ANCESTOR_Box_ip": "near"} {
+	for name, want := range map[string]string{
+		"PATH":                   "/mine",
+		"ROBOCONF_INSTANCE_NAME": "apache",
+		"Tomcat_size":            "2",
+		"ANCESTOR_Box_ip":        "near",
+	} {
 		if got, _ := e.Lookup(name); got != want {
 			t.Errorf("%s is %q, want %q", name, got, want)
 		}
@@ -132,7 +166,17 @@ func TestPrecedence(t *testing.T) {
 // warning.
 func TestMangling(t *testing.T) {
 	for name, want := range map[string]string{
-		"ip": "ip", "my-comp": "my_comp", "a--b": "a_b", "a-_b": "a__b", "9x": "_9x", "é": "_", "a.b c": "a_b_c", "_": "_", "-": "_", "-9": "_9", "": "",
+		"ip":      "ip",
+		"my-comp": "my_comp",
+		"a--b":    "a_b",
+		"a-_b":    "a__b",
+		"9x":      "_9x",
+		"é":       "_",
+		"a.b c":   "a_b_c",
+		"_":       "_",
+		"-":       "_",
+		"-9":      "_9",
+		"":        "",
 	} {
 		if got := Mangle(name); got != want || recipe.Mangle(name) != want {
 			t.Errorf("%q becomes %q (for the editor %q), want %q", name, got, recipe.Mangle(name), want)
@@ -140,11 +184,22 @@ func TestMangling(t *testing.T) {
 	}
 	c := &plugin.Call{Op: lifecycle.Start, View: agent.View{
 		Component: "C", Exports: vars("C.a-b=1", "C.a_b=2", "C.x=y=3"),
-		Imports: []agent.Imports{{Prefix: "my-comp", From: []agent.Import{{Path: "/m", Vars: vars("my-comp.the ip=4")}}}},
+		Imports: []agent.Imports{
+			{Prefix: "my-comp", From: []agent.Import{{Path: "/m", Vars: vars("my-comp.the ip=4")}}},
+		},
 	}}
 	c.View.Exports[2] = model.Variable{Name: "C.x=y", Value: model.Text("3")}
 	e := of(t, c)
-	for name, want := range map[string]string{"a-b": "1", "a_b": "1", "x_y": "3", "my_comp_size": "1", "my-comp_size": "1", "my_comp_0_the_ip": "4", "my-comp_0_the ip": "4", "my_comp_0_name": "/m"} {
+	for name, want := range map[string]string{
+		"a-b":              "1",
+		"a_b":              "1",
+		"x_y":              "3",
+		"my_comp_size":     "1",
+		"my-comp_size":     "1",
+		"my_comp_0_the_ip": "4",
+		"my-comp_0_the ip": "4",
+		"my_comp_0_name":   "/m",
+	} {
 		if got, _ := e.Lookup(name); got != want {
 			t.Errorf("%s is %q, want %q", name, got, want)
 		}
@@ -157,7 +212,10 @@ func TestMangling(t *testing.T) {
 // PL-37.
 func TestCleanPaths(t *testing.T) {
 	for path, want := range map[string][2]string{
-		"/VM 1/my-server": {"VM_1_my_server", "my_server_VM_1"}, "/é/b": {"__b", "b__"}, "/a": {"a", "a"}, "/a_b/c": {"a_b_c", "c_a_b"},
+		"/VM 1/my-server": {"VM_1_my_server", "my_server_VM_1"},
+		"/é/b":            {"__b", "b__"},
+		"/a":              {"a", "a"},
+		"/a_b/c":          {"a_b_c", "c_a_b"},
 	} {
 		if got := [2]string{Clean(path), CleanReversed(path)}; got != want {
 			t.Errorf("%s: %q, want %q", path, got, want)
@@ -208,16 +266,32 @@ func TestEditorKnowsEveryName(t *testing.T) {
 		return list
 	}
 	for range 200 {
-		names := recipe.Names{Own: pick(), Imports: map[string][]string{}, Ancestors: map[string][]string{"VM": pick(), "my-box": pick()}}
-		c := &plugin.Call{Op: lifecycle.Update, View: agent.View{Component: "Own", Exports: full("Own", names.Own)}, Who: plugin.Who{Domain: "d", App: "a", Scope: "/s", Request: "r", Trace: "t"}}
+		names := recipe.Names{
+			Own:       pick(),
+			Imports:   map[string][]string{},
+			Ancestors: map[string][]string{"VM": pick(), "my-box": pick()},
+		}
+		c := &plugin.Call{
+			Op:   lifecycle.Update,
+			View: agent.View{Component: "Own", Exports: full("Own", names.Own)},
+			Who:  plugin.Who{Domain: "d", App: "a", Scope: "/s", Request: "r", Trace: "t"},
+		}
 		for _, a := range []string{"my-box", "VM"} {
-			c.View.Ancestors = append(c.View.Ancestors, agent.Ancestor{Path: "/" + a, Component: a, Exports: full(a, names.Ancestors[a])})
+			c.View.Ancestors = append(c.View.Ancestors, agent.Ancestor{
+				Path:      "/" + a,
+				Component: a,
+				Exports:   full(a, names.Ancestors[a]),
+			})
 		}
 		for _, p := range []string{"Tomcat", "my-db"} {
 			names.Imports[p] = pick()
 			imports := agent.Imports{Prefix: p}
 			for i := range chance.IntN(3) {
-				imports.From = append(imports.From, agent.Import{Prefix: p, Path: fmt.Sprint("/x", i), Vars: full(p, names.Imports[p])})
+				imports.From = append(imports.From, agent.Import{
+					Prefix: p,
+					Path:   fmt.Sprint("/x", i),
+					Vars:   full(p, names.Imports[p]),
+				})
 			}
 			c.View.Imports = append(c.View.Imports, imports)
 			c.Change = &agent.Change{Prefix: p, Import: agent.Import{Path: "/x", Vars: full(p, names.Imports[p])}}
@@ -270,7 +344,8 @@ func TestContextFile(t *testing.T) {
 	if err := json.Unmarshal(text, &got); err != nil {
 		t.Fatal(err)
 	}
-	if got.Action != "update" || got.Instance.Application != "lamp" || len(got.Prefixes) != 2 || len(got.ImportLists) != 1 ||
+	if got.Action != "update" || got.Instance.Application != "lamp" ||
+		len(got.Prefixes) != 2 || len(got.ImportLists) != 1 ||
 		got.ImportLists[0].Imports[1].Vars["ip"] != "192.168.4.4" || got.Update.Status != "DEPLOYED_STARTED" {
 		t.Errorf("%s", text)
 	}
@@ -288,7 +363,14 @@ func FuzzOf(f *testing.F) {
 	f.Fuzz(func(t *testing.T, export, value, prefix, imported, other string) {
 		e, err := Of(&plugin.Call{Op: lifecycle.Start, View: agent.View{
 			Component: "C", Exports: []model.Variable{{Name: export, Value: model.Text(value)}},
-			Imports: []agent.Imports{{Prefix: prefix, From: []agent.Import{{Path: "/x", Vars: []model.Variable{{Name: imported, Value: model.Text(other)}}}}}},
+			Imports: []agent.Imports{
+				{
+					Prefix: prefix,
+					From: []agent.Import{
+						{Path: "/x", Vars: []model.Variable{{Name: imported, Value: model.Text(other)}}},
+					},
+				},
+			},
 		}}, "")
 		if err != nil {
 			return
@@ -308,7 +390,10 @@ func FuzzOf(f *testing.F) {
 func BenchmarkOf(b *testing.B) {
 	c := apache()
 	for i := range 100 {
-		c.View.Imports[0].From = append(c.View.Imports[0].From, agent.Import{Path: fmt.Sprint("/vm", i, "/cache"), Vars: vars("Cache.ip=10.0.0.1", "Cache.port=11211", "Cache.weight=5")})
+		c.View.Imports[0].From = append(c.View.Imports[0].From, agent.Import{
+			Path: fmt.Sprint("/vm", i, "/cache"),
+			Vars: vars("Cache.ip=10.0.0.1", "Cache.port=11211", "Cache.weight=5"),
+		})
 	}
 	b.ReportAllocs()
 	for b.Loop() {

@@ -50,7 +50,8 @@ func TestFailuresAreThoseOfScripts(t *testing.T) {
 		"#!/opt/none\n":           "interpreter not found: /opt/none",
 		"exit 0\n":                "its first line names no interpreter",
 	} {
-		if r := external.New().Run(t.Context(), &call(t, lifecycle.Start, installer).Call); !strings.Contains(r.Error, want) {
+		if r := external.New().Run(t.Context(),
+			&call(t, lifecycle.Start, installer).Call); !strings.Contains(r.Error, want) {
 			t.Errorf("%q: %+v; want %q", installer, r, want)
 		}
 	}

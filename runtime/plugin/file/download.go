@@ -95,7 +95,10 @@ func (h *executor) open(ctx context.Context, u *url.URL) (io.ReadCloser, error) 
 	}
 	connect := cmp.Or(h.download.Connect, time.Minute)
 	transport := &http.Transport{
-		Proxy: http.ProxyFromEnvironment, DialContext: (&net.Dialer{Timeout: connect}).DialContext, TLSHandshakeTimeout: connect, DisableKeepAlives: true,
+		Proxy:               http.ProxyFromEnvironment,
+		DialContext:         (&net.Dialer{Timeout: connect}).DialContext,
+		TLSHandshakeTimeout: connect,
+		DisableKeepAlives:   true,
 	}
 	answer, err := (&http.Client{Transport: transport, CheckRedirect: redirect}).Do(request)
 	if err != nil {

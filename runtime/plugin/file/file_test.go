@@ -22,12 +22,20 @@ import (
 )
 
 func TestContract(t *testing.T) {
-	plugintest.Run(t, New(Options{}), map[string]string{"a": "text", instructions: "start.1.copy = a -> b\nstop.1.delete = b\n"})
+	plugintest.Run(t, New(Options{}), map[string]string{
+		"a":          "text",
+		instructions: "start.1.copy = a -> b\nstop.1.delete = b\n",
+	})
 }
 
 func run(t *testing.T, op lifecycle.Operation, text string) (*plugintest.Record, string) {
 	t.Helper()
-	c := plugintest.NewCall(t, op, map[string]string{"a": "text of a", "dir/x": "x", "dir/deep/y": "y", instructions: text})
+	c := plugintest.NewCall(t, op, map[string]string{
+		"a":          "text of a",
+		"dir/x":      "x",
+		"dir/deep/y": "y",
+		instructions: text,
+	})
 	c.View.Exports = []model.Variable{{Name: "X.where", Value: model.Text("dir")}}
 	return c, New(Options{}).Run(t.Context(), &c.Call).Error
 }
@@ -52,7 +60,13 @@ start.1.delete = a
 	if err != "" {
 		t.Fatal(err)
 	}
-	for name, want := range map[string]string{"a": "text of a", "b": "none", "dir/c": "text of a", "dir/x": "x", "dir/deep/y": "none"} {
+	for name, want := range map[string]string{
+		"a":          "text of a",
+		"b":          "none",
+		"dir/c":      "text of a",
+		"dir/x":      "x",
+		"dir/deep/y": "none",
+	} {
 		if got := content(t, c, name); got != want {
 			t.Errorf("%s: %q, want %q", name, got, want)
 		}
@@ -175,7 +189,9 @@ func server(t *testing.T) string {
 		w.(http.Flusher).Flush()
 		<-r.Context().Done()
 	})
-	mux.HandleFunc("/round", func(w http.ResponseWriter, r *http.Request) { http.Redirect(w, r, "/round", http.StatusFound) })
+	mux.HandleFunc("/round", func(w http.ResponseWriter, r *http.Request) {
+		http.Redirect(w, r, "/round", http.StatusFound)
+	})
 	s := httptest.NewServer(mux)
 	t.Cleanup(s.Close)
 	return s.URL
@@ -186,8 +202,10 @@ func TestDownload(t *testing.T) {
 	url := server(t)
 	sum := sha256.Sum256([]byte("the page"))
 	digest := hex.EncodeToString(sum[:])
-	text := "deploy.1.download = " + url + "/page\ndeploy.2.copy = roboconf-tmp-file -> one\ndeploy.3.copy = " + os.TempDir() + "/roboconf_tmp_file -> two\n" +
-		"deploy.4.move = roboconf_tmp_file -> three\ndeploy.5.download = " + url + "/page#sha256=" + digest + " -> ${where}/four\n"
+	text := "deploy.1.download = " + url + "/page\ndeploy.2.copy = roboconf-tmp-file -> one\ndeploy.3.copy = " +
+		os.TempDir() + "/roboconf_tmp_file -> two\n" +
+		"deploy.4.move = roboconf_tmp_file -> three\ndeploy.5.download = " +
+		url + "/page#sha256=" + digest + " -> ${where}/four\n"
 	c, err := run(t, lifecycle.Deploy, text)
 	if err != "" {
 		t.Fatal(err)
@@ -197,7 +215,8 @@ func TestDownload(t *testing.T) {
 			t.Errorf("%s: %q", name, got)
 		}
 	}
-	c, err = run(t, lifecycle.Deploy, "deploy.1.copy = a -> "+filepath.ToSlash("b c")+"\ndeploy.2.download = file://"+c.Dir+"/one -> d")
+	c, err = run(t, lifecycle.Deploy,
+		"deploy.1.copy = a -> "+filepath.ToSlash("b c")+"\ndeploy.2.download = file://"+c.Dir+"/one -> d")
 	if err != "" || content(t, c, "d") != "the page" {
 		t.Errorf("%q, %q", err, content(t, c, "d"))
 	}
@@ -216,7 +235,9 @@ func TestBadDownloads(t *testing.T) {
 		"http://[::1":                                    "read the address",
 		"file:///none/x":                                 "no such file",
 	} {
-		c := plugintest.NewCall(t, lifecycle.Deploy, map[string]string{instructions: "deploy.1.download = " + address + " -> out"})
+		c := plugintest.NewCall(t, lifecycle.Deploy, map[string]string{
+			instructions: "deploy.1.download = " + address + " -> out",
+		})
 		r := New(Options{Download{Total: 300 * time.Millisecond}}).Run(t.Context(), &c.Call)
 		if !strings.Contains(r.Error, want) {
 			t.Errorf("%s: %q", address, r.Error)
@@ -225,13 +246,18 @@ func TestBadDownloads(t *testing.T) {
 			t.Errorf("%s: left %v", address, list)
 		}
 	}
-	c := plugintest.NewCall(t, lifecycle.Deploy, map[string]string{instructions: "deploy.1.download = " + url + "/page -> out"})
-	if r := New(Options{Download{Bytes: 3}}).Run(t.Context(), &c.Call); !strings.Contains(r.Error, "more than 3 bytes") {
+	c := plugintest.NewCall(t, lifecycle.Deploy, map[string]string{
+		instructions: "deploy.1.download = " + url + "/page -> out",
+	})
+	if r := New(Options{Download{Bytes: 3}}).Run(t.Context(),
+		&c.Call); !strings.Contains(r.Error, "more than 3 bytes") {
 		t.Errorf("%+v", r)
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
 	defer cancel()
-	c = plugintest.NewCall(t, lifecycle.Deploy, map[string]string{instructions: "deploy.1.download = " + url + "/slow -> out"})
+	c = plugintest.NewCall(t, lifecycle.Deploy, map[string]string{
+		instructions: "deploy.1.download = " + url + "/slow -> out",
+	})
 	if r := New(Options{}).Run(ctx, &c.Call); !strings.HasPrefix(r.Error, "timeout after ") {
 		t.Errorf("PL-70: %+v", r)
 	}
@@ -239,11 +265,15 @@ func TestBadDownloads(t *testing.T) {
 
 // FuzzRead: agent and editor accept the same instructions, except that only the editor checks addresses.
 func FuzzRead(f *testing.F) {
-	for _, s := range []string{"deploy.1.copy = a -> b", "Start.12.DELETE: x", "a.b.c=d", "deploy.1.move = a -> b -> c", "stop.2.delete=\nstop.2.delete=x", "deploy.+1.delete=x"} {
+	for _, s := range []string{
+		"deploy.1.copy = a -> b", "Start.12.DELETE: x", "a.b.c=d",
+		"deploy.1.move = a -> b -> c", "stop.2.delete=\nstop.2.delete=x", "deploy.+1.delete=x",
+	} {
 		f.Add(s)
 	}
 	f.Fuzz(func(t *testing.T, text string) {
-		if strings.Contains(strings.ToLower(text), "download") || strings.Contains(text, `\`) || !utf8.ValidString(text) {
+		if strings.Contains(strings.ToLower(text), "download") ||
+			strings.Contains(text, `\`) || !utf8.ValidString(text) {
 			return
 		}
 		_, err := read(settings.Parse(text), "deploy")

@@ -179,7 +179,8 @@ func (b *Blobs) finish(c *message.BlobChunk) (whole bool, err error) {
 		b.size -= info.Size()
 		return false, errors.Join(fmt.Errorf("%s: %w", c.SHA256, ErrDigest), os.Remove(b.part(c.SHA256)))
 	}
-	if err := f.Sync(); err != nil { // otherwise a crash could leave a file with the final name, but without its content
+	// otherwise a crash could leave a file with the final name, but without its content
+	if err := f.Sync(); err != nil {
 		return false, fmt.Errorf("store %s: %w", c.SHA256, err)
 	}
 	if err := os.Rename(b.part(c.SHA256), b.whole(c.SHA256)); err != nil {
@@ -195,7 +196,12 @@ func (b *Blobs) Add(data []byte) (digest string, err error) {
 	digest = hex.EncodeToString(sum[:])
 	for at := 0; ; at += message.MaxChunk {
 		end := min(at+message.MaxChunk, len(data))
-		whole, err := b.Put(&message.BlobChunk{SHA256: digest, Offset: int64(at), Total: int64(len(data)), Data: data[at:end]})
+		whole, err := b.Put(&message.BlobChunk{
+			SHA256: digest,
+			Offset: int64(at),
+			Total:  int64(len(data)),
+			Data:   data[at:end],
+		})
 		if err != nil || whole {
 			return digest, err
 		}

@@ -18,7 +18,12 @@ import (
 func pieces(data []byte, size int) (list []*message.BlobChunk) {
 	for at := 0; at < len(data) || at == 0; at += size {
 		end := min(at+size, len(data))
-		list = append(list, &message.BlobChunk{SHA256: digest(string(data)), Offset: int64(at), Total: int64(len(data)), Data: data[at:end]})
+		list = append(list, &message.BlobChunk{
+			SHA256: digest(string(data)),
+			Offset: int64(at),
+			Total:  int64(len(data)),
+			Data:   data[at:end],
+		})
 	}
 	return list
 }
@@ -188,7 +193,9 @@ func TestMissing(t *testing.T) {
 	far := message.File{Name: "x", SHA256: digest("far"), Size: 3}
 	twice := far
 	twice.Name = "y"
-	got := b.Missing([]message.File{{SHA256: digest("here"), Size: 4}, far, file("inline", "0644", "i"), twice, {SHA256: digest("")}})
+	got := b.Missing([]message.File{
+		{SHA256: digest("here"), Size: 4}, far, file("inline", "0644", "i"), twice, {SHA256: digest("")},
+	})
 	if len(got) != 1 || got[0] != digest("far") {
 		t.Errorf("%q", got)
 	}

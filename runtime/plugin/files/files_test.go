@@ -32,8 +32,10 @@ func TestBadNamesAreRefused(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, name := range []string{
-		"", ".", "..", "../x", "../../etc/x", "a/../../x", "a/../x", "/etc/passwd", "//x", "a//b", "a/", "./a", "a/.", "a/..",
-		`a\b`, `..\x`, `C:\x`, "C:x", "c:/x", "a\x00b", "a\nb", "a\x7fb", "a\u0085b", "\xff", strings.Repeat("x", MaxName+1),
+		"", ".", "..", "../x", "../../etc/x", "a/../../x", "a/../x",
+		"/etc/passwd", "//x", "a//b", "a/", "./a", "a/.", "a/..",
+		`a\b`, `..\x`, `C:\x`, "C:x", "c:/x", "a\x00b", "a\nb",
+		"a\x7fb", "a\u0085b", "\xff", strings.Repeat("x", MaxName+1),
 		".unfinished", ".unfinished/x",
 	} {
 		err := Write(dir, []message.File{file(name, "0644", "x")}, 0, nil)
@@ -44,7 +46,9 @@ func TestBadNamesAreRefused(t *testing.T) {
 	if _, err := os.Stat(filepath.Join(dir, "scripts/old.sh")); err != nil {
 		t.Error("a refused request emptied the directory:", err)
 	}
-	for _, name := range []string{"a", "..a", "a..b", "...", "scripts/start.sh", "é/à b", "ab:c", strings.Repeat("x/", 255) + "x"} {
+	for _, name := range []string{
+		"a", "..a", "a..b", "...", "scripts/start.sh", "é/à b", "ab:c", strings.Repeat("x/", 255) + "x",
+	} {
 		if err := CheckName(name); err != nil {
 			t.Errorf("%q: %v", name, err)
 		}
@@ -60,11 +64,14 @@ func TestBadFilesAreRefused(t *testing.T) {
 		return f
 	}
 	for what, list := range map[string][]message.File{
-		"mode":              {change(func(f *message.File) { f.Mode = "4755" })},
-		"no mode":           {change(func(f *message.File) { f.Mode = "" })},
-		"size":              {change(func(f *message.File) { f.Size, f.Data = 101, nil })},
-		"negative size":     {change(func(f *message.File) { f.Size, f.Data = -1, nil })},
-		"size of all":       {change(func(f *message.File) { f.Size, f.Data = 60, nil }), change(func(f *message.File) { f.Name, f.Size, f.Data = "b", 60, nil })},
+		"mode":          {change(func(f *message.File) { f.Mode = "4755" })},
+		"no mode":       {change(func(f *message.File) { f.Mode = "" })},
+		"size":          {change(func(f *message.File) { f.Size, f.Data = 101, nil })},
+		"negative size": {change(func(f *message.File) { f.Size, f.Data = -1, nil })},
+		"size of all": {
+			change(func(f *message.File) { f.Size, f.Data = 60, nil }),
+			change(func(f *message.File) { f.Name, f.Size, f.Data = "b", 60, nil }),
+		},
 		"size of content":   {change(func(f *message.File) { f.Size = 2 })},
 		"digest":            {change(func(f *message.File) { f.SHA256 = "../x" })},
 		"same name":         {ok, ok},
@@ -94,7 +101,8 @@ func TestWrite(t *testing.T) {
 		t.Fatal(err)
 	}
 	list := []message.File{
-		file("scripts/start.sh", "0755", "#!/bin/sh\n"), file("scripts/lib/x", "0644", "x"), file("files/deep/page.html", "0644", "p"), file("files/run", "0755", "r"),
+		file("scripts/start.sh", "0755", "#!/bin/sh\n"), file("scripts/lib/x", "0644", "x"),
+		file("files/deep/page.html", "0644", "p"), file("files/run", "0755", "r"),
 		{Name: "by.digest", Mode: "0644", SHA256: large, Size: 9},
 		{Name: "empty", Mode: "0644", SHA256: digest("")},
 	}
@@ -106,8 +114,10 @@ func TestWrite(t *testing.T) {
 	}
 	got := tree(t, dir)
 	want := []string{
-		". drwx------", "by.digest -rw-------", "empty -rw-------", "files drwxr-xr-x", "files/deep drwxr-xr-x", "files/deep/page.html -rw-r--r--",
-		"files/run -rwxr-xr-x", "scripts drwx------", "scripts/lib drwx------", "scripts/lib/x -rw-------", "scripts/start.sh -rwx------",
+		". drwx------", "by.digest -rw-------", "empty -rw-------", "files drwxr-xr-x",
+		"files/deep drwxr-xr-x", "files/deep/page.html -rw-r--r--",
+		"files/run -rwxr-xr-x", "scripts drwx------", "scripts/lib drwx------",
+		"scripts/lib/x -rw-------", "scripts/start.sh -rwx------",
 	}
 	if !slices.Equal(got, want) {
 		t.Errorf("got  %q\nwant %q", got, want)
@@ -116,7 +126,10 @@ func TestWrite(t *testing.T) {
 		t.Errorf("%q", text)
 	}
 	// Probe files are added later.
-	if err := Add(dir, []message.File{file("empty", "0644", "full"), file("VM.measures", "0644", "m")}, 0, nil); err != nil {
+	if err := Add(dir, []message.File{
+		file("empty", "0644", "full"),
+		file("VM.measures", "0644", "m"),
+	}, 0, nil); err != nil {
 		t.Fatal(err)
 	}
 	if text, _ := os.ReadFile(filepath.Join(dir, "empty")); string(text) != "full" || len(tree(t, dir)) != len(want)+1 {
@@ -161,10 +174,14 @@ func TestLinksAreNotFollowed(t *testing.T) {
 			return errors.Join(os.Mkdir(dir, 0o700), os.Symlink(outside, filepath.Join(dir, "scripts")))
 		},
 		"a file": func(dir string) error {
-			return errors.Join(os.MkdirAll(filepath.Join(dir, "scripts"), 0o700), os.Symlink(precious, filepath.Join(dir, "scripts", "precious")))
+			return errors.Join(os.MkdirAll(filepath.Join(dir, "scripts"), 0o700),
+				os.Symlink(precious, filepath.Join(dir, "scripts", "precious")))
 		},
 	} {
-		for name, write := range map[string]func(string, []message.File, int64, Opener) error{"Write": Write, "Add": Add} {
+		for name, write := range map[string]func(string, []message.File, int64, Opener) error{
+			"Write": Write,
+			"Add":   Add,
+		} {
 			dir := filepath.Join(base, strings.ReplaceAll(what, " ", "-")+name)
 			if err := prepare(dir); err != nil {
 				t.Fatal(err)
@@ -190,8 +207,13 @@ func TestContentIsVerified(t *testing.T) {
 		return func(string) (io.ReadCloser, error) { return io.NopCloser(strings.NewReader(data)), nil }
 	}
 	f := message.File{Name: "a", Mode: "0644", SHA256: digest("right"), Size: 5}
-	for data, want := range map[string]string{"wrong": ErrDigest.Error(), "short"[:3]: "does not have the expected 5 bytes", "longer than that": "does not have the expected 5 bytes"} {
-		if err := Write(dir, []message.File{f}, 0, give(data)); err == nil || !strings.Contains(err.Error(), want) || !strings.Contains(err.Error(), "write a of the recipe") {
+	for data, want := range map[string]string{
+		"wrong":            ErrDigest.Error(),
+		"short"[:3]:        "does not have the expected 5 bytes",
+		"longer than that": "does not have the expected 5 bytes",
+	} {
+		if err := Write(dir, []message.File{f}, 0, give(data)); err == nil ||
+			!strings.Contains(err.Error(), want) || !strings.Contains(err.Error(), "write a of the recipe") {
 			t.Errorf("%q: %v", data, err)
 		}
 		if list := tree(t, dir); len(list) != 1 {
@@ -212,8 +234,10 @@ func TestContentIsVerified(t *testing.T) {
 func TestDirectoriesAreInjective(t *testing.T) {
 	seen := map[string]string{}
 	for _, p := range []string{
-		"/a/b", "/a_b", "/a+b", "/a%2Fb", "/a b", "/a%20b", "/ab", "/a'b", "/a\"b", "/a\nb", "/é", "/a.b", "/A/b", "/a/b/c", "/..", "/../x", "/.", "/*",
-		"/" + strings.Repeat("x", 300), "/" + strings.Repeat("x", 301), "/" + strings.Repeat("long-name/", 60) + "a", "/" + strings.Repeat("long-name/", 60) + "b",
+		"/a/b", "/a_b", "/a+b", "/a%2Fb", "/a b", "/a%20b",
+		"/ab", "/a'b", "/a\"b", "/a\nb", "/é", "/a.b", "/A/b", "/a/b/c", "/..", "/../x", "/.", "/*",
+		"/" + strings.Repeat("x", 300), "/" + strings.Repeat("x", 301),
+		"/" + strings.Repeat("long-name/", 60) + "a", "/" + strings.Repeat("long-name/", 60) + "b",
 	} {
 		d := Dir("/data", "Script", p)
 		if other := seen[d]; other != "" {

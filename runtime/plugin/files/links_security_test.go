@@ -24,31 +24,43 @@ func TestWhatRecipesLeaveLeadsNowhere(t *testing.T) {
 			return errors.Join(os.Mkdir(dir, 0o700), os.Symlink(outside, filepath.Join(dir, "scripts")))
 		},
 		"a relative link upwards": func(dir, outside string) error {
-			return errors.Join(os.Mkdir(dir, 0o700), os.Symlink("../"+filepath.Base(outside), filepath.Join(dir, "files")))
+			return errors.Join(os.Mkdir(dir, 0o700),
+				os.Symlink("../"+filepath.Base(outside), filepath.Join(dir, "files")))
 		},
 		"a file is a link": func(dir, outside string) error {
-			return errors.Join(os.MkdirAll(filepath.Join(dir, "scripts"), 0o700), os.Symlink(filepath.Join(outside, "start.sh"), filepath.Join(dir, "scripts/start.sh")))
+			return errors.Join(os.MkdirAll(filepath.Join(dir, "scripts"), 0o700),
+				os.Symlink(filepath.Join(outside, "start.sh"), filepath.Join(dir, "scripts/start.sh")))
 		},
 		"a link that leads to nothing": func(dir, outside string) error {
-			return errors.Join(os.MkdirAll(filepath.Join(dir, "scripts"), 0o700), os.Symlink(filepath.Join(outside, "born"), filepath.Join(dir, "scripts/start.sh")))
+			return errors.Join(os.MkdirAll(filepath.Join(dir, "scripts"), 0o700),
+				os.Symlink(filepath.Join(outside, "born"), filepath.Join(dir, "scripts/start.sh")))
 		},
 		"the unfinished file is a link": func(dir, outside string) error {
-			return errors.Join(os.Mkdir(dir, 0o700), os.Symlink(filepath.Join(outside, "start.sh"), filepath.Join(dir, unfinished)))
+			return errors.Join(os.Mkdir(dir, 0o700),
+				os.Symlink(filepath.Join(outside, "start.sh"), filepath.Join(dir, unfinished)))
 		},
-		"the unfinished file is a folder": func(dir, _ string) error { return os.MkdirAll(filepath.Join(dir, unfinished, "x"), 0o700) },
+		"the unfinished file is a folder": func(dir, _ string) error {
+			return os.MkdirAll(filepath.Join(dir, unfinished, "x"), 0o700)
+		},
 		"a pipe": func(dir, _ string) error {
-			return errors.Join(os.MkdirAll(filepath.Join(dir, "scripts"), 0o700), syscall.Mkfifo(filepath.Join(dir, "scripts/start.sh"), 0o600))
+			return errors.Join(os.MkdirAll(filepath.Join(dir, "scripts"), 0o700),
+				syscall.Mkfifo(filepath.Join(dir, "scripts/start.sh"), 0o600))
 		},
 		"a hard link": func(dir, outside string) error {
-			return errors.Join(os.MkdirAll(filepath.Join(dir, "scripts"), 0o700), os.Link(filepath.Join(outside, "start.sh"), filepath.Join(dir, "scripts/start.sh")))
+			return errors.Join(os.MkdirAll(filepath.Join(dir, "scripts"), 0o700),
+				os.Link(filepath.Join(outside, "start.sh"), filepath.Join(dir, "scripts/start.sh")))
 		},
 	}
 	for what, prepare := range plant {
-		for how, write := range map[string]func(string, []message.File, int64, Opener) error{"Write": Write, "Add": Add} {
+		for how, write := range map[string]func(string, []message.File, int64, Opener) error{
+			"Write": Write,
+			"Add":   Add,
+		} {
 			t.Run(what+", "+how, func(t *testing.T) {
 				base := t.TempDir()
 				dir, outside := filepath.Join(base, "instance"), filepath.Join(base, "outside")
-				if err := errors.Join(os.Mkdir(outside, 0o700), os.WriteFile(filepath.Join(outside, "start.sh"), []byte("precious"), 0o600)); err != nil {
+				if err := errors.Join(os.Mkdir(outside, 0o700),
+					os.WriteFile(filepath.Join(outside, "start.sh"), []byte("precious"), 0o600)); err != nil {
 					t.Fatal(err)
 				}
 				if err := prepare(dir, outside); err != nil {

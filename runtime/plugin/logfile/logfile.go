@@ -45,7 +45,8 @@ func (d Folder) Create(instance string, op lifecycle.Operation, now time.Time) (
 	for n := range 1000 {
 		// If two calls begin in the same millisecond, the later one gets the next free time.
 		stamp := now.Add(time.Duration(n) * time.Millisecond).UTC().Format("20060102T150405.000")
-		f, err := os.OpenFile(filepath.Join(dir, stamp+"-"+op.String()+".log"), os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+		f, err := os.OpenFile(filepath.Join(dir, stamp+"-"+op.String()+".log"),
+			os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 		if errors.Is(err, os.ErrExist) {
 			continue
 		}

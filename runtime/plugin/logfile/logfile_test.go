@@ -45,7 +45,11 @@ func TestRotation(t *testing.T) {
 		d    Folder
 		size int
 		kept int
-	}{"count": {Folder{Count: 3}, 10, 3}, "bytes": {Folder{Bytes: 1000}, 400, 2}, "one too large": {Folder{Bytes: 1000}, 5000, 1}} {
+	}{
+		"count":         {Folder{Count: 3}, 10, 3},
+		"bytes":         {Folder{Bytes: 1000}, 400, 2},
+		"one too large": {Folder{Bytes: 1000}, 5000, 1},
+	} {
 		c.d.Path = t.TempDir()
 		other, err := c.d.Create("/other", lifecycle.Stop, noon)
 		if err != nil || other.Close(plugin.Result{}) != nil {
@@ -53,7 +57,8 @@ func TestRotation(t *testing.T) {
 		}
 		last := ""
 		for i := range 6 {
-			f, err := c.d.Create("/vm", lifecycle.Start, noon.Add(time.Duration(i/2)*time.Second)) // two files for each time
+			// two files for each time
+			f, err := c.d.Create("/vm", lifecycle.Start, noon.Add(time.Duration(i/2)*time.Second))
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -40,6 +40,7 @@ func (p Plugin) Run(ctx context.Context, c *plugin.Call) plugin.Result {
 }
 
 func (p Plugin) write(ctx context.Context, c *plugin.Call, op lifecycle.Operation) {
-	p.log.InfoContext(ctx, "recipe", "app", c.Who.App, "agent", c.Who.Scope, "instance", c.View.Path, "component", c.View.Component, "operation", op.String())
+	p.log.InfoContext(ctx, "recipe", "app", c.Who.App, "agent", c.Who.Scope, "instance",
+		c.View.Path, "component", c.View.Component, "operation", op.String())
 	c.Print(op.String() + " " + c.View.Path)
 }

@@ -151,7 +151,8 @@ func (p *Plugin) pretend(ctx context.Context, c *plugin.Call, op lifecycle.Opera
 	}
 	rule := p.script().rule(c.View.Path, c.View.Component, op.String())
 	run, chance := p.next(c.View.Path, op)
-	p.o.Log.Info("simulated recipe", "instance", c.View.Path, "installer", p.installer, "operation", op.String(), "run", run)
+	p.o.Log.Info("simulated recipe", "instance", c.View.Path,
+		"installer", p.installer, "operation", op.String(), "run", run)
 	for _, text := range rule.Output {
 		c.Print(text)
 	}

@@ -35,7 +35,10 @@ func TestScriptInAFile(t *testing.T) {
 		t.Errorf("without the file: %+v", r)
 	}
 	for _, code := range []int{3, 4} {
-		data, err := json.Marshal(Script{{"*", "*"}: {}, {"Tomcat", "start"}: {Min: time.Millisecond, Rate: 1, ExitCode: code, Error: "no room"}})
+		data, err := json.Marshal(Script{
+			{"*", "*"}:          {},
+			{"Tomcat", "start"}: {Min: time.Millisecond, Rate: 1, ExitCode: code, Error: "no room"},
+		})
 		if err == nil {
 			err = os.WriteFile(file, data, 0o600)
 		}
@@ -67,7 +70,9 @@ func TestLogsOnly(t *testing.T) {
 func TestScript(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := New("script", Options{Script: Script{
-			{"*", "*"}: {Min: time.Second}, {"Tomcat", "start"}: {Min: 3 * time.Second, ExitCode: 7, Rate: 1}, {"Tomcat", "*"}: {Min: 2 * time.Second},
+			{"*", "*"}:               {Min: time.Second},
+			{"Tomcat", "start"}:      {Min: 3 * time.Second, ExitCode: 7, Rate: 1},
+			{"Tomcat", "*"}:          {Min: 2 * time.Second},
 			{"/vm/special", "start"}: {First: 2, Error: "no port", Output: []string{"one", "two"}},
 		}})
 		for _, c := range []struct {
@@ -77,7 +82,13 @@ func TestScript(t *testing.T) {
 			want            plugin.Result
 		}{
 			{"/vm/a", "Other", lifecycle.Start, time.Second, plugin.Result{}},
-			{"/vm/a", "Tomcat", lifecycle.Start, 3 * time.Second, plugin.Result{ExitCode: 7}.Because(i18n.Textf("exit code %d", 7))},
+			{
+				"/vm/a",
+				"Tomcat",
+				lifecycle.Start,
+				3 * time.Second,
+				plugin.Result{ExitCode: 7}.Because(i18n.Textf("exit code %d", 7)),
+			},
 			{"/vm/a", "Tomcat", lifecycle.Stop, 2 * time.Second, plugin.Result{}},
 			{"/vm/special", "Tomcat", lifecycle.Start, 0, plugin.Result{ExitCode: 1, Error: "no port"}},
 			{"/vm/special", "Tomcat", lifecycle.Start, 0, plugin.Result{ExitCode: 1, Error: "no port"}},
@@ -149,7 +160,13 @@ func TestSeed(t *testing.T) {
 // PL-4: a registry of mocks never serves machines.
 func TestAll(t *testing.T) {
 	r := All(Options{}, "Script", "puppet")
-	for name, want := range map[string]bool{"script": true, "SCRIPT": true, "puppet": true, "file": false, "target": false} {
+	for name, want := range map[string]bool{
+		"script": true,
+		"SCRIPT": true,
+		"puppet": true,
+		"file":   false,
+		"target": false,
+	} {
 		if _, found := r.Find(name); found != want {
 			t.Errorf("%s: %v", name, found)
 		}

@@ -122,7 +122,12 @@ func (s supervisor) Run(ctx context.Context, p plugin.Plugin, c *plugin.Call) pl
 func begin(v agent.View) agent.ServiceChanged {
 	text, exits := strings.CutPrefix(v.Policy.Run, "exit ")
 	if code, err := strconv.Atoi(text); exits && err == nil {
-		return agent.ServiceChanged{Path: v.Path, State: agent.ServiceExited, ExitCode: code, Error: i18n.Raw(v.Policy.Run)}
+		return agent.ServiceChanged{
+			Path:     v.Path,
+			State:    agent.ServiceExited,
+			ExitCode: code,
+			Error:    i18n.Raw(v.Policy.Run),
+		}
 	}
 	return agent.ServiceChanged{Path: v.Path, State: agent.ServiceReady}
 }

@@ -45,7 +45,8 @@ func TestOnlyADeviceWithoutSignatureIsBlank(t *testing.T) {
 		{exitCode: -1, refusal: "exit code -1"}, // killed
 	} {
 		blank, err := isBlank(c.exitCode, c.output)
-		if blank != c.blank || (err != nil) != (c.refusal != "") || err != nil && !strings.Contains(err.Error(), c.refusal) {
+		if blank != c.blank || (err != nil) != (c.refusal != "") ||
+			err != nil && !strings.Contains(err.Error(), c.refusal) {
 			t.Errorf("%+v: got %t, %v", c, blank, err)
 		}
 	}
@@ -71,7 +72,8 @@ func TestADeviceMayAppearLate(t *testing.T) {
 			t.Helper()
 			begun := time.Now()
 			got, err := await(t.Context(), []string{certain, other}, time.Minute)
-			if took := time.Since(begun); got != want || (err != nil) != (want == "") || took < after || took > after+pause {
+			if took := time.Since(begun); got != want ||
+				(err != nil) != (want == "") || took < after || took > after+pause {
 				t.Errorf("got %q, %v after %v; want %q after %v", got, err, took, want, after)
 			}
 		}

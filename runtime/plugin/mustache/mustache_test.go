@@ -19,13 +19,26 @@ func lookup(parts map[string]string) Partial {
 // PL-45: examples of the language, based on the public specification of Mustache.
 func TestRender(t *testing.T) {
 	data := Tree{
-		"x": "a<b>&\"'", "empty": "", "yes": true, "no": false, "n": 0, "a": Tree{"b": Tree{"c": "deep"}, "name": "inner"}, "name": "outer",
-		"list": []Tree{{"v": "1"}, {"v": "2", "name": "own"}}, "words": []any{"p", "q"}, "none": []Tree{}, "vars": Tree{"db.url": "u"},
+		"x":     "a<b>&\"'",
+		"empty": "",
+		"yes":   true,
+		"no":    false,
+		"n":     0,
+		"a":     Tree{"b": Tree{"c": "deep"}, "name": "inner"},
+		"name":  "outer",
+		"list":  []Tree{{"v": "1"}, {"v": "2", "name": "own"}},
+		"words": []any{"p", "q"},
+		"none":  []Tree{},
+		"vars":  Tree{"db.url": "u"},
 	}
 	parts := map[string]string{"p": "[{{name}}]", "lines": "1\n2{{x}}\n", "node": "{{v}}{{#sub}}({{>node}}){{/sub}}"}
 	for _, c := range []struct{ name, text, want string }{
 		{"plain", "no tags {}", "no tags {}"},
-		{"nothing is escaped", "{{x}} {{{x}}} {{&x}}", data["x"].(string) + " " + data["x"].(string) + " " + data["x"].(string)},
+		{
+			"nothing is escaped",
+			"{{x}} {{{x}}} {{&x}}",
+			data["x"].(string) + " " + data["x"].(string) + " " + data["x"].(string),
+		},
 		{"unknown is empty", "[{{unknown}}{{a.unknown}}{{x.y}}]", "[]"},
 		{"blanks in tags", "{{ x }}{{{ empty }}}{{& n }}", data["x"].(string) + "0"},
 		{"truth", "{{yes}} {{n}}", "true 0"},
@@ -62,7 +75,10 @@ func TestRender(t *testing.T) {
 			}
 		})
 	}
-	tree := Tree{"v": "1", "sub": []Tree{{"v": "2", "sub": []Tree{{"v": "3", "sub": []Tree{}}}}, {"v": "4", "sub": []Tree{}}}}
+	tree := Tree{
+		"v":   "1",
+		"sub": []Tree{{"v": "2", "sub": []Tree{{"v": "3", "sub": []Tree{}}}}, {"v": "4", "sub": []Tree{}}},
+	}
 	if got, err := Render("{{>node}}", tree, lookup(parts)); err != nil || got != "1(2(3))(4)" {
 		t.Errorf("a tree of partials gives %q, %v", got, err)
 	}
@@ -97,14 +113,20 @@ func TestLanguage(t *testing.T) {
 			t.Errorf("%q gives %q, %v; want %q", text, got, err, want)
 		}
 	}
-	if got, err := Render("{{else}}{{this}}{{../name}}{{!-- {{name}}", Tree{"else": "e", "name": "n"}, nil); err != nil || got != "e" {
+	if got, err := Render("{{else}}{{this}}{{../name}}{{!-- {{name}}",
+		Tree{"else": "e", "name": "n"}, nil); err != nil || got != "e" {
 		t.Errorf("a recipe gets %q, %v", got, err)
 	}
 }
 
 // PL-45: an error in a template is reported with its line. A partial that includes itself is stopped.
 func TestErrors(t *testing.T) {
-	parts := map[string]string{"loop": "x{{>loop}}", "bad": "\n{{#a}}", "twice": "{{>twice}}{{>twice}}", "grow": "{{#l}}{{>grow}}{{/l}}" + strings.Repeat("x", 1000)}
+	parts := map[string]string{
+		"loop":  "x{{>loop}}",
+		"bad":   "\n{{#a}}",
+		"twice": "{{>twice}}{{>twice}}",
+		"grow":  "{{#l}}{{>grow}}{{/l}}" + strings.Repeat("x", 1000),
+	}
 	for text, want := range map[string]string{
 		"a\n{{x":                             "line 2: the tag {{ is not closed by }}",
 		"{{{x}}":                             "line 1: the tag {{ is not closed by }}}",
@@ -131,7 +153,8 @@ func TestErrors(t *testing.T) {
 	if _, err := Render("{{>grow}}", Tree{"l": l}, lookup(parts)); err == nil {
 		t.Error("a template grows without end")
 	}
-	if _, err := Render(strings.Repeat("{{#l}}", 8)+"{{a}}"+strings.Repeat("{{/l}}", 8), Tree{"l": l}, nil); err == nil || !strings.Contains(err.Error(), "steps") {
+	if _, err := Render(strings.Repeat("{{#l}}", 8)+"{{a}}"+strings.Repeat("{{/l}}", 8),
+		Tree{"l": l}, nil); err == nil || !strings.Contains(err.Error(), "steps") {
 		t.Error("sections multiply without end:", err)
 	}
 	if _, err := Render("{{>x}}", nil, nil); !errors.Is(err, ErrNoPartial) {
@@ -141,7 +164,10 @@ func TestErrors(t *testing.T) {
 
 // FuzzRender: no text causes a panic, and a text without tags is not changed.
 func FuzzRender(f *testing.F) {
-	for _, s := range []string{"a {{x}} {{#l}}{{v}}{{/l}}", "{{=<% %>=}}<%x%>", "{{>p}}\n {{>p}}", "{{{x}}}{{&x}}{{!c}}{{^l}}{{/l}}", "{{", "{{#a}}{{/b}}", "{{= =}}"} {
+	for _, s := range []string{
+		"a {{x}} {{#l}}{{v}}{{/l}}", "{{=<% %>=}}<%x%>",
+		"{{>p}}\n {{>p}}", "{{{x}}}{{&x}}{{!c}}{{^l}}{{/l}}", "{{", "{{#a}}{{/b}}", "{{= =}}",
+	} {
 		f.Add(s)
 	}
 	f.Fuzz(func(t *testing.T, text string) {
@@ -158,7 +184,8 @@ func BenchmarkRender(b *testing.B) {
 		list[i] = Tree{"instancePath": "/vm/tomcat", "vars": Tree{"ip": "10.0.0.1", "port": "8080"}}
 	}
 	data := Tree{"importLists": []Tree{{"prefix": "Tomcat", "imports": list}}}
-	text := "#!/bin/sh\n{{#importLists}}\n# {{prefix}}\n{{#imports}}\nserver {{vars.ip}}:{{vars.port}} # {{instancePath}}\n{{/imports}}\n{{/importLists}}\n"
+	text := "#!/bin/sh\n{{#importLists}}\n# {{prefix}}\n{{#imports}}\n" +
+		"server {{vars.ip}}:{{vars.port}} # {{instancePath}}\n{{/imports}}\n{{/importLists}}\n"
 	for b.Loop() {
 		if _, err := Render(text, data, nil); err != nil {
 			b.Fatal(err)

@@ -10,7 +10,8 @@ import (
 	"github.com/roboconf/workbench/runtime/plugin"
 )
 
-// aptGet stands for apt-get. It needs an update, runs the hooks, and enables a unit. It is ended while it installs "cancelled".
+// aptGet stands for apt-get. It needs an update, runs the hooks, and enables a unit. It is ended while it installs
+// "cancelled".
 const aptGet = `#!/bin/sh
 case "$*" in *update) exec touch updated ;; esac
 [ -e updated ] || exit 100

@@ -53,42 +53,135 @@ func Recipes(sample bool) []Recipe {
 func endless() []Recipe {
 	const limit = time.Second
 	return []Recipe{
-		{Name: "hangs", Script: "#!/bin/bash\necho up\nsleep 600\n", Limit: limit, Error: "timeout after ", Prints: "up"},
-		{Name: "forks and hangs", Script: "#!/bin/bash\nfor i in {1..30}; do (sleep 600; echo never) & done\nwait\n", Limit: limit, Error: "timeout after "},
-		{Name: "forks for ever", Script: "#!/bin/bash\nf() { sleep 0.05; f & }\nf\nf\nwait\nsleep 600\n", Limit: limit, Error: "timeout after "},
-		{Name: "ignores SIGTERM", Script: "#!/bin/bash\ntrap '' TERM INT HUP\nwhile :; do sleep 600; done\n", Limit: limit, Error: "timeout after "},
-		{Name: "has children that ignore SIGTERM", Script: "#!/bin/bash\n(trap '' TERM; sleep 600) &\nsleep 600\n", Limit: limit, Error: "timeout after "},
-		{Name: "puts jobs in groups of their own", Script: "#!/bin/bash\nset -m\nsleep 600 & sleep 600 & wait\n", Limit: limit, Error: "timeout after "},
+		{
+			Name:   "hangs",
+			Script: "#!/bin/bash\necho up\nsleep 600\n",
+			Limit:  limit,
+			Error:  "timeout after ",
+			Prints: "up",
+		},
+		{
+			Name:   "forks and hangs",
+			Script: "#!/bin/bash\nfor i in {1..30}; do (sleep 600; echo never) & done\nwait\n",
+			Limit:  limit,
+			Error:  "timeout after ",
+		},
+		{
+			Name:   "forks for ever",
+			Script: "#!/bin/bash\nf() { sleep 0.05; f & }\nf\nf\nwait\nsleep 600\n",
+			Limit:  limit,
+			Error:  "timeout after ",
+		},
+		{
+			Name:   "ignores SIGTERM",
+			Script: "#!/bin/bash\ntrap '' TERM INT HUP\nwhile :; do sleep 600; done\n",
+			Limit:  limit,
+			Error:  "timeout after ",
+		},
+		{
+			Name:   "has children that ignore SIGTERM",
+			Script: "#!/bin/bash\n(trap '' TERM; sleep 600) &\nsleep 600\n",
+			Limit:  limit,
+			Error:  "timeout after ",
+		},
+		{
+			Name:   "puts jobs in groups of their own",
+			Script: "#!/bin/bash\nset -m\nsleep 600 & sleep 600 & wait\n",
+			Limit:  limit,
+			Error:  "timeout after ",
+		},
 		{Name: "stops itself", Script: "#!/bin/bash\nkill -STOP $$\n", Limit: limit, Error: "timeout after "},
 		{Name: "loops", Script: "#!/bin/bash\nwhile :; do :; done\n", Limit: limit, Error: "timeout after "},
-		{Name: "prints for ever", Script: "#!/bin/bash\nyes\n", Limit: limit, Error: "timeout after ", Prints: "bytes left out"},
-		{Name: "closes its output and hangs", Script: "#!/bin/bash\nexec >&- 2>&-\nsleep 600\n", Limit: limit, Error: "timeout after "},
-		{Name: "tidies up when it is terminated", Script: "#!/bin/bash\ntrap 'echo tidied; kill $!; exit 0' TERM\nsleep 600 &\nwait\n", Limit: limit, Error: "timeout after ", Prints: "tidied"},
-		{Name: "leaves a daemon that keeps the pipes", Script: "#!/bin/bash\necho up\nsleep 600 &\n", Prints: "up", Warns: "still uses the output", Stays: true},
-		{Name: "leaves a daemon without pipes", Script: "#!/bin/bash\nsleep 600 >/dev/null 2>&1 &\necho up\n", Prints: "up", Stays: true},
-		{Name: "leaves a daemon in a session of its own", Script: "#!/bin/bash\nsetsid sleep 600 >/dev/null 2>&1 </dev/null &\n", Stays: true},
+		{
+			Name:   "prints for ever",
+			Script: "#!/bin/bash\nyes\n",
+			Limit:  limit,
+			Error:  "timeout after ",
+			Prints: "bytes left out",
+		},
+		{
+			Name:   "closes its output and hangs",
+			Script: "#!/bin/bash\nexec >&- 2>&-\nsleep 600\n",
+			Limit:  limit,
+			Error:  "timeout after ",
+		},
+		{
+			Name:   "tidies up when it is terminated",
+			Script: "#!/bin/bash\ntrap 'echo tidied; kill $!; exit 0' TERM\nsleep 600 &\nwait\n",
+			Limit:  limit,
+			Error:  "timeout after ",
+			Prints: "tidied",
+		},
+		{
+			Name:   "leaves a daemon that keeps the pipes",
+			Script: "#!/bin/bash\necho up\nsleep 600 &\n",
+			Prints: "up",
+			Warns:  "still uses the output",
+			Stays:  true,
+		},
+		{
+			Name:   "leaves a daemon without pipes",
+			Script: "#!/bin/bash\nsleep 600 >/dev/null 2>&1 &\necho up\n",
+			Prints: "up",
+			Stays:  true,
+		},
+		{
+			Name:   "leaves a daemon in a session of its own",
+			Script: "#!/bin/bash\nsetsid sleep 600 >/dev/null 2>&1 </dev/null &\n",
+			Stays:  true,
+		},
 	}
 }
 
 // failing returns recipes that fail immediately.
 func failing() []Recipe {
 	return []Recipe{
-		{Name: "exits with 1", Script: "#!/bin/bash\necho why >&2\nexit 1\n", Code: 1, Error: "exit code 1", Prints: "why"},
+		{
+			Name:   "exits with 1",
+			Script: "#!/bin/bash\necho why >&2\nexit 1\n",
+			Code:   1,
+			Error:  "exit code 1",
+			Prints: "why",
+		},
 		{Name: "succeeds after an error inside", Script: "#!/bin/bash\nfalse\ncat /none 2>/dev/null\nexit 0\n"},
 		{Name: "kills itself", Script: "#!/bin/bash\nkill -KILL $$\n", Code: 137, Error: "killed by SIGKILL"},
-		{Name: "kills its group", Script: "#!/bin/bash\ntrap '' TERM\nsleep 600 &\nkill -KILL 0\n", Code: 137, Error: "killed by SIGKILL"},
-		{Name: "has CRLF", Script: "#!/bin/bash\r\nexit 0\r\n", Error: `ends with CRLF, so the system looks for "/bin/bash\r"`},
+		{
+			Name:   "kills its group",
+			Script: "#!/bin/bash\ntrap '' TERM\nsleep 600 &\nkill -KILL 0\n",
+			Code:   137,
+			Error:  "killed by SIGKILL",
+		},
+		{
+			Name:   "has CRLF",
+			Script: "#!/bin/bash\r\nexit 0\r\n",
+			Error:  `ends with CRLF, so the system looks for "/bin/bash\r"`,
+		},
 		{Name: "has CRLF with env", Script: "#!/usr/bin/env bash\r\nexit 0\r\n", Code: 127, Error: "ends with CRLF"},
 		{Name: "names no interpreter", Script: "echo hello\n", Error: "its first line names no interpreter"},
-		{Name: "names one that is not there", Script: "#!/opt/none/bin/lua\n", Error: "interpreter not found: /opt/none/bin/lua"},
+		{
+			Name:   "names one that is not there",
+			Script: "#!/opt/none/bin/lua\n",
+			Error:  "interpreter not found: /opt/none/bin/lua",
+		},
 		{Name: "is empty", Script: "", Error: "names no interpreter"},
-		{Name: "is no program", Script: "\x7fELF\x02\x01\x01\x00garbage", Error: "it is not a program for this machine"},
+		{
+			Name:   "is no program",
+			Script: "\x7fELF\x02\x01\x01\x00garbage",
+			Error:  "it is not a program for this machine",
+		},
 		{Name: "names a folder", Script: "#!/tmp\n", Error: "permission denied"},
 		{
-			Name: "has too large an environment", Script: "#!/bin/bash\n", Values: map[string]string{"X.a": strings.Repeat("x", 70_000)},
-			Error: "X.a has 70003 bytes",
+			Name:   "has too large an environment",
+			Script: "#!/bin/bash\n",
+			Values: map[string]string{"X.a": strings.Repeat("x", 70_000)},
+			Error:  "X.a has 70003 bytes",
 		},
-		{Name: "has a value with a zero byte", Script: "#!/bin/bash\n", Values: map[string]string{"X.a": "a\x00b"}, Error: "contains a zero byte"},
+		{
+			Name:   "has a value with a zero byte",
+			Script: "#!/bin/bash\n",
+			Values: map[string]string{"X.a": "a\x00b"},
+			Error:  "contains a zero byte",
+		},
 	}
 }
 
@@ -96,22 +189,40 @@ func failing() []Recipe {
 func strange() []Recipe {
 	return []Recipe{
 		{Name: "reads its input", Script: "#!/bin/bash\ncat\nread x || echo end of file\n", Prints: "end of file"},
-		{Name: "asks the terminal", Script: "#!/bin/bash\nread x </dev/tty || echo no terminal\n", Prints: "no terminal"},
-		{Name: "prints binary", Script: "#!/bin/bash\nhead -c 100000 /dev/urandom\nprintf '\\nA\\xff\\xfeB\\n'\n", Prints: "A\uFFFDB"},
+		{
+			Name:   "asks the terminal",
+			Script: "#!/bin/bash\nread x </dev/tty || echo no terminal\n",
+			Prints: "no terminal",
+		},
+		{
+			Name:   "prints binary",
+			Script: "#!/bin/bash\nhead -c 100000 /dev/urandom\nprintf '\\nA\\xff\\xfeB\\n'\n",
+			Prints: "A\uFFFDB",
+		},
 		{Name: "prints no line end", Script: "#!/bin/bash\nprintf last\n", Prints: "last"},
 		{
-			Name: "gets a value with commands", Values: map[string]string{"X.evil": "$(touch pwned) `touch pwned`; touch pwned #'\""},
-			Script: "#!/bin/bash\necho \"$evil\" $evil\n", Prints: "$(touch pwned) `touch pwned`; touch pwned #'\"",
+			Name:   "gets a value with commands",
+			Values: map[string]string{"X.evil": "$(touch pwned) `touch pwned`; touch pwned #'\""},
+			Script: "#!/bin/bash\necho \"$evil\" $evil\n",
+			Prints: "$(touch pwned) `touch pwned`; touch pwned #'\"",
 			Check: func(t *testing.T, c *Record) {
 				if _, err := os.Stat(filepath.Join(c.Dir, "scripts", "pwned")); err == nil {
 					t.Error("a value was run")
 				}
 			},
 		},
-		{Name: "gets a value of several lines", Values: map[string]string{"X.v": "one\ntwo 'x' \"y\" é"}, Script: "#!/bin/bash\necho \"$v\"\n", Prints: "one\ntwo 'x' \"y\" é"},
+		{
+			Name:   "gets a value of several lines",
+			Values: map[string]string{"X.v": "one\ntwo 'x' \"y\" é"},
+			Script: "#!/bin/bash\necho \"$v\"\n",
+			Prints: "one\ntwo 'x' \"y\" é",
+		},
 		{Name: "removes its folder", Script: "#!/bin/bash\nrm -rf ../../instance\necho gone\n", Prints: "gone"},
 		{Name: "rewrites itself", Script: "#!/bin/bash\nrm -- \"$0\"\necho changed >\"$0\"\nexit 0\n"},
-		{Name: "removes its context file", Script: "#!/bin/bash\nrm \"$ROBOCONF_CONTEXT_FILE\"\nln -s \"$0\" \"$ROBOCONF_CONTEXT_FILE\"\n"},
+		{
+			Name:   "removes its context file",
+			Script: "#!/bin/bash\nrm \"$ROBOCONF_CONTEXT_FILE\"\nln -s \"$0\" \"$ROBOCONF_CONTEXT_FILE\"\n",
+		},
 		{Name: "takes away its own bit", Script: "#!/bin/bash\nchmod 000 \"$0\"\n"},
 	}
 }

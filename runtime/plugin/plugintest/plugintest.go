@@ -21,7 +21,9 @@ import (
 )
 
 // Operations are the operations of Plugin.Run.
-var Operations = []lifecycle.Operation{lifecycle.Deploy, lifecycle.Start, lifecycle.Update, lifecycle.Stop, lifecycle.Undeploy}
+var Operations = []lifecycle.Operation{
+	lifecycle.Deploy, lifecycle.Start, lifecycle.Update, lifecycle.Stop, lifecycle.Undeploy,
+}
 
 // Record is a call that records its output and warnings.
 type Record struct {
@@ -51,8 +53,14 @@ func NewCall(t testing.TB, op lifecycle.Operation, files map[string]string) *Rec
 	r := &Record{}
 	r.Call = plugin.Call{
 		Op: op, Dir: dir, Environ: []string{"PATH=/usr/local/bin:/usr/bin:/bin"}, Grace: 300 * time.Millisecond,
-		View: agent.View{Path: "/vm/x", Name: "x", Component: "X", Installer: "script", Ancestors: []agent.Ancestor{{Path: "/vm", Component: "VM"}}},
-		Who:  plugin.Who{Domain: "d", App: "app", Scope: "/vm", Request: "r"},
+		View: agent.View{
+			Path:      "/vm/x",
+			Name:      "x",
+			Component: "X",
+			Installer: "script",
+			Ancestors: []agent.Ancestor{{Path: "/vm", Component: "VM"}},
+		},
+		Who: plugin.Who{Domain: "d", App: "app", Scope: "/vm", Request: "r"},
 		Output: func(l plugin.Line) {
 			r.mu.Lock()
 			defer r.mu.Unlock()
@@ -149,7 +157,11 @@ func Run(t *testing.T, p plugin.Plugin, files map[string]string) {
 func call(t testing.TB, op lifecycle.Operation, files map[string]string) *Record {
 	c := NewCall(t, op, files)
 	if op == lifecycle.Update {
-		c.Change = &agent.Change{Prefix: "DB", Import: agent.Import{Prefix: "DB", Path: "/db"}, Status: lifecycle.DeployedStarted}
+		c.Change = &agent.Change{
+			Prefix: "DB",
+			Import: agent.Import{Prefix: "DB", Path: "/db"},
+			Status: lifecycle.DeployedStarted,
+		}
 	}
 	return c
 }

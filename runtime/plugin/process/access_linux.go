@@ -13,7 +13,8 @@ import (
 // PTRACE_MODE_READ_FSCREDS). The function must not start goroutines.
 func AsOwner(pid int, read func()) {
 	var owner syscall.Stat_t
-	if os.Geteuid() != 0 || syscall.Stat("/proc/"+strconv.Itoa(pid), &owner) != nil || owner.Uid == 0 && owner.Gid == 0 {
+	if os.Geteuid() != 0 || syscall.Stat("/proc/"+strconv.Itoa(pid), &owner) != nil ||
+		owner.Uid == 0 && owner.Gid == 0 {
 		read()
 		return
 	}
@@ -23,7 +24,8 @@ func AsOwner(pid int, read func()) {
 	_, _ = syscall.Setfsgid(int(owner.Gid)), syscall.Setfsuid(int(owner.Uid)) // they report no errors (setfsuid(2))
 	defer func() {
 		_, _ = syscall.Setfsuid(0), syscall.Setfsgid(os.Getegid())
-		_, _, _ = syscall.RawSyscall(syscall.SYS_PRCTL, syscall.PR_SET_DUMPABLE, dumpable, 0) // a change of ids resets it
+		// a change of ids resets it
+		_, _, _ = syscall.RawSyscall(syscall.SYS_PRCTL, syscall.PR_SET_DUMPABLE, dumpable, 0)
 	}()
 	read()
 }

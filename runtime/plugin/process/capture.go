@@ -330,7 +330,11 @@ func (l *lines) close() {
 
 // gap returns the line that replaces lost bytes.
 func gap(lost int64) plugin.Line {
-	return plugin.Line{Stream: streams[0], Text: "[... " + strconv.FormatInt(lost, 10) + " bytes left out ...]", Left: lost}
+	return plugin.Line{
+		Stream: streams[0],
+		Text:   "[... " + strconv.FormatInt(lost, 10) + " bytes left out ...]",
+		Left:   lost,
+	}
 }
 
 // limiter passes on the first half of maxForward immediately, and the last half at the end. Each line counts lineCost

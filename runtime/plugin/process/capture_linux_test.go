@@ -16,7 +16,8 @@ import (
 // PL-72: both streams are split into lines, including a last line without its end. A CR before LF is removed.
 func TestLines(t *testing.T) {
 	r, lines := run(t, t.Context(), "#!/bin/bash\nprintf 'a\\r\\n\\nb\\nlast'\nprintf 'e1\\ne2' >&2\n", nil)
-	if r.Failed() || fmt.Sprint(lines) != fmt.Sprint(map[string][]string{"err": {"e1", "e2"}, "out": {"a", "", "b", "last"}}) {
+	if r.Failed() ||
+		fmt.Sprint(lines) != fmt.Sprint(map[string][]string{"err": {"e1", "e2"}, "out": {"a", "", "b", "last"}}) {
 		t.Errorf("%+v %q", r, lines)
 	}
 }
@@ -24,7 +25,10 @@ func TestLines(t *testing.T) {
 // PL-72: invalid UTF-8 is replaced, and long lines are cut at the end of a character.
 func TestBinaryAndLongLines(t *testing.T) {
 	var got []plugin.Line
-	_, _ = run(t, t.Context(), "#!/bin/bash\nprintf 'x\\xff\\xfey\\x00z\\n'\nhead -c 40000 /dev/zero | tr '\\0' a\nprintf '\\nb'\nprintf '\\303\\251%.0s' {1..10000}\n", func(c *Command) {
+	_, _ = run(t, t.Context(), "#!/bin/bash\nprintf 'x\\xff\\xfey\\x00z\\n'\nhead -c 40000 /dev/zero | tr '\\0' a\n"+
+		"printf '\\nb'\nprintf '\\303\\251%.0s' {1..10000}\n", func(
+		c *Command,
+	) {
 		c.Output = func(l plugin.Line) { got = append(got, l) }
 	})
 	if len(got) != 3 {
@@ -65,7 +69,10 @@ func TestMuchOutput(t *testing.T) {
 		text        string
 		first, last string
 	}{
-		"lines": {"#!/bin/bash\necho begin\nyes 'a line of a log as recipes print them' | head -c 200000000\necho\necho end\n", "begin", "end"},
+		"lines": {
+			"#!/bin/bash\necho begin\nyes 'a line of a log as recipes print them' | head -c 200000000\necho\necho end\n",
+			"begin", "end",
+		},
 		"bytes": {"#!/bin/bash\necho begin\nhead -c 200000000 /dev/zero\necho\necho end\n", "begin", "end"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -94,7 +101,8 @@ func TestMuchOutput(t *testing.T) {
 				t.Errorf("forwarded %d, logged %d", forwarded, logged)
 			}
 			// The rest of the line in which the gap ends may be missing.
-			if lost := 200_000_000 + int64(len("begin\n\nend\n")) - left - forwarded; name == "lines" && (forwarded < maxForward/2 || lost < 0 || lost > maxLine) {
+			if lost := 200_000_000 + int64(len("begin\n\nend\n")) - left - forwarded; name == "lines" &&
+				(forwarded < maxForward/2 || lost < 0 || lost > maxLine) {
 				t.Errorf("forwarded %d, left out %d, not reported %d", forwarded, left, lost)
 			}
 			t.Logf("memory grew by %d KiB; forwarded %d, logged %d, left out %d", peak>>10, forwarded, logged, left)

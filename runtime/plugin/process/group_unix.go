@@ -145,11 +145,28 @@ func signalName(s syscall.Signal) string {
 }
 
 var signalNames = map[syscall.Signal]string{
-	syscall.SIGABRT: "SIGABRT", syscall.SIGALRM: "SIGALRM", syscall.SIGBUS: "SIGBUS", syscall.SIGFPE: "SIGFPE", syscall.SIGHUP: "SIGHUP",
-	syscall.SIGILL: "SIGILL", syscall.SIGINT: "SIGINT", syscall.SIGKILL: "SIGKILL", syscall.SIGPIPE: "SIGPIPE", syscall.SIGQUIT: "SIGQUIT",
-	syscall.SIGSEGV: "SIGSEGV", syscall.SIGSYS: "SIGSYS", syscall.SIGTERM: "SIGTERM", syscall.SIGTRAP: "SIGTRAP", syscall.SIGUSR1: "SIGUSR1",
-	syscall.SIGUSR2: "SIGUSR2", syscall.SIGXCPU: "SIGXCPU", syscall.SIGXFSZ: "SIGXFSZ",
-	syscall.SIGWINCH: "SIGWINCH", syscall.SIGTTIN: "SIGTTIN", syscall.SIGTTOU: "SIGTTOU", syscall.SIGCONT: "SIGCONT",
+	syscall.SIGABRT:  "SIGABRT",
+	syscall.SIGALRM:  "SIGALRM",
+	syscall.SIGBUS:   "SIGBUS",
+	syscall.SIGFPE:   "SIGFPE",
+	syscall.SIGHUP:   "SIGHUP",
+	syscall.SIGILL:   "SIGILL",
+	syscall.SIGINT:   "SIGINT",
+	syscall.SIGKILL:  "SIGKILL",
+	syscall.SIGPIPE:  "SIGPIPE",
+	syscall.SIGQUIT:  "SIGQUIT",
+	syscall.SIGSEGV:  "SIGSEGV",
+	syscall.SIGSYS:   "SIGSYS",
+	syscall.SIGTERM:  "SIGTERM",
+	syscall.SIGTRAP:  "SIGTRAP",
+	syscall.SIGUSR1:  "SIGUSR1",
+	syscall.SIGUSR2:  "SIGUSR2",
+	syscall.SIGXCPU:  "SIGXCPU",
+	syscall.SIGXFSZ:  "SIGXFSZ",
+	syscall.SIGWINCH: "SIGWINCH",
+	syscall.SIGTTIN:  "SIGTTIN",
+	syscall.SIGTTOU:  "SIGTTOU",
+	syscall.SIGCONT:  "SIGCONT",
 }
 
 func isBusy(err error) bool      { return errors.Is(err, syscall.ETXTBSY) }

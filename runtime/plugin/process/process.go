@@ -45,8 +45,15 @@ type Command struct {
 // Of returns a command with the settings of a call. The caller sets Path and Args, and may change Dir and Env.
 func Of(c *plugin.Call) Command {
 	return Command{
-		Grace: c.Grace, Output: c.Output, Log: c.Log, Warn: c.Warn, Secrets: c.Secrets, RunAs: c.RunAs, Group: c.Group, Dir: c.Dir,
-		Env: c.Environ,
+		Grace:   c.Grace,
+		Output:  c.Output,
+		Log:     c.Log,
+		Warn:    c.Warn,
+		Secrets: c.Secrets,
+		RunAs:   c.RunAs,
+		Group:   c.Group,
+		Dir:     c.Dir,
+		Env:     c.Environ,
 	}
 }
 
@@ -73,7 +80,8 @@ func Run(ctx context.Context, c Command) plugin.Result {
 		err = r.end(c.grace())
 	}
 	if r.capture.close(c.drain()) && !ended {
-		c.warn("a background process still uses the output of the recipe: its further output is lost and may end it; redirect its output to a file")
+		c.warn("a background process still uses the output of the recipe: its further output is lost and may end it; " +
+			"redirect its output to a file")
 	}
 	r.forget()
 	if ended {
@@ -111,7 +119,12 @@ type running struct {
 }
 
 func start(ctx context.Context, c Command) (*running, error) {
-	cmd := &exec.Cmd{Path: c.Path, Args: append([]string{c.Path}, c.Args...), Dir: c.Dir, Env: append([]string{}, c.Env...)}
+	cmd := &exec.Cmd{
+		Path: c.Path,
+		Args: append([]string{c.Path}, c.Args...),
+		Dir:  c.Dir,
+		Env:  append([]string{}, c.Env...),
+	}
 	if err := isolate(cmd, c.RunAs); err != nil {
 		return nil, err
 	}

@@ -26,11 +26,16 @@ func script(t testing.TB, text string) string {
 }
 
 // run runs a script and returns its lines by stream.
-func run(t testing.TB, ctx context.Context, text string, change func(*Command)) (r plugin.Result, lines map[string][]string) {
+func run(
+	t testing.TB, ctx context.Context, text string, change func(*Command),
+) (r plugin.Result, lines map[string][]string) {
 	t.Helper()
 	lines = map[string][]string{}
 	c := Command{
-		Path: script(t, text), Dir: t.TempDir(), Env: []string{"PATH=/usr/local/bin:/usr/bin:/bin"}, Grace: 200 * time.Millisecond,
+		Path:   script(t, text),
+		Dir:    t.TempDir(),
+		Env:    []string{"PATH=/usr/local/bin:/usr/bin:/bin"},
+		Grace:  200 * time.Millisecond,
 		Drain:  100 * time.Millisecond,
 		Output: func(l plugin.Line) { lines[l.Stream] = append(lines[l.Stream], l.Text) },
 	}
@@ -57,10 +62,20 @@ func TestResultsInWords(t *testing.T) {
 		{"success after an error inside", "#!/bin/sh\nfalse\nexit 0\n", 0, ""},
 		{"code", "#!/bin/sh\nexit 3\n", 3, "exit code 3"},
 		{"signal", "#!/bin/sh\nkill -9 $$\n", 137, "killed by SIGKILL"},
-		{"no interpreter", "#!/no/such/shell\n", 0, "interpreter not found: /no/such/shell, from the first line of recipe.sh"},
+		{
+			"no interpreter",
+			"#!/no/such/shell\n",
+			0,
+			"interpreter not found: /no/such/shell, from the first line of recipe.sh",
+		},
 		{"CRLF", "#!/bin/sh\r\nexit 0\r\n", 0, `ends with CRLF, so the system looks for "/bin/sh\r"`},
 		{"CRLF with env", "#!/usr/bin/env sh\r\nexit 0\r\n", 127, `ends with CRLF, so the system looks for "sh\r"`},
-		{"no first line", "exit 0\n", 0, "its first line names no interpreter; begin it with a line such as #!/bin/bash"},
+		{
+			"no first line",
+			"exit 0\n",
+			0,
+			"its first line names no interpreter; begin it with a line such as #!/bin/bash",
+		},
 		{"empty", "", 0, "its first line names no interpreter"},
 		{"binary", "\x7fELF\x00\x01", 0, "it is not a program for this machine"},
 	} {
@@ -219,10 +234,11 @@ func TestReap(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "group")
 	up, ended := make(chan int, 1), make(chan plugin.Result, 1)
 	go func() {
-		r, _ := run(t, context.WithoutCancel(t.Context()), "#!/bin/sh\ntrap '' TERM\n(trap '' TERM; sleep 600) &\necho up\nsleep 600\n", func(c *Command) {
-			c.Group = file
-			c.Output = func(plugin.Line) { up <- groupIn(file) }
-		})
+		r, _ := run(t, context.WithoutCancel(t.Context()),
+			"#!/bin/sh\ntrap '' TERM\n(trap '' TERM; sleep 600) &\necho up\nsleep 600\n", func(c *Command) {
+				c.Group = file
+				c.Output = func(plugin.Line) { up <- groupIn(file) }
+			})
 		ended <- r
 	}()
 	group := <-up
@@ -271,7 +287,8 @@ func TestOwn(t *testing.T) {
 	}
 	data, outside := filepath.Join(dir, "data"), filepath.Join(dir, "outside")
 	inner := filepath.Join(data, "\xff", "file")
-	if err := errors.Join(os.MkdirAll(filepath.Dir(inner), 0o700), os.WriteFile(inner, nil, 0o600), os.Mkdir(outside, 0o700),
+	if err := errors.Join(os.MkdirAll(filepath.Dir(inner), 0o700),
+		os.WriteFile(inner, nil, 0o600), os.Mkdir(outside, 0o700),
 		os.Symlink(outside, filepath.Join(data, "link")), chownAll(data, uid, gid)); err != nil {
 		t.Fatal(err)
 	}

@@ -38,7 +38,9 @@ func ioctl(f *os.File, request uintptr, argument unsafe.Pointer) error {
 		return err
 	}
 	var errno syscall.Errno
-	err = raw.Control(func(fd uintptr) { _, _, errno = syscall.Syscall(syscall.SYS_IOCTL, fd, request, uintptr(argument)) })
+	err = raw.Control(func(fd uintptr) {
+		_, _, errno = syscall.Syscall(syscall.SYS_IOCTL, fd, request, uintptr(argument))
+	})
 	if errno != 0 {
 		return errno
 	}

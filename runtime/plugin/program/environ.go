@@ -107,7 +107,9 @@ func (p *Program) Configure(variables map[string]string, secretPrefix string) {
 // EnvOf returns Program.Env for the variables of a machine; nil unless it has exactly one program. Values that refer to
 // the instance are left out, because only the agent knows them.
 func EnvOf(machine []string) []string {
-	programs := slices.DeleteFunc(slices.Clone(machine), func(v string) bool { return !strings.HasPrefix(v, VariablePrefix) })
+	programs := slices.DeleteFunc(slices.Clone(machine), func(v string) bool {
+		return !strings.HasPrefix(v, VariablePrefix)
+	})
 	if len(programs) != 1 {
 		return nil
 	}

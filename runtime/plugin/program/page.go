@@ -11,7 +11,8 @@ const PageVariable = "ROBOCONF_CHECK_PAGE"
 
 // Page is a request that must not get a server error before a program counts as ready.
 type Page struct {
-	// Port is the one that gets the visitors. It is 0 for a program behind another server, which may speak any protocol.
+	// Port is the one that gets the visitors. It is 0 for a program behind another server, which may speak any
+	// protocol.
 	Port       uint16
 	Host, Path string
 	Secure     bool // visitors use HTTPS
@@ -39,5 +40,10 @@ func ParsePage(text string) (Page, bool) {
 		return Page{}, false
 	}
 
-	return Page{Port: uint16(port), Host: address.Hostname(), Path: address.RequestURI(), Secure: address.Scheme == "https"}, true
+	return Page{
+		Port:   uint16(port),
+		Host:   address.Hostname(),
+		Path:   address.RequestURI(),
+		Secure: address.Scheme == "https",
+	}, true
 }

@@ -22,7 +22,8 @@ const VariablePrefix = "ROBOCONF_PROGRAM_"
 // Variable returns the variable of a machine that has the program of a component, see Encode.
 func Variable(component string) string { return fmt.Sprintf("%s%X", VariablePrefix, component) }
 
-// PeersVariable is the variable of a machine with the names of the machines that are created with it, separated by commas.
+// PeersVariable is the variable of a machine with the names of the machines that are created with it, separated by
+// commas.
 const PeersVariable = "ROBOCONF_PEERS"
 
 // MaxEncoded limits the value of Variable, because Linux allows 128 KiB for one (MAX_ARG_STRLEN in execve(2)).
@@ -48,7 +49,8 @@ type Program struct {
 	Stdin      bool     `json:"stdin,omitempty"`  // its input stays open
 	Always     bool     `json:"always,omitempty"` // exit code 0 is a failure too
 	Health     *Health  `json:"health,omitempty"`
-	// Ports are the TCP ports that it should listen on. Without Health, it is ready when one of them accepts connections.
+	// Ports are the TCP ports that it should listen on. Without Health, it is ready when one of them accepts
+	// connections.
 	Ports []uint16 `json:"ports,omitempty"`
 	Files []File   `json:"files,omitempty"`
 	Web   *Web     `json:"web,omitempty"`

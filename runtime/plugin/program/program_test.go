@@ -51,7 +51,10 @@ func TestEnvOf(t *testing.T) {
 }
 
 func TestEnviron(t *testing.T) {
-	p := Program{Env: []string{"URL=sql://{{Db_0_ip}}/{{ .Name }}{{other}}", "MODE=recipe", "GONE=1"}, Unset: []string{"GONE"}}
+	p := Program{
+		Env:   []string{"URL=sql://{{Db_0_ip}}/{{ .Name }}{{other}}", "MODE=recipe", "GONE=1"},
+		Unset: []string{"GONE"},
+	}
 	machine := []string{"HOME=/root", "MODE=machine", "HOSTNAME=web", "ROBOCONF_PEERS=db", "AGENT_PARAMETERS=file:x"}
 	got := p.Environ(machine, "/home/app", func(name string) (string, bool) { return "10.0.0.2", name == "Db_0_ip" })
 	want := []string{
@@ -74,16 +77,21 @@ func TestLookPath(t *testing.T) {
 		"server": "server<nil>", "./server": "server<nil>", "./text": "text is not an executable file",
 		"missing": "run missing: the image has no such program",
 	} {
-		if file, err := LookPath(name, dir, []string{"PATH=/nowhere:" + dir}); !strings.HasSuffix(fmt.Sprint(file, err), want) {
+		if file, err := LookPath(name, dir,
+			[]string{"PATH=/nowhere:" + dir}); !strings.HasSuffix(fmt.Sprint(file, err), want) {
 			t.Errorf("%s: %q, %v", name, file, err)
 		}
 	}
 }
 
 func TestEncode(t *testing.T) {
-	p := Program{Args: []string{"sh", "-c", "echo ${secret:x} {{ip}}"}, Files: []File{{Path: "/a", Content: []byte{0, 255}}}}
+	p := Program{
+		Args:  []string{"sh", "-c", "echo ${secret:x} {{ip}}"},
+		Files: []File{{Path: "/a", Content: []byte{0, 255}}},
+	}
 	text, err := Encode(p)
-	if got, failed := Decode(text); err != nil || failed != nil || !reflect.DeepEqual(got, p) || strings.ContainsAny(text, "${") {
+	if got, failed := Decode(text); err != nil || failed != nil ||
+		!reflect.DeepEqual(got, p) || strings.ContainsAny(text, "${") {
 		t.Errorf("%q is %+v: %v, %v", text, got, err, failed)
 	}
 	p.Files[0].Content = make([]byte, MaxEncoded)

@@ -14,7 +14,11 @@ import (
 
 // states are the values of the parameter runningState (PL-52).
 var states = map[lifecycle.Operation]string{
-	lifecycle.Start: "running", lifecycle.Deploy: "stopped", lifecycle.Stop: "stopped", lifecycle.Update: "undef", lifecycle.Undeploy: "undef",
+	lifecycle.Start:    "running",
+	lifecycle.Deploy:   "stopped",
+	lifecycle.Stop:     "stopped",
+	lifecycle.Update:   "undef",
+	lifecycle.Undeploy: "undef",
 }
 
 // Code returns the Puppet code that applies a class with the parameters of a call (PL-52). Values are quoted and
@@ -73,7 +77,8 @@ type parameters struct {
 
 func (p *parameters) add(name, from, value string) {
 	if first, taken := p.seen[strings.ToLower(name)]; taken {
-		p.warnings = append(p.warnings, fmt.Sprintf("%s and %s both have the parameter name %s: the class gets the first one", first, from, name))
+		p.warnings = append(p.warnings,
+			fmt.Sprintf("%s and %s both have the parameter name %s: the class gets the first one", first, from, name))
 		return
 	}
 	p.seen[strings.ToLower(name)] = from
@@ -126,9 +131,34 @@ func key(name string) string {
 
 // keywords have another meaning where a word is expected.
 var keywords = map[string]bool{
-	"and": true, "application": true, "attr": true, "case": true, "class": true, "component": true, "consumes": true, "default": true, "define": true, "else": true,
-	"elsif": true, "environment": true, "false": true, "function": true, "if": true, "import": true, "in": true, "inherits": true, "node": true, "or": true, "plan": true,
-	"private": true, "produces": true, "site": true, "true": true, "type": true, "undef": true, "unless": true,
+	"and":         true,
+	"application": true,
+	"attr":        true,
+	"case":        true,
+	"class":       true,
+	"component":   true,
+	"consumes":    true,
+	"default":     true,
+	"define":      true,
+	"else":        true,
+	"elsif":       true,
+	"environment": true,
+	"false":       true,
+	"function":    true,
+	"if":          true,
+	"import":      true,
+	"in":          true,
+	"inherits":    true,
+	"node":        true,
+	"or":          true,
+	"plan":        true,
+	"private":     true,
+	"produces":    true,
+	"site":        true,
+	"true":        true,
+	"type":        true,
+	"undef":       true,
+	"unless":      true,
 }
 
 func diff(c *agent.Change) string {

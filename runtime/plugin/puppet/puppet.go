@@ -126,7 +126,8 @@ func module(dir string) (name string, all []string, err error) {
 		return "", nil, i18n.Errorf("find the Puppet module: %w", err)
 	}
 	for _, e := range entries {
-		if n := e.Name(); e.IsDir() && len(n) >= len(modulePrefix) && strings.EqualFold(n[:len(modulePrefix)], modulePrefix) {
+		if n := e.Name(); e.IsDir() && len(n) >= len(modulePrefix) &&
+			strings.EqualFold(n[:len(modulePrefix)], modulePrefix) {
 			all = append(all, n)
 		}
 	}
@@ -165,7 +166,9 @@ func (p Plugin) Run(ctx context.Context, c *plugin.Call) plugin.Result {
 	if more := value(c.Environ, "MODULEPATH"); more != "" {
 		path = more + string(os.PathListSeparator) + c.Dir
 	}
-	return p.judge(c, p.run(ctx, c, []string{"apply", "--verbose", "--detailed-exitcodes", "--modulepath", path, "--execute", code}))
+	return p.judge(c, p.run(ctx, c, []string{
+		"apply", "--verbose", "--detailed-exitcodes", "--modulepath", path, "--execute", code,
+	}))
 }
 
 // manifest returns the class of an operation: that of the operation, else that of the module (PL-51).

@@ -19,7 +19,8 @@ func pretend(t testing.TB) (program string, runs func() [][]string) {
 	t.Helper()
 	dir := t.TempDir()
 	program = filepath.Join(dir, "puppet")
-	text := "#!/bin/sh\nn=$(ls " + dir + " | grep -c '^run')\n{ pwd; printf '%s\\0' \"$@\"; } >" + dir + "/run$n\necho applied\nexit $(cat " + dir + "/code 2>/dev/null || echo 0)\n"
+	text := "#!/bin/sh\nn=$(ls " + dir + " | grep -c '^run')\n{ pwd; printf '%s\\0' \"$@\"; } >" +
+		dir + "/run$n\necho applied\nexit $(cat " + dir + "/code 2>/dev/null || echo 0)\n"
 	if err := os.WriteFile(program, []byte(text), 0o700); err != nil {
 		t.Fatal(err)
 	}
@@ -70,7 +71,12 @@ func TestCommand(t *testing.T) {
 	c.Environ = append(c.Environ, "MODULEPATH=/etc/modules")
 	c.View.Exports = vars("X.Port=80", "X.none", "X.empty=")
 	c.View.Imports = []agent.Imports{
-		{Prefix: "Cache"}, {Prefix: "MySQL", From: []agent.Import{{Path: "/vm/db", Vars: vars("MySQL.ip=1.2.3.4", "MySQL.Port=3306", "MySQL.x")}, {Path: "/vm/db2"}}},
+		{Prefix: "Cache"}, {
+			Prefix: "MySQL",
+			From: []agent.Import{
+				{Path: "/vm/db", Vars: vars("MySQL.ip=1.2.3.4", "MySQL.Port=3306", "MySQL.x")}, {Path: "/vm/db2"},
+			},
+		},
 	}
 	if r := New(Options{Program: program}).Run(t.Context(), &c.Call); r.Failed() || c.Text() != "applied" {
 		t.Fatalf("%+v %s", r, c.Text())
@@ -96,18 +102,32 @@ func TestManifests(t *testing.T) {
 		{"init", "'roboconf_tomcat'", "", "", map[string]string{"roboconf_tomcat/manifests/init.pp": ""}},
 		{"any case", "'Roboconf_X'", "", "", map[string]string{"Roboconf_X/manifests/init.pp": ""}},
 		{"none", "", "has no manifest for start", "", map[string]string{"roboconf_x/manifests/stop.pp": ""}},
-		{"several", "'roboconf_a'", "several modules have the prefix: roboconf_a, roboconf_b", "", map[string]string{"roboconf_b/manifests/init.pp": "", "roboconf_a/manifests/init.pp": ""}},
-		{"no module", "", "", "no Puppet module", map[string]string{"tomcat/manifests/init.pp": "", "roboconf_file": ""}},
+		{
+			"several",
+			"'roboconf_a'",
+			"several modules have the prefix: roboconf_a, roboconf_b",
+			"",
+			map[string]string{"roboconf_b/manifests/init.pp": "", "roboconf_a/manifests/init.pp": ""},
+		},
+		{
+			"no module",
+			"",
+			"",
+			"no Puppet module",
+			map[string]string{"tomcat/manifests/init.pp": "", "roboconf_file": ""},
+		},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			program, runs := pretend(t)
 			call := plugintest.NewCall(t, lifecycle.Start, c.files)
 			r := New(Options{Program: program}).Run(t.Context(), &call.Call)
-			if !strings.Contains(r.Error, c.fails) || (c.fails == "") == r.Failed() || !strings.Contains(call.Warnings(), c.warns) {
+			if !strings.Contains(r.Error, c.fails) || (c.fails == "") == r.Failed() ||
+				!strings.Contains(call.Warnings(), c.warns) {
 				t.Errorf("%+v, warned %q", r, call.Warnings())
 			}
 			got := runs()
-			if (c.class == "") != (len(got) == 0) || len(got) > 0 && !strings.HasPrefix(got[0][7], "class{"+c.class+": ") {
+			if (c.class == "") != (len(got) == 0) ||
+				len(got) > 0 && !strings.HasPrefix(got[0][7], "class{"+c.class+": ") {
 				t.Errorf("ran %q", got)
 			}
 		})
@@ -123,7 +143,11 @@ func TestManifests(t *testing.T) {
 // PL-52: the parameters in each operation, and the change of an update in both forms.
 func TestParameters(t *testing.T) {
 	for op, want := range map[lifecycle.Operation]string{
-		lifecycle.Deploy: "stopped", lifecycle.Start: "running", lifecycle.Stop: "stopped", lifecycle.Undeploy: "undef", lifecycle.Update: "undef",
+		lifecycle.Deploy:   "stopped",
+		lifecycle.Start:    "running",
+		lifecycle.Stop:     "stopped",
+		lifecycle.Undeploy: "undef",
+		lifecycle.Update:   "undef",
 	} {
 		c := plugintest.NewCall(t, op, nil)
 		if got, _, _ := Code("m", &c.Call); got != "class{'m': runningState => "+want+"}" {
@@ -131,12 +155,18 @@ func TestParameters(t *testing.T) {
 		}
 	}
 	c := plugintest.NewCall(t, lifecycle.Update, nil)
-	c.Change = &agent.Change{Prefix: "DB", Import: agent.Import{Path: "/db", Vars: vars("DB.ip=1")}, Status: lifecycle.DeployedStarted}
-	if got, _, _ := Code("m", &c.Call); got != "class{'m': runningState => undef, importDiff => { added => { '/db' => { ip => '1' } }, removed => undef, 'component' => 'DB' }}" {
+	c.Change = &agent.Change{
+		Prefix: "DB",
+		Import: agent.Import{Path: "/db", Vars: vars("DB.ip=1")},
+		Status: lifecycle.DeployedStarted,
+	}
+	if got, _, _ := Code("m", &c.Call); got != "class{'m': runningState => undef, importDiff => { added => { '/db' "+
+		"=> { ip => '1' } }, removed => undef, 'component' => 'DB' }}" {
 		t.Error(got)
 	}
 	c.Change.Status = lifecycle.DeployedStopped
-	if got, _, _ := Code("m", &c.Call); got != "class{'m': runningState => undef, importDiff => { added => undef, removed => { '/db' => { ip => '1' } }, 'component' => 'DB' }}" {
+	if got, _, _ := Code("m", &c.Call); got != "class{'m': runningState => undef, importDiff => { added => undef, "+
+		"removed => { '/db' => { ip => '1' } }, 'component' => 'DB' }}" {
 		t.Error(got)
 	}
 }
@@ -145,13 +175,20 @@ func TestParameters(t *testing.T) {
 func TestNames(t *testing.T) {
 	c := plugintest.NewCall(t, lifecycle.Start, nil)
 	c.View.Exports = vars("Other.port=2", "X.port=1", "X.my-name=3", "X.9=4", "X.runningState=no", "X.db=5")
-	c.View.Imports = []agent.Imports{{Prefix: "DB"}, {Prefix: "my-db", From: []agent.Import{{Path: "/d", Vars: vars("my-db.class=a", "my-db._x=b", "my-db.a b=c")}}}}
+	c.View.Imports = []agent.Imports{
+		{Prefix: "DB"}, {
+			Prefix: "my-db",
+			From:   []agent.Import{{Path: "/d", Vars: vars("my-db.class=a", "my-db._x=b", "my-db.a b=c")}},
+		},
+	}
 	got, warnings, err := Code("m", &c.Call)
-	want := "class{'m': runningState => running, port => '1', my_name => '3', _9 => '4', db => '5', my_db => { '/d' => { 'class' => 'a', '_x' => 'b', a_b => 'c' } }}"
+	want := "class{'m': runningState => running, port => '1', my_name => '3', _9 => '4', db => '5', " +
+		"my_db => { '/d' => { 'class' => 'a', '_x' => 'b', a_b => 'c' } }}"
 	if err != nil || got != want {
 		t.Errorf("got  %s\nwant %s\n%v", got, want, err)
 	}
-	if len(warnings) != 2 || !strings.Contains(warnings[0], "X.runningState") || !strings.Contains(warnings[1], "X.db and the imports of DB") {
+	if len(warnings) != 2 || !strings.Contains(warnings[0], "X.runningState") ||
+		!strings.Contains(warnings[1], "X.db and the imports of DB") {
 		t.Errorf("%q", warnings)
 	}
 	c.View.Exports = vars("X.a=\x00")
@@ -220,7 +257,8 @@ func TestExitCodes(t *testing.T) {
 		codeOf(t, program, c.code)
 		call := plugintest.NewCall(t, lifecycle.Start, tomcat)
 		r := New(Options{Program: program, Strict: c.strict}).Run(t.Context(), &call.Call)
-		if !strings.Contains(r.Error, c.fails) || r.Failed() != (c.fails != "") || !strings.Contains(call.Warnings(), c.warns) {
+		if !strings.Contains(r.Error, c.fails) || r.Failed() != (c.fails != "") ||
+			!strings.Contains(call.Warnings(), c.warns) {
 			t.Errorf("%+v: %+v, warned %q", c, r, call.Warnings())
 		}
 	}
@@ -231,8 +269,12 @@ func TestExitCodes(t *testing.T) {
 func TestModules(t *testing.T) {
 	program, runs := pretend(t)
 	files := map[string]string{
-		"roboconf_x/manifests/init.pp": "", "modules.properties": "puppetlabs-stdlib = 4.1.0\n# no version\nauthor-other =\nauthor-here=1.0\nauthor-old: 2.0\nauthor-any=\n",
-		"here/metadata.json": `{"name":"author/here","version":"1.0"}`, "old/metadata.json": `{"name":"author-old","version":"1.0"}`, "any/metadata.json": `{"name":"author-any","version":"7"}`,
+		"roboconf_x/manifests/init.pp": "",
+		"modules.properties": "puppetlabs-stdlib = 4.1.0\n# no version\nauthor-other =\nauthor-here=1.0\n" +
+			"author-old: 2.0\nauthor-any=\n",
+		"here/metadata.json": `{"name":"author/here","version":"1.0"}`,
+		"old/metadata.json":  `{"name":"author-old","version":"1.0"}`,
+		"any/metadata.json":  `{"name":"author-any","version":"7"}`,
 	}
 	c := plugintest.NewCall(t, lifecycle.Deploy, files)
 	if err := New(Options{Program: program}).Initialize(t.Context(), &c.Call); err != nil {
@@ -248,18 +290,24 @@ func TestModules(t *testing.T) {
 		t.Errorf("got  %q\nwant %q", got, want)
 	}
 	codeOf(t, program, "1")
-	if err := New(Options{Program: program}).Initialize(t.Context(), &c.Call); err == nil || !strings.Contains(err.Error(), "install the Puppet module puppetlabs-stdlib 4.1.0: exit code 1") {
+	if err := New(Options{Program: program}).Initialize(t.Context(), &c.Call); err == nil ||
+		!strings.Contains(err.Error(), "install the Puppet module puppetlabs-stdlib 4.1.0: exit code 1") {
 		t.Error(err)
 	}
-	c = plugintest.NewCall(t, lifecycle.Deploy, map[string]string{"roboconf_x/manifests/init.pp": "", "modules.properties": "--force = 1\n"})
-	if err := New(Options{Program: program}).Initialize(t.Context(), &c.Call); err == nil || !strings.Contains(err.Error(), "is not a module name") {
+	c = plugintest.NewCall(t, lifecycle.Deploy, map[string]string{
+		"roboconf_x/manifests/init.pp": "",
+		"modules.properties":           "--force = 1\n",
+	})
+	if err := New(Options{Program: program}).Initialize(t.Context(), &c.Call); err == nil ||
+		!strings.Contains(err.Error(), "is not a module name") {
 		t.Error(err)
 	}
 }
 
 // PL-55: a machine without puppet is reported before an instance is deployed.
 func TestPreflight(t *testing.T) {
-	if err := New(Options{Program: filepath.Join(t.TempDir(), "puppet")}).Preflight(t.Context()); err == nil || !strings.Contains(err.Error(), "puppet not found") {
+	if err := New(Options{Program: filepath.Join(t.TempDir(), "puppet")}).Preflight(t.Context()); err == nil ||
+		!strings.Contains(err.Error(), "puppet not found") {
 		t.Error(err)
 	}
 	program, _ := pretend(t)

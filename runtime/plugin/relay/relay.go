@@ -44,7 +44,8 @@ type link struct {
 // be opened; one of IPv6 may be tentative, or belong to a target that accepts only IPv6 (ipv6(7), IPV6_V6ONLY).
 func (r *Relay) Listen(addresses []netip.AddrPort, target netip.AddrPort) error {
 	return r.listen(addresses, connector(func(ctx context.Context, called netip.Addr) (*net.TCPConn, error) {
-		// Programs trust clients with a loopback address, so the connection comes from the address that the client called.
+		// Programs trust clients with a loopback address, so the connection comes from the address that the client
+		// called.
 		var from netip.AddrPort
 		if called.Is4() == target.Addr().Is4() {
 			from = netip.AddrPortFrom(called, 0)
@@ -57,11 +58,12 @@ func (r *Relay) Listen(addresses []netip.AddrPort, target netip.AddrPort) error 
 	}).serve)
 }
 
-// Forward makes a port of the loopback addresses lead to the HOST:PORT of another machine. The name is resolved for each
-// connection, because that machine may be replaced.
+// Forward makes a port of the loopback addresses lead to the HOST:PORT of another machine. The name is resolved for
+// each connection, because that machine may be replaced.
 func (r *Relay) Forward(port uint16, to string) error {
 	addresses := []netip.AddrPort{
-		netip.AddrPortFrom(netip.AddrFrom4([4]byte{127, 0, 0, 1}), port), netip.AddrPortFrom(netip.IPv6Loopback(), port),
+		netip.AddrPortFrom(netip.AddrFrom4([4]byte{127, 0, 0, 1}), port),
+		netip.AddrPortFrom(netip.IPv6Loopback(), port),
 	}
 	return r.listen(addresses, connector(func(ctx context.Context, _ netip.Addr) (*net.TCPConn, error) {
 		return dial(ctx, netip.AddrPort{}, to)

@@ -127,7 +127,8 @@ func TestClosedTargetClosesThePort(t *testing.T) {
 func TestForwardOutlivesItsServer(t *testing.T) {
 	b := newBed(t)
 	to := b.target.Addr().String()
-	if err := errors.Join(b.Forward(b.at.Port(), strings.Replace(to, "127.0.0.1", "localhost", 1)), b.target.Close()); err != nil {
+	if err := errors.Join(b.Forward(b.at.Port(), strings.Replace(to, "127.0.0.1", "localhost", 1)),
+		b.target.Close()); err != nil {
 		t.Fatal(err)
 	}
 	first, err := b.dial()

@@ -93,7 +93,8 @@ func (Plugin) Run(ctx context.Context, c *plugin.Call) plugin.Result {
 		return plugin.ResultOf(err)
 	}
 	if len(rivals) > 1 {
-		c.Warning(fmt.Sprintf("several scripts exist for %s: %s; only %s runs", action, strings.Join(rivals, ", "), file))
+		c.Warning(fmt.Sprintf("several scripts exist for %s: %s; only %s runs",
+			action, strings.Join(rivals, ", "), file))
 	}
 	if file == "" {
 		c.Warning("no script or template for " + action)

@@ -18,7 +18,9 @@ import (
 
 func TestContract(t *testing.T) {
 	plugintest.Run(t, New(), map[string]string{
-		"scripts/start.sh": "#!/bin/sh\necho started\n", "scripts/stop": "#!/bin/sh\n", "roboconf-templates/default.template": "#!/bin/sh\necho {{instance.path}}\n",
+		"scripts/start.sh":                    "#!/bin/sh\necho started\n",
+		"scripts/stop":                        "#!/bin/sh\n",
+		"roboconf-templates/default.template": "#!/bin/sh\necho {{instance.path}}\n",
 	})
 }
 
@@ -33,11 +35,31 @@ func TestChoose(t *testing.T) {
 	}{
 		{"the exact name", "scripts/start.sh", "", []string{"scripts/start.sh", "scripts/start.py", "scripts/start"}},
 		{"another ending", "scripts/start.py", "", []string{"scripts/start.py", "scripts/starter.sh"}},
-		{"no ending", "scripts/start", "several scripts exist for start: scripts/start, scripts/start.py", []string{"scripts/start", "scripts/start.py"}},
+		{
+			"no ending",
+			"scripts/start",
+			"several scripts exist for start: scripts/start, scripts/start.py",
+			[]string{"scripts/start", "scripts/start.py"},
+		},
 		{"a longer name", "scripts/start-all", "", []string{"scripts/start-all", "roboconf-templates/start.template"}},
-		{"byte order", "scripts/startA", "scripts/startA, scripts/starta", []string{"scripts/starta", "scripts/startA"}},
-		{"a template", "roboconf-templates/start.template", "", []string{"roboconf-templates/start.template", "roboconf-templates/default.template"}},
-		{"the default template", "roboconf-templates/default.template", "", []string{"roboconf-templates/default.template", "scripts/stop.sh"}},
+		{
+			"byte order",
+			"scripts/startA",
+			"scripts/startA, scripts/starta",
+			[]string{"scripts/starta", "scripts/startA"},
+		},
+		{
+			"a template",
+			"roboconf-templates/start.template",
+			"",
+			[]string{"roboconf-templates/start.template", "roboconf-templates/default.template"},
+		},
+		{
+			"the default template",
+			"roboconf-templates/default.template",
+			"",
+			[]string{"roboconf-templates/default.template", "scripts/stop.sh"},
+		},
 		{"nothing", "", "no script or template for start", []string{"files/start.sh", "start.sh"}},
 		{"a folder is no script", "", "no script or template for start", []string{"scripts/start.d/x"}},
 	} {
@@ -52,7 +74,8 @@ func TestChoose(t *testing.T) {
 			if c.want != "" {
 				want = "ran " + c.want
 			}
-			if r.Failed() || call.Text() != want || !strings.Contains(call.Warnings(), c.warns) || (c.warns == "") != (call.Warnings() == "") {
+			if r.Failed() || call.Text() != want || !strings.Contains(call.Warnings(), c.warns) ||
+				(c.warns == "") != (call.Warnings() == "") {
 				t.Errorf("%+v, printed %q, warned %q", r, call.Text(), call.Warnings())
 			}
 			if told := recipe.Choose(c.files, "start").File; told != c.want {
@@ -73,7 +96,11 @@ func TestNoDirectory(t *testing.T) {
 
 // PL-31: all files in scripts/ become executable, and no others. Links are not changed.
 func TestBits(t *testing.T) {
-	c := plugintest.NewCall(t, lifecycle.Deploy, map[string]string{"scripts/a": "", "scripts/deep/b": "", "files/c": ""})
+	c := plugintest.NewCall(t, lifecycle.Deploy, map[string]string{
+		"scripts/a":      "",
+		"scripts/deep/b": "",
+		"files/c":        "",
+	})
 	outside := filepath.Join(t.TempDir(), "outside")
 	if err := os.WriteFile(outside, nil, 0o600); err != nil {
 		t.Fatal(err)
@@ -96,7 +123,9 @@ func TestBits(t *testing.T) {
 
 // PL-33, PL-35, PL-41: the working directory, the environment and the context file.
 func TestWhatARecipeSees(t *testing.T) {
-	c := plugintest.NewCall(t, lifecycle.Update, map[string]string{"files/x": "content", "scripts/update.sh": `#!/bin/bash
+	c := plugintest.NewCall(t, lifecycle.Update, map[string]string{
+		"files/x": "content",
+		"scripts/update.sh": `#!/bin/bash
 set -eu
 [ $# -eq 0 ]
 echo "$PWD"
@@ -105,7 +134,8 @@ echo "$port $ANCESTOR_VM_ip $DB_size $DB_0_name $DB_0_ip $ROBOCONF_IMPORT_CHANGE
 stat -c %a "$ROBOCONF_CONTEXT_FILE"
 grep -c '"instancePath": "/db"' "$ROBOCONF_CONTEXT_FILE"
 echo "${HOME-no home}"
-`})
+`,
+	})
 	db := agent.Import{Prefix: "DB", Path: "/db", Vars: []model.Variable{{Name: "DB.ip", Value: model.Text("1.2.3.4")}}}
 	c.View.Exports = []model.Variable{{Name: "X.port", Value: model.Text("80")}}
 	c.View.Ancestors[0].Exports = []model.Variable{{Name: "VM.ip", Value: model.Text("5.6.7.8")}}
@@ -121,17 +151,26 @@ echo "${HOME-no home}"
 // PL-33, PL-45: a template generates a script in the folder of the scripts, with the same environment. The script is
 // deleted unless it failed.
 func TestTemplates(t *testing.T) {
-	text := "#!/bin/sh\n{{#importLists}}\n# {{prefix}}\n{{#imports}}\n{{#exportedVars}}\necho '{{name}}={{value}}'\n{{/exportedVars}}\n{{/imports}}\n{{/importLists}}\n{{>lib}}\n. ./helper\n"
+	text := "#!/bin/sh\n{{#importLists}}\n# {{prefix}}\n{{#imports}}\n{{#exportedVars}}\necho '{{name}}={{value}}'\n" +
+		"{{/exportedVars}}\n{{/imports}}\n{{/importLists}}\n{{>lib}}\n. ./helper\n"
 	files := map[string]string{
-		"roboconf-templates/start.template": text, "roboconf-templates/lib.template": "echo \"from a partial: $ROBOCONF_INSTANCE_NAME {{unknown}}\"\n", "scripts/helper": "echo helped\nexit $code\n",
+		"roboconf-templates/start.template": text,
+		"roboconf-templates/lib.template":   "echo \"from a partial: $ROBOCONF_INSTANCE_NAME {{unknown}}\"\n",
+		"scripts/helper":                    "echo helped\nexit $code\n",
 	}
 	for code, kept := range map[string]bool{"0": false, "4": true} {
 		c := plugintest.NewCall(t, lifecycle.Start, files)
 		c.View.Exports = []model.Variable{{Name: "X.code", Value: model.Text(code)}}
 		c.View.Imports = []agent.Imports{
-			{Prefix: "Z", From: []agent.Import{{Path: "/z", Vars: []model.Variable{{Name: "Z.q", Value: model.Text("a&<b>")}}}}},
+			{
+				Prefix: "Z",
+				From:   []agent.Import{{Path: "/z", Vars: []model.Variable{{Name: "Z.q", Value: model.Text("a&<b>")}}}},
+			},
 			{Prefix: "None"},
-			{Prefix: "A", From: []agent.Import{{Path: "/a", Vars: []model.Variable{{Name: "A.p", Value: model.Text("1")}}}}},
+			{
+				Prefix: "A",
+				From:   []agent.Import{{Path: "/a", Vars: []model.Variable{{Name: "A.p", Value: model.Text("1")}}}},
+			},
 		}
 		r := New().Run(t.Context(), &c.Call)
 		if r.Failed() != kept || c.Text() != "A.p=1\nZ.q=a&<b>\nfrom a partial: x \nhelped" {
@@ -150,14 +189,24 @@ func TestBadTemplates(t *testing.T) {
 		t.Fatal(err)
 	}
 	for text, want := range map[string]string{
-		"{{#a}}": "template roboconf-templates/start.template: line 1: the section a is not closed", "{{>none}}": "partial none", "{{>../files/x}}": "partial ../files/x",
-		"{{>" + outside + "/secret}}": "partial", "{{>link}}": "partial link", "{{>folder}}": "it is not a regular file",
+		"{{#a}}":                      "template roboconf-templates/start.template: line 1: the section a is not closed",
+		"{{>none}}":                   "partial none",
+		"{{>../files/x}}":             "partial ../files/x",
+		"{{>" + outside + "/secret}}": "partial",
+		"{{>link}}":                   "partial link",
+		"{{>folder}}":                 "it is not a regular file",
 	} {
-		c := plugintest.NewCall(t, lifecycle.Start, map[string]string{"roboconf-templates/start.template": text, "files/x": "secret", "roboconf-templates/folder/x": ""})
-		if err := os.WriteFile(filepath.Join(c.Dir, "roboconf-templates/start.template"), []byte(text), 0o600); err != nil {
+		c := plugintest.NewCall(t, lifecycle.Start, map[string]string{
+			"roboconf-templates/start.template": text,
+			"files/x":                           "secret",
+			"roboconf-templates/folder/x":       "",
+		})
+		if err := os.WriteFile(filepath.Join(c.Dir, "roboconf-templates/start.template"),
+			[]byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		if err := os.Symlink(filepath.Join(outside, "secret"), filepath.Join(c.Dir, "roboconf-templates/link")); err != nil {
+		if err := os.Symlink(filepath.Join(outside, "secret"),
+			filepath.Join(c.Dir, "roboconf-templates/link")); err != nil {
 			t.Fatal(err)
 		}
 		if r := New().Run(t.Context(), &c.Call); !strings.Contains(r.Error, want) || c.Text() != "" {
@@ -168,7 +217,9 @@ func TestBadTemplates(t *testing.T) {
 
 // LC-132: a cancelled recipe is a failure with the reason, and all its processes end.
 func TestCancelWhileItRuns(t *testing.T) {
-	c := plugintest.NewCall(t, lifecycle.Start, map[string]string{"scripts/start.sh": "#!/bin/sh\necho up\nsleep 600\n"})
+	c := plugintest.NewCall(t, lifecycle.Start, map[string]string{
+		"scripts/start.sh": "#!/bin/sh\necho up\nsleep 600\n",
+	})
 	ctx, cancel := context.WithCancel(t.Context())
 	c.Output = func(plugin.Line) { cancel() }
 	began := time.Now()
@@ -182,7 +233,9 @@ func TestCancelWhileItRuns(t *testing.T) {
 
 // PL-73: recipes run as the configured user, who owns the files. Only root can change the user.
 func TestRunAs(t *testing.T) {
-	files := map[string]string{"scripts/start.sh": "#!/bin/sh\nid -un\ntest -r \"$ROBOCONF_CONTEXT_FILE\" && echo reads\necho x >../state && echo writes\n"}
+	files := map[string]string{
+		"scripts/start.sh": "#!/bin/sh\nid -un\ntest -r \"$ROBOCONF_CONTEXT_FILE\" && echo reads\necho x >../state && echo writes\n",
+	}
 	c := plugintest.NewCall(t, lifecycle.Start, files)
 	c.RunAs = "nobody"
 	if os.Getuid() != 0 {
@@ -190,7 +243,8 @@ func TestRunAs(t *testing.T) {
 	}
 	err := New().Initialize(t.Context(), &c.Call)
 	if os.Getuid() != 0 {
-		if r := New().Run(t.Context(), &c.Call); err == nil || !strings.Contains(r.Error, "only root can change the user") {
+		if r := New().Run(t.Context(), &c.Call); err == nil ||
+			!strings.Contains(r.Error, "only root can change the user") {
 			t.Errorf("%v, %+v", err, r)
 		}
 		return
@@ -210,7 +264,14 @@ func TestRunAs(t *testing.T) {
 // The time of a bash recipe through the agent. The limit is 4 ms.
 func BenchmarkNothing(b *testing.B) {
 	c := plugintest.NewCall(b, lifecycle.Start, map[string]string{"scripts/start.sh": "#!/bin/bash\nexit 0\n"})
-	c.View.Imports = []agent.Imports{{Prefix: "DB", From: []agent.Import{{Path: "/db", Vars: []model.Variable{{Name: "DB.ip", Value: model.Text("1.2.3.4")}}}}}}
+	c.View.Imports = []agent.Imports{
+		{
+			Prefix: "DB",
+			From: []agent.Import{
+				{Path: "/db", Vars: []model.Variable{{Name: "DB.ip", Value: model.Text("1.2.3.4")}}},
+			},
+		},
+	}
 	for b.Loop() {
 		if r := New().Run(b.Context(), &c.Call); r.Failed() {
 			b.Fatal(r)

@@ -107,7 +107,8 @@ func (s *Supervisor) share(c *plugin.Call) error {
 	if err := files.GivePrivate(c.Dir, uid, gid); err != nil {
 		return err
 	}
-	if err := reachable(c.Dir, account(c), uid); err != nil || c.View.Policy.Run != model.RunScript && !c.View.Policy.Job {
+	if err := reachable(c.Dir, account(c), uid); err != nil ||
+		c.View.Policy.Run != model.RunScript && !c.View.Policy.Job {
 		return err
 	}
 	return filepath.WalkDir(filepath.Join(c.Dir, "scripts"), func(path string, d fs.DirEntry, err error) error {

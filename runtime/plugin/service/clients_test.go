@@ -14,7 +14,12 @@ func TestClientOfAnImage(t *testing.T) {
 		{"node", "mysqld", "", ""},
 		{"--inspect", "node", "", ""},
 		{"postgres", "", "POSTGRES_USER=", "psql -U postgres postgres"},
-		{"-c", "postgres", "POSTGRES_USER=a POSTGRES_DB_FILE=f", `psql -U "$POSTGRES_USER" "$(cat "$POSTGRES_DB_FILE")"`},
+		{
+			"-c",
+			"postgres",
+			"POSTGRES_USER=a POSTGRES_DB_FILE=f",
+			`psql -U "$POSTGRES_USER" "$(cat "$POSTGRES_DB_FILE")"`,
+		},
 		{"--port=1", "mysqld", "MYSQL_USER=a MYSQL_ROOT_PASSWORD=r", root},
 		{"mysqld", "", "MYSQL_PASSWORD=p MYSQL_ROOT_PASSWORD=r", root},
 		{

@@ -16,8 +16,8 @@ const (
 	unusedTime = 50 * time.Millisecond  // the same for a port that shows no connection of the last minute
 	drainTime  = 5 * time.Second        // in all, because clients may keep idle connections or not be importers
 	drainPause = 10 * time.Millisecond
-	// A connection that found the listen queue full shows nowhere until its SYN is sent again: after 1 s, then after 2 s
-	// (RFC 6298).
+	// A connection that found the listen queue full shows nowhere until its SYN is sent again: after 1 s, then after 2
+	// s (RFC 6298).
 	overflowTime = 2200 * time.Millisecond
 )
 

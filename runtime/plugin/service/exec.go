@@ -49,7 +49,8 @@ func (s *Supervisor) ExecContext(c *plugin.Call) (ExecContext, error) {
 	}
 	uid, gid, err := process.Owner(want.RunAs)
 	if uid >= 0 {
-		known, _ := program.LookUp(os.DirFS("/"), want.RunAs) // an account of a directory service gets only its own group
+		// an account of a directory service gets only its own group
+		known, _ := program.LookUp(os.DirFS("/"), want.RunAs)
 		in.Account = &program.Account{UID: uint32(uid), GID: uint32(gid), Groups: known.Groups}
 	}
 	return in, err

@@ -51,12 +51,16 @@ func TestAWebProgramMustAnswerThePageOfItsEnvironment(t *testing.T) {
 			m.must(listener.Close())
 
 			encoded, err := program.Encode(program.Program{
-				Args: []string{os.Args[0], "shop"}, Env: []string{"port=" + strconv.Itoa(port)}, User: strconv.Itoa(os.Getuid()),
-				Web: &program.Web{Port: uint16(port), Path: ownPath, Host: "localhost"},
+				Args: []string{os.Args[0], "shop"},
+				Env:  []string{"port=" + strconv.Itoa(port)},
+				User: strconv.Itoa(os.Getuid()),
+				Web:  &program.Web{Port: uint16(port), Path: ownPath, Host: "localhost"},
 			})
 			m.must(err)
 			m.o.Programs = map[string]string{program.Variable("App"): encoded}
-			m.o.Environ = []string{program.PageVariable + "=" + program.Page{Host: "shop.test", Path: "/orders"}.String()}
+			m.o.Environ = []string{
+				program.PageVariable + "=" + program.Page{Host: "shop.test", Path: "/orders"}.String(),
+			}
 
 			m.run(lifecycle.Deploy)
 			m.run(lifecycle.Start)

@@ -18,7 +18,8 @@ import (
 const (
 	idleTime    = 150 * time.Millisecond // that a program without ports has to be idle before it counts as started
 	longestBusy = 5 * time.Second        // until it counts as started although it computes
-	// openTime is how long a program without a health check has to listen. Many connect to a database only then, and end.
+	// openTime is how long a program without a health check has to listen. Many connect to a database only then, and
+	// end.
 	openTime = time.Second
 	// otherPortTime is how long a program may be silent while it listens elsewhere than it should.
 	otherPortTime = 20 * time.Second
@@ -31,7 +32,8 @@ const (
 // observation is what is known of the program of an image at one moment.
 type observation struct {
 	age, silence, idle time.Duration // since its start, its last output, and its last use of a processor
-	// reachable is set if one of its ports is open to other machines. elsewhere has the other addresses that it listens on.
+	// reachable is set if one of its ports is open to other machines. elsewhere has the other addresses that it listens
+	// on.
 	reachable bool
 	elsewhere []string
 	output    int64 // its size, before the ports were looked at

@@ -59,16 +59,26 @@ func TestReadinessOfAnImage(t *testing.T) {
 		behaviour behaviour
 		want      string
 	}{
-		"a worker":                  {program.Program{}, behaviour{listens: never}, "ready after 500ms"},
-		"a worker that loads":       {program.Program{}, behaviour{listens: never, idle: 2 * s}, "ready after 2.2s"},
-		"a worker that computes":    {program.Program{}, behaviour{listens: never, idle: never}, "ready after 5s"},
-		"a server":                  {program.Program{Ports: ports}, behaviour{listens: 3 * s}, "ready after 3.9s"},
-		"a server that installs":    {program.Program{Ports: ports}, behaviour{listens: 600 * s, silent: 590 * s}, "ready after 10m0.9s"},
-		"healthy with an open port": {program.Program{Ports: ports, Health: health}, behaviour{listens: 2 * s}, "ready after 2s"},
-		"healthy without ports":     {program.Program{Health: health}, behaviour{listens: never}, "ready after 10s"},
-		"a temporary server":        {program.Program{Ports: ports, Health: health}, behaviour{listens: 14 * s}, "ready after 14s"},
-		"healthy, a closed port":    {program.Program{Ports: ports, Health: health}, behaviour{listens: never}, "ready after 25s"},
-		"a start period":            {program.Program{Health: patient}, behaviour{listens: never, healthy: 4 * s}, "ready after 4s"},
+		"a worker":               {program.Program{}, behaviour{listens: never}, "ready after 500ms"},
+		"a worker that loads":    {program.Program{}, behaviour{listens: never, idle: 2 * s}, "ready after 2.2s"},
+		"a worker that computes": {program.Program{}, behaviour{listens: never, idle: never}, "ready after 5s"},
+		"a server":               {program.Program{Ports: ports}, behaviour{listens: 3 * s}, "ready after 3.9s"},
+		"a server that installs": {
+			program.Program{Ports: ports}, behaviour{listens: 600 * s, silent: 590 * s}, "ready after 10m0.9s",
+		},
+		"healthy with an open port": {
+			program.Program{Ports: ports, Health: health}, behaviour{listens: 2 * s}, "ready after 2s",
+		},
+		"healthy without ports": {program.Program{Health: health}, behaviour{listens: never}, "ready after 10s"},
+		"a temporary server": {
+			program.Program{Ports: ports, Health: health}, behaviour{listens: 14 * s}, "ready after 14s",
+		},
+		"healthy, a closed port": {
+			program.Program{Ports: ports, Health: health}, behaviour{listens: never}, "ready after 25s",
+		},
+		"a start period": {
+			program.Program{Health: patient}, behaviour{listens: never, healthy: 4 * s}, "ready after 4s",
+		},
 		"unhealthy": {
 			program.Program{Ports: ports, Health: health},
 			behaviour{healthy: never},

@@ -72,7 +72,8 @@ func (v *service) startingInLab(ctx context.Context, k *checker) bool {
 	for {
 		err := k.accepts(ctx)
 		listens, age := err == nil, time.Since(rec.Began)
-		if listens || age > min(hintAfter, deadline.Sub(rec.Began)) { // a script would take processor time from the start
+		// a script would take processor time from the start
+		if listens || age > min(hintAfter, deadline.Sub(rec.Began)) {
 			err = k.check(ctx)
 		}
 		switch {

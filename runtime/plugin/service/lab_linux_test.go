@@ -129,7 +129,10 @@ func FuzzParseConnection(f *testing.F) {
 func TestOnlyALabShowsErrors(t *testing.T) {
 	for _, lab := range []string{"true", "false"} {
 		t.Run(lab, func(t *testing.T) {
-			m := newMachine(t, model.Policy{Run: `"$SERVER" proxy`, Ready: model.Ready{Kind: model.ReadyHTTP, Arg: "/"}},
+			m := newMachine(t, model.Policy{
+				Run:   `"$SERVER" proxy`,
+				Ready: model.Ready{Kind: model.ReadyHTTP, Arg: "/"},
+			},
 				map[string]string{"recipe.properties": "source = src\ntimeout.start = 10ms\n"})
 			m.must(m.listen().Close())
 			m.call.View.Exports[0].Name = agent.BackendPrefix + ".port"

@@ -54,7 +54,8 @@ func (c *pageCheck) judge(age time.Duration, a answer) (agent.ServiceState, erro
 		return agent.ServiceUnready, err
 	}
 
-	// A server of another protocol gives no answer, but neither does one that fails during its start. That one ends soon.
+	// A server of another protocol gives no answer, but neither does one that fails during its start. That one ends
+	// soon.
 	if (a.kind == closed || a.kind == refused) && lasted < errorTime {
 		return 0, nil
 	}

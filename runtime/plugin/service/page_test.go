@@ -39,7 +39,8 @@ func TestPageCheckHoldsBackAProgramThatAnswersWithErrors(t *testing.T) {
 			t.Errorf("%s: got %v, then %v; want %v, then %v", name, first, later, tt.first, tt.later)
 		}
 
-		if state, err := check.judge(time.Hour, answer{kind: inHTTP, status: 302}); state != agent.ServiceReady || !check.passed {
+		if state, err := check.judge(time.Hour, answer{kind: inHTTP, status: 302}); state != agent.ServiceReady ||
+			!check.passed {
 			t.Errorf("%s: it does not recover: %v", name, err)
 		}
 	}

@@ -59,7 +59,8 @@ func (v *service) readPipes() {
 }
 
 func (v *service) addPump(from *os.File) {
-	to, _ := os.OpenFile(filepath.Join(v.folder, outputFile), os.O_WRONLY|os.O_APPEND, 0) // without it, output is dropped
+	// without it, output is dropped
+	to, _ := os.OpenFile(filepath.Join(v.folder, outputFile), os.O_WRONLY|os.O_APPEND, 0)
 	p := &pump{from: from, to: to, done: make(chan struct{}), buffer: make([]byte, 16<<10)}
 	v.pumps = append(v.pumps, p)
 	go func() {

@@ -234,7 +234,9 @@ func (want command) measure(ctx context.Context, kind, source, name string) (pro
 	})
 }
 
-func measureOnce(ctx context.Context, kind, source, name string, most time.Duration, on handler.Instance) (probe.Measurement, error) {
+func measureOnce(
+	ctx context.Context, kind, source, name string, most time.Duration, on handler.Instance,
+) (probe.Measurement, error) {
 	ctx, cancel := context.WithTimeout(ctx, most)
 	defer cancel()
 	c := measure.Check{Handler: kind, Measure: measure.Measure{Source: source, Timeout: most}}

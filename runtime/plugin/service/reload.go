@@ -53,7 +53,9 @@ func (v *service) reload(ctx context.Context, c *plugin.Call, want command) plug
 	}
 	if !v.awaitWorkers(ctx, want, main, workers) && v.daemon.Alive() {
 		if found := v.tail.since(printed, isRefusal).Cause(want.folders()); found.Output != "" {
-			return plugin.Result{Cause: found}.Because("the service refused the new configuration and keeps the old one")
+			return plugin.Result{
+				Cause: found,
+			}.Because("the service refused the new configuration and keeps the old one")
 		}
 	}
 	return v.readyAgain(ctx, c, how)
@@ -117,7 +119,8 @@ func (v *service) awaitCheck(ctx context.Context, c *plugin.Call) (err error) {
 		if err = k.check(ctx); !k.own.IsValid() {
 			silent = time.Now()
 		}
-		return err == nil || v.exited() || c.Change != nil && (time.Since(silent) > answerTime || time.Since(began) > listenTime)
+		return err == nil || v.exited() ||
+			c.Change != nil && (time.Since(silent) > answerTime || time.Since(began) > listenTime)
 	})
 	return err
 }

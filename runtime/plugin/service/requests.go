@@ -38,7 +38,8 @@ func (c connection) downloads() bool { return c.queued > 16<<10 }
 // isGateway reports whether a table of routes has an address as its default gateway (net/ipv4/fib_trie.c,
 // fib_route_seq_show). Connections through a published port come from there or from the agent, not from a balancer.
 func isGateway(routes string, a netip.Addr) bool {
-	return a.Is4() && strings.Contains(routes, fmt.Sprintf("\t00000000\t%08X\t", binary.NativeEndian.Uint32(a.AsSlice())))
+	return a.Is4() &&
+		strings.Contains(routes, fmt.Sprintf("\t00000000\t%08X\t", binary.NativeEndian.Uint32(a.AsSlice())))
 }
 
 // awaitRequests waits for the answers to the requests that are open at some ports now, and reports whether it gave up

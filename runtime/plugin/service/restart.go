@@ -21,14 +21,16 @@ import (
 
 // The times of a restart for changed files.
 const (
-	// quickStop is how long a process may ignore its signal, unless timeout.stop is set. One that computes gets busyStop.
+	// quickStop is how long a process may ignore its signal, unless timeout.stop is set. One that computes gets
+	// busyStop.
 	quickStop = time.Second
 	busyStop  = 4 * time.Second
 	// uncheckedTime is how long the checks wait for the port, because they would take the processor from the program.
 	uncheckedTime = 3 * time.Second
 	// visitorsFirst lets the requests that were held reach the program before that of the check.
 	visitorsFirst = 50 * time.Millisecond
-	// A restart stops waiting for the port of a program that is idle, as nodemon is after a crash, or computes for ever.
+	// A restart stops waiting for the port of a program that is idle, as nodemon is after a crash, or computes for
+	// ever.
 	idleWait    = 5 * time.Second
 	longestWait = 30 * time.Second
 )

@@ -31,7 +31,9 @@ import (
 // As a proxy, it serves the file page. As a shop, it has only the page /orders, which is broken.
 func TestMain(m *testing.M) {
 	if len(os.Args) == 2 && os.Args[1] == "shop" {
-		http.HandleFunc("/orders", func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusInternalServerError) })
+		http.HandleFunc("/orders", func(w http.ResponseWriter, _ *http.Request) {
+			w.WriteHeader(http.StatusInternalServerError)
+		})
 		panic(http.ListenAndServe(":"+os.Getenv("port"), nil))
 	}
 	if len(os.Args) == 2 && os.Args[1] == "proxy" {
@@ -396,7 +398,11 @@ trap ': >reloaded' USR1
 while :; do wait; done
 `
 	ready := model.Ready{Kind: model.ReadyExec, Arg: "test -e up"}
-	m := newMachine(t, model.Policy{Run: "./server", Reload: "SIGUSR1", Ready: ready}, map[string]string{"files/server": server})
+	m := newMachine(t, model.Policy{
+		Run:    "./server",
+		Reload: "SIGUSR1",
+		Ready:  ready,
+	}, map[string]string{"files/server": server})
 	m.run(lifecycle.Start)
 	m.next(agent.ServiceReady)
 	m.run(lifecycle.Update)

@@ -104,7 +104,9 @@ func parseConnection(data []byte) connection {
 	const lastDataSent, lastDataRecv, dataSegsIn, dataSegsOut = 44, 52, 152, 156
 	for at := diagMessageSize; state == tcpEstablished && at+syscall.SizeofRtAttr+dataSegsOut+4 <= len(data); {
 		if binary.NativeEndian.Uint16(data[at+2:]) == diagInfo {
-			field := func(offset int) uint32 { return binary.NativeEndian.Uint32(data[at+syscall.SizeofRtAttr+offset:]) }
+			field := func(offset int) uint32 {
+				return binary.NativeEndian.Uint32(data[at+syscall.SizeofRtAttr+offset:])
+			}
 			c.sent, c.sinceSent = field(dataSegsOut), time.Duration(field(lastDataSent))*time.Millisecond
 			c.received, c.sinceReceived = field(dataSegsIn), time.Duration(field(lastDataRecv))*time.Millisecond
 		}

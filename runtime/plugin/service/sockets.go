@@ -34,8 +34,8 @@ const (
 	listening   = "0A"
 )
 
-// sockets returns the TCP sockets with a local port (0 for any), or only the listening ones. ok is false on systems that
-// do not tell.
+// sockets returns the TCP sockets with a local port (0 for any), or only the listening ones. ok is false on systems
+// that do not tell.
 func sockets(port int, onlyListening bool) (list []socket, ok bool) {
 	if onlyListening {
 		if all, err := diagnoseListeners(); err == nil {
@@ -62,7 +62,13 @@ func socketsInProc(port int, onlyListening bool) (list []socket, ok bool) {
 			}
 			local, digits, _ := strings.Cut(w[1], ":")
 			if n, _ := strconv.ParseUint(digits, 16, 16); port == 0 || int(n) == port {
-				list = append(list, socket{local: parseAddress(local), port: uint16(n), remote: w[2], state: w[3], inode: w[9]})
+				list = append(list, socket{
+					local:  parseAddress(local),
+					port:   uint16(n),
+					remote: w[2],
+					state:  w[3],
+					inode:  w[9],
+				})
 			}
 		}
 		_ = f.Close() // it was only read

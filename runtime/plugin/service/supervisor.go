@@ -79,7 +79,12 @@ type Supervisor struct {
 // New returns a supervisor that watches no service yet.
 func New(o Options) *Supervisor {
 	o.Every = cmp.Or(o.Every, 2*time.Second)
-	s := &Supervisor{o: o, watched: map[string]*service{}, webs: map[string]webMemory{}, local: map[uint16]*relay.Relay{}}
+	s := &Supervisor{
+		o:       o,
+		watched: map[string]*service{},
+		webs:    map[string]webMemory{},
+		local:   map[uint16]*relay.Relay{},
+	}
 	s.published, s.visitors.Expected = map[uint16]*relay.Relay{}, s.mayListen
 	s.overflows.Store(listenOverflows())
 	return s
@@ -129,7 +134,8 @@ func hasScript(c *plugin.Call) bool {
 
 // recipe runs the operation with the plugin. A service needs no script, so it gets no warning without one.
 func recipe(ctx context.Context, p plugin.Plugin, c *plugin.Call) plugin.Result {
-	if p := c.View.Policy; (p.Service() || p.Image) && strings.EqualFold(c.View.Installer, script.Name) && !hasScript(c) {
+	if p := c.View.Policy; (p.Service() || p.Image) &&
+		strings.EqualFold(c.View.Installer, script.Name) && !hasScript(c) {
 		return plugin.Result{}
 	}
 	r := p.Run(ctx, c)

@@ -78,7 +78,9 @@ func ask(ctx context.Context, socket netip.AddrPort, web program.Web, headers ..
 	defer c.Close()
 	defer context.AfterFunc(ctx, func() { _ = c.Close() })()
 	_ = c.SetDeadline(time.Now().Add(pageTime)) // errors of the connection show when it is read
-	headers = append([]string{"Host: " + web.Host, "User-Agent: roboconf", "Accept: */*", "Connection: close"}, headers...)
+	headers = append([]string{
+		"Host: " + web.Host, "User-Agent: roboconf", "Accept: */*", "Connection: close",
+	}, headers...)
 	_, _ = fmt.Fprintf(c, "GET %s HTTP/1.1\r\n%s\r\n\r\n", web.Path, strings.Join(headers, "\r\n"))
 	a := readAnswer(c, func() { _ = c.SetDeadline(time.Now().Add(bodyTime)) })
 	a.onlyV6 = onlyV6
@@ -110,7 +112,8 @@ func readAnswer(from io.Reader, hurry func()) answer {
 	switch {
 	case (a.status == http.StatusBadRequest || a.status == http.StatusForbidden) && refusedHost().Match(body):
 		a.kind = hostRefused
-	case strings.HasPrefix(format, "text/plain; version=") || strings.HasPrefix(format, "application/openmetrics-text") ||
+	case strings.HasPrefix(format, "text/plain; version=") ||
+		strings.HasPrefix(format, "application/openmetrics-text") ||
 		strings.HasPrefix(string(body), "# HELP "):
 		a.kind = metrics
 	}

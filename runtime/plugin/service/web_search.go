@@ -167,7 +167,8 @@ func (s *webSearch) choose(o observation) {
 	wait, _ := s.patience(e)
 	stable := o.age - s.endpoints[len(s.endpoints)-1].opened
 	settled := o.age >= s.notBefore && stable >= wait && (o.idle >= wait || stable >= wait+busyTime)
-	if s.isExpected(e) && (e.answer.kind > closed || o.age-e.opened >= heldTime) || e.answer.kind >= notHTTP && settled {
+	if s.isExpected(e) && (e.answer.kind > closed || o.age-e.opened >= heldTime) ||
+		e.answer.kind >= notHTTP && settled {
 		s.chosen, s.known = e, e.at
 	}
 }

@@ -13,8 +13,10 @@ import (
 )
 
 var texts = []string{
-	"a = b\nc: d\ne f\n", "# comment\n! other\n\n  key=value  \n", "a=b\\\n   c\r\nd=e\rf=g", `k\ 1 = \u00e9 \t x\q`, `a=\ud83d\ude00 \ud83d`, "a==b\n:=c\n\\:x=y",
-	"\uFEFFa=b", "a", "a\\", "a=\\", `a=\u12`, "=", "\\\n\\\n", "a \\\n = b", "x=1\\\\\ny=2", "a\x00=b\x01", "# goes on \\\nb=c",
+	"a = b\nc: d\ne f\n", "# comment\n! other\n\n  key=value  \n", "a=b\\\n   c\r\nd=e\rf=g",
+	`k\ 1 = \u00e9 \t x\q`, `a=\ud83d\ude00 \ud83d`, "a==b\n:=c\n\\:x=y",
+	"\uFEFFa=b", "a", "a\\", "a=\\", `a=\u12`, "=", "\\\n\\\n",
+	"a \\\n = b", "x=1\\\\\ny=2", "a\x00=b\x01", "# goes on \\\nb=c",
 	`a\u00a0=b\u00a0`,
 }
 
@@ -59,9 +61,16 @@ func TestTimeout(t *testing.T) {
 		t.Errorf("without file: %v %v %v", d, set, err)
 	}
 	for text, want := range map[string]time.Duration{
-		"timeout.start = 90": 90 * time.Second, "Timeout.START: 2m30s": 150 * time.Second, "timeout.stop=5\ntimeout.start=1h\n": time.Hour,
-		"timeout.start=1\ntimeout.start=2": 2 * time.Second, "timeout.stop=5": 0, "timeout.start=0": -1, "timeout.start=soon": -1, "timeout.start=-3s": -1,
-		"timeout.start=99h": -1, "timeout.start=9223372036854775807": -1,
+		"timeout.start = 90":                 90 * time.Second,
+		"Timeout.START: 2m30s":               150 * time.Second,
+		"timeout.stop=5\ntimeout.start=1h\n": time.Hour,
+		"timeout.start=1\ntimeout.start=2":   2 * time.Second,
+		"timeout.stop=5":                     0,
+		"timeout.start=0":                    -1,
+		"timeout.start=soon":                 -1,
+		"timeout.start=-3s":                  -1,
+		"timeout.start=99h":                  -1,
+		"timeout.start=9223372036854775807":  -1,
 	} {
 		if err := os.WriteFile(filepath.Join(dir, "recipe.properties"), []byte(text), 0o600); err != nil {
 			t.Fatal(err)

@@ -29,9 +29,14 @@ func docker(c *probe.Check, on *Instance) Func {
 		if err != nil {
 			return nil, err
 		}
-		web := &http.Client{Transport: &http.Transport{DisableKeepAlives: true, DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
-			return new(net.Dialer).DialContext(ctx, network, address)
-		}}}
+		web := &http.Client{
+			Transport: &http.Transport{
+				DisableKeepAlives: true,
+				DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
+					return new(net.Dialer).DialContext(ctx, network, address)
+				},
+			},
+		}
 		a, err := get(ctx, web, "http://engine/containers/"+url.PathEscape(name)+"/json")
 		if err != nil {
 			return nil, fmt.Errorf("ask the container engine: %w", err)

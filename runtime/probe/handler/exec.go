@@ -31,7 +31,13 @@ func execute(c *probe.Check, on *Instance) Func {
 		}
 		var out, complaint strings.Builder
 		r := process.Run(ctx, process.Command{
-			Path: shell, Args: []string{"-c", c.Source}, Dir: on.Dir, Env: environ, RunAs: on.RunAs, Grace: killAfter, Drain: killAfter,
+			Path:  shell,
+			Args:  []string{"-c", c.Source},
+			Dir:   on.Dir,
+			Env:   environ,
+			RunAs: on.RunAs,
+			Grace: killAfter,
+			Drain: killAfter,
 			Output: func(l plugin.Line) {
 				if l.Stream == "out" {
 					out.WriteString(l.Text + "\n")

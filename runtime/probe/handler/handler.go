@@ -37,8 +37,16 @@ type Func func(ctx context.Context) ([]probe.Measurement, error)
 // New returns the function for a check. Functions share no state.
 func New(c probe.Check, on Instance) Func {
 	create := map[string]func(*probe.Check, *Instance) Func{
-		"docker": docker, "exec": execute, "file": file, "log": logfile, "nagios": nagios, "process": processes, "prometheus": prometheus,
-		"rest": rest, "system": system, "tcp": tcp,
+		"docker":     docker,
+		"exec":       execute,
+		"file":       file,
+		"log":        logfile,
+		"nagios":     nagios,
+		"process":    processes,
+		"prometheus": prometheus,
+		"rest":       rest,
+		"system":     system,
+		"tcp":        tcp,
 	}[c.Handler]
 	if create == nil {
 		return failing(fmt.Errorf("agents have no handler %s", c.Handler))

@@ -56,7 +56,8 @@ func (s *section) run() string {
 
 func (s *section) wants(want string) {
 	s.t.Helper()
-	if got := s.run(); got != want && (!strings.HasPrefix(want, "error: ") || !strings.HasPrefix(got, "error: ") || !strings.Contains(got, want[7:])) {
+	if got := s.run(); got != want && (!strings.HasPrefix(want, "error: ") ||
+		!strings.HasPrefix(got, "error: ") || !strings.Contains(got, want[7:])) {
 		s.t.Errorf("%s %s: %s, want %s", s.Check.Handler, s.Check.Source, got, want)
 	}
 }
@@ -112,7 +113,10 @@ func TestFile(t *testing.T) { // PRB-20, AU-7
 // A check deletes nothing outside of the allowed folders, not even through a link.
 func TestFileDeletesNothingElse(t *testing.T) { // AU-7
 	dir := t.TempDir()
-	on := Instance{Dir: filepath.Join(dir, "instance"), Deletable: []string{filepath.Join(dir, "temporary"), filepath.Join(dir, "missing")}}
+	on := Instance{
+		Dir:       filepath.Join(dir, "instance"),
+		Deletable: []string{filepath.Join(dir, "temporary"), filepath.Join(dir, "missing")},
+	}
 	write(t, filepath.Join(dir, "precious", "data"), "")
 	write(t, filepath.Join(dir, "temporary", "flag"), "")
 	write(t, filepath.Join(on.Dir, "own"), "")
@@ -135,7 +139,8 @@ func TestRest(t *testing.T) { // PRB-21, AU-6
 	url := serve(t, func(w http.ResponseWriter, r *http.Request) {
 		switch r.URL.Path {
 		case "/json":
-			fmt.Fprint(w, `{"load": 7, "queues": [{"depth": 12}], "state": "up", "a.b": 5, "nothing": null, "on": true}`)
+			fmt.Fprint(w,
+				`{"load": 7, "queues": [{"depth": 12}], "state": "up", "a.b": 5, "nothing": null, "on": true}`)
 		case "/text":
 			fmt.Fprint(w, "sessions: 42\nrate=3.5\nActive connections: 4 \nstatus=UP\n", "a:b = 95%")
 		case "/list":
@@ -187,7 +192,9 @@ func TestRest(t *testing.T) { // PRB-21, AU-6
 
 // Certificates are verified unless the check says that it does not matter.
 func TestRestVerifiesCertificates(t *testing.T) { // AU-6
-	s := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, "load: 7") }))
+	s := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		fmt.Fprint(w, "load: 7")
+	}))
 	s.Config.ErrorLog = log.New(io.Discard, "", 0)
 	s.StartTLS()
 	defer s.Close()

@@ -30,13 +30,22 @@ func refusing(t testing.TB) string {
 }
 
 func TestExec(t *testing.T) {
-	on := Instance{Path: "/vm/server", Component: "Server", Dir: t.TempDir(), Environ: []string{"PATH=" + os.Getenv("PATH")}}
+	on := Instance{
+		Path:      "/vm/server",
+		Component: "Server",
+		Dir:       t.TempDir(),
+		Environ:   []string{"PATH=" + os.Getenv("PATH")},
+	}
 	for content, want := range map[string]string{
-		"exit 3 THAT exit != 0": "e 3", "true THAT exit != 0": "no event", "echo 7 | cat; echo x >&2 THAT output > 5": "e 7",
-		"echo $ROBOCONF_INSTANCE_NAME THAT output = server": "e server", "no-such-program THAT exit = 127": "e 127", "kill -9 $$ THAT exit > 128": "e 137",
-		"echo 0; echo broken >&2; exit 3 THAT output < 20": "error: exit code 3: broken",
-		"echo failed; exit 3 THAT output != active":        "e failed",
-		"no-such-program THAT output != active":            "error: not found",
+		"exit 3 THAT exit != 0":                             "e 3",
+		"true THAT exit != 0":                               "no event",
+		"echo 7 | cat; echo x >&2 THAT output > 5":          "e 7",
+		"echo $ROBOCONF_INSTANCE_NAME THAT output = server": "e server",
+		"no-such-program THAT exit = 127":                   "e 127",
+		"kill -9 $$ THAT exit > 128":                        "e 137",
+		"echo 0; echo broken >&2; exit 3 THAT output < 20":  "error: exit code 3: broken",
+		"echo failed; exit 3 THAT output != active":         "e failed",
+		"no-such-program THAT output != active":             "error: not found",
 	} {
 		check(t, on, "[EVENT exec e]\nCheck %s", content).wants(want)
 	}
@@ -72,7 +81,8 @@ func TestLog(t *testing.T) {
 	quiet := check(t, on, "[EVENT log e]\nCheck app.log THAT GET < 5")
 	quiet.wants("nothing")
 	quiet.wants("e 0")
-	some, many := check(t, on, "[EVENT log e]\nCheck app.log THAT ERROR"), check(t, on, "[EVENT log e]\nCheck app.log THAT \"E.*R\" >= 3 within 1h")
+	some, many := check(t, on, "[EVENT log e]\nCheck app.log THAT ERROR"),
+		check(t, on, "[EVENT log e]\nCheck app.log THAT \"E.*R\" >= 3 within 1h")
 	some.wants("no event")
 	many.wants("no event")
 	add("ERROR 1\nfine\nERROR 2\nERR")
@@ -99,7 +109,8 @@ func TestProcess(t *testing.T) {
 		t.Fatal(err)
 	}
 	on := Instance{}
-	dead, alive := check(t, on, "[EVENT process e]\nCheck busyprogram THAT dead"), check(t, on, "[EVENT process e]\nCheck %s THAT alive", name)
+	dead, alive := check(t, on, "[EVENT process e]\nCheck busyprogram THAT dead"),
+		check(t, on, "[EVENT process e]\nCheck %s THAT alive", name)
 	dead.wants("e 1")
 	alive.wants("no event")
 	check(t, on, "[EVENT process e]\nCheck busyprogram THAT cpu < 20").wants("error: no process of busyprogram")

@@ -13,9 +13,9 @@ import (
 	"github.com/roboconf/workbench/runtime/probe"
 )
 
-// processes measures the processes of a program: whether there are some, how many, their processor time in percent of one
-// processor since the last check, their memory in MiB. They are found by the name of the program, or by a part of the
-// command line if the source has several words.
+// processes measures the processes of a program: whether there are some, how many, their processor time in percent of
+// one processor since the last check, their memory in MiB. They are found by the name of the program, or by a part of
+// the command line if the source has several words.
 func processes(c *probe.Check, _ *Instance) Func {
 	var before map[string]float64 // processor time by process
 	var looked time.Time
@@ -60,8 +60,8 @@ type processInfo struct {
 	memory float64 // in MiB
 }
 
-// ticks is the unit of times in /proc/PID/stat, for a second. sysconf(_SC_CLK_TCK) returns 100 on all processors for which
-// Go programs exist.
+// ticks is the unit of times in /proc/PID/stat, for a second. sysconf(_SC_CLK_TCK) returns 100 on all processors for
+// which Go programs exist.
 const ticks = 100
 
 // running finds the processes of a program, except this one.
@@ -87,8 +87,8 @@ func running(program string) (list []processInfo, err error) {
 	return list, nil
 }
 
-// parseProcess reads the fields of /proc/PID/stat: 2 name in parentheses, 3 state, 14 and 15 processor time, 22 start, 24
-// pages of memory; and /proc/PID/cmdline, whose arguments end with a NUL (proc(5)). Fields are counted from the last
+// parseProcess reads the fields of /proc/PID/stat: 2 name in parentheses, 3 state, 14 and 15 processor time, 22 start,
+// 24 pages of memory; and /proc/PID/cmdline, whose arguments end with a NUL (proc(5)). Fields are counted from the last
 // parenthesis, because a name may contain anything.
 func parseProcess(pid, stat string, line []byte, program string) (p processInfo, ok bool) {
 	open, end := strings.IndexByte(stat, '('), strings.LastIndexByte(stat, ')')
@@ -114,6 +114,8 @@ func parseProcess(pid, stat string, line []byte, program string) (p processInfo,
 		return n
 	}
 	return processInfo{
-		id: pid + " " + fields[22-3], time: (number(14) + number(15)) / ticks, memory: number(24) * float64(os.Getpagesize()) / (1 << 20),
+		id:     pid + " " + fields[22-3],
+		time:   (number(14) + number(15)) / ticks,
+		memory: number(24) * float64(os.Getpagesize()) / (1 << 20),
 	}, ok
 }

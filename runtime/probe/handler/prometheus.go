@@ -63,7 +63,8 @@ func (m *metric) measure(now time.Time, page io.Reader) (all []probe.Measurement
 	case selected > 0 && len(series) == 0:
 		return one(probe.Number("", math.NaN()), "")
 	case selected > 1 && m.check.Gauge && m.Aggregate == "":
-		return nil, fmt.Errorf("%s has %d series: select one by its labels, or write sum(%s)", m.Name, selected, m.check.Name)
+		return nil, fmt.Errorf("%s has %d series: select one by its labels, or write sum(%s)",
+			m.Name, selected, m.check.Name)
 	case m.Function != "":
 		series = m.growth(now, series)
 	}
@@ -157,9 +158,9 @@ func isSampleOf(line []byte, name string) bool {
 	return ok && bytes.IndexAny(rest, " \t{") == 0
 }
 
-// sample is a line of the text format of Prometheus: NAME{LABEL="VALUE",...} VALUE [TIMESTAMP]. Blanks may be between all
-// parts. In the value of a label, a backslash stands before a backslash, a quote, and n for a line break (Prometheus,
-// "Exposition formats").
+// sample is a line of the text format of Prometheus: NAME{LABEL="VALUE",...} VALUE [TIMESTAMP]. Blanks may be between
+// all parts. In the value of a label, a backslash stands before a backslash, a quote, and n for a line break
+// (Prometheus, "Exposition formats").
 type sample struct {
 	name   string
 	labels map[string]string

@@ -84,7 +84,8 @@ func TestNagios(t *testing.T) { // PRB-22, AU-5
 		t.Errorf("%+v, %v", all, err)
 	}
 	check(t, Instance{}, "[EVENT nagios e]\nNagios configuration at %s\nGET hosts", refusing(t)).wants("error: refused")
-	check(t, Instance{}, "[EVENT nagios e]\nNagios configuration at %s\nGET hosts", listen(t, "tcp", "127.0.0.1:0", mute)).late()
+	check(t, Instance{}, "[EVENT nagios e]\nNagios configuration at %s\nGET hosts",
+		listen(t, "tcp", "127.0.0.1:0", mute)).late()
 }
 
 func TestDocker(t *testing.T) { // PRB-23, AU-8
@@ -102,9 +103,11 @@ func TestDocker(t *testing.T) { // PRB-23, AU-8
 		case "/containers/old/json":
 			status, body = http.StatusOK, `{"State": {"Running": false, "Status": "exited"}}`
 		case "/containers/paused/json", "/containers/restarting/json":
-			status, body = http.StatusOK, `{"State": {"Running": true, "Status": "`+strings.Split(r.URL.Path, "/")[2]+`"}}`
+			status, body = http.StatusOK,
+				`{"State": {"Running": true, "Status": "`+strings.Split(r.URL.Path, "/")[2]+`"}}`
 		case "/containers/sick/json":
-			status, body = http.StatusOK, `{"State": {"Running": true, "Status": "running", "Health": {"Status": "unhealthy"}}}`
+			status, body = http.StatusOK,
+				`{"State": {"Running": true, "Status": "running", "Health": {"Status": "unhealthy"}}}`
 		case "/containers/broken/json":
 			status, body = http.StatusInternalServerError, `{"message": "disk full"}`
 		case "/containers/slow/json":
@@ -154,12 +157,22 @@ func TestPrometheus(t *testing.T) {
 			"requests{code=\"200\", path=\"/a\\\"}b\"} 10 1395066363000\n requests { code = \"500\" , } 3\nodd NaN\nhuge +Inf\n")
 	})
 	for condition, want := range map[string]string{
-		"load > 7": "e 7.5", "load > 8": "no event", "requests > 5": "e 10", `requests{code="500"} > 5`: "no event",
-		`requests{code="200",path="/a\"}b"} > 5`: "e 10", "huge > 5": "e +Inf",
-		"odd > 5": "error: NaN", "none > 5": "error: no metric none",
-		`requests{code=~"5.."} > 1`: "e 3", `requests{code != "200"} > 1`: "e 3", `requests{code!~"[25].*"} > 1`: "error: no",
-		`requests{code=~"0"} > 1`: "error: no metric", "sum(requests) > 1": "e 13", "avg(requests) > 1": "e 6.5",
-		"rate(requests[1m]) < 1": "nothing", "load_info > 0": "error: more than 64 KiB",
+		"load > 7":                               "e 7.5",
+		"load > 8":                               "no event",
+		"requests > 5":                           "e 10",
+		`requests{code="500"} > 5`:               "no event",
+		`requests{code="200",path="/a\"}b"} > 5`: "e 10",
+		"huge > 5":                               "e +Inf",
+		"odd > 5":                                "error: NaN",
+		"none > 5":                               "error: no metric none",
+		`requests{code=~"5.."} > 1`:              "e 3",
+		`requests{code != "200"} > 1`:            "e 3",
+		`requests{code!~"[25].*"} > 1`:           "error: no",
+		`requests{code=~"0"} > 1`:                "error: no metric",
+		"sum(requests) > 1":                      "e 13",
+		"avg(requests) > 1":                      "e 6.5",
+		"rate(requests[1m]) < 1":                 "nothing",
+		"load_info > 0":                          "error: more than 64 KiB",
 	} {
 		check(t, Instance{}, "[EVENT prometheus e]\nCheck %s/metrics THAT %s", url, condition).wants(want)
 	}
@@ -171,7 +184,8 @@ func TestPrometheus(t *testing.T) {
 func TestSectionsShareNothing(t *testing.T) {
 	first := serve(t, func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, "load: 1") })
 	second := serve(t, func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, "load: 2") })
-	a, b := check(t, Instance{}, "[EVENT rest a]\nCheck %s THAT load > 0", first), check(t, Instance{}, "[EVENT rest b]\nCheck %s THAT load > 0", second)
+	a, b := check(t, Instance{}, "[EVENT rest a]\nCheck %s THAT load > 0",
+		first), check(t, Instance{}, "[EVENT rest b]\nCheck %s THAT load > 0", second)
 	a.wants("a 1")
 	b.wants("b 2")
 	a.wants("a 1")

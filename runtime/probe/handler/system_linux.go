@@ -71,7 +71,10 @@ func (m *machine) cpu(k *kernel, now time.Time) float64 {
 	for _, at := range []int{2, 3, 6, 7, 8} {
 		used += numberAt(words, at)
 	}
-	growth, _ := m.times.add(now, map[string]float64{"used": used, "all": used + numberAt(words, 4) + numberAt(words, 5)})
+	growth, _ := m.times.add(now, map[string]float64{
+		"used": used,
+		"all":  used + numberAt(words, 4) + numberAt(words, 5),
+	})
 	return percent(growth["used"], growth["all"])
 }
 

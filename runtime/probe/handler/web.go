@@ -59,7 +59,9 @@ func limited(r io.Reader) (string, error) {
 // client returns a client without connections that stay open between two checks.
 func client(insecure bool) *http.Client {
 	return &http.Client{Transport: &http.Transport{
-		Proxy: http.ProxyFromEnvironment, DisableKeepAlives: true, TLSClientConfig: &tls.Config{InsecureSkipVerify: insecure},
+		Proxy:             http.ProxyFromEnvironment,
+		DisableKeepAlives: true,
+		TLSClientConfig:   &tls.Config{InsecureSkipVerify: insecure},
 	}}
 }
 

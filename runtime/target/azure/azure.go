@@ -1,7 +1,8 @@
 // Package azure provides machines of Microsoft Azure, by its Resource Manager.
 //
-// One resource group per application holds everything. The names of resources are derived from the key of the machine, and a
-// request with the same name is about the same resource. So a call can be repeated, and any process finds a machine again.
+// One resource group per application holds everything. The names of resources are derived from the key of the machine,
+// and a request with the same name is about the same resource. So a call can be repeated, and any process finds a
+// machine again.
 package azure
 
 import (
@@ -48,7 +49,11 @@ var (
 
 // New returns a handler. dial is nil for the network.
 func New(dial cloud.Dial) *Handler {
-	return &Handler{transport: cloud.Client(dial), cloud: azcloud.AzurePublic, accounts: map[login]azcore.TokenCredential{}}
+	return &Handler{
+		transport: cloud.Client(dial),
+		cloud:     azcloud.AzurePublic,
+		accounts:  map[login]azcore.TokenCredential{},
+	}
 }
 
 // Describe implements target.Handler (TG-110).

@@ -149,13 +149,25 @@ func failures(w *azuretest.Cloud) map[target.Class]func(*testing.T) (map[string]
 		status        int
 		code, message string
 	}{
-		target.Credentials: {http.StatusForbidden, "AuthorizationFailed", "The client does not have authorization to perform the action."},
-		target.Quota:       {http.StatusBadRequest, "PublicIPCountLimitReached", "Cannot create more than 3 public IP addresses for this subscription in this region."},
-		target.NotFound:    {http.StatusNotFound, "SubscriptionNotFound", "The subscription could not be found."},
-		target.Conflict:    {http.StatusConflict, "ResourceGroupBeingDeleted", "The resource group is in deprovisioning state."},
-		target.Invalid:     {http.StatusBadRequest, "LocationNotAvailableForResourceGroup", "The provided location is not available."},
-		target.Throttled:   {http.StatusTooManyRequests, "TooManyRequests", "The request is being throttled."},
-		target.Unavailable: {http.StatusServiceUnavailable, "ServerTimeout", "The request timed out. Please try again."},
+		target.Credentials: {
+			http.StatusForbidden, "AuthorizationFailed",
+			"The client does not have authorization to perform the action.",
+		},
+		target.Quota: {
+			http.StatusBadRequest, "PublicIPCountLimitReached",
+			"Cannot create more than 3 public IP addresses for this subscription in this region.",
+		},
+		target.NotFound: {http.StatusNotFound, "SubscriptionNotFound", "The subscription could not be found."},
+		target.Conflict: {
+			http.StatusConflict, "ResourceGroupBeingDeleted", "The resource group is in deprovisioning state.",
+		},
+		target.Invalid: {
+			http.StatusBadRequest, "LocationNotAvailableForResourceGroup", "The provided location is not available.",
+		},
+		target.Throttled: {http.StatusTooManyRequests, "TooManyRequests", "The request is being throttled."},
+		target.Unavailable: {
+			http.StatusServiceUnavailable, "ServerTimeout", "The request timed out. Please try again.",
+		},
 	} {
 		all[class] = func(*testing.T) (map[string]string, func()) {
 			return nil, w.Intercept(func(r *http.Request) (*http.Response, error) {

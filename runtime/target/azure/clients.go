@@ -35,7 +35,8 @@ func (h *Handler) connect(s settings) (c clients, err error) {
 	if err != nil {
 		return c, err
 	}
-	// Converge repeats failed calls, so that its limits count. Registering a provider takes minutes, which a call must not wait for.
+	// Converge repeats failed calls, so that its limits count. Registering a provider takes minutes, which a call must
+	// not wait for.
 	o := &arm.ClientOptions{ClientOptions: h.options(), DisableRPRegistration: true}
 	if c.compute, err = armcompute.NewClientFactory(s.subscription, from, o); err == nil {
 		c.network, err = armnetwork.NewClientFactory(s.subscription, from, o)
@@ -98,7 +99,10 @@ func patient(ctx context.Context) context.Context {
 
 func (h *Handler) options() policy.ClientOptions {
 	return policy.ClientOptions{
-		Cloud: h.cloud, Transport: h.transport, Retry: policy.RetryOptions{MaxRetries: -1}, Telemetry: policy.TelemetryOptions{Disabled: true},
+		Cloud:     h.cloud,
+		Transport: h.transport,
+		Retry:     policy.RetryOptions{MaxRetries: -1},
+		Telemetry: policy.TelemetryOptions{Disabled: true},
 	}
 }
 
@@ -135,8 +139,8 @@ func (h *Handler) account(l login) (azcore.TokenCredential, error) {
 	return from, nil
 }
 
-// provided is an account of the host. Its errors come from a program or the host, so they say nothing about the service.
-// It keeps its token, because az takes a second to print one, and the SDK runs it for each new client.
+// provided is an account of the host. Its errors come from a program or the host, so they say nothing about the
+// service. It keeps its token, because az takes a second to print one, and the SDK runs it for each new client.
 type provided struct {
 	from azcore.TokenCredential
 
@@ -159,8 +163,8 @@ func (p *provided) GetToken(ctx context.Context, o policy.TokenRequestOptions) (
 	return p.token, err
 }
 
-// found returns nil for a resource that certainly does not exist. An answer 404 without a known code can come from a proxy, so it
-// stays an error (TG-112).
+// found returns nil for a resource that certainly does not exist. An answer 404 without a known code can come from a
+// proxy, so it stays an error (TG-112).
 func found[T any](one T, err error) (*T, error) {
 	if err == nil {
 		return &one, nil
@@ -171,8 +175,8 @@ func found[T any](one T, err error) (*T, error) {
 	return nil, err
 }
 
-// isAbsent reports whether the service says that a resource or its group does not exist. The codes are in "Troubleshoot common Azure
-// deployment errors" of the documentation of Resource Manager.
+// isAbsent reports whether the service says that a resource or its group does not exist. The codes are in "Troubleshoot
+// common Azure deployment errors" of the documentation of Resource Manager.
 func isAbsent(err error) bool {
 	var e *azcore.ResponseError
 	if !errors.As(err, &e) || e.StatusCode != http.StatusNotFound {

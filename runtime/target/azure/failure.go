@@ -118,14 +118,15 @@ func refused(e *target.Error, login *azidentity.AuthenticationFailedError) {
 	}
 }
 
-// quotaCode are the codes of exhausted quotas and capacity (Azure, "Resolve errors for resource quotas", "Resolve errors for SKU not
-// available", "Troubleshoot allocation failures").
+// quotaCode are the codes of exhausted quotas and capacity (Azure, "Resolve errors for resource quotas", "Resolve
+// errors for SKU not available", "Troubleshoot allocation failures").
 var quotaCode = regexp.MustCompile(`(?i)quota|CountLimitReached|AllocationFailed|OverconstrainedAllocation|SkuNotAvailable`)
 
-// busyCode are the codes of answers 400 and 429 about something that changes at the moment. A network card is reserved for three minutes after
-// its machine could not be created (github.com/Azure/karpenter-provider-azure, issue 92).
+// busyCode are the codes of answers 400 and 429 about something that changes at the moment. A network card is reserved
+// for three minutes after its machine could not be created (github.com/Azure/karpenter-provider-azure, issue 92).
 var busyCode = regexp.MustCompile(
-	`^(NicReservedForAnotherVm|NicInUse|PublicIPAddressCannotBeDeleted|InUse.*CannotBeDeleted|ReferencedResourceNotProvisioned|RetryableError)$`)
+	`^(NicReservedForAnotherVm|NicInUse|PublicIPAddressCannotBeDeleted|InUse.*CannotBeDeleted|` +
+		`ReferencedResourceNotProvisioned|RetryableError)$`)
 
 // answered classifies an error of Resource Manager and of the services behind it.
 func answered(e *target.Error, answer *azcore.ResponseError) {
@@ -140,7 +141,8 @@ func answered(e *target.Error, answer *azcore.ResponseError) {
 	}
 	status := answer.StatusCode
 	switch {
-	case quotaCode.MatchString(e.Code), e.Code == "OperationNotAllowed" && strings.Contains(strings.ToLower(message), "quota"):
+	case quotaCode.MatchString(e.Code),
+		e.Code == "OperationNotAllowed" && strings.Contains(strings.ToLower(message), "quota"):
 		e.Class, e.Fix = target.Quota, moreQuota
 	case busyCode.MatchString(e.Code):
 		e.Class, e.Retry = target.Conflict, true
@@ -155,7 +157,8 @@ func answered(e *target.Error, answer *azcore.ResponseError) {
 	case status == http.StatusNotFound:
 		e.Class = target.NotFound
 	case status == http.StatusConflict:
-		// Another operation on the resource or on its group is under way, or another manager made the machine at the same time.
+		// Another operation on the resource or on its group is under way, or another manager made the machine at the
+		// same time.
 		e.Class, e.Retry = target.Conflict, e.Code != "ScopeLocked" // which an administrator did
 	case status == http.StatusRequestTimeout:
 		e.Class, e.Retry = target.Timeout, true
@@ -172,14 +175,16 @@ func messageOf(answer *azcore.ResponseError) string {
 		var body struct {
 			Error struct{ Message string }
 		}
-		if text, err := runtime.Payload(answer.RawResponse); err == nil && json.Unmarshal(text, &body) == nil && body.Error.Message != "" {
+		if text, err := runtime.Payload(answer.RawResponse); err == nil &&
+			json.Unmarshal(text, &body) == nil && body.Error.Message != "" {
 			return body.Error.Message
 		}
 	}
 	return "Azure answered " + strconv.Itoa(answer.StatusCode) + " " + http.StatusText(answer.StatusCode)
 }
 
-// waitOf returns how long the service asks to wait (Azure, "Understand how Azure Resource Manager throttles requests": Retry-After in seconds).
+// waitOf returns how long the service asks to wait (Azure, "Understand how Azure Resource Manager throttles requests":
+// Retry-After in seconds).
 func waitOf(r *http.Response) time.Duration {
 	seconds, _ := strconv.Atoi(r.Header.Get("Retry-After")) // 0 if there is none
 	return time.Duration(max(seconds, 0)) * time.Second

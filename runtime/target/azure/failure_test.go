@@ -16,7 +16,11 @@ import (
 )
 
 func spec(properties map[string]string) target.Spec {
-	return target.Spec{Key: target.Key{Domain: "d", App: "lamp", Scope: "/vm", Gen: 1}, Properties: properties, UserData: "user data"}
+	return target.Spec{
+		Key:        target.Key{Domain: "d", App: "lamp", Scope: "/vm", Gen: 1},
+		Properties: properties,
+		UserData:   "user data",
+	}
 }
 
 // TG-113, TG-114
@@ -47,15 +51,73 @@ func TestRefusals(t *testing.T) {
 		wait   time.Duration
 		reason string
 	}{
-		{"expired secret", login(401, `{"error":"invalid_client","error_description":"AADSTS7000222: The provided client secret keys are expired. Trace ID: 1 Correlation ID: 2"}`), target.Credentials, false, 0, "AADSTS7000222: The provided client secret keys are expired.; check azure.tenant.id"},
+		{
+			"expired secret",
+			login(401, `{"error":"invalid_client","error_description":"AADSTS7000222: The provided client secret `+
+				`keys are expired. Trace ID: 1 Correlation ID: 2"}`),
+			target.Credentials,
+			false,
+			0,
+			"AADSTS7000222: The provided client secret keys are expired.; check azure.tenant.id",
+		},
 		{"login service is down", login(503, `{}`), target.Unavailable, true, 0, ""},
-		{"expired token", service(401, "ExpiredAuthenticationToken", "The access token expiry is earlier than now."), target.Credentials, false, 0, "ExpiredAuthenticationToken: The access token expiry is earlier than now."},
-		{"throttling", service(429, "TooManyRequests", "Try again later.", "Retry-After", "17"), target.Throttled, true, 17 * time.Second, "TooManyRequests: Try again later."},
-		{"cores", service(409, "OperationNotAllowed", "Operation could not be completed as it results in exceeding approved Total Regional Cores quota."), target.Quota, false, 0, "Total Regional Cores quota.; ask Azure for more"},
-		{"no capacity", service(409, "SkuNotAvailable", "The requested size is currently not available."), target.Quota, false, 0, "choose another azure.vm.size"},
-		{"other operation", service(409, "AnotherOperationInProgress", "Another operation on this resource is in progress."), target.Conflict, true, 0, "in progress"},
-		{"reserved card", service(400, "NicReservedForAnotherVm", "Nic(s) in request is reserved for 180 seconds."), target.Conflict, true, 0, "reserved"},
-		{"unregistered", service(409, "MissingSubscriptionRegistration", "The subscription is not registered."), target.Invalid, false, 0, "az provider register"},
+		{
+			"expired token",
+			service(401, "ExpiredAuthenticationToken", "The access token expiry is earlier than now."),
+			target.Credentials,
+			false,
+			0,
+			"ExpiredAuthenticationToken: The access token expiry is earlier than now.",
+		},
+		{
+			"throttling",
+			service(429, "TooManyRequests", "Try again later.", "Retry-After", "17"),
+			target.Throttled,
+			true,
+			17 * time.Second,
+			"TooManyRequests: Try again later.",
+		},
+		{
+			"cores",
+			service(409, "OperationNotAllowed",
+				"Operation could not be completed as it results in exceeding approved Total Regional Cores quota."),
+			target.Quota,
+			false,
+			0,
+			"Total Regional Cores quota.; ask Azure for more",
+		},
+		{
+			"no capacity",
+			service(409, "SkuNotAvailable", "The requested size is currently not available."),
+			target.Quota,
+			false,
+			0,
+			"choose another azure.vm.size",
+		},
+		{
+			"other operation",
+			service(409, "AnotherOperationInProgress", "Another operation on this resource is in progress."),
+			target.Conflict,
+			true,
+			0,
+			"in progress",
+		},
+		{
+			"reserved card",
+			service(400, "NicReservedForAnotherVm", "Nic(s) in request is reserved for 180 seconds."),
+			target.Conflict,
+			true,
+			0,
+			"reserved",
+		},
+		{
+			"unregistered",
+			service(409, "MissingSubscriptionRegistration", "The subscription is not registered."),
+			target.Invalid,
+			false,
+			0,
+			"az provider register",
+		},
 		{"proxy", func(r *http.Request) (*http.Response, error) {
 			a, err := service(404, "", "")(r)
 			if a != nil {
@@ -72,7 +134,8 @@ func TestRefusals(t *testing.T) {
 			if !errors.As(err, &e) || m.Phase != target.Unknown {
 				t.Fatalf("%s, %v", m.Phase, err)
 			}
-			if e.Class != c.class || target.MayRetry(err) != c.retry || e.Wait != c.wait || !strings.Contains(e.Reason(), c.reason) {
+			if e.Class != c.class || target.MayRetry(err) != c.retry ||
+				e.Wait != c.wait || !strings.Contains(e.Reason(), c.reason) {
 				t.Errorf("%s, retry %t, wait %s: %s", e.Class, target.MayRetry(err), e.Wait, e.Reason())
 			}
 			if strings.Contains(fmt.Sprintf("%v %+v", err, e), "a secret of the account") {
@@ -115,7 +178,8 @@ func TestNoAnswer(t *testing.T) {
 		t.Errorf("without an answer: %s, %v", m.Phase, err)
 	}
 	_ = l.Close()
-	if m, err := newHandler().Observe(t.Context(), spec(properties())); m.Phase != target.Unknown || target.ClassOf(err) != target.Unavailable {
+	if m, err := newHandler().Observe(t.Context(), spec(properties())); m.Phase != target.Unknown ||
+		target.ClassOf(err) != target.Unavailable {
 		t.Errorf("without a server: %s, %s, %v", m.Phase, target.ClassOf(err), err)
 	}
 }

@@ -36,7 +36,10 @@ func (at site) securityGroupID() *string {
 func rulesFor(f cloud.Firewall) []*armnetwork.SecurityRule {
 	var sources []*string
 	for _, p := range f.Allow { // overlapping sources are refused: OverlappingSubnetsNotPermittedInSecurityRule
-		if !slices.ContainsFunc(f.Allow, func(wider netip.Prefix) bool { return wider != p && cloud.Contains(wider, p) }) {
+		if !slices.ContainsFunc(f.Allow, func(wider netip.Prefix) bool {
+			return wider != p &&
+				cloud.Contains(wider, p)
+		}) {
 			sources = append(sources, to.Ptr(p.String()))
 		}
 	}

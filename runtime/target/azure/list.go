@@ -12,7 +12,8 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// List implements target.Handler. It reads each resource group, because an account may have no right to list the whole subscription.
+// List implements target.Handler. It reads each resource group, because an account may have no right to list the whole
+// subscription.
 func (h *Handler) List(ctx context.Context, properties map[string]string, domain string) ([]target.Machine, error) {
 	const op = "list the machines"
 	ctx, spec := patient(ctx), target.Spec{Properties: properties}

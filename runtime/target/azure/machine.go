@@ -195,7 +195,10 @@ func (at site) makeGroup(ctx context.Context) error {
 	if group, err := found(groups.Get(ctx, at.group, nil)); err != nil || group != nil {
 		return err
 	}
-	_, err := groups.CreateOrUpdate(ctx, at.group, armresources.ResourceGroup{Location: &at.location, Tags: at.shared()}, nil)
+	_, err := groups.CreateOrUpdate(ctx, at.group, armresources.ResourceGroup{
+		Location: &at.location,
+		Tags:     at.shared(),
+	}, nil)
 	return err
 }
 
@@ -251,8 +254,8 @@ func (at site) machine(p parts) target.Machine {
 	return m
 }
 
-// phaseOf returns the phase of a virtual machine and the reason of a failure. Azure reports two states: of the last operation, and of the power
-// ("States and billing status of Azure Virtual Machines").
+// phaseOf returns the phase of a virtual machine and the reason of a failure. Azure reports two states: of the last
+// operation, and of the power ("States and billing status of Azure Virtual Machines").
 func phaseOf(vm *armcompute.VirtualMachine) (target.Phase, string) {
 	p := vm.Properties
 	if p == nil {
@@ -301,7 +304,9 @@ const (
 )
 
 // Advance makes the next resource, or starts a machine that stopped.
-func (h *Handler) Advance(ctx context.Context, spec target.Spec, seen target.Machine) (done bool, again time.Duration, err error) {
+func (h *Handler) Advance(
+	ctx context.Context, spec target.Spec, seen target.Machine,
+) (done bool, again time.Duration, err error) {
 	const op = "start the machine"
 	if seen.Phase == target.Running {
 		return true, 0, nil
@@ -367,8 +372,9 @@ func (at site) next(ctx context.Context) (again time.Duration, err error) {
 	return bootTime, at.makeMachine(ctx, disks)
 }
 
-// Destroy removes one resource after the other: each call begins with what the others depend on. Azure removes the card, the address and
-// the disks with the machine (its delete options), unless the machine was never made. The security group is last.
+// Destroy removes one resource after the other: each call begins with what the others depend on. Azure removes the
+// card, the address and the disks with the machine (its delete options), unless the machine was never made. The
+// security group is last.
 func (h *Handler) Destroy(ctx context.Context, spec target.Spec) error {
 	const op = "destroy the machine"
 	at, err := h.site(op, spec)

@@ -28,7 +28,10 @@ func converge(t *testing.T, w *azuretest.Cloud, s target.Spec, goal target.Goal)
 
 // The metadata service gets a token, for the agent, and nothing that may have a password.
 func TestUserDataForTheAgent(t *testing.T) {
-	for text, shared := range map[string]bool{userdata.Join{URL: "https://manager:28568"}.Format(): true, "password = secret\n": false} {
+	for text, shared := range map[string]bool{
+		userdata.Join{URL: "https://manager:28568"}.Format(): true,
+		"password = secret\n":                                false,
+	} {
 		w, s := azuretest.New(), spec(properties())
 		s.UserData = text
 		p := azuretest.Sent[armcompute.VirtualMachine](t, w, converge(t, w, s, target.Up).ID).Properties
@@ -136,7 +139,8 @@ func TestTwoManagers(t *testing.T) {
 	}
 }
 
-// TG-143: a volume that is kept serves the next machine of the instance. What no machine uses can be removed, the group last.
+// TG-143: a volume that is kept serves the next machine of the instance. What no machine uses can be removed, the group
+// last.
 func TestLeftovers(t *testing.T) {
 	w := azuretest.New()
 	h, p := handler(t, w), properties(keyVolumes, "data")
@@ -241,9 +245,30 @@ func TestPhases(t *testing.T) {
 		{"Succeeded", "deallocated", "", "", target.Stopped, ""},
 		{"Deleting", "running", "", "", target.Deleting, ""},
 		{"Succeeded", "", "", "", target.Unknown, ""},
-		{"Failed", "", "ProvisioningState/failed/AllocationFailed", "We do not have sufficient capacity.", target.Failing, "AllocationFailed: We do not have sufficient capacity."},
-		{"Failed", "running", "ProvisioningState/failed/OSProvisioningTimedOut", "", target.Failing, "OSProvisioningTimedOut: "},
-		{"Failed", "deallocated", "ProvisioningState/failed/AllocationFailed", "Full.", target.Stopped, "AllocationFailed: Full."},
+		{
+			"Failed",
+			"",
+			"ProvisioningState/failed/AllocationFailed",
+			"We do not have sufficient capacity.",
+			target.Failing,
+			"AllocationFailed: We do not have sufficient capacity.",
+		},
+		{
+			"Failed",
+			"running",
+			"ProvisioningState/failed/OSProvisioningTimedOut",
+			"",
+			target.Failing,
+			"OSProvisioningTimedOut: ",
+		},
+		{
+			"Failed",
+			"deallocated",
+			"ProvisioningState/failed/AllocationFailed",
+			"Full.",
+			target.Stopped,
+			"AllocationFailed: Full.",
+		},
 		{"Failed", "running", "ProvisioningState/failed/VMExtensionProvisioningError", "", target.Running, ""},
 	} {
 		view := &armcompute.VirtualMachineInstanceView{}
@@ -253,7 +278,9 @@ func TestPhases(t *testing.T) {
 		if c.status != "" {
 			view.Statuses = append(view.Statuses, &armcompute.InstanceViewStatus{Code: &c.status, Message: &c.message})
 		}
-		phase, reason := phaseOf(&armcompute.VirtualMachine{Properties: &armcompute.VirtualMachineProperties{ProvisioningState: &c.state, InstanceView: view}})
+		phase, reason := phaseOf(&armcompute.VirtualMachine{
+			Properties: &armcompute.VirtualMachineProperties{ProvisioningState: &c.state, InstanceView: view},
+		})
 		if phase != c.phase || reason != c.reason {
 			t.Errorf("%+v: %s, %q", c, phase, reason)
 		}

@@ -37,8 +37,10 @@ func (at site) refer(kind, nameOrID string) *string {
 func (at site) makeAddress(ctx context.Context) error {
 	return begun(at.network.NewPublicIPAddressesClient().BeginCreateOrUpdate(ctx, at.group, at.name, armnetwork.PublicIPAddress{
 		Location: &at.location, Tags: at.tags(),
-		SKU:        &armnetwork.PublicIPAddressSKU{Name: to.Ptr(armnetwork.PublicIPAddressSKUNameStandard)},
-		Properties: &armnetwork.PublicIPAddressPropertiesFormat{PublicIPAllocationMethod: to.Ptr(armnetwork.IPAllocationMethodStatic)},
+		SKU: &armnetwork.PublicIPAddressSKU{Name: to.Ptr(armnetwork.PublicIPAddressSKUNameStandard)},
+		Properties: &armnetwork.PublicIPAddressPropertiesFormat{
+			PublicIPAllocationMethod: to.Ptr(armnetwork.IPAllocationMethodStatic),
+		},
 	}, nil))
 }
 
@@ -50,13 +52,17 @@ func (at site) makeCard(ctx context.Context, subnet string) error {
 	}
 	if at.public {
 		ip.PublicIPAddress = &armnetwork.PublicIPAddress{
-			ID:         to.Ptr(at.id(typeAddress, at.name)),
-			Properties: &armnetwork.PublicIPAddressPropertiesFormat{DeleteOption: to.Ptr(armnetwork.DeleteOptionsDelete)},
+			ID: to.Ptr(at.id(typeAddress, at.name)),
+			Properties: &armnetwork.PublicIPAddressPropertiesFormat{
+				DeleteOption: to.Ptr(armnetwork.DeleteOptionsDelete),
+			},
 		}
 	}
 	card := armnetwork.Interface{
 		Location: &at.location, Tags: at.tags(),
-		Properties: &armnetwork.InterfacePropertiesFormat{IPConfigurations: []*armnetwork.InterfaceIPConfiguration{{Name: to.Ptr("main"), Properties: ip}}},
+		Properties: &armnetwork.InterfacePropertiesFormat{
+			IPConfigurations: []*armnetwork.InterfaceIPConfiguration{{Name: to.Ptr("main"), Properties: ip}},
+		},
 	}
 	if id := at.securityGroupID(); id != nil {
 		card.Properties.NetworkSecurityGroup = &armnetwork.SecurityGroup{ID: id}
@@ -90,30 +96,39 @@ func (at site) makeMachine(ctx context.Context, disks []*armcompute.DataDisk) er
 		forAgent = data
 	}
 	ends := to.Ptr(armcompute.DiskDeleteOptionTypesDelete)
-	vm := armcompute.VirtualMachine{Location: &at.location, Tags: at.tags(), Properties: &armcompute.VirtualMachineProperties{
-		UserData:        forAgent,
-		HardwareProfile: &armcompute.HardwareProfile{VMSize: to.Ptr(armcompute.VirtualMachineSizeTypes(at.size))},
-		StorageProfile: &armcompute.StorageProfile{
-			ImageReference: at.image, DataDisks: disks,
-			OSDisk: &armcompute.OSDisk{
-				Name: &at.name, CreateOption: to.Ptr(armcompute.DiskCreateOptionTypesFromImage), DeleteOption: ends,
-				ManagedDisk: &armcompute.ManagedDiskParameters{StorageAccountType: to.Ptr(armcompute.StorageAccountTypesStandardSSDLRS)},
+	vm := armcompute.VirtualMachine{
+		Location: &at.location,
+		Tags:     at.tags(),
+		Properties: &armcompute.VirtualMachineProperties{
+			UserData:        forAgent,
+			HardwareProfile: &armcompute.HardwareProfile{VMSize: to.Ptr(armcompute.VirtualMachineSizeTypes(at.size))},
+			StorageProfile: &armcompute.StorageProfile{
+				ImageReference: at.image, DataDisks: disks,
+				OSDisk: &armcompute.OSDisk{
+					Name: &at.name, CreateOption: to.Ptr(armcompute.DiskCreateOptionTypesFromImage), DeleteOption: ends,
+					ManagedDisk: &armcompute.ManagedDiskParameters{
+						StorageAccountType: to.Ptr(armcompute.StorageAccountTypesStandardSSDLRS),
+					},
+				},
 			},
-		},
-		OSProfile: &armcompute.OSProfile{
-			ComputerName: &at.name, AdminUsername: &at.user, CustomData: data,
-			LinuxConfiguration: &armcompute.LinuxConfiguration{
-				DisablePasswordAuthentication: to.Ptr(true),
-				SSH: &armcompute.SSHConfiguration{PublicKeys: []*armcompute.SSHPublicKey{{
-					Path: to.Ptr("/home/" + at.user + "/.ssh/authorized_keys"), KeyData: to.Ptr(at.publicKey()),
-				}}},
+			OSProfile: &armcompute.OSProfile{
+				ComputerName: &at.name, AdminUsername: &at.user, CustomData: data,
+				LinuxConfiguration: &armcompute.LinuxConfiguration{
+					DisablePasswordAuthentication: to.Ptr(true),
+					SSH: &armcompute.SSHConfiguration{PublicKeys: []*armcompute.SSHPublicKey{{
+						Path: to.Ptr("/home/" + at.user + "/.ssh/authorized_keys"), KeyData: to.Ptr(at.publicKey()),
+					}}},
+				},
 			},
+			NetworkProfile: &armcompute.NetworkProfile{NetworkInterfaces: []*armcompute.NetworkInterfaceReference{{
+				ID: to.Ptr(at.id(typeCard, at.name)),
+				Properties: &armcompute.NetworkInterfaceReferenceProperties{
+					DeleteOption: to.Ptr(armcompute.DeleteOptionsDelete),
+					Primary:      to.Ptr(true),
+				},
+			}}},
 		},
-		NetworkProfile: &armcompute.NetworkProfile{NetworkInterfaces: []*armcompute.NetworkInterfaceReference{{
-			ID:         to.Ptr(at.id(typeCard, at.name)),
-			Properties: &armcompute.NetworkInterfaceReferenceProperties{DeleteOption: to.Ptr(armcompute.DeleteOptionsDelete), Primary: to.Ptr(true)},
-		}}},
-	}}
+	}
 	console := &armcompute.BootDiagnostics{Enabled: to.Ptr(true)} // without a storage account, Azure uses its own
 	vm.Properties.DiagnosticsProfile = &armcompute.DiagnosticsProfile{BootDiagnostics: console}
 	if at.systemGB > 0 {

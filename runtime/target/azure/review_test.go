@@ -78,7 +78,10 @@ func TestReview(t *testing.T) {
 		},
 		{
 			name: "private subnet", more: private, subnet: object{"defaultOutboundAccess": false},
-			warnings: i18n.Strings(i18n.RawAll([]string{"the subnet web has no way out", "connected to it reach port 22, 80"})),
+			warnings: i18n.Strings(i18n.RawAll([]string{
+				"the subnet web has no way out",
+				"connected to it reach port 22, 80",
+			})),
 		},
 		{
 			name: "gateway", more: private,
@@ -94,10 +97,16 @@ func TestReview(t *testing.T) {
 			name: "SCTP", more: []string{target.PortsKey, "9:9/sctp"},
 			warnings: i18n.Strings(i18n.RawAll([]string{"port 9/sctp stays closed"})),
 		},
-		{name: "missing", more: []string{keySecurityGroup, "other"}, blockers: i18n.Strings(i18n.RawAll([]string{"ResourceNotFound"}))},
+		{
+			name:     "missing",
+			more:     []string{keySecurityGroup, "other"},
+			blockers: i18n.Strings(i18n.RawAll([]string{"ResourceNotFound"})),
+		},
 		{
 			name: "elsewhere", more: append([]string{keyLocation, "eastus"}, network...),
-			blockers: i18n.Strings(i18n.RawAll([]string{"the network shop is in another location: westeurope, not eastus"})),
+			blockers: i18n.Strings(i18n.RawAll([]string{
+				"the network shop is in another location: westeurope, not eastus",
+			})),
 		},
 	} {
 		w := azuretest.New()
@@ -113,7 +122,8 @@ func TestReview(t *testing.T) {
 
 func TestReviewNamesWhatIsCreated(t *testing.T) {
 	r, err := handler(t, azuretest.New()).Review(t.Context(), spec(overSSH()))
-	if err != nil || !r.OwnFirewall || strings.Join(i18n.Strings(r.Created), ", ") != "a resource group, a network, security groups" {
+	if err != nil || !r.OwnFirewall ||
+		strings.Join(i18n.Strings(r.Created), ", ") != "a resource group, a network, security groups" {
 		t.Errorf("%+v, %v", r, err)
 	}
 }

@@ -91,7 +91,8 @@ func matchAddresses(list []string, network netip.Prefix, inside bool) (most exte
 			p, _ = netip.ParsePrefix(item + "/32") // a tag overlaps nothing
 		}
 		switch {
-		case item == "*", is(&item, "VirtualNetwork") && inside, is(&item, "Internet") && !inside, cloud.Contains(p, network):
+		case item == "*", is(&item, "VirtualNetwork") && inside,
+			is(&item, "Internet") && !inside, cloud.Contains(p, network):
 			return extentAll
 		case p.Overlaps(network) && (inside || network.Bits() > 0 || !p.Addr().IsPrivate()):
 			most = extentSome

@@ -76,10 +76,22 @@ type volume struct {
 func (h *Handler) read(properties map[string]string) (settings, *target.Reader) {
 	r := cloud.Read(h.Describe(), properties)
 	s := settings{
-		login:        login{from: r.Text(keyCredentials), tenant: r.Text(keyTenant), client: r.Text(keyClient), secret: r.Text(keySecret)},
-		subscription: r.Text(keySubscription), location: r.Text(keyLocation), size: r.Text(keySize), group: r.Text(keyGroup),
-		vnet: r.Text(keyNetwork), subnet: r.Text(keySubnet), securityGroup: r.Text(keySecurityGroup),
-		user: r.Text(keyUser), sshKey: r.Text(keySSH), public: r.Bool(keyPublic),
+		login: login{
+			from:   r.Text(keyCredentials),
+			tenant: r.Text(keyTenant),
+			client: r.Text(keyClient),
+			secret: r.Text(keySecret),
+		},
+		subscription:  r.Text(keySubscription),
+		location:      r.Text(keyLocation),
+		size:          r.Text(keySize),
+		group:         r.Text(keyGroup),
+		vnet:          r.Text(keyNetwork),
+		subnet:        r.Text(keySubnet),
+		securityGroup: r.Text(keySecurityGroup),
+		user:          r.Text(keyUser),
+		sshKey:        r.Text(keySSH),
+		public:        r.Bool(keyPublic),
 	}
 	if s.group == defaultGroup {
 		s.group = ""
@@ -95,7 +107,8 @@ func (h *Handler) read(properties map[string]string) (settings, *target.Reader) 
 	if wrong, is := errors.AsType[*cloud.PropertyError](err); is {
 		r.Wrong(wrong.Key, wrong.Err.Error())
 	}
-	// A network made for the deployment has no other way out, and the manager is outside unless the user says otherwise.
+	// A network made for the deployment has no other way out, and the manager is outside unless the user says
+	// otherwise.
 	s.public = s.public || s.vnet == "" || s.firewall.SSH && r.Text(keyPublic) == ""
 	s.image, s.volumes = imageOf(r.Text(keyImage)), volumesOf(r)
 	return s, r
@@ -120,7 +133,11 @@ func volumesOf(r *target.Reader) (list []volume) {
 		gb, _ := strconv.Atoi(strings.TrimSpace(sizes[v]))
 		deleted, _ := scalar.Bool(ends[v])
 		list = append(list, volume{
-			key: v, name: names[v], gb: int32(cmp.Or(gb, defaultGB)), kind: cmp.Or(kinds[v], defaultKind), deleted: deleted,
+			key:     v,
+			name:    names[v],
+			gb:      int32(cmp.Or(gb, defaultGB)),
+			kind:    cmp.Or(kinds[v], defaultKind),
+			deleted: deleted,
 		})
 	}
 	return list

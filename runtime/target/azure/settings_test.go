@@ -17,7 +17,11 @@ func TestCheck(t *testing.T) {
 		want string // a part of the only severe finding; "" for none
 	}{
 		{nil, ""},
-		{[]string{"azure.key.store.file", "keys.jks"}, "azure.key.store.file was for the classic API, which Azure has withdrawn; use azure.tenant.id, azure.client.id, azure.client.secret"},
+		{
+			[]string{"azure.key.store.file", "keys.jks"},
+			"azure.key.store.file was for the classic API, which Azure has withdrawn; use azure.tenant.id, " +
+				"azure.client.id, azure.client.secret",
+		},
 		{[]string{"azure.create.deployment.template", "x"}, "use azure.vm.template, azure.vm.size"},
 		{[]string{keySecret, ""}, "azure.client.secret is required, unless azure.credentials"},
 		{[]string{keySecret, "", keyCredentials, "cli"}, ""},
@@ -31,7 +35,10 @@ func TestCheck(t *testing.T) {
 		{[]string{keySystemSize, "5000"}, "at most 4095"},
 		{[]string{target.AllowKey, "the office"}, "allow "},
 		{[]string{keyVolumes, "data, data"}, "two volumes with the name \"data\""},
-		{[]string{keyVolumes, "data", "azure.volume-size.data", "big"}, "azure.volume-size.data must be a number of GB"},
+		{
+			[]string{keyVolumes, "data", "azure.volume-size.data", "big"},
+			"azure.volume-size.data must be a number of GB",
+		},
 	} {
 		var severe []string
 		for _, f := range handler(t, azuretest.New()).Check(properties(c.more...)) {
@@ -39,7 +46,8 @@ func TestCheck(t *testing.T) {
 				severe = append(severe, f.Key+" "+f.Text)
 			}
 		}
-		if text := strings.Join(severe, "\n"); len(severe) > 1 || (text == "") != (c.want == "") || !strings.Contains(text, c.want) {
+		if text := strings.Join(severe, "\n"); len(severe) > 1 ||
+			(text == "") != (c.want == "") || !strings.Contains(text, c.want) {
 			t.Errorf("%q: %s", c.more, text)
 		}
 	}
@@ -48,7 +56,8 @@ func TestCheck(t *testing.T) {
 func TestExpenses(t *testing.T) {
 	w := azuretest.New()
 	w.Cores = 4
-	h, p := handler(t, w), properties(keyVolumes, "data", "azure.volume-size.data", "50", "azure.volume-type.data", "Premium_LRS")
+	h, p := handler(t, w),
+		properties(keyVolumes, "data", "azure.volume-size.data", "50", "azure.volume-type.data", "Premium_LRS")
 	want := []target.Part{
 		{Kind: target.PartMachine, Name: "Standard_B2s", Place: "westeurope"},
 		{Kind: target.PartVolume, Name: "StandardSSD_LRS", Place: "westeurope", GB: 32},
@@ -102,11 +111,15 @@ func TestExpenses(t *testing.T) {
 		more   []string
 		reason string
 	}{
-		{[]string{keyImage, "debian:debian-99:99:latest"}, "the image does not exist in westeurope: debian:debian-99:99:latest"},
+		{
+			[]string{keyImage, "debian:debian-99:99:latest"},
+			"the image does not exist in westeurope: debian:debian-99:99:latest",
+		},
 		{[]string{keyImage, "debian:debian-12:12:7"}, "the image does not exist"},
 		{[]string{keyNetwork, "shop", keyGroup, "shops"}, "ResourceGroupNotFound"},
 	} {
-		if err := empty.Probe(t.Context(), properties(c.more...)); target.ClassOf(err) != target.NotFound || !strings.Contains(fmt.Sprint(err), c.reason) {
+		if err := empty.Probe(t.Context(), properties(c.more...)); target.ClassOf(err) != target.NotFound ||
+			!strings.Contains(fmt.Sprint(err), c.reason) {
 			t.Errorf("%q: %s, %v", c.more, target.ClassOf(err), err)
 		}
 	}

@@ -8,7 +8,12 @@ import (
 // Describe returns the description of a handler, from that of its keys (TG-110) and its limit for user data (TG-166).
 func Describe(handler string, userData int) target.Description {
 	about, _ := targetkeys.Find(handler)
-	d := target.Description{Handler: handler, UserData: userData, Help: about.Does.String(), Properties: []target.Property{target.Waits()}}
+	d := target.Description{
+		Handler:    handler,
+		UserData:   userData,
+		Help:       about.Does.String(),
+		Properties: []target.Property{target.Waits()},
+	}
 	for _, k := range about.Keys {
 		p := target.Property{
 			Key: k.Name, Type: k.TypeName(), Default: k.Default, Help: k.Does.String(),

@@ -8,8 +8,8 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 )
 
-// UserData returns user data within the limit of a cloud. Longer text is compressed, which cloud-init accepts (its documentation,
-// "User-data formats", gzip compressed content).
+// UserData returns user data within the limit of a cloud. Longer text is compressed, which cloud-init accepts (its
+// documentation, "User-data formats", gzip compressed content).
 func UserData(text string, most int) ([]byte, error) {
 	if len(text) <= most {
 		return []byte(text), nil
@@ -19,11 +19,12 @@ func UserData(text string, most int) ([]byte, error) {
 	_, _ = w.Write([]byte(text))                          // a buffer takes everything
 	_ = w.Close()
 	if b.Len() > most {
-		return nil, i18n.Errorf("the user data have %d bytes, %d compressed; the limit of this cloud is %d", len(text), b.Len(), most)
+		return nil, i18n.Errorf("the user data have %d bytes, %d compressed; the limit of this cloud is %d",
+			len(text), b.Len(), most)
 	}
 	return b.Bytes(), nil
 }
 
-// ForAgent reports whether user data are a userdata.Join. The agent reads that itself, and it has no password, so it may stay where every program of the
-// machine can read it.
+// ForAgent reports whether user data are a userdata.Join. The agent reads that itself, and it has no password, so it
+// may stay where every program of the machine can read it.
 func ForAgent(text string) bool { return strings.HasPrefix(text, "join.url") }

@@ -81,9 +81,12 @@ func (w *Workload) runProgram(p map[string]string, host, port string) {
 	system, processor, _ := strings.Cut(strings.ToLower(p[ProgramPlatformKey]), "/")
 	processor, _, _ = strings.Cut(processor, "/")
 	w.Program = &Program{
-		Built: p[ProgramBuiltKey] != "", Aliases: targetkeys.Items(p[ProgramAliasesKey]), Hostname: p[ProgramHostnameKey],
-		OS: system, Architecture: cmp.Or(map[string]string{"x86_64": "amd64", "aarch64": "arm64"}[processor], processor),
-		Labels: family(p, ProgramLabelPrefix),
+		Built:        p[ProgramBuiltKey] != "",
+		Aliases:      targetkeys.Items(p[ProgramAliasesKey]),
+		Hostname:     p[ProgramHostnameKey],
+		OS:           system,
+		Architecture: cmp.Or(map[string]string{"x86_64": "amd64", "aarch64": "arm64"}[processor], processor),
+		Labels:       family(p, ProgramLabelPrefix),
 		Installer: Installer{w.Image, []string{
 			"bash", "--norc", "-c", installScript(), "roboconf", host, port, p[AgentsKey], "", download, agentFile,
 		}},

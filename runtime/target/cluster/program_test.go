@@ -18,7 +18,10 @@ import (
 
 func TestProgramNeedsNothingOfItsImage(t *testing.T) {
 	w, err := WorkloadOf(target.Spec{Properties: map[string]string{
-		ProgramImageKey: "web:1", ImageKey: "mirror/debian", ProgramPlatformKey: "linux/aarch64/v8", NamesKey: "web, www",
+		ProgramImageKey:    "web:1",
+		ImageKey:           "mirror/debian",
+		ProgramPlatformKey: "linux/aarch64/v8",
+		NamesKey:           "web, www",
 	}})
 	if err != nil || w.Image != "web:1" || !slices.Equal(w.Command, []string{agentFile}) || len(w.Names) != 2 {
 		t.Fatalf("got %+v, %v", w, err)
@@ -35,7 +38,9 @@ func TestInstallerFetchesTheAgentAndEnds(t *testing.T) {
 		t.Skip("the script needs the programs of Linux")
 	}
 	const agent = "the agent"
-	manager := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, agent) }))
+	manager := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		fmt.Fprint(w, agent)
+	}))
 	defer manager.Close()
 	w, err := WorkloadOf(target.Spec{Properties: map[string]string{
 		ProgramImageKey: "web:1", target.ManagerAddress: manager.Listener.Addr().String(),

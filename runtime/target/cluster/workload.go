@@ -52,8 +52,8 @@ var boot string
 // Workload is the container of one machine. It runs as root.
 type Workload struct {
 	Image string
-	// Command replaces the entry point. It names the agent of the present manager, so a difference is no drift. It keeps
-	// running while there is no manager.
+	// Command replaces the entry point. It names the agent of the present manager, so a difference is no drift. It
+	// keeps running while there is no manager.
 	Command  []string
 	Settings string // for a secret of the engine, at SettingsFile
 	Ports    []model.PublishedPort
@@ -98,8 +98,11 @@ func WorkloadOf(s target.Spec) (w Workload, err error) {
 
 func invalid(s target.Spec, key string, err error) error {
 	return &target.Error{
-		Op: i18n.Key("describe the machine"), Target: s.Properties["handler"], Scope: s.Key.Scope, Class: target.Invalid,
-		Err: i18n.Errorf("%s: %w", key, err),
+		Op:     i18n.Key("describe the machine"),
+		Target: s.Properties["handler"],
+		Scope:  s.Key.Scope,
+		Class:  target.Invalid,
+		Err:    i18n.Errorf("%s: %w", key, err),
 	}
 }
 

@@ -13,7 +13,8 @@ func TestResourcesAsUsersWriteThem(t *testing.T) {
 		"512": 0, "-1g": 0, "g": 0, "NaN": 0, "1e30t": 0, "1,5g": 0,
 	} {
 		w, err := WorkloadOf(target.Spec{Properties: map[string]string{MemoryKey: text, CPUsKey: "0.25"}})
-		if w.Memory != want || (want == 0) != (target.ClassOf(err) == target.Invalid) || err == nil && w.MilliCPU != 250 {
+		if w.Memory != want || (want == 0) != (target.ClassOf(err) == target.Invalid) ||
+			err == nil && w.MilliCPU != 250 {
 			t.Errorf("%q: %d bytes, %d thousandths, %v", text, w.Memory, w.MilliCPU, err)
 		}
 	}

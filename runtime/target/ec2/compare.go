@@ -45,7 +45,9 @@ func (h *Handler) Compare(ctx context.Context, s target.Spec) ([]target.Differen
 	differs("security group", list(c.groupIDs), list(ids))
 	has := labels(i.Tags)
 	want := s.Key.Labels()
-	for _, key := range []string{target.LabelDomain, target.LabelApp, target.LabelScope, target.LabelGen, target.LabelToken} {
+	for _, key := range []string{
+		target.LabelDomain, target.LabelApp, target.LabelScope, target.LabelGen, target.LabelToken,
+	} {
 		differs("label "+key, want[key], has[key])
 	}
 	for _, v := range c.volumes {

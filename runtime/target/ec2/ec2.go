@@ -1,6 +1,7 @@
 // Package ec2 provides machines of Amazon EC2.
 //
-// An instance has the labels of its machine from its creation on, so any other process finds it again. Its volumes have them too.
+// An instance has the labels of its machine from its creation on, so any other process finds it again. Its volumes have
+// them too.
 package ec2
 
 import (
@@ -129,12 +130,24 @@ type volume struct {
 func (h *Handler) read(properties map[string]string) (settings, *target.Reader) {
 	r := cloud.Read(h.Describe(), properties)
 	s := settings{
-		endpoint: withScheme(r.Text(keyEndpoint)), region: r.Text(keyRegion),
-		access: r.Text(keyAccess), secret: r.Text(keySecret),
-		profile: r.Text(keyProfile), image: r.Text(keyImage), size: r.Text(keySize), pair: r.Text(keyPair), template: r.Text(keyTemplate),
-		groupIDs: r.List(keyGroupID), subnet: r.Text(keySubnet), zone: r.Text(keyZone), role: r.Text(keyRole), elastic: r.Text(keyElastic),
-		tokens: r.OneOf(keyTokens, "required", "optional"), spot: r.OneOf(keySpot, "false", "true", "only"),
-		overSSH: target.OverSSH(properties), announcePublic: target.AnnouncesPublic(properties),
+		endpoint:       withScheme(r.Text(keyEndpoint)),
+		region:         r.Text(keyRegion),
+		access:         r.Text(keyAccess),
+		secret:         r.Text(keySecret),
+		profile:        r.Text(keyProfile),
+		image:          r.Text(keyImage),
+		size:           r.Text(keySize),
+		pair:           r.Text(keyPair),
+		template:       r.Text(keyTemplate),
+		groupIDs:       r.List(keyGroupID),
+		subnet:         r.Text(keySubnet),
+		zone:           r.Text(keyZone),
+		role:           r.Text(keyRole),
+		elastic:        r.Text(keyElastic),
+		tokens:         r.OneOf(keyTokens, "required", "optional"),
+		spot:           r.OneOf(keySpot, "false", "true", "only"),
+		overSSH:        target.OverSSH(properties),
+		announcePublic: target.AnnouncesPublic(properties),
 	}
 	if name := r.Text(keyGroup); name != "" && s.groupIDs == nil {
 		s.groups = []string{name}
@@ -163,7 +176,8 @@ func isSnapshot(source string) bool { return strings.HasPrefix(source, "snap-") 
 
 func readVolumes(r *target.Reader) []volume {
 	var all []volume
-	sources, sizes, kinds, devices, ends := r.Family(keyVolume), r.Family(keyVolumeSize), r.Family(keyVolumeType), r.Family(keyDevice), r.Family(keyEnds)
+	sources, sizes, kinds, devices, ends := r.Family(keyVolume), r.Family(keyVolumeSize),
+		r.Family(keyVolumeType), r.Family(keyDevice), r.Family(keyEnds)
 	given := func(values map[string]string, key, name string) string {
 		if value := strings.TrimSpace(values[name]); value != "" {
 			return value
@@ -177,7 +191,10 @@ func readVolumes(r *target.Reader) []volume {
 	}
 	for _, name := range r.List(keyVolumes) {
 		v := volume{
-			name: name, source: given(sources, keyVolume, name), kind: given(kinds, keyVolumeType, name), device: given(devices, keyDevice, name),
+			name:   name,
+			source: given(sources, keyVolume, name),
+			kind:   given(kinds, keyVolumeType, name),
+			device: given(devices, keyDevice, name),
 		}
 		var err error
 		if v.size, err = strconv.Atoi(given(sizes, keyVolumeSize, name)); err != nil || v.size <= 0 {

@@ -36,7 +36,9 @@ const (
 )
 
 // noSpot are the errors after which a machine is requested on demand.
-var noSpot = []string{"InsufficientInstanceCapacity", "MaxSpotInstanceCountExceeded", "SpotMaxPriceTooLow", "UnfulfillableCapacity"}
+var noSpot = []string{
+	"InsufficientInstanceCapacity", "MaxSpotInstanceCountExceeded", "SpotMaxPriceTooLow", "UnfulfillableCapacity",
+}
 
 // kind is what an error code means.
 type kind struct {
@@ -59,40 +61,59 @@ func loginAdvice(profile string) i18n.Text {
 	return i18n.Textf("run aws configure --profile %s, or aws sso login --profile %s", profile, profile)
 }
 
-// codes are those of the developer guide, "Error codes for the Amazon EC2 API". The ends of the others tell their class, see
-// kindOf.
+// codes are those of the developer guide, "Error codes for the Amazon EC2 API". The ends of the others tell their
+// class, see kindOf.
 var codes = map[string]kind{
-	"AuthFailure": {target.Credentials, false, ""}, "InvalidClientTokenId": {target.Credentials, false, ""},
-	"MissingAuthenticationToken": {target.Credentials, false, ""}, "IncompleteSignature": {target.Credentials, false, ""},
-	"SignatureDoesNotMatch": {target.Credentials, false, ""},
-	"RequestExpired":        {target.Credentials, false, "log in again if the credentials are temporary, or correct the clock of this host"},
-	unauthorized:            {target.Credentials, false, rightsAdvice},
-	"OptInRequired":         {target.Credentials, false, rightsAdvice},
-	"Blocked":               {target.Credentials, false, "ask the support of Amazon"}, "PendingVerification": {target.Credentials, false, "wait for the mail of Amazon"},
+	"AuthFailure":                {target.Credentials, false, ""},
+	"InvalidClientTokenId":       {target.Credentials, false, ""},
+	"MissingAuthenticationToken": {target.Credentials, false, ""},
+	"IncompleteSignature":        {target.Credentials, false, ""},
+	"SignatureDoesNotMatch":      {target.Credentials, false, ""},
+	"RequestExpired": {
+		target.Credentials, false, "log in again if the credentials are temporary, or correct the clock of this host",
+	},
+	unauthorized:          {target.Credentials, false, rightsAdvice},
+	"OptInRequired":       {target.Credentials, false, rightsAdvice},
+	"Blocked":             {target.Credentials, false, "ask the support of Amazon"},
+	"PendingVerification": {target.Credentials, false, "wait for the mail of Amazon"},
 
 	// These are those of other services, which are asked for quotas and temporary credentials.
-	"AccessDeniedException": {target.Credentials, false, rightsAdvice}, "AccessDenied": {target.Credentials, false, rightsAdvice},
-	"ExpiredTokenException": {target.Credentials, false, ""}, "UnrecognizedClientException": {target.Credentials, false, ""},
-	"InvalidSignatureException": {target.Credentials, false, ""}, "TooManyRequestsException": {target.Throttled, true, ""},
+	"AccessDeniedException":       {target.Credentials, false, rightsAdvice},
+	"AccessDenied":                {target.Credentials, false, rightsAdvice},
+	"ExpiredTokenException":       {target.Credentials, false, ""},
+	"UnrecognizedClientException": {target.Credentials, false, ""},
+	"InvalidSignatureException":   {target.Credentials, false, ""},
+	"TooManyRequestsException":    {target.Throttled, true, ""},
 
-	"RequestLimitExceeded": {target.Throttled, true, ""}, "Throttling": {target.Throttled, true, ""}, "EC2ThrottledException": {target.Throttled, true, ""},
+	"RequestLimitExceeded":  {target.Throttled, true, ""},
+	"Throttling":            {target.Throttled, true, ""},
+	"EC2ThrottledException": {target.Throttled, true, ""},
 
 	"ThrottlingException": {target.Throttled, true, ""},
 
 	"RulesPerSecurityGroupLimitExceeded": {target.Quota, false, "name fewer addresses in allow, or fewer ports"},
 
-	"InsufficientInstanceCapacity":      {target.Unavailable, true, "use another " + keySize + " or another " + keyZone + " if it lasts"},
+	"InsufficientInstanceCapacity": {
+		target.Unavailable, true, "use another " + keySize + " or another " + keyZone + " if it lasts",
+	},
 	"InsufficientFreeAddressesInSubnet": {target.Quota, false, "use another " + keySubnet},
-	"MaxSpotInstanceCountExceeded":      {target.Quota, false, quotaAdvice}, "InvalidAMIID.Unavailable": {target.NotFound, false, ""},
+	"MaxSpotInstanceCountExceeded":      {target.Quota, false, quotaAdvice},
+	"InvalidAMIID.Unavailable":          {target.NotFound, false, ""},
 
 	// What was just created may be unknown to other requests for a while ("Eventual consistency").
-	"InvalidInstanceID.NotFound": {target.Conflict, true, ""}, "InvalidVolume.NotFound": {target.Conflict, true, ""},
-	tokenMismatch:            {target.Conflict, true, "the machine was requested with other properties before"},
-	"IncorrectInstanceState": {target.Conflict, true, ""}, "IncorrectState": {target.Conflict, true, ""}, "VolumeInUse": {target.Conflict, true, ""},
-	"ConcurrentTagAccess": {target.Conflict, true, ""}, "InvalidInstanceAttributeValue": {target.Conflict, true, ""},
-	"Resource.AlreadyAssociated": {target.Conflict, true, "free the address, or give this machine another " + keyElastic},
-	"DependencyViolation":        {target.Conflict, true, ""},
-	"OperationNotPermitted":      {target.Conflict, false, "allow the termination of the instance"},
+	"InvalidInstanceID.NotFound":    {target.Conflict, true, ""},
+	"InvalidVolume.NotFound":        {target.Conflict, true, ""},
+	tokenMismatch:                   {target.Conflict, true, "the machine was requested with other properties before"},
+	"IncorrectInstanceState":        {target.Conflict, true, ""},
+	"IncorrectState":                {target.Conflict, true, ""},
+	"VolumeInUse":                   {target.Conflict, true, ""},
+	"ConcurrentTagAccess":           {target.Conflict, true, ""},
+	"InvalidInstanceAttributeValue": {target.Conflict, true, ""},
+	"Resource.AlreadyAssociated": {
+		target.Conflict, true, "free the address, or give this machine another " + keyElastic,
+	},
+	"DependencyViolation":   {target.Conflict, true, ""},
+	"OperationNotPermitted": {target.Conflict, false, "allow the termination of the instance"},
 }
 
 func codeOf(err error) string {
@@ -103,7 +124,8 @@ func codeOf(err error) string {
 	return ""
 }
 
-// kindOf returns what an error code means. Unknown ones are mistakes in the request, unless the service says that it is its own.
+// kindOf returns what an error code means. Unknown ones are mistakes in the request, unless the service says that it is
+// its own.
 func kindOf(api smithy.APIError, status int) kind {
 	code := api.ErrorCode()
 	known, found := codes[code]
@@ -160,7 +182,8 @@ func (c *session) failure(err error) error {
 		e.Class, e.Fix = target.Conflict, "set "+keyZone+" to the zone of the volume, and create the machine again"
 	case errors.Is(err, errBusy), errors.Is(err, errDeleting):
 		e.Class, e.Retry = target.Conflict, true
-	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, context.Canceled), errors.As(err, &network) && network.Timeout():
+	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, context.Canceled),
+		errors.As(err, &network) && network.Timeout():
 		e.Class, e.Retry, e.Err = target.Timeout, true, short{"the service did not answer in time", err}
 	case errors.Is(err, errAccount), strings.Contains(err.Error(), "get credentials"): // the SDK has no type for it
 		e.Class = target.Credentials

@@ -57,9 +57,12 @@ func (c *session) ownGroups() ([]ownGroup, error) {
 		{prefix + shared.Name(nameLimit), "Roboconf: the machines of a deployment", func(id string) []cloud.Rule {
 			return []cloud.Rule{{Protocol: cloud.AllProtocols, Source: id}}
 		}},
-		{prefix + instance.Name(nameLimit), "Roboconf: SSH and the published ports of a machine", func(string) []cloud.Rule {
-			return outsideRules(f)
-		}},
+		{
+			prefix + instance.Name(nameLimit),
+			"Roboconf: SSH and the published ports of a machine", func(string) []cloud.Rule {
+				return outsideRules(f)
+			},
+		},
 	}, err
 }
 

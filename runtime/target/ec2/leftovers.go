@@ -11,7 +11,9 @@ import (
 )
 
 // Leftovers implements target.Cleaner (TG-143).
-func (h *Handler) Leftovers(ctx context.Context, properties map[string]string, domain string) ([]target.Leftover, error) {
+func (h *Handler) Leftovers(
+	ctx context.Context, properties map[string]string, domain string,
+) ([]target.Leftover, error) {
 	c, err := h.openRetrying(ctx, "look for leftovers", target.Spec{Properties: properties})
 	if err != nil {
 		return nil, err
@@ -32,7 +34,14 @@ func (h *Handler) Leftovers(ctx context.Context, properties map[string]string, d
 	for _, d := range disks {
 		own := labels(d.Tags)
 		if key, ours := target.KeyOf(own); ours && !used[key] {
-			all = append(all, target.Leftover{Key: key, Origin: target.OriginOf(own), Kind: "volume", ID: aws.ToString(d.VolumeId), Created: aws.ToTime(d.CreateTime), Kept: own[labelKeep] == "true"})
+			all = append(all, target.Leftover{
+				Key:     key,
+				Origin:  target.OriginOf(own),
+				Kind:    "volume",
+				ID:      aws.ToString(d.VolumeId),
+				Created: aws.ToTime(d.CreateTime),
+				Kept:    own[labelKeep] == "true",
+			})
 		}
 	}
 	groups, err := c.unusedGroups(ctx, domain, machines)

@@ -19,10 +19,15 @@ import (
 // pollInterval is a time after which the next state of an instance is likely.
 const pollInterval = 2 * time.Second
 
-// phases maps the states of an instance (user guide, "Instance lifecycle"). A terminated one is still listed for an hour.
+// phases maps the states of an instance (user guide, "Instance lifecycle"). A terminated one is still listed for an
+// hour.
 var phases = map[types.InstanceStateName]target.Phase{
-	types.InstanceStateNamePending: target.Creating, types.InstanceStateNameRunning: target.Running, types.InstanceStateNameStopping: target.Stopped,
-	types.InstanceStateNameStopped: target.Stopped, types.InstanceStateNameShuttingDown: target.Deleting, types.InstanceStateNameTerminated: target.Absent,
+	types.InstanceStateNamePending:      target.Creating,
+	types.InstanceStateNameRunning:      target.Running,
+	types.InstanceStateNameStopping:     target.Stopped,
+	types.InstanceStateNameStopped:      target.Stopped,
+	types.InstanceStateNameShuttingDown: target.Deleting,
+	types.InstanceStateNameTerminated:   target.Absent,
 }
 
 func phaseOf(i types.Instance) target.Phase {
@@ -153,8 +158,8 @@ func (c *session) awaitEarlier(ctx context.Context) (found *types.Instance, err 
 	return found, err
 }
 
-// run starts an instance, on demand if there is no spare capacity for a cheaper one. Both attempts have the same token, because
-// only a request that succeeded uses it up.
+// run starts an instance, on demand if there is no spare capacity for a cheaper one. Both attempts have the same token,
+// because only a request that succeeded uses it up.
 func (c *session) run(ctx context.Context, in *ec2.RunInstancesInput) (*ec2.RunInstancesOutput, error) {
 	if c.spot != "false" {
 		spot := *in
@@ -170,7 +175,10 @@ func (c *session) run(ctx context.Context, in *ec2.RunInstancesInput) (*ec2.RunI
 // machine returns what is seen of an instance.
 func (c *session) machine(i types.Instance) target.Machine {
 	m := target.Machine{
-		Key: c.spec.Key, ID: aws.ToString(i.InstanceId), Phase: phaseOf(i), Address: cmp.Or(aws.ToString(i.PublicIpAddress), aws.ToString(i.PrivateIpAddress)),
+		Key:     c.spec.Key,
+		ID:      aws.ToString(i.InstanceId),
+		Phase:   phaseOf(i),
+		Address: cmp.Or(aws.ToString(i.PublicIpAddress), aws.ToString(i.PrivateIpAddress)),
 	}
 	if i.StateReason != nil && m.Phase != target.Running {
 		m.Reason = aws.ToString(i.StateReason.Message)
@@ -213,7 +221,9 @@ func (h *Handler) Observe(ctx context.Context, s target.Spec) (target.Machine, e
 }
 
 // Advance implements target.Handler.
-func (h *Handler) Advance(ctx context.Context, s target.Spec, seen target.Machine) (done bool, again time.Duration, err error) {
+func (h *Handler) Advance(
+	ctx context.Context, s target.Spec, seen target.Machine,
+) (done bool, again time.Duration, err error) {
 	c, err := h.open(ctx, "set up the machine", s)
 	if err != nil {
 		return false, 0, err

@@ -60,7 +60,8 @@ func dryRunError(err error) error {
 
 func (c *session) checkProcessor(image types.Image, processor string) error {
 	if has := processorOf(image); (has == "amd64" || has == "arm64") && has != processor {
-		return i18n.Errorf("%w: the image %s is for %s, the size %s for %s", errInvalid, c.image, has, c.size, processor)
+		return i18n.Errorf("%w: the image %s is for %s, the size %s for %s",
+			errInvalid, c.image, has, c.size, processor)
 	}
 	return nil
 }

@@ -116,7 +116,13 @@ func (p *proposer) askProfile(ctx context.Context) error {
 	if slices.Contains(names, p.profile) {
 		reason.text = i18n.Textf("%s: %s", reason.text, err)
 	}
-	return &target.Error{Op: i18n.Key(p.op), Target: Name, Class: target.Credentials, Err: reason, Fix: loginAdvice(p.profile)}
+	return &target.Error{
+		Op:     i18n.Key(p.op),
+		Target: Name,
+		Class:  target.Credentials,
+		Err:    reason,
+		Fix:    loginAdvice(p.profile),
+	}
 }
 
 func (p *proposer) askRegion(ctx context.Context) error {

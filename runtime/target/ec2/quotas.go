@@ -52,7 +52,8 @@ func (h *Handler) Usages(ctx context.Context, properties map[string]string) ([]t
 		return nil, c.failure(err)
 	}
 	names := map[string]string{
-		"true": i18n.Key("virtual processors, spot or on demand"), "only": i18n.Key("virtual processors of spot machines"),
+		"true": i18n.Key("virtual processors, spot or on demand"),
+		"only": i18n.Key("virtual processors of spot machines"),
 	}
 	u := target.Usage{Name: cmp.Or(names[c.spot], i18n.Key("virtual processors")), Each: size.cores}
 	var accounts []string
@@ -98,7 +99,8 @@ func (c *session) quota(ctx context.Context, code string) (most int, name string
 		return 0, "", err
 	}
 	if reason := out.Quota.ErrorReason; out.Quota.Value == nil {
-		return 0, "", i18n.Errorf("the quota %s has no value: %s", code, cmp.Or(reason.ErrorMessage, reason.ErrorCode, "?"))
+		return 0, "", i18n.Errorf("the quota %s has no value: %s",
+			code, cmp.Or(reason.ErrorMessage, reason.ErrorCode, "?"))
 	}
 	return int(*out.Quota.Value), out.Quota.QuotaArn, nil
 }

@@ -26,10 +26,17 @@ func (c *session) request(ctx context.Context, dryRun bool) (*ec2.RunInstancesIn
 	own := c.spec.Labels()
 	own["Name"] = c.spec.Key.Name(nameLimit)
 	in := &ec2.RunInstancesInput{
-		MinCount: aws.Int32(1), MaxCount: aws.Int32(1), ImageId: optional(c.image), InstanceType: types.InstanceType(c.size), KeyName: optional(c.pair),
-		UserData:          optional(base64.StdEncoding.EncodeToString(data)),
-		MetadataOptions:   &types.InstanceMetadataOptionsRequest{HttpTokens: types.HttpTokensState(c.tokens)},
-		TagSpecifications: []types.TagSpecification{tagged(types.ResourceTypeInstance, own), tagged(types.ResourceTypeVolume, c.volumeLabels("", true))},
+		MinCount:        aws.Int32(1),
+		MaxCount:        aws.Int32(1),
+		ImageId:         optional(c.image),
+		InstanceType:    types.InstanceType(c.size),
+		KeyName:         optional(c.pair),
+		UserData:        optional(base64.StdEncoding.EncodeToString(data)),
+		MetadataOptions: &types.InstanceMetadataOptionsRequest{HttpTokens: types.HttpTokensState(c.tokens)},
+		TagSpecifications: []types.TagSpecification{
+			tagged(types.ResourceTypeInstance, own),
+			tagged(types.ResourceTypeVolume, c.volumeLabels("", true)),
+		},
 	}
 	if dryRun {
 		in.DryRun = &dryRun
@@ -72,7 +79,8 @@ func (c *session) resizedDisk(ctx context.Context) ([]types.BlockDeviceMapping, 
 	return []types.BlockDeviceMapping{{DeviceName: image.RootDeviceName, Ebs: ebs}}, err
 }
 
-// place returns the zone for the instance. Where the user does not care, it is the one of a volume that was kept for it.
+// place returns the zone for the instance. Where the user does not care, it is the one of a volume that was kept for
+// it.
 func (c *session) place(ctx context.Context) (string, error) {
 	if c.zone != "" || c.subnet != "" {
 		return c.zone, nil

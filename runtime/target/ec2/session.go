@@ -90,7 +90,11 @@ func (h *Handler) load(ctx context.Context, profile, region string) (aws.Config,
 			t.DialContext, t.ResponseHeaderTimeout = own.DialContext, own.ResponseHeaderTimeout
 		}
 	})
-	options := []func(*config.LoadOptions) error{config.WithRegion(region), config.WithHTTPClient(base), config.WithRetryer(noRetries)}
+	options := []func(*config.LoadOptions) error{
+		config.WithRegion(region),
+		config.WithHTTPClient(base),
+		config.WithRetryer(noRetries),
+	}
 	if profile != "default" && profile != "" { // that is the whole chain: environment, files, the role of this host
 		options = append(options, config.WithSharedConfigProfile(profile))
 	}
@@ -104,9 +108,9 @@ func (h *Handler) load(ctx context.Context, profile, region string) (aws.Config,
 // client is an HTTP client for the SDK.
 type client struct{ *http.Client }
 
-// Do hides that the body of a request can write itself (io.WriterTo). The SDK closes the body when the answer comes. If that is
-// before the end of the request, as on this host, such a body reports an error, and the connection is closed before the answer is
-// read (aws-sdk-go-v2, issue 2737).
+// Do hides that the body of a request can write itself (io.WriterTo). The SDK closes the body when the answer comes. If
+// that is before the end of the request, as on this host, such a body reports an error, and the connection is closed
+// before the answer is read (aws-sdk-go-v2, issue 2737).
 func (c client) Do(r *http.Request) (*http.Response, error) {
 	if r.Body != nil {
 		r.Body = struct {
@@ -140,7 +144,10 @@ func of(domain string) types.Filter {
 // instances returns the instances that fit all filters.
 func (c *session) instances(ctx context.Context, filters ...types.Filter) ([]types.Instance, error) {
 	var all []types.Instance
-	pages := ec2.NewDescribeInstancesPaginator(c.api, &ec2.DescribeInstancesInput{Filters: filters, MaxResults: aws.Int32(1000)})
+	pages := ec2.NewDescribeInstancesPaginator(c.api, &ec2.DescribeInstancesInput{
+		Filters:    filters,
+		MaxResults: aws.Int32(1000),
+	})
 	for pages.HasMorePages() {
 		page, err := pages.NextPage(ctx)
 		if err != nil {
@@ -162,7 +169,10 @@ func (c *session) instances(ctx context.Context, filters ...types.Filter) ([]typ
 // disks returns the volumes that fit all filters.
 func (c *session) disks(ctx context.Context, filters ...types.Filter) ([]types.Volume, error) {
 	var all []types.Volume
-	pages := ec2.NewDescribeVolumesPaginator(c.api, &ec2.DescribeVolumesInput{Filters: filters, MaxResults: aws.Int32(500)})
+	pages := ec2.NewDescribeVolumesPaginator(c.api, &ec2.DescribeVolumesInput{
+		Filters:    filters,
+		MaxResults: aws.Int32(500),
+	})
 	for pages.HasMorePages() {
 		page, err := pages.NextPage(ctx)
 		if err != nil {
@@ -171,7 +181,10 @@ func (c *session) disks(ctx context.Context, filters ...types.Filter) ([]types.V
 		all = append(all, page.Volumes...)
 	}
 	return slices.DeleteFunc(all, func(d types.Volume) bool {
-		return !fits(filters, d.Tags, map[string]string{"volume-id": aws.ToString(d.VolumeId), "status": string(d.State)})
+		return !fits(filters, d.Tags, map[string]string{
+			"volume-id": aws.ToString(d.VolumeId),
+			"status":    string(d.State),
+		})
 	}), nil
 }
 
@@ -202,7 +215,8 @@ func labels(tags []types.Tag) map[string]string {
 // tagged returns labels as tags for the call that creates something.
 func tagged(kind types.ResourceType, labels map[string]string) types.TagSpecification {
 	t := types.TagSpecification{ResourceType: kind}
-	for _, key := range slices.Sorted(maps.Keys(labels)) { // the same order each time: the same request has the same token
+	// the same order each time: the same request has the same token
+	for _, key := range slices.Sorted(maps.Keys(labels)) {
 		t.Tags = append(t.Tags, types.Tag{Key: aws.String(key), Value: aws.String(labels[key])})
 	}
 	return t

@@ -11,8 +11,14 @@ import (
 func TestCheck(t *testing.T) {
 	t.Parallel()
 	valid := map[string]string{
-		"ec2.endpoint": "ec2.eu-west-1.amazonaws.com", "ec2.profile": "default", "ec2.ami": "ami-1", "ec2.instance.type": "t3.small",
-		"ec2.use-block-storage": "data, logs", "ec2.ebs-mount-point.logs": "/dev/sdg", "ec2.ebs-snapshot-id.logs": "logs", "ec2.elastic.ip": "198.51.100.1",
+		"ec2.endpoint":             "ec2.eu-west-1.amazonaws.com",
+		"ec2.profile":              "default",
+		"ec2.ami":                  "ami-1",
+		"ec2.instance.type":        "t3.small",
+		"ec2.use-block-storage":    "data, logs",
+		"ec2.ebs-mount-point.logs": "/dev/sdg",
+		"ec2.ebs-snapshot-id.logs": "logs",
+		"ec2.elastic.ip":           "198.51.100.1",
 	}
 	h := New(nil)
 	if found := h.Check(valid); len(found) > 0 {

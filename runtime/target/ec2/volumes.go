@@ -44,14 +44,18 @@ func (c *session) nameOf(v volume) string {
 func volumeOf(d types.Volume) target.Volume {
 	own := labels(d.Tags)
 	return target.Volume{
-		ID: aws.ToString(d.VolumeId), Name: own["Name"], Created: aws.ToTime(d.CreateTime), Kept: own[labelKeep] != "false",
-		Labels: own,
+		ID:      aws.ToString(d.VolumeId),
+		Name:    own["Name"],
+		Created: aws.ToTime(d.CreateTime),
+		Kept:    own[labelKeep] != "false",
+		Labels:  own,
 	}
 }
 
 // usable returns the volumes that fit all filters, without those that failed or are being deleted.
 func (c *session) usable(ctx context.Context, filters ...types.Filter) ([]types.Volume, error) {
-	states := with("status", string(types.VolumeStateCreating), string(types.VolumeStateAvailable), string(types.VolumeStateInUse))
+	states := with("status", string(types.VolumeStateCreating),
+		string(types.VolumeStateAvailable), string(types.VolumeStateInUse))
 	return c.disks(ctx, append(filters, states)...)
 }
 
@@ -149,18 +153,26 @@ func (c *session) mount(ctx context.Context, i types.Instance, v volume) (bool, 
 	id, zone := aws.ToString(found.VolumeId), aws.ToString(i.Placement.AvailabilityZone)
 	switch {
 	case aws.ToString(found.AvailabilityZone) != zone:
-		return false, i18n.Errorf("%w: the volume %s is in %s, the machine in %s", errZone, id, aws.ToString(found.AvailabilityZone), zone)
+		return false, i18n.Errorf("%w: the volume %s is in %s, the machine in %s",
+			errZone, id, aws.ToString(found.AvailabilityZone), zone)
 	case found.State == types.VolumeStateAvailable:
-		_, err = c.api.AttachVolume(ctx, &ec2.AttachVolumeInput{VolumeId: &id, InstanceId: i.InstanceId, Device: aws.String(v.device)})
+		_, err = c.api.AttachVolume(ctx, &ec2.AttachVolumeInput{
+			VolumeId:   &id,
+			InstanceId: i.InstanceId,
+			Device:     aws.String(v.device),
+		})
 	case len(found.Attachments) > 0 && aws.ToString(found.Attachments[0].InstanceId) != *i.InstanceId:
-		err = i18n.Errorf("%w: the volume %s is attached to %s", errBusy, id, aws.ToString(found.Attachments[0].InstanceId))
+		err = i18n.Errorf("%w: the volume %s is attached to %s",
+			errBusy, id, aws.ToString(found.Attachments[0].InstanceId))
 	}
 	return false, err
 }
 
 // setEnd makes an attached volume end with its instance, or stay. It returns true if nothing had to change. Another
 // volume that somebody attached at its device is never made to end.
-func (c *session) setEnd(ctx context.Context, instance string, attached types.EbsInstanceBlockDevice, v volume) (bool, error) {
+func (c *session) setEnd(
+	ctx context.Context, instance string, attached types.EbsInstanceBlockDevice, v volume,
+) (bool, error) {
 	if aws.ToBool(attached.DeleteOnTermination) == v.ends {
 		return true, nil
 	}
@@ -200,8 +212,10 @@ func (c *session) make(ctx context.Context, i types.Instance, v volume) error {
 	own := c.volumeLabels(v.name, v.ends)
 	own["Name"] = c.nameOf(v)
 	in := &ec2.CreateVolumeInput{
-		AvailabilityZone: i.Placement.AvailabilityZone, VolumeType: types.VolumeType(v.kind),
-		ClientToken: aws.String(*i.InstanceId + "-" + v.name), TagSpecifications: []types.TagSpecification{tagged(types.ResourceTypeVolume, own)},
+		AvailabilityZone:  i.Placement.AvailabilityZone,
+		VolumeType:        types.VolumeType(v.kind),
+		ClientToken:       aws.String(*i.InstanceId + "-" + v.name),
+		TagSpecifications: []types.TagSpecification{tagged(types.ResourceTypeVolume, own)},
 	}
 	if v.size > 0 {
 		in.Size = aws.Int32(int32(v.size))
@@ -232,7 +246,8 @@ func (c *session) own(ctx context.Context) ([]types.Volume, error) {
 	return slices.DeleteFunc(all, func(d types.Volume) bool { return d.State == types.VolumeStateDeleted }), err
 }
 
-// release makes sure that no volume outlives the machine that should not: the service deletes only those that it was told to.
+// release makes sure that no volume outlives the machine that should not: the service deletes only those that it was
+// told to.
 func (c *session) release(ctx context.Context) error {
 	all, err := c.own(ctx)
 	for _, d := range all {
@@ -257,7 +272,8 @@ func (c *session) remove(ctx context.Context, id string) error {
 	return err
 }
 
-// remains returns a volume that a terminated instance left, because a process died before it was attached; "" if there is none.
+// remains returns a volume that a terminated instance left, because a process died before it was attached; "" if there
+// is none.
 func (c *session) remains(ctx context.Context) (string, error) {
 	if !slices.ContainsFunc(c.volumes, func(v volume) bool { return v.ends }) {
 		return "", nil

@@ -248,7 +248,9 @@ func (i *Infra) now() time.Time {
 }
 
 func (i *Infra) sorted() []*machine {
-	return slices.SortedFunc(maps.Values(i.machines), func(a, b *machine) int { return strings.Compare(a.key.String(), b.key.String()) })
+	return slices.SortedFunc(maps.Values(i.machines), func(a, b *machine) int {
+		return strings.Compare(a.key.String(), b.key.String())
+	})
 }
 
 // settle applies the changes that are due: machines boot, die or disappear.
@@ -262,7 +264,8 @@ func (i *Infra) settle() {
 			}
 		}
 		for _, d := range i.script.Deaths {
-			if m.phase == target.Running && !m.died && (d.Scope == "" || d.Scope == m.key.Scope) && !now.Before(m.ran.Add(d.After)) {
+			if m.phase == target.Running && !m.died &&
+				(d.Scope == "" || d.Scope == m.key.Scope) && !now.Before(m.ran.Add(d.After)) {
 				m.died = true
 				i.die(m, d.Phase, d.Reason)
 			}

@@ -89,7 +89,10 @@ func TestContract(t *testing.T) {
 }
 
 func spec(scope string) target.Spec {
-	return target.Spec{Key: target.Key{Domain: "d", App: "a", Scope: scope, Gen: 1}, Properties: map[string]string{"fake.image": "debian"}}
+	return target.Spec{
+		Key:        target.Key{Domain: "d", App: "a", Scope: scope, Gen: 1},
+		Properties: map[string]string{"fake.image": "debian"},
+	}
 }
 
 // TG-113: the handler waits as long as the infrastructure asks for, and loses no machine.
@@ -122,8 +125,14 @@ func TestWaitsHaveLimits(t *testing.T) {
 // LC-96, TG-150: machines may end on their own. A stopped machine is started again, a failed one is reported, and one
 // that vanished counts as lost.
 func TestMachinesDieByThemselves(t *testing.T) {
-	for phase, want := range map[target.Phase]error{target.Stopped: nil, target.Failing: errors.New("disk on fire"), target.Absent: errors.New("is gone")} {
-		i := fake.New(fake.Script{Deaths: []fake.Death{{Scope: "/vm", After: time.Minute, Phase: phase, Reason: "disk on fire"}}})
+	for phase, want := range map[target.Phase]error{
+		target.Stopped: nil,
+		target.Failing: errors.New("disk on fire"),
+		target.Absent:  errors.New("is gone"),
+	} {
+		i := fake.New(fake.Script{
+			Deaths: []fake.Death{{Scope: "/vm", After: time.Minute, Phase: phase, Reason: "disk on fire"}},
+		})
 		m, err := target.Converge(t.Context(), i.Handler(), spec("/vm"), target.Up, i.Options())
 		if err != nil {
 			t.Fatal(err)
@@ -146,7 +155,11 @@ func TestMachinesDieByThemselves(t *testing.T) {
 // If the answer of a successful call is lost, no second machine is created and none is left behind (TG-110, TG-120).
 func TestLostAnswers(t *testing.T) {
 	for _, op := range []string{"create", "observe", "advance", "destroy"} {
-		i := fake.New(fake.Script{Boot: time.Second, Parts: 2, Failures: []fake.Failure{{Op: op, Class: target.Unavailable, Times: 3, Late: true}}})
+		i := fake.New(fake.Script{
+			Boot:     time.Second,
+			Parts:    2,
+			Failures: []fake.Failure{{Op: op, Class: target.Unavailable, Times: 3, Late: true}},
+		})
 		if _, err := target.Converge(t.Context(), i.Handler(), spec("/vm"), target.Up, i.Options()); err != nil {
 			t.Errorf("%s: %v", op, err)
 		}
@@ -185,7 +198,12 @@ func story(t *testing.T, seed uint64) string {
 	chance := rand.New(rand.NewPCG(seed, 1))
 	upTo := func(d time.Duration) time.Duration { return time.Duration(chance.Int64N(int64(d) + 1)) }
 	script := fake.Script{
-		Seed: seed, Boot: upTo(20 * time.Second), Shutdown: upTo(20 * time.Second), Lag: upTo(3 * time.Second), Jitter: chance.Float64(), Parts: chance.IntN(4),
+		Seed:     seed,
+		Boot:     upTo(20 * time.Second),
+		Shutdown: upTo(20 * time.Second),
+		Lag:      upTo(3 * time.Second),
+		Jitter:   chance.Float64(),
+		Parts:    chance.IntN(4),
 	}
 	for range chance.IntN(6) {
 		classes := []target.Class{target.Throttled, target.Unavailable, target.Timeout}
@@ -219,7 +237,8 @@ func story(t *testing.T, seed uint64) string {
 	if _, err := target.Converge(t.Context(), i.Handler(), spec("/vm"), target.Gone, i.Options()); err != nil {
 		t.Errorf("seed %d: destroy: %v", seed, err)
 	}
-	if err := i.Pass(t.Context(), time.Minute); err != nil || i.Left() != nil { // machines that are being deleted may be missing in lists
+	// machines that are being deleted may be missing in lists
+	if err := i.Pass(t.Context(), time.Minute); err != nil || i.Left() != nil {
 		t.Errorf("seed %d: %v, left %v", seed, err, i.Left())
 	}
 	return fmt.Sprint(i.Calls())

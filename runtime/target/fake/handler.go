@@ -84,7 +84,11 @@ func (h *handler) create(s target.Spec) (*machine, error) {
 	}
 	m := h.machines[s.Key]
 	if m != nil && (m.phase == target.Deleting || m.phase == target.Absent) {
-		return nil, &target.Error{Class: target.Conflict, Retry: true, Err: i18n.Errorf("the machine is being destroyed")}
+		return nil, &target.Error{
+			Class: target.Conflict,
+			Retry: true,
+			Err:   i18n.Errorf("the machine is being destroyed"),
+		}
 	}
 	if m != nil {
 		return m, nil
@@ -99,8 +103,12 @@ func (h *handler) create(s target.Spec) (*machine, error) {
 	_, _ = fmt.Fprintf(id, "%d %s %d", h.script.Seed, s.Key, h.made[s.Key]) // a hash never fails
 	now := h.now()
 	m = &machine{
-		key: s.Key, origin: s.Origin, id: fmt.Sprintf("fake-%016x", id.Sum64()), userData: s.UserData, phase: target.Creating,
-		chance: rand.New(rand.NewPCG(h.script.Seed, id.Sum64())),
+		key:      s.Key,
+		origin:   s.Origin,
+		id:       fmt.Sprintf("fake-%016x", id.Sum64()),
+		userData: s.UserData,
+		phase:    target.Creating,
+		chance:   rand.New(rand.NewPCG(h.script.Seed, id.Sum64())),
 	}
 	m.visible, m.boots = now.Add(h.longer(m, h.script.Lag)), now.Add(h.longer(m, h.script.Boot))
 	h.machines[s.Key] = m
@@ -131,7 +139,9 @@ func (h *handler) find(k target.Key) *machine {
 	return m
 }
 
-func (h *handler) Advance(ctx context.Context, s target.Spec, _ target.Machine) (done bool, again time.Duration, err error) {
+func (h *handler) Advance(
+	ctx context.Context, s target.Spec, _ target.Machine,
+) (done bool, again time.Duration, err error) {
 	err = h.call(ctx, "advance", s.Key, func() (string, error) {
 		m := h.machines[s.Key]
 		switch {
@@ -298,7 +308,12 @@ func (h *handler) scripted(op string, k target.Key) (now, late error) {
 		if at := h.counts[n]; at <= f.Skip || f.Times > 0 && at > f.Skip+f.Times {
 			continue
 		}
-		err := &target.Error{Class: f.Class, Retry: f.Retry, Wait: f.Wait, Err: i18n.Errorf("scripted failure: %s", f.Class)}
+		err := &target.Error{
+			Class: f.Class,
+			Retry: f.Retry,
+			Wait:  f.Wait,
+			Err:   i18n.Errorf("scripted failure: %s", f.Class),
+		}
 		if f.Late {
 			return nil, err
 		}

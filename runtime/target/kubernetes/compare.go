@@ -141,7 +141,10 @@ func (h *Handler) Relabel(ctx context.Context, s target.Spec) error {
 		if err != nil {
 			return err
 		}
-		change := kubeapi.Change{Labels: map[string]*string{}, Annotations: map[string]*string{target.LabelExpires: nil}}
+		change := kubeapi.Change{
+			Labels:      map[string]*string{},
+			Annotations: map[string]*string{target.LabelExpires: nil},
+		}
 		for name, value := range b.meta().Labels {
 			change.Labels[name] = &value
 		}

@@ -68,7 +68,8 @@ type location struct{ kubeconfig, context, server, namespace string }
 func locationOf(properties map[string]string) location {
 	r := target.Read(description(), properties)
 	return location{
-		r.Text(kubeapi.KubeconfigKey), r.Text(kubeapi.ContextKey), r.Text(kubeapi.ServerKey), r.Text(kubeapi.NamespaceKey),
+		r.Text(kubeapi.KubeconfigKey), r.Text(kubeapi.ContextKey),
+		r.Text(kubeapi.ServerKey), r.Text(kubeapi.NamespaceKey),
 	}
 }
 

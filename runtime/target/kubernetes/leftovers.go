@@ -69,8 +69,12 @@ func (h *Handler) Leftovers(
 			for _, o := range objects {
 				if k, ours := keyIn(domain, o); ours {
 					found = append(found, target.Leftover{
-						Key: k, Origin: target.OriginOf(o.Metadata().Annotations), Kind: kind.name, ID: o.Metadata().Name,
-						Created: o.Metadata().CreationTimestamp, Kept: kind.name == kindVolume,
+						Key:     k,
+						Origin:  target.OriginOf(o.Metadata().Annotations),
+						Kind:    kind.name,
+						ID:      o.Metadata().Name,
+						Created: o.Metadata().CreationTimestamp,
+						Kept:    kind.name == kindVolume,
 					})
 				}
 			}
@@ -78,7 +82,9 @@ func (h *Handler) Leftovers(
 		// They are read last and without a selector, so that new ones and those without labels count too.
 		sets, err := kubeapi.List[kubeapi.StatefulSet](ctx, c, kubeapi.Selector{})
 		if err == nil {
-			all = slices.DeleteFunc(found, func(l target.Leftover) bool { return workloads{sets: sets}.holder(l) != nil })
+			all = slices.DeleteFunc(found, func(l target.Leftover) bool {
+				return workloads{sets: sets}.holder(l) != nil
+			})
 		}
 		return err
 	})
@@ -92,7 +98,10 @@ func (h *Handler) Remove(ctx context.Context, properties map[string]string, l ta
 		kinds := leftoverKinds()
 		at := slices.IndexFunc(kinds, func(k leftoverKind) bool { return k.name == l.Kind })
 		if at < 0 {
-			return &target.Error{Class: target.Invalid, Err: i18n.Errorf("machines of Kubernetes leave no %s", i18n.FromKey(l.Kind))}
+			return &target.Error{
+				Class: target.Invalid,
+				Err:   i18n.Errorf("machines of Kubernetes leave no %s", i18n.FromKey(l.Kind)),
+			}
 		}
 		o := kinds[at].blank()
 		_, err := c.Get(ctx, l.ID, o)

@@ -119,7 +119,8 @@ func (b *blueprint) complete(ctx context.Context, c *kubeapi.Client, set *kubeap
 		case secret && b.spec.UserData == "" && stored != nil:
 			continue
 		case secret && b.spec.UserData == "":
-			return i18n.Errorf(i18n.Textf("the %s with the settings of the agent is gone; replace the machine", title(o)))
+			return i18n.Errorf(i18n.Textf("the %s with the settings of the agent is gone; replace the machine",
+				title(o)))
 		}
 		o.Metadata().OwnerReferences = []kubeapi.Owner{kubeapi.AsOwner(set)}
 		if err := c.Apply(ctx, o); err != nil {

@@ -189,7 +189,11 @@ func (b *blueprint) pod() kubeapi.PodSpec {
 		name := "volume-" + strconv.Itoa(i+1)
 		p.Volumes = append(p.Volumes, kubeapi.Volume{Name: name, Claim: kubeapi.ClaimSource{ClaimName: claim.Name}})
 		// Databases refuse a folder with the lost+found of a new file system.
-		c.VolumeMounts = append(c.VolumeMounts, kubeapi.Mount{Name: name, MountPath: b.Volumes[i].Folder, SubPath: "data"})
+		c.VolumeMounts = append(c.VolumeMounts, kubeapi.Mount{
+			Name:      name,
+			MountPath: b.Volumes[i].Folder,
+			SubPath:   "data",
+		})
 	}
 	b.place(&p)
 	p.Containers = []kubeapi.Container{c}

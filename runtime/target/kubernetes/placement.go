@@ -167,7 +167,8 @@ func (r *review) checkBound(it *item, claim *kubeapi.PersistentVolumeClaim, s *s
 	case at < 0 && node != "":
 		r.warn(it.who, "the volume %s was made for the node %s, and may be bound to it", claim.Name, node)
 	case at < 0:
-		r.notes.add(it.who, "not checked, for lack of rights on the cluster: whether the kept volume is bound to one node")
+		r.notes.add(it.who,
+			"not checked, for lack of rights on the cluster: whether the kept volume is bound to one node")
 	case hostOf(s.volumes[at]) != "":
 		node = hostOf(s.volumes[at])
 		isHost := func(n kubeapi.Node) bool { return n.Labels[labelHost] == node }
@@ -208,7 +209,8 @@ func (r *review) checkPods(ctx context.Context) error {
 		if found, err := r.client.Get(ctx, name, &kubeapi.Secret{}); err != nil {
 			return err
 		} else if !found {
-			r.block("", "the namespace %s has no Secret %s; create it, or correct %s", r.client.Namespace, name, PullSecretKey)
+			r.block("", "the namespace %s has no Secret %s; create it, or correct %s",
+				r.client.Namespace, name, PullSecretKey)
 		}
 	}
 	return nil
@@ -249,7 +251,9 @@ func (r *review) checkImage(image string, nodes []kubeapi.Node) {
 		}
 	}
 	if r.nodes == nil {
-		r.notes.add("", i18n.Textf("not checked, for lack of rights on the cluster: whether nodes have room, and the image %s", image))
+		r.notes.add("",
+			i18n.Textf("not checked, for lack of rights on the cluster: whether nodes have room, and the image %s",
+				image))
 	} else if lacking != nil {
 		r.warn("", "the image %s is not listed on %s; whether it can be pulled shows only when a pod starts",
 			image, few(lacking))

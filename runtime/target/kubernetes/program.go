@@ -68,7 +68,11 @@ func filler(machine kubeapi.Container, agent kubeapi.Mount) kubeapi.Container {
 	}
 	list, _ := json.Marshal(volumes) // it has only strings
 	return kubeapi.Container{
-		Name: "volumes", Image: machine.Image, Command: machine.Command, Resources: machine.Resources, VolumeMounts: mounts,
+		Name:                     "volumes",
+		Image:                    machine.Image,
+		Command:                  machine.Command,
+		Resources:                machine.Resources,
+		VolumeMounts:             mounts,
 		TerminationMessagePolicy: "FallbackToLogsOnError",
 		Env: []kubeapi.Variable{
 			{Name: pid1.Variable, Value: "1"},
@@ -109,7 +113,10 @@ func nameLabel(k target.Key) string { return labelName + k.Token() }
 func (b *blueprint) nameService(k target.Key) *kubeapi.Service {
 	s := target.Spec{Key: k, Origin: b.spec.Origin}
 	return &kubeapi.Service{Meta: b.metaFor(strings.TrimPrefix(k.Scope, nameScope), s), Spec: kubeapi.ServiceSpec{
-		Type: clusterIP, ClusterIP: "None", Selector: map[string]string{nameLabel(k): "true"}, PublishNotReadyAddresses: true,
+		Type:                     clusterIP,
+		ClusterIP:                "None",
+		Selector:                 map[string]string{nameLabel(k): "true"},
+		PublishNotReadyAddresses: true,
 	}}
 }
 

@@ -72,7 +72,9 @@ func TestNamesAreSharedWithinOneApplication(t *testing.T) {
 
 func TestReviewNamesTheKeysOfAnImage(t *testing.T) {
 	b := imageMachine(t, "shop", "/my_db", map[string]string{
-		cluster.NamesKey: "db.local, my_db", cluster.ProgramAliasesKey: "db.local", cluster.ProgramHostnameKey: "rabbit",
+		cluster.NamesKey:           "db.local, my_db",
+		cluster.ProgramAliasesKey:  "db.local",
+		cluster.ProgramHostnameKey: "rabbit",
 	})
 	for _, c := range []struct{ answered, want string }{{"rabbit", "key aliases"}, {"", "key aliases,key hostname"}} {
 		r, pod := &review{}, podOf(b.statefulSet())
@@ -88,7 +90,10 @@ func TestReviewNamesTheKeysOfAnImage(t *testing.T) {
 
 func TestInitContainerExplainsAWaitingPod(t *testing.T) {
 	state := func(waiting, ended *kubeapi.Cause) kubeapi.ContainerStatus {
-		return kubeapi.ContainerStatus{Image: "web:1", State: kubeapi.ContainerState{Waiting: waiting, Terminated: ended}}
+		return kubeapi.ContainerStatus{
+			Image: "web:1",
+			State: kubeapi.ContainerState{Waiting: waiting, Terminated: ended},
+		}
 	}
 	pod := kubeapi.Pod{Spec: kubeapi.PodSpec{NodeName: "one"}}
 	pod.Status.InitContainerStatuses = []kubeapi.ContainerStatus{

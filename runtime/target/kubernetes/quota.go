@@ -27,7 +27,8 @@ func (r *review) checkQuotas(ctx context.Context) error {
 		for _, name := range slices.Sorted(maps.Keys(q.Spec.Hard)) {
 			if left := max(0, q.Spec.Hard[name].Milli()-q.Status.Used[name].Milli()); needs[name] > left {
 				exceeded = true
-				r.block("", "the quota %s has %s of %s %s left, but the plan needs %s; ask for less%s, or have it raised",
+				r.block("",
+					"the quota %s has %s of %s %s left, but the plan needs %s; ask for less%s, or have it raised",
 					q.Name, amount(name, left), q.Spec.Hard[name], name, amount(name, needs[name]), keyFor(name))
 			}
 		}
@@ -80,7 +81,8 @@ func addUsage(sum map[string]int64, o kubeapi.Object) {
 			sum["services.nodeports"] += one * int64(len(o.Spec.Ports))
 		}
 	case *kubeapi.PersistentVolumeClaim:
-		size, class := o.Spec.Resources.Requests["storage"].Milli(), o.Spec.StorageClassName+".storageclass.storage.k8s.io/"
+		size, class := o.Spec.Resources.Requests["storage"].Milli(),
+			o.Spec.StorageClassName+".storageclass.storage.k8s.io/"
 		sum["requests.storage"] += size
 		sum[class+"requests.storage"] += size
 		sum[class+kind.Plural] += one

@@ -201,7 +201,8 @@ func (r *review) dryRun(ctx context.Context) error {
 			r.block(it.who, "%s", reason(taken(it.stored)))
 		case it.err == nil, why == kubeapi.OverQuota: // checkQuotas has the sum
 		case why == kubeapi.NotFound: // a binding to a Role that is new too
-		case it.replaces() && strings.Contains(it.err.Error(), "already allocated"): // the node port of the former machine
+		case it.replaces() && strings.Contains(it.err.Error(), "already allocated"):
+			// the node port of the former machine
 		case refusal(it.err):
 			r.block(it.who, "the cluster refuses the %s: %s", it.object.Resource().Kind, reason(it.err))
 		default:
@@ -223,7 +224,8 @@ func (r *review) listObjects() {
 		}
 	}
 	for _, kind := range kinds.all {
-		r.notes.add("", i18n.Textf("creates in the namespace %s: %s %s", r.client.Namespace, kind.text, few(kinds.about[kind])))
+		r.notes.add("", i18n.Textf("creates in the namespace %s: %s %s",
+			r.client.Namespace, kind.text, few(kinds.about[kind])))
 	}
 }
 
@@ -242,7 +244,8 @@ func (r *review) checkPorts() {
 				"port-forward service/%s %d, or publish it with %s = NodePort or LoadBalancer",
 				describePorts(s), r.client.Namespace, s.Name, s.Spec.Ports[0].Port, ServiceKey))
 		case nodePort:
-			r.notes.add(it.who, i18n.Textf("%s is open on every node, at a port that the status shows", describePorts(s)))
+			r.notes.add(it.who,
+				i18n.Textf("%s is open on every node, at a port that the status shows", describePorts(s)))
 		default:
 			r.warn(it.who, "%s is open to all who reach the load balancer, which may cost money", describePorts(s))
 		}

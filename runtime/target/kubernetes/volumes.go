@@ -88,7 +88,13 @@ func (h *Handler) Volumes(ctx context.Context, s target.Spec) (plan target.Volum
 		for _, v := range stored {
 			if _, labelled := target.KeyOf(v.Annotations); labelled && !v.Deleted() {
 				plan.Stored = append(plan.Stored,
-					target.Volume{ID: v.Name, Name: v.Name, Created: v.CreationTimestamp, Kept: true, Labels: v.Annotations})
+					target.Volume{
+						ID:      v.Name,
+						Name:    v.Name,
+						Created: v.CreationTimestamp,
+						Kept:    true,
+						Labels:  v.Annotations,
+					})
 			}
 		}
 		for _, claim := range b.claims() {

@@ -28,14 +28,17 @@ func TestContract(t *testing.T) {
 			Options:    target.Options{Limits: fastLimits()},
 			Properties: l.properties("serve"), Sources: ".",
 			UserData: func(t *testing.T, m target.Machine) string {
-				wait.True(t, "the moment when the agent reads its user data", func() bool { return l.has(m.Key, "data/seen") })
+				wait.True(t, "the moment when the agent reads its user data", func() bool {
+					return l.has(m.Key, "data/seen")
+				})
 				return l.read(m.Key, "data/seen")
 			},
 			Left: func(t *testing.T) []string { return left(t, l.root) },
 			Blind: func(t *testing.T) (map[string]string, func()) {
 				away := l.root + ".away"
 				rename(t, l.root, away)
-				if err := os.Symlink(filepath.Base(l.root), l.root); err != nil { // a link to itself, so that the folder cannot be opened
+				// a link to itself, so that the folder cannot be opened
+				if err := os.Symlink(filepath.Base(l.root), l.root); err != nil {
 					t.Fatal(err)
 				}
 				return nil, func() {
@@ -46,7 +49,8 @@ func TestContract(t *testing.T) {
 				}
 			},
 			Failures: map[target.Class]func(*testing.T) (map[string]string, func()){
-				target.NotFound: changed(keyAgent, filepath.Join(l.root, "nobody")), target.Invalid: changed(keyRecipes, "perhaps"),
+				target.NotFound:    changed(keyAgent, filepath.Join(l.root, "nobody")),
+				target.Invalid:     changed(keyRecipes, "perhaps"),
 				target.Credentials: changed(keyDir, "/sys/roboconf"),
 			},
 			Dying: func(t *testing.T, n int, op targettest.Op, s target.Spec) bool {

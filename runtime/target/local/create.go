@@ -145,9 +145,17 @@ func (h *Handler) fill(draft folder, with settings, s target.Spec, f folder) err
 	var id [6]byte
 	_, _ = rand.Read(id[:]) // never fails
 	rec := record{
-		Format: format, Labels: s.Labels(), ID: filepath.Base(string(f)) + "." + hex.EncodeToString(id[:]), Created: h.now().UTC(),
-		Address: address, Agent: append([]string{with.agent}, with.args...), Recipes: with.recipes, Env: with.env,
-		Grace: with.grace, Restarts: with.restarts, Settle: with.settle,
+		Format:   format,
+		Labels:   s.Labels(),
+		ID:       filepath.Base(string(f)) + "." + hex.EncodeToString(id[:]),
+		Created:  h.now().UTC(),
+		Address:  address,
+		Agent:    append([]string{with.agent}, with.args...),
+		Recipes:  with.recipes,
+		Env:      with.env,
+		Grace:    with.grace,
+		Restarts: with.restarts,
+		Settle:   with.settle,
 	}
 	rec.hideSecrets(s)
 	text, err := rec.text()

@@ -96,8 +96,8 @@ func (h *Handler) EndLost(ctx context.Context, id string) error {
 // graceWithoutRecord is how long an agent may take to end if the settings of its machine are not known.
 const graceWithoutRecord = 3 * time.Second
 
-// anySuffix ends an id that matches every machine of a folder, because an id is the name of its folder, a dot and random
-// digits.
+// anySuffix ends an id that matches every machine of a folder, because an id is the name of its folder, a dot and
+// random digits.
 const anySuffix = "."
 
 // damaged reports whether a folder has a machine without a usable record, other than one of a later version.

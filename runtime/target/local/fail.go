@@ -60,7 +60,8 @@ func failure(op i18n.Text, s target.Spec, err error) error {
 	case full(err):
 		e.Class, e.Fix = target.Quota, "free some disk space, or set the property dir to another folder"
 	case is(syscall.EMFILE, syscall.ENFILE, syscall.EAGAIN, syscall.ENOMEM):
-		e.Class, e.Retry, e.Fix = target.Quota, true, "this host or account has reached its limit of processes, files or memory"
+		e.Class, e.Retry, e.Fix = target.Quota, true,
+			"this host or account has reached its limit of processes, files or memory"
 	case is(fs.ErrPermission, syscall.EROFS):
 		e.Class, e.Fix = target.Credentials, "give this account write access, or set the property dir to another folder"
 	case is(errNotFolder, syscall.ENOTDIR, syscall.ENAMETOOLONG):

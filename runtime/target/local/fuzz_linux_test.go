@@ -46,7 +46,8 @@ func TestStat(t *testing.T) {
 
 // A record is accepted only if its id fits its labels.
 func FuzzRecord(f *testing.F) {
-	f.Add([]byte(`{"format":1,"id":"x","agent":["a"],"labels":{"rbc.domain":"d","rbc.app":"lamp","rbc.scope":"/vm","rbc.gen":"1","rbc.token":"?"}}`))
+	f.Add([]byte(`{"format":1,"id":"x","agent":["a"],"labels":{"rbc.domain":"d","rbc.app":"lamp","rbc.scope":"/vm",` +
+		`"rbc.gen":"1","rbc.token":"?"}}`))
 	f.Add([]byte(`{"format":1}`))
 	f.Add([]byte(`[`))
 	f.Fuzz(func(t *testing.T, text []byte) {
@@ -74,7 +75,8 @@ func FuzzLastWords(f *testing.F) {
 			t.Fatal(err)
 		}
 		words := lastOutput(path)
-		if len([]rune(words)) > 200 || strconv.Quote(words) != `"`+words+`"` && bytes.ContainsAny([]byte(words), "\x00\x1b\n\r\x7f") {
+		if len([]rune(words)) > 200 ||
+			strconv.Quote(words) != `"`+words+`"` && bytes.ContainsAny([]byte(words), "\x00\x1b\n\r\x7f") {
 			t.Errorf("last words: %q", words)
 		}
 	})

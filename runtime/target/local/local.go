@@ -92,12 +92,41 @@ func (h *Handler) Describe() target.Description {
 			{Key: keyAgent, Type: target.TypePath, Required: true, Help: "the agent's program"},
 			{Key: keyArgs, Type: target.TypeText, Help: "arguments of the program, separated by spaces"},
 			{Key: keyDir, Type: target.TypePath, Help: "the folder for the machines; by default a folder of the user"},
-			{Key: keyRecipes, Type: target.TypeText, Default: pretend, Help: "pretend: recipes are simulated; run: they really run, on this host"},
-			{Key: keyAddress, Type: target.TypeText, Default: auto, Help: "the address of a machine, 127.x.y.z; auto: each machine gets its own, if the system supports that"},
-			{Key: keyGrace, Type: target.TypeSeconds, Default: "5", Help: "how long the agent may take to end when its machine is destroyed"},
-			{Key: keyRestarts, Type: target.TypeInt, Default: "5", Help: "how many times a crashed agent is restarted within ten minutes"},
-			{Key: keySettle, Type: target.TypeSeconds, Default: "0.05", Help: "how long a new agent must run before its machine is ready"},
-			{Key: keyEnv, Type: target.TypeText, Help: "an environment variable for the agent; it inherits PATH, HOME, USER and LANG from the manager"},
+			{
+				Key:     keyRecipes,
+				Type:    target.TypeText,
+				Default: pretend,
+				Help:    "pretend: recipes are simulated; run: they really run, on this host",
+			},
+			{
+				Key:     keyAddress,
+				Type:    target.TypeText,
+				Default: auto,
+				Help:    "the address of a machine, 127.x.y.z; auto: each machine gets its own, if the system supports that",
+			},
+			{
+				Key:     keyGrace,
+				Type:    target.TypeSeconds,
+				Default: "5",
+				Help:    "how long the agent may take to end when its machine is destroyed",
+			},
+			{
+				Key:     keyRestarts,
+				Type:    target.TypeInt,
+				Default: "5",
+				Help:    "how many times a crashed agent is restarted within ten minutes",
+			},
+			{
+				Key:     keySettle,
+				Type:    target.TypeSeconds,
+				Default: "0.05",
+				Help:    "how long a new agent must run before its machine is ready",
+			},
+			{
+				Key:  keyEnv,
+				Type: target.TypeText,
+				Help: "an environment variable for the agent; it inherits PATH, HOME, USER and LANG from the manager",
+			},
 			target.Waits(),
 		},
 	}
@@ -120,9 +149,14 @@ type settings struct {
 func (h *Handler) read(properties map[string]string) (settings, *target.Reader) {
 	r := target.Read(h.Describe(), properties)
 	s := settings{
-		agent: r.Text(keyAgent), args: strings.Fields(r.Text(keyArgs)), recipes: r.OneOf(keyRecipes, pretend, really),
-		address: r.Text(keyAddress), grace: r.Seconds(keyGrace), restarts: r.Int(keyRestarts, 0), settle: r.Seconds(keySettle),
-		env: r.Family(keyEnv),
+		agent:    r.Text(keyAgent),
+		args:     strings.Fields(r.Text(keyArgs)),
+		recipes:  r.OneOf(keyRecipes, pretend, really),
+		address:  r.Text(keyAddress),
+		grace:    r.Seconds(keyGrace),
+		restarts: r.Int(keyRestarts, 0),
+		settle:   r.Seconds(keySettle),
+		env:      r.Family(keyEnv),
 	}
 	if ip, err := netip.ParseAddr(s.address); s.address != auto && (err != nil || !ip.IsLoopback()) {
 		r.Wrong(keyAddress, fmt.Sprintf("must be auto or a loopback address such as 127.0.0.1, not %q", s.address))

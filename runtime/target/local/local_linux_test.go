@@ -87,9 +87,24 @@ func TestStrangersAreLeftAlone(t *testing.T) {
 	}
 	f := l.folder(s.Key)
 	for name, forged := range map[string]run{
-		"the number, another start":           {Pid: p.pid, Start: "1", Boot: boot.ID(), Starts: []time.Time{time.Now()}},
-		"the number, the start, another boot": {Pid: p.pid, Start: p.start, Boot: "before", Starts: []time.Time{time.Now()}},
-		"the very process, without a marker":  {Pid: p.pid, Start: p.start, Boot: boot.ID(), Starts: []time.Time{time.Now()}},
+		"the number, another start": {
+			Pid:    p.pid,
+			Start:  "1",
+			Boot:   boot.ID(),
+			Starts: []time.Time{time.Now()},
+		},
+		"the number, the start, another boot": {
+			Pid:    p.pid,
+			Start:  p.start,
+			Boot:   "before",
+			Starts: []time.Time{time.Now()},
+		},
+		"the very process, without a marker": {
+			Pid:    p.pid,
+			Start:  p.start,
+			Boot:   boot.ID(),
+			Starts: []time.Time{time.Now()},
+		},
 	} {
 		if err := save(f.path("run.json"), forged); err != nil {
 			t.Fatal(err)
@@ -97,7 +112,8 @@ func TestStrangersAreLeftAlone(t *testing.T) {
 		if m, err := l.Observe(t.Context(), s); err != nil || m.Phase != target.Stopped {
 			t.Errorf("%s: %+v, %v", name, m, err)
 		}
-		if err := errors.Join(l.KillAgent(t.Context(), s), l.Kill(t.Context(), s), l.Suspend(t.Context(), s)); err != nil {
+		if err := errors.Join(l.KillAgent(t.Context(), s),
+			l.Kill(t.Context(), s), l.Suspend(t.Context(), s)); err != nil {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
@@ -276,7 +292,9 @@ func TestCrashKeepsData(t *testing.T) {
 		if again.ID != first.ID || again.Address != first.Address {
 			t.Errorf("fault %d: another machine: %+v, %+v", n, first, again)
 		}
-		wait.True(t, "the moment when the agent is started again", func() bool { return l.read(s.Key, "data/starts") == strings.Repeat(".", n+2) })
+		wait.True(t, "the moment when the agent is started again", func() bool {
+			return l.read(s.Key, "data/starts") == strings.Repeat(".", n+2)
+		})
 	}
 }
 
@@ -349,7 +367,8 @@ func TestAddresses(t *testing.T) {
 	if m := l.up(fixed); m.Address != "127.0.0.1" {
 		t.Errorf("the address that was asked for is 127.0.0.1, it has %s", m.Address)
 	}
-	if got := l.read(fixed.Key, "data/env"); !strings.Contains(got, "ROBOCONF_AGENT_IP_ADDRESS_OF_THE_AGENT=127.0.0.1") {
+	if got := l.read(fixed.Key, "data/env"); !strings.Contains(got,
+		"ROBOCONF_AGENT_IP_ADDRESS_OF_THE_AGENT=127.0.0.1") {
 		t.Errorf("the agent was not told its address: %s", got)
 	}
 	fixed.Properties[keyAddress] = "8.8.8.8"
@@ -381,7 +400,8 @@ func TestAddressesThatAreTaken(t *testing.T) {
 	if ip := take(); ip != first {
 		t.Errorf("the address of nobody is not taken: %s, %s", first, ip)
 	}
-	if err := errors.Join(os.WriteFile(path, []byte("other"), 0o600), os.Mkdir(filepath.Join(l.root, "other"), 0o700)); err != nil {
+	if err := errors.Join(os.WriteFile(path, []byte("other"), 0o600),
+		os.Mkdir(filepath.Join(l.root, "other"), 0o700)); err != nil {
 		t.Fatal(err)
 	}
 	if ip := take(); ip == first {
@@ -398,7 +418,9 @@ func TestSecretsStayInside(t *testing.T) {
 	s.Properties["env.MODE"] = "training"
 	m := l.up(s)
 	env := l.read(s.Key, "data/env")
-	for _, want := range []string{"MODE=training", Marker + "=" + m.ID, "ROBOCONF_AGENT_SIMULATE_PLUGINS=true", "PATH=", "TMPDIR=" + l.root} {
+	for _, want := range []string{
+		"MODE=training", Marker + "=" + m.ID, "ROBOCONF_AGENT_SIMULATE_PLUGINS=true", "PATH=", "TMPDIR=" + l.root,
+	} {
 		if !strings.Contains("\n"+env, "\n"+want) {
 			t.Errorf("the agent's environment lacks %s:\n%s", want, env)
 		}
@@ -466,11 +488,21 @@ func TestErrorsSayWhatToDo(t *testing.T) {
 		t.Errorf("left: %v", rest)
 	}
 	for code, class := range map[syscall.Errno]target.Class{
-		syscall.ENOSPC: target.Quota, syscall.EDQUOT: target.Quota, syscall.EMFILE: target.Quota, syscall.EAGAIN: target.Quota, syscall.EROFS: target.Credentials,
-		syscall.EACCES: target.Credentials, syscall.EIO: target.Unavailable, syscall.ENAMETOOLONG: target.Invalid,
+		syscall.ENOSPC:       target.Quota,
+		syscall.EDQUOT:       target.Quota,
+		syscall.EMFILE:       target.Quota,
+		syscall.EAGAIN:       target.Quota,
+		syscall.EROFS:        target.Credentials,
+		syscall.EACCES:       target.Credentials,
+		syscall.EIO:          target.Unavailable,
+		syscall.ENAMETOOLONG: target.Invalid,
 	} {
 		var e *target.Error
-		if err := failure("write", l.spec("/vm", ""), &fs.PathError{Op: "write", Path: "x", Err: code}); !errors.As(err, &e) || e.Class != class || e.Code == "" {
+		if err := failure("write", l.spec("/vm", ""), &fs.PathError{
+			Op:   "write",
+			Path: "x",
+			Err:  code,
+		}); !errors.As(err, &e) || e.Class != class || e.Code == "" {
 			t.Errorf("%v: %+v", code, err)
 		}
 	}
@@ -507,7 +539,8 @@ func TestFoldersOfOthers(t *testing.T) {
 	l := newLab(t)
 	s := l.spec("/vm", "serve")
 	f := l.folder(s.Key)
-	if err := errors.Join(os.MkdirAll(filepath.Join(l.root, "my-own"), 0o700), os.MkdirAll(string(f), 0o700)); err != nil {
+	if err := errors.Join(os.MkdirAll(filepath.Join(l.root, "my-own"), 0o700),
+		os.MkdirAll(string(f), 0o700)); err != nil {
 		t.Fatal(err)
 	}
 	if all := l.machines(); len(all) != 0 {
@@ -521,7 +554,11 @@ func TestFoldersOfOthers(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for name, content := range map[string]string{"of another machine": string(text), "half written": `{"format":1,"lab`, "of a later version": `{"format":2}`} {
+	for name, content := range map[string]string{
+		"of another machine": string(text),
+		"half written":       `{"format":1,"lab`,
+		"of a later version": `{"format":2}`,
+	} {
 		if err := os.WriteFile(f.path("machine.json"), []byte(content), 0o600); err != nil {
 			t.Fatal(err)
 		}
@@ -545,7 +582,8 @@ func TestFoldersWithoutRights(t *testing.T) {
 		t.Fatal(err)
 	}
 	mustWrite(filepath.Join(dir, "a", "b", "file"), nil)
-	if err := errors.Join(os.Chmod(filepath.Join(dir, "a", "b"), 0), os.Chmod(filepath.Join(dir, "a"), 0o500)); err != nil {
+	if err := errors.Join(os.Chmod(filepath.Join(dir, "a", "b"), 0),
+		os.Chmod(filepath.Join(dir, "a"), 0o500)); err != nil {
 		t.Fatal(err)
 	}
 	if err := removeAll(dir); err != nil {

@@ -69,7 +69,11 @@ func playAgent(kind string) {
 
 // daemons starts processes as bad recipes do: one in a session of its own, one with an empty environment.
 func daemons(data string) {
-	for n, cmd := range []*exec.Cmd{exec.Command("sleep", "1000"), exec.Command("sleep", "1000"), exec.Command("sh", "-c", "trap '' TERM HUP; sleep 1000 & wait")} {
+	for n, cmd := range []*exec.Cmd{
+		exec.Command("sleep", "1000"),
+		exec.Command("sleep", "1000"),
+		exec.Command("sh", "-c", "trap '' TERM HUP; sleep 1000 & wait"),
+	} {
 		switch n {
 		case 0:
 			cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
@@ -199,7 +203,14 @@ func (l *lab) machines() []target.Machine {
 }
 
 func (l *lab) properties(kind string) map[string]string {
-	return map[string]string{keyAgent: l.agent, keyArgs: "agent " + kind, keyDir: l.root, keySettle: "0.01", keyGrace: "2", "env.GORACE": quick}
+	return map[string]string{
+		keyAgent:     l.agent,
+		keyArgs:      "agent " + kind,
+		keyDir:       l.root,
+		keySettle:    "0.01",
+		keyGrace:     "2",
+		"env.GORACE": quick,
+	}
 }
 
 func (l *lab) spec(scope, kind string) target.Spec {

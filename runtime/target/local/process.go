@@ -41,7 +41,8 @@ func (p process) is(q process) bool { return p.pid == q.pid && p.start == q.star
 func belonging(all []process, agent process, known []process, self int) []process {
 	ours := map[int]bool{}
 	for _, p := range all {
-		byAgent := agent.pid != 0 && (p.is(agent) || p.session == agent.pid && agent.session == agent.pid || p.group == agent.pid && agent.group == agent.pid)
+		byAgent := agent.pid != 0 && (p.is(agent) || p.session == agent.pid && agent.session == agent.pid ||
+			p.group == agent.pid && agent.group == agent.pid)
 		if p.pid > 1 && p.pid != self && (p.marked || byAgent || slices.ContainsFunc(known, p.is)) {
 			ours[p.pid] = true
 		}

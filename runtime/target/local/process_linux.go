@@ -62,7 +62,14 @@ func fromStat(pid int, text []byte) (process, error) {
 	if end < 0 || len(w) <= start {
 		return process{}, i18n.Errorf("read /proc: unexpected format")
 	}
-	return process{pid: pid, state: w[0][0], parent: number(w[1]), group: number(w[2]), session: number(w[3]), start: w[start]}, nil
+	return process{
+		pid:     pid,
+		state:   w[0][0],
+		parent:  number(w[1]),
+		group:   number(w[2]),
+		session: number(w[3]),
+		start:   w[start],
+	}, nil
 }
 
 // table returns all processes of the host. Those with the marker in their environment are marked and include their

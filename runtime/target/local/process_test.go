@@ -19,7 +19,8 @@ func TestProcessTableOfPS(t *testing.T) {
 		t.Fatalf("%d processes: %+v", len(all), all)
 	}
 	agent := all[1]
-	if agent.pid != 412 || agent.parent != 1 || !agent.leads() || agent.start != "Mon Nov 16 09:12:44 2026" || !agent.runs([]string{"/opt/roboconf-agent", "--quiet"}) {
+	if agent.pid != 412 || agent.parent != 1 || !agent.leads() ||
+		agent.start != "Mon Nov 16 09:12:44 2026" || !agent.runs([]string{"/opt/roboconf-agent", "--quiet"}) {
 		t.Errorf("the agent is read as %+v", agent)
 	}
 	if agent.marked || !all[2].marked || all[2].leads() || !all[3].dead() {

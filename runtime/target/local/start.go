@@ -30,7 +30,9 @@ const (
 // Advance implements target.Handler (TG-110). It starts an agent that has not run yet, restarts a crashed one with
 // growing pauses and a limit, or reports that the machine is ready. It reads the current state and ignores the state
 // that the caller observed.
-func (h *Handler) Advance(ctx context.Context, s target.Spec, _ target.Machine) (done bool, again time.Duration, err error) {
+func (h *Handler) Advance(
+	ctx context.Context, s target.Spec, _ target.Machine,
+) (done bool, again time.Duration, err error) {
 	done, again, err = h.advance(ctx, s)
 	return done, again, failure("advance the machine", s, err)
 }
@@ -141,7 +143,12 @@ func (h *Handler) start(f folder, rec record, last run, s target.Spec) error {
 	if err != nil {
 		return err
 	}
-	last = run{First: last.oldest(), Boot: boot.ID(), Starts: append(slices.Clip(last.Starts), h.now().UTC()), Cuts: last.Cuts}
+	last = run{
+		First:  last.oldest(),
+		Boot:   boot.ID(),
+		Starts: append(slices.Clip(last.Starts), h.now().UTC()),
+		Cuts:   last.Cuts,
+	}
 	h.step("write the intent to start")
 	if err := save(f.path("run.json"), last); err != nil {
 		return err

@@ -27,5 +27,7 @@ func TestAgentThatMoved(t *testing.T) {
 	if again := l.up(s); again.ID != first.ID {
 		t.Errorf("another machine: %+v, %+v", first, again)
 	}
-	wait.True(t, "the moment when the agent is started again", func() bool { return l.read(s.Key, "data/starts") == ".." })
+	wait.True(t, "the moment when the agent is started again", func() bool {
+		return l.read(s.Key, "data/starts") == ".."
+	})
 }

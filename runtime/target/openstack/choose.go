@@ -36,7 +36,8 @@ func (p *project) choose(ctx context.Context, s settings) (use choice, err error
 		if err != nil {
 			return use, err
 		}
-		g, err := named(all, keyServerGroup, s.serverGroup, func(g servergroups.ServerGroup) (id, name string) { return g.ID, g.Name })
+		g, err := named(all, keyServerGroup, s.serverGroup,
+			func(g servergroups.ServerGroup) (id, name string) { return g.ID, g.Name })
 		if use.serverGroup = g.ID; err != nil {
 			return use, err
 		}
@@ -53,7 +54,8 @@ func (p *project) images(ctx context.Context) ([]images.Image, error) {
 		return nil, err
 	}
 	// A page has 25 images unless more are asked for.
-	return list(ctx, images.List(c, images.ListOpts{Status: images.ImageStatusActive, Limit: 1000}), images.ExtractImages)
+	return list(ctx, images.List(c, images.ListOpts{Status: images.ImageStatusActive, Limit: 1000}),
+		images.ExtractImages)
 }
 
 var uuid = regexp.MustCompile(`(?i)^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$`)
@@ -139,6 +141,8 @@ func named[T any](all []T, key, want string, of func(T) (id, name string)) (T, e
 // missing returns the error for a property that names something which does not exist.
 func missing(key string, what i18n.Text) *target.Error {
 	return &target.Error{
-		Class: target.NotFound, Err: i18n.Errorf("the project has no %s", what), Fix: i18n.Textf("correct the property %s", key),
+		Class: target.NotFound,
+		Err:   i18n.Errorf("the project has no %s", what),
+		Fix:   i18n.Textf("correct the property %s", key),
 	}
 }

@@ -20,10 +20,19 @@ func newHandler(t testing.TB) *Handler {
 // properties returns those of a machine with everything that is removed with it, and more ones.
 func properties(c *openstacktest.Cloud, more map[string]string) map[string]string {
 	all := map[string]string{
-		keyURL: c.URL, keyProject: openstacktest.Project, keyUser: openstacktest.User, keyPassword: openstacktest.Password,
-		keyImage: "debian-12", keyFlavor: openstacktest.Flavor, keySecurityGroup: "default", keyKeyPair: openstacktest.KeyPair,
-		keyNetwork: openstacktest.Network, keyPool: openstacktest.Pool, keyAllocate: "true",
-		keyVolumes: "data", keyVolumeDelete[:len(keyVolumeDelete)-len("<volume>")] + "data": "true",
+		keyURL:           c.URL,
+		keyProject:       openstacktest.Project,
+		keyUser:          openstacktest.User,
+		keyPassword:      openstacktest.Password,
+		keyImage:         "debian-12",
+		keyFlavor:        openstacktest.Flavor,
+		keySecurityGroup: "default",
+		keyKeyPair:       openstacktest.KeyPair,
+		keyNetwork:       openstacktest.Network,
+		keyPool:          openstacktest.Pool,
+		keyAllocate:      "true",
+		keyVolumes:       "data",
+		keyVolumeDelete[:len(keyVolumeDelete)-len("<volume>")] + "data": "true",
 	}
 	maps.Copy(all, more)
 	return all
@@ -31,8 +40,14 @@ func properties(c *openstacktest.Cloud, more map[string]string) map[string]strin
 
 // fast are limits for a cloud whose clock is the number of requests.
 var fast = target.Options{Limits: target.Limits{
-	Creating: time.Minute, Stopped: time.Minute, Deleting: time.Minute, Missing: time.Second, Unknown: 10 * time.Second, Finish: time.Minute,
-	First: 100 * time.Microsecond, Longest: time.Millisecond,
+	Creating: time.Minute,
+	Stopped:  time.Minute,
+	Deleting: time.Minute,
+	Missing:  time.Second,
+	Unknown:  10 * time.Second,
+	Finish:   time.Minute,
+	First:    100 * time.Microsecond,
+	Longest:  time.Millisecond,
 }}
 
 // overSSH returns the properties of a machine whose deployment creates what it needs, and more ones.
@@ -76,9 +91,13 @@ func runContract(t *testing.T, properties func(*openstacktest.Cloud, map[string]
 			Left:  func(*testing.T) []string { return c.Left() },
 			Blind: refuse(http.StatusServiceUnavailable, nil),
 			Failures: map[target.Class]func(t *testing.T) (map[string]string, func()){
-				target.Credentials: with(keyPassword, "wrong"), target.NotFound: with(keyImage, "windows"), target.Invalid: with(keyKeyPair, "other"),
-				target.Conflict: refuse(http.StatusConflict, nil), target.Throttled: refuse(http.StatusTooManyRequests, map[string]string{"Retry-After": "1"}),
-				target.Unavailable: refuse(http.StatusBadGateway, nil), target.Timeout: refuse(http.StatusGatewayTimeout, nil),
+				target.Credentials: with(keyPassword, "wrong"),
+				target.NotFound:    with(keyImage, "windows"),
+				target.Invalid:     with(keyKeyPair, "other"),
+				target.Conflict:    refuse(http.StatusConflict, nil),
+				target.Throttled:   refuse(http.StatusTooManyRequests, map[string]string{"Retry-After": "1"}),
+				target.Unavailable: refuse(http.StatusBadGateway, nil),
+				target.Timeout:     refuse(http.StatusGatewayTimeout, nil),
 				target.Quota: func(*testing.T) (map[string]string, func()) {
 					c.SetQuota(0)
 					return nil, func() { c.SetQuota(50) }

@@ -132,7 +132,12 @@ func (p *project) computeUsages(ctx context.Context, s settings) ([]target.Usage
 	return []target.Usage{
 		{Name: i18n.Key("machines"), Limit: l.Absolute.MaxTotalInstances, Used: l.Absolute.TotalInstancesUsed, Each: 1},
 		{Name: i18n.Key("cores"), Limit: l.Absolute.MaxTotalCores, Used: l.Absolute.TotalCoresUsed, Each: size.VCPUs},
-		{Name: i18n.Key("MB of memory"), Limit: l.Absolute.MaxTotalRAMSize, Used: l.Absolute.TotalRAMUsed, Each: size.RAM},
+		{
+			Name:  i18n.Key("MB of memory"),
+			Limit: l.Absolute.MaxTotalRAMSize,
+			Used:  l.Absolute.TotalRAMUsed,
+			Each:  size.RAM,
+		},
 	}, nil
 }
 
@@ -157,7 +162,12 @@ func (p *project) storageUsages(ctx context.Context, s settings) ([]target.Usage
 	}
 	return []target.Usage{
 		{Name: i18n.Key("volumes"), Limit: v.Absolute.MaxTotalVolumes, Used: v.Absolute.TotalVolumesUsed, Each: number},
-		{Name: i18n.Key("GB of volumes"), Limit: v.Absolute.MaxTotalVolumeGigabytes, Used: v.Absolute.TotalGigabytesUsed, Each: gb},
+		{
+			Name:  i18n.Key("GB of volumes"),
+			Limit: v.Absolute.MaxTotalVolumeGigabytes,
+			Used:  v.Absolute.TotalGigabytesUsed,
+			Each:  gb,
+		},
 	}, nil
 }
 
@@ -168,7 +178,9 @@ const (
 )
 
 // Leftovers implements target.Cleaner.
-func (h *Handler) Leftovers(ctx context.Context, properties map[string]string, domain string) ([]target.Leftover, error) {
+func (h *Handler) Leftovers(
+	ctx context.Context, properties map[string]string, domain string,
+) ([]target.Leftover, error) {
 	const op = "look for what machines left"
 	s, _ := h.read(properties)
 	p, err := h.open(ctx, s.account)
@@ -213,7 +225,12 @@ func (p *project) labelledVolumes(ctx context.Context, add func(target.Leftover)
 	for _, v := range all {
 		if k, ours := target.KeyOf(v.Metadata); ours && v.Status != "in-use" {
 			add(target.Leftover{
-				Key: k, Origin: target.OriginOf(v.Metadata), Kind: kindVolume, ID: v.ID, Created: v.CreatedAt, Kept: v.Metadata[labelDelete] == "",
+				Key:     k,
+				Origin:  target.OriginOf(v.Metadata),
+				Kind:    kindVolume,
+				ID:      v.ID,
+				Created: v.CreatedAt,
+				Kept:    v.Metadata[labelDelete] == "",
 			})
 		}
 	}
@@ -314,7 +331,11 @@ func (p *project) compareSource(
 			return nil, err
 		}
 		if want.Name != has {
-			different = append(different, target.Difference{What: i18n.Key("size"), Want: cmp.Or(want.Name, s.flavor), Has: has})
+			different = append(different, target.Difference{
+				What: i18n.Key("size"),
+				Want: cmp.Or(want.Name, s.flavor),
+				Has:  has,
+			})
 		}
 	}
 	has, _ := server.Image["id"].(string)

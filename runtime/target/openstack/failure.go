@@ -52,7 +52,8 @@ func classify(e *target.Error, err error) {
 		e.Class, e.Fix = target.NotFound, "see whether the cloud has this service, and correct "+keyRegion
 	case errors.As(err, &unknownAuthority):
 		e.Class, e.Fix = target.Invalid, "name its authority with cacert in clouds.yaml, or with SSL_CERT_FILE"
-	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, context.Canceled), errors.As(err, &network) && network.Timeout():
+	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, context.Canceled),
+		errors.As(err, &network) && network.Timeout():
 		e.Class, e.Retry = target.Timeout, true
 	case errors.As(err, &network), errors.Is(err, io.ErrUnexpectedEOF), errors.As(err, &noJSON):
 		e.Class, e.Retry = target.Unavailable, true
@@ -65,7 +66,8 @@ func refused(e *target.Error, err error, answer gophercloud.ErrUnexpectedRespons
 	kind, text := message(answer)
 	e.Err = errors.New(strings.Replace(err.Error(), answer.Error(), text, 1)) // its own text has the whole page
 	e.Code = cmp.Or(kind, strconv.Itoa(answer.Actual))
-	e.Request = cmp.Or(answer.ResponseHeader.Get("X-Openstack-Request-Id"), answer.ResponseHeader.Get("X-Compute-Request-Id"))
+	e.Request = cmp.Or(answer.ResponseHeader.Get("X-Openstack-Request-Id"),
+		answer.ResponseHeader.Get("X-Compute-Request-Id"))
 	if after, err := strconv.Atoi(answer.ResponseHeader.Get("Retry-After")); err == nil {
 		e.Wait = time.Duration(after) * time.Second
 	}
@@ -141,8 +143,8 @@ func forbidden(err error) bool { return gophercloud.ResponseCodeIs(err, http.Sta
 
 const moreQuota i18n.Text = "remove what is not needed, or ask for a larger quota"
 
-// message returns the type and the text of an error. All services answer with an object in an object (api-guide of Nova, "Faults");
-// proxies and Glance answer with a page.
+// message returns the type and the text of an error. All services answer with an object in an object (api-guide of
+// Nova, "Faults"); proxies and Glance answer with a page.
 func message(answer gophercloud.ErrUnexpectedResponseCode) (kind, text string) {
 	var parts map[string]struct{ Type, Message string }
 	if json.Unmarshal(answer.Body, &parts) == nil {
@@ -152,5 +154,6 @@ func message(answer gophercloud.ErrUnexpectedResponseCode) (kind, text string) {
 			}
 		}
 	}
-	return "", fmt.Sprintf("%s %s answers %d %s", answer.Method, answer.URL, answer.Actual, http.StatusText(answer.Actual))
+	return "", fmt.Sprintf("%s %s answers %d %s",
+		answer.Method, answer.URL, answer.Actual, http.StatusText(answer.Actual))
 }

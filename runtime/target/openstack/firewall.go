@@ -226,5 +226,7 @@ func (p *project) compareGroups(
 	if intact {
 		return nil, nil
 	}
-	return []target.Difference{{What: i18n.Key("firewall"), Want: incoming(outsideRules(s.firewall)), Has: incoming(open)}}, nil
+	return []target.Difference{
+		{What: i18n.Key("firewall"), Want: incoming(outsideRules(s.firewall)), Has: incoming(open)},
+	}, nil
 }

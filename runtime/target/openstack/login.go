@@ -78,7 +78,11 @@ func openrcSettings() ([]target.Setting, error) {
 			return "" // a target has no key for the id of a domain
 		}
 		name := cmp.Or(env("OS_PROJECT_NAME"), env("OS_TENANT_NAME"))
-		project := target.Setting{Key: keyProjectID, Value: cmp.Or(env("OS_PROJECT_ID"), env("OS_TENANT_ID")), Comment: name}
+		project := target.Setting{
+			Key:     keyProjectID,
+			Value:   cmp.Or(env("OS_PROJECT_ID"), env("OS_TENANT_ID")),
+			Comment: name,
+		}
 		if project.Value == "" && domainOf("PROJECT") == domainOf("USER") {
 			project = target.Setting{Key: keyProject, Value: name}
 		}
@@ -87,8 +91,12 @@ func openrcSettings() ([]target.Setting, error) {
 			target.Setting{Key: keyPassword, Value: env("OS_PASSWORD"), Secret: true})
 	}
 	variables := map[string]string{
-		keyCredentialSecret: "OS_APPLICATION_CREDENTIAL_SECRET", keyProjectID: "OS_PROJECT_ID", keyProject: "OS_PROJECT_ID",
-		keyDomain: "OS_USER_DOMAIN_NAME", keyUser: "OS_USERNAME", keyPassword: "OS_PASSWORD",
+		keyCredentialSecret: "OS_APPLICATION_CREDENTIAL_SECRET",
+		keyProjectID:        "OS_PROJECT_ID",
+		keyProject:          "OS_PROJECT_ID",
+		keyDomain:           "OS_USER_DOMAIN_NAME",
+		keyUser:             "OS_USERNAME",
+		keyPassword:         "OS_PASSWORD",
 	}
 	for _, s := range all {
 		if s.Value == "" {

@@ -38,17 +38,19 @@ func (h *Handler) observe(ctx context.Context, spec target.Spec) (target.Machine
 		}
 	}
 	ours, err := p.find(ctx, spec)
-	// A server that is being deleted and has no known id is one that was created at the same time as another. It must not prevent a
-	// new one.
+	// A server that is being deleted and has no known id is one that was created at the same time as another. It must
+	// not prevent a new one.
 	if err != nil || len(ours) == 0 || isEnding(ours[0]) {
 		return absent, err
 	}
 	return machine(spec.Key, ours[0]), nil
 }
 
-// Advance starts a server that stopped. A running one gets its address, its containers of objects and its volumes. If there are two
-// servers for the machine, it removes one.
-func (h *Handler) Advance(ctx context.Context, spec target.Spec, seen target.Machine) (done bool, again time.Duration, err error) {
+// Advance starts a server that stopped. A running one gets its address, its containers of objects and its volumes. If
+// there are two servers for the machine, it removes one.
+func (h *Handler) Advance(
+	ctx context.Context, spec target.Spec, seen target.Machine,
+) (done bool, again time.Duration, err error) {
 	if seen.Phase != target.Creating { // that one needs no help
 		done, err = h.advance(ctx, spec, seen)
 	}
@@ -81,7 +83,9 @@ func (h *Handler) advance(ctx context.Context, spec target.Spec, seen target.Mac
 	default:
 		return false, nil
 	}
-	for _, step := range []func(context.Context, settings, target.Spec, servers.Server) (bool, error){p.associate, p.makeContainers, p.attach} {
+	for _, step := range []func(context.Context, settings, target.Spec, servers.Server) (bool, error){
+		p.associate, p.makeContainers, p.attach,
+	} {
 		if ready, err := step(ctx, s, spec, server); err != nil || !ready {
 			return false, err
 		}

@@ -66,7 +66,8 @@ func (p *project) layout(ctx context.Context, s settings) (l layout, err error) 
 	}
 	if floats && s.pool == "" && !l.network.External {
 		gateways, _, err := p.gateways(ctx, l)
-		if at := slices.IndexFunc(l.networks, func(n resource) bool { return slices.Contains(gateways, n.ID) }); at >= 0 {
+		if at := slices.IndexFunc(l.networks,
+			func(n resource) bool { return slices.Contains(gateways, n.ID) }); at >= 0 {
 			l.pool = l.networks[at]
 		}
 		return l, err
@@ -83,7 +84,8 @@ func defaultPool(pools []resource) (resource, error) {
 	if at := slices.IndexFunc(pools, func(n resource) bool { return n.Default }); at >= 0 || len(pools) == 1 {
 		return pools[max(at, 0)], nil
 	}
-	return resource{}, invalid(i18n.Textf("the cloud has several external networks: %s", listed(pools)), "name one in "+keyPool)
+	return resource{}, invalid(i18n.Textf("the cloud has several external networks: %s",
+		listed(pools)), "name one in "+keyPool)
 }
 
 // joinable returns the networks among which Nova chooses: the project's own and the shared ones
@@ -187,7 +189,9 @@ func (p *project) makeNetwork(ctx context.Context, s settings, spec target.Spec,
 		}
 		network.Subnets = []string{id}
 	}
-	return network.ID, routers.AddInterface(ctx, c, router.ID, routers.AddInterfaceOpts{SubnetID: network.Subnets[0]}).Err
+	return network.ID, routers.AddInterface(ctx, c, router.ID, routers.AddInterfaceOpts{
+		SubnetID: network.Subnets[0],
+	}).Err
 }
 
 // checkPool returns an error if the router of a deployment leads to another external network than that of a layout.

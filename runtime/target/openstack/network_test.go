@@ -248,7 +248,11 @@ func TestJoiningMachinesNeedNoNewRights(t *testing.T) {
 	c.Refuse(func(r *http.Request) *openstacktest.Refusal {
 		for _, path := range []string{"/routers", "/networks", "/subnets", "/security-group", "/quotas", "keypairs"} {
 			if strings.Contains(r.URL.Path, path) {
-				return &openstacktest.Refusal{Status: http.StatusForbidden, Kind: "NeutronError", Text: "disallowed by policy"}
+				return &openstacktest.Refusal{
+					Status: http.StatusForbidden,
+					Kind:   "NeutronError",
+					Text:   "disallowed by policy",
+				}
 			}
 		}
 		return nil

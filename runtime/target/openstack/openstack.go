@@ -1,7 +1,7 @@
 // Package openstack provides machines on OpenStack clouds.
 //
-// A machine is a server of Nova. Its labels are metadata of the creation call, so any other process finds it again. It needs the
-// release Train (2019) or a later one.
+// A machine is a server of Nova. Its labels are metadata of the creation call, so any other process finds it again. It
+// needs the release Train (2019) or a later one.
 package openstack
 
 import (
@@ -120,10 +120,21 @@ type volume struct {
 func (h *Handler) read(properties map[string]string) (settings, *target.Reader) {
 	r := cloud.Read(h.Describe(), properties)
 	s := settings{
-		account: readAccount(r), image: r.Text(keyImage), flavor: r.Text(keyFlavor), securityGroup: r.Text(keySecurityGroup), keyPair: r.Text(keyKeyPair),
-		network: r.Text(keyNetwork), pool: r.Text(keyPool), allocate: r.Bool(keyAllocate), serverGroup: r.Text(keyServerGroup),
-		bootVolume: r.Int(keyBootVolume, 0), containers: r.List(keyContainers), volumes: readVolumes(r),
-		nameServers: r.List(keyNameServers), ssh: target.OverSSH(properties), public: target.AnnouncesPublic(properties),
+		account:       readAccount(r),
+		image:         r.Text(keyImage),
+		flavor:        r.Text(keyFlavor),
+		securityGroup: r.Text(keySecurityGroup),
+		keyPair:       r.Text(keyKeyPair),
+		network:       r.Text(keyNetwork),
+		pool:          r.Text(keyPool),
+		allocate:      r.Bool(keyAllocate),
+		serverGroup:   r.Text(keyServerGroup),
+		bootVolume:    r.Int(keyBootVolume, 0),
+		containers:    r.List(keyContainers),
+		volumes:       readVolumes(r),
+		nameServers:   r.List(keyNameServers),
+		ssh:           target.OverSSH(properties),
+		public:        target.AnnouncesPublic(properties),
 	}
 	s.allocate = s.allocate || s.ssh && r.Text(keyAllocate) == ""
 	var err error
@@ -174,7 +185,10 @@ func (h *Handler) Check(properties map[string]string) []target.Finding {
 
 // inspect checks the properties, logs in, and lets look read from the project. Throttled requests are repeated.
 func (h *Handler) inspect(
-	ctx context.Context, op i18n.Text, properties map[string]string, look func(context.Context, *project, settings) error,
+	ctx context.Context,
+	op i18n.Text,
+	properties map[string]string,
+	look func(context.Context, *project, settings) error,
 ) error {
 	s, r := h.read(properties)
 	if err := r.Err(i18n.Key(op), ""); err != nil {

@@ -19,7 +19,11 @@ import (
 )
 
 func specOf(c *openstacktest.Cloud, more map[string]string) target.Spec {
-	return target.Spec{Key: target.Key{Domain: "d", App: "lamp", Scope: "/vm", Gen: 1}, Properties: properties(c, more), UserData: "x = 1"}
+	return target.Spec{
+		Key:        target.Key{Domain: "d", App: "lamp", Scope: "/vm", Gen: 1},
+		Properties: properties(c, more),
+		UserData:   "x = 1",
+	}
 }
 
 // up brings a machine up and returns it with its id in the specification.
@@ -94,7 +98,10 @@ func TestTwoServersBecomeOne(t *testing.T) {
 func TestAVolumeThatStays(t *testing.T) {
 	c := openstacktest.Start(t)
 	h := newHandler(t)
-	spec := specOf(c, map[string]string{"openstack.delete-volume-on-termination.data": "false", "openstack.volume-name.data": "%APP%-data"})
+	spec := specOf(c, map[string]string{
+		"openstack.delete-volume-on-termination.data": "false",
+		"openstack.volume-name.data":                  "%APP%-data",
+	})
 	_, one := up(t, h, spec)
 	two := spec
 	two.Key.Gen = 2
@@ -176,7 +183,8 @@ func TestStates(t *testing.T) {
 	}
 	for _, status := range []string{"SHUTOFF", "PAUSED", "SUSPENDED", "SHELVED", "SHELVED_OFFLOADED"} {
 		set(status)
-		if seen, err := h.Observe(t.Context(), spec); err != nil || seen.Phase != target.Stopped || !strings.Contains(seen.Reason, status) {
+		if seen, err := h.Observe(t.Context(), spec); err != nil ||
+			seen.Phase != target.Stopped || !strings.Contains(seen.Reason, status) {
 			t.Errorf("%s is %+v, %v", status, seen, err)
 		}
 		up(t, h, spec)
@@ -211,8 +219,20 @@ func TestAccounts(t *testing.T) {
 	none := map[string]string{keyURL: "", keyProject: "", keyUser: "", keyPassword: ""}
 	with := func(more map[string]string) map[string]string { return properties(c, more) }
 	for name, p := range map[string]map[string]string{
-		"clouds.yaml":    with(map[string]string{keyCloud: "paris", keyURL: "", keyProject: "", keyUser: "", keyPassword: ""}),
-		"credential":     with(map[string]string{keyCredential: openstacktest.Credential, keyCredentialSecret: openstacktest.Password, keyProject: "", keyUser: "", keyPassword: ""}),
+		"clouds.yaml": with(map[string]string{
+			keyCloud:    "paris",
+			keyURL:      "",
+			keyProject:  "",
+			keyUser:     "",
+			keyPassword: "",
+		}),
+		"credential": with(map[string]string{
+			keyCredential:       openstacktest.Credential,
+			keyCredentialSecret: openstacktest.Password,
+			keyProject:          "",
+			keyUser:             "",
+			keyPassword:         "",
+		}),
 		"without a path": with(map[string]string{keyURL: strings.TrimSuffix(c.URL, "v3")}),
 		"historical":     with(map[string]string{keyURL: strings.TrimSuffix(c.URL, "v3") + "v2.0"}),
 	} {
@@ -222,9 +242,12 @@ func TestAccounts(t *testing.T) {
 	}
 	wantError(t, h.Probe(t.Context(), with(none)), target.Invalid, keyURL+" is required")
 	wantError(t, h.Probe(t.Context(), with(map[string]string{keyCloud: "rome"})), target.Invalid, "rome")
-	wantError(t, h.Probe(t.Context(), with(map[string]string{keyPassword: "x"})), target.Credentials, "requires authentication")
+	wantError(t, h.Probe(t.Context(), with(map[string]string{keyPassword: "x"})),
+		target.Credentials, "requires authentication")
 	wantError(t, h.Probe(t.Context(), with(map[string]string{keyRegion: "Mars"})), target.NotFound, keyRegion)
-	for _, key := range []string{keyImage, keyFlavor, keyKeyPair, keyNetwork, keyPool, keySecurityGroup, keyServerGroup} {
+	for _, key := range []string{
+		keyImage, keyFlavor, keyKeyPair, keyNetwork, keyPool, keySecurityGroup, keyServerGroup,
+	} {
 		if err := h.Probe(t.Context(), with(map[string]string{key: "absent"})); target.ClassOf(err) != target.NotFound {
 			t.Errorf("%s: %v", key, err)
 		}
@@ -267,7 +290,12 @@ func writeClouds(t *testing.T, c *openstacktest.Cloud, name string) {
 func TestExpenses(t *testing.T) {
 	c := openstacktest.Start(t)
 	h := newHandler(t)
-	spec := specOf(c, map[string]string{keyBootVolume: "20", keyServerGroup: "APART", keyContainers: "backups", "openstack.volume-type.data": "ssd"})
+	spec := specOf(c, map[string]string{
+		keyBootVolume:                "20",
+		keyServerGroup:               "APART",
+		keyContainers:                "backups",
+		"openstack.volume-type.data": "ssd",
+	})
 	parts := fmt.Sprint(h.Parts(spec.Properties))
 	if want := "[{machine small  0} {volume   20} {volume ssd  5} {address public  0}]"; parts != want {
 		t.Errorf("it consists of %s, want %s", parts, want)
@@ -280,7 +308,8 @@ func TestExpenses(t *testing.T) {
 		}
 		usages[i].Account = ""
 	}
-	if want := "[{ machines 50 1 1} { cores 100 2 2} { MB of memory -1 4096 4096} { volumes 50 1 2} { GB of volumes 1000 5 25}]"; fmt.Sprint(usages) != want {
+	if want := "[{ machines 50 1 1} { cores 100 2 2} { MB of memory -1 4096 4096} { volumes 50 1 2} { GB of volumes " +
+		"1000 5 25}]"; fmt.Sprint(usages) != want {
 		t.Errorf("used: %v, %v; want %s", usages, err, want)
 	}
 	if different, err := h.Compare(t.Context(), spec); err != nil || len(different) > 0 {
@@ -305,7 +334,8 @@ func TestDetachedVolume(t *testing.T) {
 	h := newHandler(t)
 	m, spec := up(t, h, specOf(c, nil))
 	c.Detach(m.ID)
-	if different, err := h.Compare(t.Context(), spec); err != nil || len(different) != 1 || !strings.HasPrefix(different[0].What, "volume ") || different[0].Want == "" {
+	if different, err := h.Compare(t.Context(), spec); err != nil || len(different) != 1 ||
+		!strings.HasPrefix(different[0].What, "volume ") || different[0].Want == "" {
 		t.Errorf("different: %v, %v", different, err)
 	}
 	up(t, h, spec)

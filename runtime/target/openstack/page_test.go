@@ -86,7 +86,8 @@ func TestPage(t *testing.T) {
 	for line := range strings.Lines(between(t, "```properties\n", "```")) {
 		keys = append(keys, strings.Fields(line)[0])
 	}
-	if len(keys) != len(s.Properties) || slices.ContainsFunc(keys, func(k string) bool { return s.Properties[k] == "" }) {
+	if len(keys) != len(s.Properties) ||
+		slices.ContainsFunc(keys, func(k string) bool { return s.Properties[k] == "" }) {
 		t.Errorf("the page has %q, the proposal is %v", keys, s.Properties)
 	}
 	restart := func(s target.Spec, status string) {
@@ -103,7 +104,10 @@ func TestPage(t *testing.T) {
 
 	reserved := c.AddAddress()
 	s.Properties = properties(c, map[string]string{
-		keyBootVolume: "20", keyServerGroup: openstacktest.Group, keyAllocate: "false", "openstack.volume-type.data": "ssd",
+		keyBootVolume:                "20",
+		keyServerGroup:               openstacktest.Group,
+		keyAllocate:                  "false",
+		"openstack.volume-type.data": "ssd",
 		"openstack.delete-volume-on-termination.data": "false",
 	})
 	live(t, c, s, func(s target.Spec) {

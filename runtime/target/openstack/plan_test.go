@@ -93,7 +93,8 @@ func TestReviewOfAGivenNetwork(t *testing.T) {
 	wantLines(t, i18n.Strings(review(t, h, sshSpec(c, "/vm", keyNetwork, empty)).Refusals), "has no subnet")
 	open := c.AddNetwork("open", openstacktest.Net{Shared: true, Unprotected: true, Range: "198.51.100.0/24"})
 	wantLines(t, i18n.Strings(review(t, h, sshSpec(c, "/vm", keyNetwork, open)).Refusals), "has no port security")
-	wantLines(t, i18n.Strings(review(t, h, sshSpec(c, "/vm", keyNetwork, open, keySecurityGroup, "default")).Cautions), "all ports")
+	wantLines(t, i18n.Strings(review(t, h, sshSpec(c, "/vm", keyNetwork, open, keySecurityGroup, "default")).Cautions),
+		"all ports")
 }
 
 // Probe finds each mistake before a machine is paid for. If Nova refuses it, the advice is the same.
@@ -107,11 +108,19 @@ func TestUsualMistakes(t *testing.T) {
 	}{
 		{map[string]string{keyFlavor: openstacktest.Diskless}, "set " + keyBootVolume, true},
 		{map[string]string{keyNetwork: ""}, keyNetwork, true},
-		{map[string]string{keyImage: openstacktest.LargeImage}, "needs a disk of 40 GB, the flavor small has 20", false},
+		{
+			map[string]string{keyImage: openstacktest.LargeImage},
+			"needs a disk of 40 GB, the flavor small has 20",
+			false,
+		},
 		{map[string]string{keyImage: openstacktest.LargeImage, keyBootVolume: "39"}, "raise " + keyBootVolume, false},
 		{map[string]string{keyImage: "debian-12-fast"}, "one of the community needs its id", false},
 		{map[string]string{"openstack.volume-type.data": "gold"}, "openstack.volume-type.data", false},
-		{map[string]string{"openstack.volume-mount-point.data": "/srv/data"}, "openstack.volume-mount-point.data", false},
+		{
+			map[string]string{"openstack.volume-mount-point.data": "/srv/data"},
+			"openstack.volume-mount-point.data",
+			false,
+		},
 	} {
 		s := specOf(c, one.changed)
 		errs := []error{h.Probe(t.Context(), s.Properties)}
@@ -162,7 +171,11 @@ func TestQuotaIsOnlyAdvice(t *testing.T) {
 	c.Refuse(func(r *http.Request) *openstacktest.Refusal {
 		switch path := r.URL.Path; {
 		case strings.HasSuffix(path, "/limits"):
-			return &openstacktest.Refusal{Status: http.StatusForbidden, Kind: "forbidden", Text: "Policy doesn't allow it"}
+			return &openstacktest.Refusal{
+				Status: http.StatusForbidden,
+				Kind:   "forbidden",
+				Text:   "Policy doesn't allow it",
+			}
 		case !throttled[path] && (strings.HasSuffix(path, "/tokens") || strings.HasSuffix(path, "/networks")):
 			throttled[path] = true
 			return &openstacktest.Refusal{Status: http.StatusTooManyRequests}
@@ -184,7 +197,8 @@ func TestConsole(t *testing.T) {
 	wantEqual(t, "without a machine", fmt.Sprint(h.Console(ctx, s)), "<nil>")
 	m, s := up(t, h, s)
 	c.Change(m.ID, func(s *openstacktest.Server) { s.Console = "first\n" + strings.Repeat("more\n", 300) + "last" })
-	if text, err := h.Console(ctx, s); err != nil || !strings.HasPrefix(text, "more") || !strings.HasSuffix(text, "last") {
+	if text, err := h.Console(ctx, s); err != nil ||
+		!strings.HasPrefix(text, "more") || !strings.HasSuffix(text, "last") {
 		t.Errorf("it printed %q, %v", text, err)
 	}
 	c.Change(m.ID, func(s *openstacktest.Server) { s.Status = "BUILD" })

@@ -128,7 +128,8 @@ func (p *project) probeQuota(ctx context.Context, s settings) error {
 	var lacks []i18n.Text
 	for _, u := range all {
 		if u.Limit >= 0 && u.Used+u.Each > u.Limit {
-			lacks = append(lacks, i18n.Textf("%d of %d %s are used, a machine needs %d", u.Used, u.Limit, i18n.FromKey(u.Name), u.Each))
+			lacks = append(lacks, i18n.Textf("%d of %d %s are used, a machine needs %d",
+				u.Used, u.Limit, i18n.FromKey(u.Name), u.Each))
 		}
 	}
 	if lacks != nil {

@@ -32,10 +32,13 @@ func readAccount(r *target.Reader) account {
 		return a
 	}
 	a.AuthOptions = gophercloud.AuthOptions{
-		IdentityEndpoint: r.Text(keyURL), ApplicationCredentialID: r.Text(keyCredential), ApplicationCredentialSecret: r.Text(keyCredentialSecret),
+		IdentityEndpoint:            r.Text(keyURL),
+		ApplicationCredentialID:     r.Text(keyCredential),
+		ApplicationCredentialSecret: r.Text(keyCredentialSecret),
 	}
 	if a.ApplicationCredentialID == "" {
-		a.TenantName, a.Username, a.Password, a.DomainName = r.Text(keyProject), r.Text(keyUser), r.Text(keyPassword), r.Text(keyDomain)
+		a.TenantName, a.Username, a.Password, a.DomainName = r.Text(keyProject),
+			r.Text(keyUser), r.Text(keyPassword), r.Text(keyDomain)
 		if id := r.Text(keyProjectID); id != "" {
 			a.TenantName, a.Scope = "", &gophercloud.AuthScope{ProjectID: id}
 		}
@@ -90,13 +93,19 @@ func identify(options gophercloud.AuthOptions, endpoint gophercloud.EndpointOpts
 		scope, options.Scope = *options.Scope, nil
 	}
 	anyCertificate := config != nil && config.InsecureSkipVerify
-	return fmt.Sprintf("%x", sha256.Sum256(fmt.Appendf(nil, "%#v %#v %#v %t", options, endpoint, scope, anyCertificate)))
+	return fmt.Sprintf("%x",
+		sha256.Sum256(fmt.Appendf(nil, "%#v %#v %#v %t", options, endpoint, scope, anyCertificate)))
 }
 
-func (h *Handler) login(ctx context.Context, options gophercloud.AuthOptions, endpoint gophercloud.EndpointOpts, config *tls.Config) (*project, error) {
+func (h *Handler) login(
+	ctx context.Context, options gophercloud.AuthOptions, endpoint gophercloud.EndpointOpts, config *tls.Config,
+) (*project, error) {
 	provider, err := openstack.NewClient(options.IdentityEndpoint)
 	if err != nil {
-		return nil, &target.Error{Class: target.Invalid, Err: i18n.Errorf("the address of the identity service: %w", err)}
+		return nil, &target.Error{
+			Class: target.Invalid,
+			Err:   i18n.Errorf("the address of the identity service: %w", err),
+		}
 	}
 	provider.HTTPClient = *h.client
 	if transport, ok := h.client.Transport.(*http.Transport); ok && config != nil {
@@ -160,8 +169,8 @@ func repeatThrottled(ctx context.Context, _, _ string, _ *gophercloud.RequestOpt
 	return target.Pause(ctx, max(e.Wait, 100*time.Millisecond<<failures))
 }
 
-// novaVersion is the first one whose volumes can be deleted with their server (microversion history of Nova, 2.79, Train). Since 2.69
-// lists name servers whose state is unknown.
+// novaVersion is the first one whose volumes can be deleted with their server (microversion history of Nova, 2.79,
+// Train). Since 2.69 lists name servers whose state is unknown.
 const novaVersion = "2.79"
 
 type newService func(*gophercloud.ProviderClient, gophercloud.EndpointOpts) (*gophercloud.ServiceClient, error)
@@ -182,11 +191,12 @@ func (p *project) service(name string, create newService) (*gophercloud.ServiceC
 }
 
 func (p *project) compute() (*gophercloud.ServiceClient, error) {
-	return p.service("compute", func(provider *gophercloud.ProviderClient, at gophercloud.EndpointOpts) (*gophercloud.ServiceClient, error) {
-		c, err := openstack.NewComputeV2(provider, at)
-		c.Microversion = novaVersion
-		return c, err
-	})
+	return p.service("compute",
+		func(provider *gophercloud.ProviderClient, at gophercloud.EndpointOpts) (*gophercloud.ServiceClient, error) {
+			c, err := openstack.NewComputeV2(provider, at)
+			c.Microversion = novaVersion
+			return c, err
+		})
 }
 
 func (p *project) networking() (*gophercloud.ServiceClient, error) {

@@ -62,7 +62,10 @@ func TestProposeFromCloudsYAML(t *testing.T) {
 			target.Answers{target.TopicSize: "small.arm64"},
 			map[string]string{keyFlavor: "small.arm64", keyImage: openstacktest.ArmImage},
 		},
-		{target.Answers{target.TopicSize: "4"}, map[string]string{keyFlavor: openstacktest.Diskless, keyBootVolume: "20"}},
+		{
+			target.Answers{target.TopicSize: "4"},
+			map[string]string{keyFlavor: openstacktest.Diskless, keyBootVolume: "20"},
+		},
 		{
 			target.Answers{target.TopicImage: "Debian 12 with Docker"},
 			map[string]string{keyImage: openstacktest.LargeImage, keyBootVolume: "40"},
@@ -95,15 +98,20 @@ func TestProposeFromOpenRC(t *testing.T) {
 	c := openstacktest.Start(t)
 	for name, variables := range map[string]map[string]string{
 		"of the dashboard": {
-			"OS_USERNAME": openstacktest.User, "OS_PASSWORD": openstacktest.Password, "OS_USER_DOMAIN_NAME": "Default",
-			"OS_PROJECT_ID": openstacktest.ProjectID, "OS_PROJECT_NAME": openstacktest.Project, "OS_PROJECT_DOMAIN_ID": "other",
+			"OS_USERNAME":          openstacktest.User,
+			"OS_PASSWORD":          openstacktest.Password,
+			"OS_USER_DOMAIN_NAME":  "Default",
+			"OS_PROJECT_ID":        openstacktest.ProjectID,
+			"OS_PROJECT_NAME":      openstacktest.Project,
+			"OS_PROJECT_DOMAIN_ID": "other",
 		},
 		"of the install guide": {
 			"OS_USERNAME": openstacktest.User, "OS_PASSWORD": openstacktest.Password, "OS_USER_DOMAIN_ID": "default",
 			"OS_PROJECT_NAME": openstacktest.Project, "OS_PROJECT_DOMAIN_NAME": "Default",
 		},
 		"of an application credential": {
-			"OS_APPLICATION_CREDENTIAL_ID": openstacktest.Credential, "OS_APPLICATION_CREDENTIAL_SECRET": openstacktest.Password,
+			"OS_APPLICATION_CREDENTIAL_ID":     openstacktest.Credential,
+			"OS_APPLICATION_CREDENTIAL_SECRET": openstacktest.Password,
 		},
 	} {
 		noLogin(t)

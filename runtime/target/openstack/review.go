@@ -18,7 +18,9 @@ import (
 
 // Review implements target.Reviewer.
 func (h *Handler) Review(ctx context.Context, spec target.Spec) (review target.Review, err error) {
-	err = h.inspect(ctx, "look at the network", spec.Properties, func(ctx context.Context, p *project, s settings) error {
+	err = h.inspect(ctx, "look at the network", spec.Properties, func(
+		ctx context.Context, p *project, s settings,
+	) error {
 		r := reviewer{project: p, settings: s, key: spec.Key, Review: &review}
 		return r.review(ctx)
 	})
@@ -95,7 +97,8 @@ func (r *reviewer) ownNetwork(ctx context.Context) error {
 		return err
 	}
 	r.Created = append(r.Created,
-		i18n.Textf("a network (DNS %s)", strings.Join(resolvers, " ")), i18n.Textf("a router to %s", r.layout.pool.Name))
+		i18n.Textf("a network (DNS %s)", strings.Join(resolvers, " ")),
+		i18n.Textf("a router to %s", r.layout.pool.Name))
 	return r.blocks(r.project.checkPool(r.key, r.layout))
 }
 
@@ -116,7 +119,8 @@ func (r *reviewer) givenNetwork(ctx context.Context) error {
 		return nil
 	}
 	if r.settings.ssh && l.pool.ID == "" && len(r.ranges) > 0 && r.ranges[0].Addr().IsPrivate() {
-		r.warn("machines get no public address, so the manager must reach %s in the network %s", r.ranges[0], l.network.Name)
+		r.warn("machines get no public address, so the manager must reach %s in the network %s",
+			r.ranges[0], l.network.Name)
 	}
 	if l.network.External || l.network.Shared || !p.owns(l.network) {
 		return nil // the project does not see how it is connected
@@ -179,17 +183,21 @@ func (r *reviewer) givenGroup(g resource) {
 		r.warn("the security group %s lets nothing out; add the rule: %s", g.Name, add("--egress --protocol any"))
 	}
 	for _, port := range f.Open() {
-		open := slices.DeleteFunc(slices.Clone(rules), func(one rule) bool { return !one.common().Opens(port.From("")) })
+		open := slices.DeleteFunc(slices.Clone(rules), func(one rule) bool {
+			return !one.common().Opens(port.From(""))
+		})
 		for _, from := range f.Allow {
 			if slices.ContainsFunc(open, func(one rule) bool { return one.common().Admits(from) }) {
 				continue
 			}
 			command := add("--protocol %s --dst-port %d --remote-ip %s", port.Protocol, port.Number, from)
 			// The manager may be at another address, or in another group.
-			if f.SSH && port == cloud.SSHPort && !slices.ContainsFunc(open, func(one rule) bool { return one.Group != g.ID }) {
+			if f.SSH && port == cloud.SSHPort &&
+				!slices.ContainsFunc(open, func(one rule) bool { return one.Group != g.ID }) {
 				r.block("the security group %s keeps the manager out; add the rule: %s", g.Name, command)
 			} else {
-				r.warn("the security group %s does not open port %s to %s; add the rule: %s", g.Name, port, from, command)
+				r.warn("the security group %s does not open port %s to %s; add the rule: %s",
+					g.Name, port, from, command)
 			}
 		}
 	}
@@ -219,7 +227,8 @@ func (r *reviewer) room(ctx context.Context, groups []resource) error {
 		kind, lacking := sharedKinds[need.collection], need.count-len(p.own(need.existing, k))
 		q, known := quota[strings.ReplaceAll(kind, " ", "_")]
 		if known && need.wanted && lacking > 0 && q.Limit >= 0 && q.Used+lacking > q.Limit {
-			r.block("%d of %d %s are used, the deployment needs %d more; %s", q.Used, q.Limit, need.plural, lacking, moreQuota)
+			r.block("%d of %d %s are used, the deployment needs %d more; %s",
+				q.Used, q.Limit, need.plural, lacking, moreQuota)
 		}
 	}
 	return nil

@@ -86,7 +86,12 @@ func rulesOf(group resource) (all []rule) {
 func outsideRules(f cloud.Firewall) (all []rule) {
 	for _, r := range f.Rules() {
 		all = append(all, rule{
-			Direction: ingress, Family: ipv4, Protocol: r.Protocol, First: int(r.First), Last: int(r.Last), Prefix: r.Source,
+			Direction: ingress,
+			Family:    ipv4,
+			Protocol:  r.Protocol,
+			First:     int(r.First),
+			Last:      int(r.Last),
+			Prefix:    r.Source,
 		})
 	}
 	return all

@@ -19,8 +19,8 @@ import (
 	"github.com/roboconf/workbench/runtime/target/cloud"
 )
 
-// phases maps the states of a server (api-guide of Nova, "Server concepts"). A soft-deleted server still has its volumes, so it must
-// be deleted once more.
+// phases maps the states of a server (api-guide of Nova, "Server concepts"). A soft-deleted server still has its
+// volumes, so it must be deleted once more.
 var phases = map[string]target.Phase{
 	"ACTIVE": target.Running, "PASSWORD": target.Running, "REBOOT": target.Running, "HARD_REBOOT": target.Running,
 	"MIGRATING": target.Running, "VERIFY_RESIZE": target.Running,
@@ -70,8 +70,8 @@ func addresses(s servers.Server) (floating, fixed string) {
 	return floating, fixed
 }
 
-// servers returns all servers of the project. There is no filter: with one, Nova leaves out the servers whose state it does not know
-// (api-guide, "Handling down cells"), and a machine would be created twice.
+// servers returns all servers of the project. There is no filter: with one, Nova leaves out the servers whose state it
+// does not know (api-guide, "Handling down cells"), and a machine would be created twice.
 func (p *project) servers(ctx context.Context) ([]servers.Server, error) {
 	c, err := p.compute()
 	if err != nil {
@@ -92,8 +92,8 @@ func (p *project) servers(ctx context.Context) ([]servers.Server, error) {
 	return all, nil
 }
 
-// find returns the servers of a machine, beginning with the one to keep. There are several if an answer was lost and the machine was
-// requested again.
+// find returns the servers of a machine, beginning with the one to keep. There are several if an answer was lost and
+// the machine was requested again.
 func (p *project) find(ctx context.Context, spec target.Spec) ([]servers.Server, error) {
 	all, err := p.servers(ctx)
 	if err != nil {
@@ -188,7 +188,8 @@ func (h *Handler) create(ctx context.Context, spec target.Spec) (target.Machine,
 	if err != nil {
 		return none, err
 	}
-	// The request of a process that died can arrive late. Its server is the one to keep, because that process may have stored its id.
+	// The request of a process that died can arrive late. Its server is the one to keep, because that process may have
+	// stored its id.
 	if ours, err = p.find(ctx, spec); err != nil {
 		return none, err
 	}
@@ -232,7 +233,10 @@ func (p *project) create(ctx context.Context, s settings, spec target.Spec) (str
 			VolumeSize: s.bootVolume, DeleteOnTermination: true,
 		}}
 	}
-	made, err := servers.Create(ctx, c, keypairs.CreateOptsExt{CreateOptsBuilder: o, KeyName: s.keyPair}, servers.SchedulerHintOpts{Group: use.serverGroup}).Extract()
+	made, err := servers.Create(ctx, c, keypairs.CreateOptsExt{
+		CreateOptsBuilder: o,
+		KeyName:           s.keyPair,
+	}, servers.SchedulerHintOpts{Group: use.serverGroup}).Extract()
 	if err != nil {
 		return "", err
 	}

@@ -160,7 +160,8 @@ func (p *project) ports(ctx context.Context, with ports.ListOpts) ([]ports.Port,
 	}
 	all, err := list(ctx, ports.List(c, with), ports.ExtractPorts)
 	return slices.DeleteFunc(all, func(end ports.Port) bool { // the filters are not relied on
-		return with.DeviceID != "" && end.DeviceID != with.DeviceID || with.NetworkID != "" && end.NetworkID != with.NetworkID
+		return with.DeviceID != "" && end.DeviceID != with.DeviceID ||
+			with.NetworkID != "" && end.NetworkID != with.NetworkID
 	}), err
 }
 
@@ -212,7 +213,13 @@ func (p *project) labelledShared(ctx context.Context, s settings, add func(targe
 		}
 		for _, r := range all {
 			if k, o, ours := labelled(r.Description); ours && k.Scope == "" && p.owns(r) {
-				add(target.Leftover{Key: k, Origin: o, Kind: sharedKinds[collection], ID: r.ID, Created: r.Created.Time})
+				add(target.Leftover{
+					Key:     k,
+					Origin:  o,
+					Kind:    sharedKinds[collection],
+					ID:      r.ID,
+					Created: r.Created.Time,
+				})
 			}
 		}
 	}

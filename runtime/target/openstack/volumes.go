@@ -22,7 +22,9 @@ import (
 const labelDelete = "delete.on.termination"
 
 // attach attaches the volumes to a running server, one at a time.
-func (p *project) attach(ctx context.Context, s settings, spec target.Spec, server servers.Server) (ready bool, err error) {
+func (p *project) attach(
+	ctx context.Context, s settings, spec target.Spec, server servers.Server,
+) (ready bool, err error) {
 	for _, v := range s.volumes {
 		if ready, err := p.attachOne(ctx, v, spec, server); err != nil || !ready {
 			return false, err
@@ -31,7 +33,9 @@ func (p *project) attach(ctx context.Context, s settings, spec target.Spec, serv
 	return true, nil
 }
 
-func (p *project) attachOne(ctx context.Context, v volume, spec target.Spec, server servers.Server) (ready bool, err error) {
+func (p *project) attachOne(
+	ctx context.Context, v volume, spec target.Spec, server servers.Server,
+) (ready bool, err error) {
 	c, err := p.storage()
 	if err != nil {
 		return false, err
@@ -52,7 +56,12 @@ func (p *project) attachOne(ctx context.Context, v volume, spec target.Spec, ser
 		if v.deleted {
 			labels[labelDelete] = "true"
 		}
-		return false, volumes.Create(ctx, c, volumes.CreateOpts{Name: name, Size: v.size, VolumeType: v.kind, Metadata: labels}, nil).Err
+		return false, volumes.Create(ctx, c, volumes.CreateOpts{
+			Name:       name,
+			Size:       v.size,
+			VolumeType: v.kind,
+			Metadata:   labels,
+		}, nil).Err
 	}
 	first := all[at]
 	// The answer to a creation was lost, and it was repeated. The second volume was never attached.
@@ -112,7 +121,10 @@ func (h *Handler) Volumes(ctx context.Context, spec target.Spec) (plan target.Vo
 	for _, v := range s.volumes {
 		name := cloud.VolumeName(v.name, spec.Key)
 		named := slices.DeleteFunc(slices.Clone(plan.Stored), func(o target.Volume) bool { return o.Name != name })
-		plan.Wanted = append(plan.Wanted, target.WantedVolume{Name: name, Existing: spec.ChooseVolume(named, !v.deleted)})
+		plan.Wanted = append(plan.Wanted, target.WantedVolume{
+			Name:     name,
+			Existing: spec.ChooseVolume(named, !v.deleted),
+		})
 	}
 	return plan, failure(op, spec.Key.Scope, err)
 }
@@ -146,7 +158,9 @@ func (h *Handler) AddVolume(to map[string]string, name string, gb int) {
 // 20 characters. The device that Nova reports is left out, because the machine may have given that name to another disk
 // (API of Nova, "Attach a volume to an instance").
 func (h *Handler) Devices(ctx context.Context, spec target.Spec, name string) (paths []string, err error) {
-	err = h.inspect(ctx, "look for the volume", spec.Properties, func(ctx context.Context, p *project, s settings) error {
+	err = h.inspect(ctx, "look for the volume", spec.Properties, func(
+		ctx context.Context, p *project, s settings,
+	) error {
 		at := slices.IndexFunc(s.volumes, func(v volume) bool { return v.id == name })
 		if at < 0 {
 			return invalid(i18n.Textf("the machine has no volume %s", name), "add it to "+keyVolumes)
@@ -168,7 +182,9 @@ func (h *Handler) Devices(ctx context.Context, spec target.Spec, name string) (p
 }
 
 // use attaches a volume when it is available (API of Cinder, "Volumes", status).
-func (p *project) use(ctx context.Context, v volume, found volumes.Volume, server servers.Server) (ready bool, err error) {
+func (p *project) use(
+	ctx context.Context, v volume, found volumes.Volume, server servers.Server,
+) (ready bool, err error) {
 	switch found.Status {
 	case "in-use":
 		if attachedTo(found, server) {
@@ -183,24 +199,33 @@ func (p *project) use(ctx context.Context, v volume, found volumes.Volume, serve
 		if err != nil {
 			return false, err
 		}
-		return false, gone(volumeattach.Create(ctx, c, server.ID, volumeattach.CreateOpts{ // what is missing is looked for again
+		// what is missing is looked for again
+		return false, gone(volumeattach.Create(ctx, c, server.ID, volumeattach.CreateOpts{
 			VolumeID: found.ID, Device: v.device, DeleteOnTermination: v.deleted,
 		}).Err)
 	case "error":
-		return false, &target.Error{Err: i18n.Errorf("the volume %s could not be created", found.Name), Fix: "delete it"}
+		return false, &target.Error{
+			Err: i18n.Errorf("the volume %s could not be created", found.Name),
+			Fix: "delete it",
+		}
 	}
 	return false, nil // a change is under way
 }
 
 // detached returns the volumes that a server should have, and does not have.
-func (p *project) detached(ctx context.Context, s settings, k target.Key, server servers.Server) (different []target.Difference, err error) {
+func (p *project) detached(
+	ctx context.Context, s settings, k target.Key, server servers.Server,
+) (different []target.Difference, err error) {
 	for _, v := range s.volumes {
 		all, err := p.volumes(ctx, volumes.ListOpts{Name: cloud.VolumeName(v.name, k)})
 		if err != nil {
 			return nil, err
 		}
 		if !slices.ContainsFunc(all, func(found volumes.Volume) bool { return attachedTo(found, server) }) {
-			different = append(different, target.Difference{What: "volume " + cloud.VolumeName(v.name, k), Want: v.device})
+			different = append(different, target.Difference{
+				What: "volume " + cloud.VolumeName(v.name, k),
+				Want: v.device,
+			})
 		}
 	}
 	return different, nil
@@ -210,7 +235,8 @@ func attachedTo(v volumes.Volume, server servers.Server) bool {
 	return slices.ContainsFunc(v.Attachments, func(a volumes.Attachment) bool { return a.ServerID == server.ID })
 }
 
-// deleteVolumes deletes the volumes that belong to a machine and are not attached. Nova deletes the others with the server.
+// deleteVolumes deletes the volumes that belong to a machine and are not attached. Nova deletes the others with the
+// server.
 func (p *project) deleteVolumes(ctx context.Context, k target.Key) error {
 	c, err := p.storage()
 	if err != nil {
@@ -234,7 +260,9 @@ func (p *project) deleteVolumes(ctx context.Context, k target.Key) error {
 }
 
 // makeContainers creates the containers of objects. It changes nothing about those that exist.
-func (p *project) makeContainers(ctx context.Context, s settings, _ target.Spec, _ servers.Server) (ready bool, err error) {
+func (p *project) makeContainers(
+	ctx context.Context, s settings, _ target.Spec, _ servers.Server,
+) (ready bool, err error) {
 	for _, name := range s.containers {
 		c, err := p.service("object", openstack.NewObjectStorageV1)
 		if err == nil {

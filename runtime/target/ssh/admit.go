@@ -13,8 +13,8 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// allowed is what a manager may do with its key on a host besides running commands: carry the broker, open shells (sshd(8),
-// AUTHORIZED_KEYS FILE FORMAT).
+// allowed is what a manager may do with its key on a host besides running commands: carry the broker, open shells
+// (sshd(8), AUTHORIZED_KEYS FILE FORMAT).
 const allowed = "restrict,port-forwarding,pty "
 
 // Losing a key would lock its owner out. So one is only ever appended, and a list is only replaced by a complete one.
@@ -33,8 +33,8 @@ rm -f "$new"
 exit 1`
 )
 
-// Admit lets the owner of an SSH key use all hosts of a target, by the access that this account has. It returns the keys of
-// the hosts as lines of a known_hosts file.
+// Admit lets the owner of an SSH key use all hosts of a target, by the access that this account has. It returns the
+// keys of the hosts as lines of a known_hosts file.
 func (h *Handler) Admit(ctx context.Context, properties map[string]string, key string) (known string, err error) {
 	return h.onEach(ctx, properties, "admit the manager", admit, allowed+strings.TrimSpace(key))
 }

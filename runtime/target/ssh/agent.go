@@ -33,7 +33,8 @@ func (h *Handler) replaceAgent(ctx context.Context, s settings, on host, key tar
 func (h *Handler) KillService(ctx context.Context, spec target.Spec, path string) error {
 	var st state
 	err := h.onHost(ctx, "kill a service", spec, func(s settings, on host) (err error) {
-		st, err = h.ask(ctx, s, on, nil, "run", append([]string{spec.Key.Token()}, target.KillServiceCommand("data", path)...)...)
+		st, err = h.ask(ctx, s, on, nil, "run",
+			append([]string{spec.Key.Token()}, target.KillServiceCommand("data", path)...)...)
 		return err
 	})
 	if err == nil && st.failed {
@@ -42,8 +43,8 @@ func (h *Handler) KillService(ctx context.Context, spec target.Spec, path string
 	return err
 }
 
-// Claim makes a machine refuse managers with a lower term than that of the handler. It returns the highest term that the
-// machine has seen.
+// Claim makes a machine refuse managers with a lower term than that of the handler. It returns the highest term that
+// the machine has seen.
 func (h *Handler) Claim(ctx context.Context, spec target.Spec) (target.Term, error) {
 	var st state
 	err := h.onHost(ctx, "claim the machine", spec, func(s settings, on host) (err error) {

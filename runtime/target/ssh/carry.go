@@ -14,9 +14,9 @@ import (
 // ErrNoMachine reports that no host has the machine.
 var ErrNoMachine = i18n.Errorf("no host has this machine")
 
-// Tunnel connects the agent of a machine to a broker that only this process reaches: the agent connects to BrokerPort on
-// its own host, and every connection is passed on with dial. It returns when the connection to the host is lost, or when
-// ctx ends.
+// Tunnel connects the agent of a machine to a broker that only this process reaches: the agent connects to BrokerPort
+// on its own host, and every connection is passed on with dial. It returns when the connection to the host is lost, or
+// when ctx ends.
 func (h *Handler) Tunnel(ctx context.Context, spec target.Spec, dial func(context.Context) (net.Conn, error)) error {
 	const op = "connect the machine to the broker"
 	s, r := h.read(spec.Properties)

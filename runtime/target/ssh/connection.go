@@ -23,8 +23,8 @@ const (
 	dialTimeout = 10 * time.Second
 	// keepAliveInterval is how often a host must answer on a connection.
 	keepAliveInterval = 10 * time.Second
-	// most is how many commands run at a time on one connection, besides a reporter and the shell of a user. OpenSSH allows
-	// 10 (sshd_config, MaxSessions).
+	// most is how many commands run at a time on one connection, besides a reporter and the shell of a user. OpenSSH
+	// allows 10 (sshd_config, MaxSessions).
 	most = 8
 	// A session that a server refuses is requested again after sessionPause, for sessionTimeout.
 	sessionPause, sessionTimeout = 50 * time.Millisecond, 5 * time.Second

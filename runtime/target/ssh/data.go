@@ -71,8 +71,9 @@ func (w wish) loss(id string, st state) i18n.Text {
 	why := i18n.Join("; ", w.data.missing, w.data.doubt)
 	switch v, has := w.otherData(id, st); {
 	case has:
-		return i18n.Join("; ", why, i18n.Textf("on %s it gets other data: those that %s of %s in %s had there from %s on",
-			id, v.Scope, v.App, v.Environment, v.Since.Local().Format(time.DateOnly)))
+		return i18n.Join("; ", why,
+			i18n.Textf("on %s it gets other data: those that %s of %s in %s had there from %s on",
+				id, v.Scope, v.App, v.Environment, v.Since.Local().Format(time.DateOnly)))
 	case why != "" && id != w.data.home:
 		return i18n.Textf("%s; it starts empty on %s", why, id)
 	}

@@ -95,7 +95,9 @@ func TestAMoveEndsWhenTheDataAreBack(t *testing.T) {
 func TestDataOfOthersAreForeign(t *testing.T) {
 	p := Placement{App: "shop", origin: target.Origin{Environment: "staging"}}
 	p.known = []Volume{volumeOn("four", database, 2)}
-	for _, of := range []Owner{database, {"blog", "staging", "/db"}, {"shop", "prod", "/db"}, {"shop", "staging", "/x"}} {
+	for _, of := range []Owner{database, {
+		"blog", "staging", "/db",
+	}, {"shop", "prod", "/db"}, {"shop", "staging", "/x"}} {
 		w := withVolumes("data:/srv/db").wish("/db")
 		w.hosts = []string{"one"}
 		choices, _ := p.choose([]wish{w}, poolWith("", volumeOn("one", of, 1)))
@@ -113,7 +115,10 @@ func TestAHostWaitsForTheMachineOfItsData(t *testing.T) {
 }
 
 func TestRefusalsNameTheWayToTakeOver(t *testing.T) {
-	for domain, want := range map[string]string{"other": "clean --at staging --lost other", "here": "earlier deployment"} {
+	for domain, want := range map[string]string{
+		"other": "clean --at staging --lost other",
+		"here":  "earlier deployment",
+	} {
 		f, answers := leasedTo(domain, "/db"), poolWith("")
 		f.state.volumes, f.state.Origin.Began = []Volume{volumeOn("one", database, 1)}, time.Unix(1, 0)
 		p := Placement{Domain: "here", App: "shop", Machines: map[string]map[string]string{"/db": {}}}

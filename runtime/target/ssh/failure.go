@@ -50,7 +50,8 @@ func failure(op i18n.Text, s target.Spec, err error) error {
 		e.Class = target.Invalid
 	case errors.Is(err, errUnreachable), errors.Is(err, errNoSession):
 		e.Class, e.Retry = target.Unavailable, true
-	case errors.Is(err, errLost), errors.Is(err, io.EOF), errors.As(err, &network): // an SSH server with too many logins hangs up
+	case errors.Is(err, errLost), errors.Is(err, io.EOF), errors.As(err, &network):
+		// an SSH server with too many logins hangs up
 		e.Class, e.Retry = target.Unavailable, true
 	}
 	return e

@@ -12,7 +12,8 @@ import (
 // host is one host of the pool.
 type host = targetkeys.SSHHost
 
-// Network implements target.Networked. Hosts that are known by a name or a public address can be reached from elsewhere.
+// Network implements target.Networked. Hosts that are known by a name or a public address can be reached from
+// elsewhere.
 func (h *Handler) Network(properties map[string]string) target.Network {
 	s, _ := h.read(properties) // Check reports errors
 	return target.Network{Name: i18n.Key("your hosts"), Public: !slices.ContainsFunc(s.hosts, func(h host) bool {

@@ -14,7 +14,12 @@ import (
 // A target may come with somebody else's application: it must not make users send their files to other hosts.
 func TestOnlyProgramsAreAgents(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "agent")
-	for text, good := range map[string]bool{"\x7fELF\x02": true, "#!/bin/sh\n": true, "-----BEGIN OPENSSH PRIVATE KEY-----\n": false, "": false} {
+	for text, good := range map[string]bool{
+		"\x7fELF\x02":                           true,
+		"#!/bin/sh\n":                           true,
+		"-----BEGIN OPENSSH PRIVATE KEY-----\n": false,
+		"":                                      false,
+	} {
 		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}

@@ -15,7 +15,8 @@ import (
 )
 
 const (
-	// leastDisk is the free space, in MB, without which the agent and its journal do not fit. Below littleDisk, packages may not.
+	// leastDisk is the free space, in MB, without which the agent and its journal do not fit. Below littleDisk,
+	// packages may not.
 	leastDisk, littleDisk = 50, 500
 	// maxClockSkew is how much the clock of a host may differ from this one without a warning.
 	maxClockSkew = time.Minute
@@ -170,7 +171,8 @@ func (s settings) problems(on host, f found, skew time.Duration, noAgent error) 
 		add(st.noForwarding, Unfit, "its SSH server does not forward ports, so the agent cannot reach the broker; "+
 			"allow that with AllowTcpForwarding and PermitListen")
 		add(st.hasFree && st.free < leastDisk, Unfit, "only %d MB of its disk are free", st.free)
-		add(st.hasFree && st.free >= leastDisk && st.free < littleDisk, Warning, "only %d MB of its disk are free", st.free)
+		add(st.hasFree && st.free >= leastDisk &&
+			st.free < littleDisk, Warning, "only %d MB of its disk are free", st.free)
 		add(st.portUsed, Warning, "another program uses the port %s, on which the agent reaches the broker", BrokerPort)
 		add(st.unprivileged && !s.pretend, Warning, "%w", ErrNoSudo)
 		address, _ := netip.ParseAddr(cmp.Or(s.announced(on), st.address)) // a name is not judged
@@ -181,7 +183,8 @@ func (s settings) problems(on host, f found, skew time.Duration, noAgent error) 
 	return list
 }
 
-// Probe connects to every host, and checks that its agent can be copied and started there. Warnings are left out, see Inspect.
+// Probe connects to every host, and checks that its agent can be copied and started there. Warnings are left out, see
+// Inspect.
 func (h *Handler) Probe(ctx context.Context, properties map[string]string) error {
 	list, err := h.Inspect(ctx, properties)
 	for _, p := range list {

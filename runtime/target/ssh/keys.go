@@ -86,5 +86,6 @@ func agentKeys(socket string) ([]*agent.Key, error) {
 }
 
 func hasKey(keys []*agent.Key, key ssh.PublicKey) bool {
-	return key != nil && slices.ContainsFunc(keys, func(k *agent.Key) bool { return bytes.Equal(k.Blob, key.Marshal()) })
+	return key != nil &&
+		slices.ContainsFunc(keys, func(k *agent.Key) bool { return bytes.Equal(k.Blob, key.Marshal()) })
 }

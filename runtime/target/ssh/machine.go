@@ -51,8 +51,8 @@ func (h *Handler) create(ctx context.Context, spec target.Spec) (target.Machine,
 
 // find returns the host of a machine whose id is not known, with its state, which has no lease if there is none.
 //
-// Hosts that do not answer are left out while another one answers. They cannot run the agent of this machine, because it
-// is only started when the id is known (target.Options.Created). A lease without an agent expires.
+// Hosts that do not answer are left out while another one answers. They cannot run the agent of this machine, because
+// it is only started when the id is known (target.Options.Created). A lease without an agent expires.
 func (s settings) find(answers []found, key target.Key) (host, state, error) {
 	var err, silent error
 	answered := false
@@ -74,8 +74,8 @@ func (s settings) find(answers []found, key target.Key) (host, state, error) {
 	return host{}, state{}, err
 }
 
-// take leases the first host that is free and has the labels. If another process leases another host for the same machine
-// at the same time, both give theirs back.
+// take leases the first host that is free and has the labels. If another process leases another host for the same
+// machine at the same time, both give theirs back.
 func (h *Handler) take(ctx context.Context, s settings, answers []found, spec target.Spec) (host, state, error) {
 	key, err := json.Marshal(lease{spec.Key, spec.Origin})
 	if err != nil {
@@ -90,7 +90,8 @@ func (h *Handler) take(ctx context.Context, s settings, answers []found, spec ta
 		return host{}, state{}, err
 	}
 	for _, to := range usable {
-		st, err := h.ask(ctx, s, to, strings.NewReader(spec.UserData), "take", spec.Key.Token(), string(key), digestOf([]byte(spec.UserData)))
+		st, err := h.ask(ctx, s, to, strings.NewReader(spec.UserData), "take",
+			spec.Key.Token(), string(key), digestOf([]byte(spec.UserData)))
 		if err != nil {
 			return to, st, err
 		}
@@ -112,7 +113,8 @@ func (h *Handler) take(ctx context.Context, s settings, answers []found, spec ta
 // noHost says why no host can serve a machine.
 func (s settings) noHost(answers []found, scope string) error {
 	if name := s.namedHost(scope); name != "" {
-		return i18n.Errorf("%w: its host %s serves a machine already, does not answer, or is not listed", errNoHost, name)
+		return i18n.Errorf("%w: its host %s serves a machine already, does not answer, or is not listed",
+			errNoHost, name)
 	}
 	var silent []string
 	for i, f := range answers {
@@ -127,7 +129,8 @@ func (s settings) noHost(answers []found, scope string) error {
 	if len(silent) > 0 {
 		but = i18n.Textf("; no answer from %s", strings.Join(silent, ", "))
 	}
-	return i18n.Errorf("%w: %d hosts%s serve machines already, or lack a label%s", errNoHost, len(s.hosts)-len(silent), what, but)
+	return i18n.Errorf("%w: %d hosts%s serve machines already, or lack a label%s",
+		errNoHost, len(s.hosts)-len(silent), what, but)
 }
 
 // machine converts the state of a host.
@@ -189,7 +192,9 @@ func (s settings) hostWithID(id string) (host, error) {
 
 // Advance copies the agent to the host and starts it. It restarts an agent that announces another address than the
 // target gives it; services keep running.
-func (h *Handler) Advance(ctx context.Context, spec target.Spec, _ target.Machine) (done bool, again time.Duration, err error) {
+func (h *Handler) Advance(
+	ctx context.Context, spec target.Spec, _ target.Machine,
+) (done bool, again time.Duration, err error) {
 	done, again, err = h.advance(ctx, spec)
 	return done, again, failure("start the machine", spec, err)
 }

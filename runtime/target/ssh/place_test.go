@@ -10,7 +10,9 @@ import (
 
 func leasedTo(domain, scope string) found {
 	origin := target.Origin{Manager: "laptop", Environment: "staging"}
-	return found{state: state{leased: true, lease: lease{target.Key{Domain: domain, App: "shop", Scope: scope}, origin}}}
+	return found{
+		state: state{leased: true, lease: lease{target.Key{Domain: domain, App: "shop", Scope: scope}, origin}},
+	}
 }
 
 func TestChoiceOfHosts(t *testing.T) {

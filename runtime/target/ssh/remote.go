@@ -55,7 +55,9 @@ type lease struct {
 }
 
 // ask runs a command of the script on a host.
-func (h *Handler) ask(ctx context.Context, s settings, to host, in io.Reader, command string, arguments ...string) (state, error) {
+func (h *Handler) ask(
+	ctx context.Context, s settings, to host, in io.Reader, command string, arguments ...string,
+) (state, error) {
 	h.step(command)
 	c, err := h.connect(ctx, s, to)
 	if err != nil {
@@ -184,8 +186,8 @@ type scan struct {
 	done    chan struct{} // closed when the answers are there
 }
 
-// all returns the state of every host, in the order of the hosts. The answers are never older than the call. Callers that
-// wait for the same hosts share them: otherwise n machines would ask n hosts n times.
+// all returns the state of every host, in the order of the hosts. The answers are never older than the call. Callers
+// that wait for the same hosts share them: otherwise n machines would ask n hosts n times.
 func (h *Handler) all(ctx context.Context, s settings) []found {
 	key := fmt.Sprint(s.hosts, s.user, s.identity, digestOf([]byte(s.password)))
 	h.mu.Lock()
@@ -204,7 +206,9 @@ func (h *Handler) all(ctx context.Context, s settings) []found {
 			h.mu.Lock()
 			delete(h.scans, key) // later callers need later answers
 			h.mu.Unlock()
-			next.answers = each(s.hosts, func(to host) found { return h.look(context.WithoutCancel(ctx), s, to, "status") })
+			next.answers = each(s.hosts, func(to host) found {
+				return h.look(context.WithoutCancel(ctx), s, to, "status")
+			})
 			close(next.done)
 		}()
 	}
@@ -220,8 +224,9 @@ func (h *Handler) all(ctx context.Context, s settings) []found {
 // silentTimeout is how long a host has to answer that did not answer the last time.
 const silentTimeout = 2 * time.Second
 
-// look runs a command that only reads on a host. A silent host must not delay every new machine, so it is not waited for much longer
-// than others need. Its connection is opened in the background, so that a slow host is used from the next time on.
+// look runs a command that only reads on a host. A silent host must not delay every new machine, so it is not waited
+// for much longer than others need. Its connection is opened in the background, so that a slow host is used from the
+// next time on.
 func (h *Handler) look(ctx context.Context, s settings, to host, command string, arguments ...string) (f found) {
 	h.mu.Lock()
 	limit := dialTimeout
@@ -295,8 +300,8 @@ func digestOf(text []byte) string {
 	return hex.EncodeToString(sum[:])
 }
 
-// ReadAgent reads the program of an agent. Anything else is refused: the file is copied to other hosts, and its path may be
-// somebody else's choice.
+// ReadAgent reads the program of an agent. Anything else is refused: the file is copied to other hosts, and its path
+// may be somebody else's choice.
 func ReadAgent(path string) ([]byte, error) {
 	text, err := os.ReadFile(home(path))
 	if err != nil {

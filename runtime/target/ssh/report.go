@@ -80,7 +80,8 @@ func (c *connection) endReporter(ctx context.Context) {
 	}
 }
 
-// open starts the shell. It reads the script from its input, because processes with long arguments hide others in lists.
+// open starts the shell. It reads the script from its input, because processes with long arguments hide others in
+// lists.
 func (r *reporter) open(client *ssh.Client, command string) error {
 	session, err := client.NewSession()
 	if err != nil {

@@ -9,7 +9,9 @@ import (
 )
 
 // Run runs a shell script on the first host of a target, as root if the account may be that. It returns the output.
-func (h *Handler) Run(ctx context.Context, properties map[string]string, script string, arguments ...string) (string, error) {
+func (h *Handler) Run(
+	ctx context.Context, properties map[string]string, script string, arguments ...string,
+) (string, error) {
 	const op = "run a script on the host"
 	s, r := h.read(properties)
 	if err := r.Err(i18n.Key(op), ""); err != nil {

@@ -47,8 +47,8 @@ const (
 // PasswordKey is the property with the password of sudo.
 const PasswordKey = "embedded.sudo.password"
 
-// BrokerPort is the port of the host's loopback address on which its agent reaches the broker, see Carry. Linux gives outgoing
-// connections ports from 32768 on (ip_local_port_range), which would be in the way.
+// BrokerPort is the port of the host's loopback address on which its agent reaches the broker, see Carry. Linux gives
+// outgoing connections ports from 32768 on (ip_local_port_range), which would be in the way.
 const BrokerPort = "28567"
 
 // Handler implements target.Handler. It only keeps connections between calls.
@@ -116,7 +116,11 @@ func (h *Handler) Describe() target.Description {
 			Secret: k.Secret,
 		})
 	}
-	d.Properties = append(d.Properties, target.Property{Key: keyPorts, Type: "list", Help: "The ports that the model publishes."})
+	d.Properties = append(d.Properties, target.Property{
+		Key:  keyPorts,
+		Type: "list",
+		Help: "The ports that the model publishes.",
+	})
 	return d
 }
 
@@ -153,11 +157,22 @@ func (s settings) announced(on host) string {
 func (h *Handler) read(properties map[string]string) (settings, *target.Reader) {
 	r := target.Read(h.Describe(), properties)
 	s := settings{
-		labels: r.List(keyLabels), agent: r.Text(keyAgent), agents: r.Family(keyAgentFor), args: strings.Fields(r.Text(keyArgs)),
-		pretend: r.OneOf(keyRecipes, "run", "pretend") == "pretend", grace: r.Seconds(keyGrace), user: r.Text(keyUser),
-		identity: home(r.Text(keyIdentity)), anyHost: r.Bool(keyAnyHost), hostKeys: r.Family(keyHostKey),
-		addresses: r.Family(keyAddress), routes: r.Family(keyRoute), host: r.Text(keyHost),
-		hostsOf: r.Family(keyHostOf), password: r.Text(PasswordKey), published: publishedPorts(r.Text(keyPorts)),
+		labels:    r.List(keyLabels),
+		agent:     r.Text(keyAgent),
+		agents:    r.Family(keyAgentFor),
+		args:      strings.Fields(r.Text(keyArgs)),
+		pretend:   r.OneOf(keyRecipes, "run", "pretend") == "pretend",
+		grace:     r.Seconds(keyGrace),
+		user:      r.Text(keyUser),
+		identity:  home(r.Text(keyIdentity)),
+		anyHost:   r.Bool(keyAnyHost),
+		hostKeys:  r.Family(keyHostKey),
+		addresses: r.Family(keyAddress),
+		routes:    r.Family(keyRoute),
+		host:      r.Text(keyHost),
+		hostsOf:   r.Family(keyHostOf),
+		password:  r.Text(PasswordKey),
+		published: publishedPorts(r.Text(keyPorts)),
 	}
 	if strings.ContainsAny(s.password, "\r\n") {
 		r.Wrong(PasswordKey, "must be one line")

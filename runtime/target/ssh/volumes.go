@@ -69,7 +69,12 @@ func latest(of Owner, list []Volume) (last Volume, has bool) {
 func (o Options) volumesOf(s settings, host string, key target.Key, since time.Time) (list []Volume) {
 	for _, folder := range s.folders {
 		list = append(list, Volume{
-			Version: ledgerVersion, Owner: o.owner(key), Domain: key.Domain, Host: host, Folder: folder, Since: since.UTC(),
+			Version: ledgerVersion,
+			Owner:   o.owner(key),
+			Domain:  key.Domain,
+			Host:    host,
+			Folder:  folder,
+			Since:   since.UTC(),
 		})
 	}
 	return list

@@ -71,7 +71,12 @@ func (b *broken) Observe(ctx context.Context, s target.Spec) (target.Machine, er
 
 func (b *broken) Advance(ctx context.Context, s target.Spec, seen target.Machine) (bool, time.Duration, error) {
 	if b.bug == "never starts again" && seen.Phase == target.Stopped {
-		return false, 0, &target.Error{Op: "advance", Scope: s.Key.Scope, Class: target.Invalid, Err: errors.New("it stopped")}
+		return false, 0, &target.Error{
+			Op:    "advance",
+			Scope: s.Key.Scope,
+			Class: target.Invalid,
+			Err:   errors.New("it stopped"),
+		}
 	}
 	return b.Handler.Advance(ctx, s, seen)
 }
@@ -80,7 +85,12 @@ func (b *broken) Destroy(ctx context.Context, s target.Spec) error {
 	switch b.bug {
 	case "destroys once":
 		if m, err := b.Handler.Observe(ctx, s); err == nil && m.Phase == target.Absent {
-			return &target.Error{Op: "destroy", Scope: s.Key.Scope, Class: target.NotFound, Err: errors.New("no such machine")}
+			return &target.Error{
+				Op:    "destroy",
+				Scope: s.Key.Scope,
+				Class: target.NotFound,
+				Err:   errors.New("no such machine"),
+			}
 		}
 	case "destroys what was never asked for":
 		for gen := range 5 {
@@ -116,7 +126,10 @@ func (b *broken) Check(properties map[string]string) []target.Finding {
 
 func (b *broken) Probe(ctx context.Context, properties map[string]string) error {
 	if b.bug == "creates to probe" {
-		_, err := b.Handler.Create(ctx, target.Spec{Key: target.Key{Domain: "contract", App: "probe", Scope: "/probe"}, Properties: properties})
+		_, err := b.Handler.Create(ctx, target.Spec{
+			Key:        target.Key{Domain: "contract", App: "probe", Scope: "/probe"},
+			Properties: properties,
+		})
 		return err
 	}
 	return b.Handler.Probe(ctx, properties)
@@ -132,10 +145,20 @@ func (b *broken) Describe() target.Description {
 
 // bugs maps each bug to a part of the name of the test that must find it.
 var bugs = map[string]string{
-	"makes a second machine": "one_machine", "changes the user data": "byte_for_byte", "has a memory": "any_handler", "knows no classes": "have_their_class",
-	"tells secrets": "have_their_class", "takes unknown for absent": "unknown_is_not_absent", "never starts again": "runs_again", "destroys once": "destroyed_twice",
-	"destroys what was never asked for": "another_machine", "lists everybody's": "by_domain", "lists without labels": "by_domain", "checks nothing": "refuses_what",
-	"creates to probe": "probe_creates_nothing", "describes less than it reads": "describes_what_it_reads",
+	"makes a second machine":            "one_machine",
+	"changes the user data":             "byte_for_byte",
+	"has a memory":                      "any_handler",
+	"knows no classes":                  "have_their_class",
+	"tells secrets":                     "have_their_class",
+	"takes unknown for absent":          "unknown_is_not_absent",
+	"never starts again":                "runs_again",
+	"destroys once":                     "destroyed_twice",
+	"destroys what was never asked for": "another_machine",
+	"lists everybody's":                 "by_domain",
+	"lists without labels":              "by_domain",
+	"checks nothing":                    "refuses_what",
+	"creates to probe":                  "probe_creates_nothing",
+	"describes less than it reads":      "describes_what_it_reads",
 }
 
 // The contract finds every one of these bugs. Otherwise a handler that passes it could still be wrong.

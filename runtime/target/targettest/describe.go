@@ -166,7 +166,10 @@ func refuses(b *bench) {
 		default:
 			continue
 		}
-		if !slices.ContainsFunc(h.Check(bad), func(f target.Finding) bool { return f.Key == key && f.Severe && f.Text != "" }) {
+		if !slices.ContainsFunc(h.Check(bad), func(f target.Finding) bool {
+			return f.Key == key &&
+				f.Severe && f.Text != ""
+		}) {
 			b.Errorf("Check does not say that %s = %q is wrong: %+v", key, bad[key], h.Check(bad))
 		}
 		s := b.spec("/vm", 1)

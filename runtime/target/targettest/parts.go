@@ -186,7 +186,8 @@ func lists(b *bench) {
 		}
 	}
 	everything, err := b.New(b.T).List(b.ctx(), b.Properties, "")
-	everything = slices.DeleteFunc(everything, func(m target.Machine) bool { // other tests may use the same infrastructure
+	// other tests may use the same infrastructure
+	everything = slices.DeleteFunc(everything, func(m target.Machine) bool {
 		return m.Key.Domain != specs[0].Key.Domain && m.Key.Domain != other.Key.Domain
 	})
 	if err != nil || len(everything) != len(scopes)+1 {
@@ -205,7 +206,11 @@ func lists(b *bench) {
 func relabels(b *bench) {
 	relabeler := b.New(b.T).(target.Relabeler)
 	s := b.spec("/vm", 1)
-	s.Origin = target.Origin{Manager: "laptop", Environment: "staging", Expires: time.Date(2026, 12, 1, 8, 0, 0, 0, time.UTC)}
+	s.Origin = target.Origin{
+		Manager:     "laptop",
+		Environment: "staging",
+		Expires:     time.Date(2026, 12, 1, 8, 0, 0, 0, time.UTC),
+	}
 	b.up(s)
 	s.Origin.Expires = s.Origin.Expires.Add(time.Hour)
 	if err := relabeler.Relabel(b.ctx(), s); err != nil {
@@ -220,7 +225,8 @@ func relabels(b *bench) {
 
 func userData(b *bench) {
 	s := b.spec("/vm", 1)
-	s.UserData += "quotes = ' \" ` $(rm -rf /tmp/x) ${HOME} \\: \\\\\r\ntab\there = é ☃ \U0001F600\n# " + strings.Repeat("0123456789abcdef", 512) + "\nno end of line"
+	s.UserData += "quotes = ' \" ` $(rm -rf /tmp/x) ${HOME} \\: \\\\\r\ntab\there = é ☃ \U0001F600\n# " +
+		strings.Repeat("0123456789abcdef", 512) + "\nno end of line"
 	m := b.up(s)
 	if got := b.UserData(b.T, m); got != s.UserData {
 		b.Errorf("the agent reads %q, it was told %q", got, s.UserData)
@@ -277,7 +283,8 @@ func cancelled(b *bench) {
 
 func classes(b *bench) {
 	for _, class := range []target.Class{
-		target.Credentials, target.Quota, target.NotFound, target.Conflict, target.Invalid, target.Throttled, target.Unavailable, target.Timeout,
+		target.Credentials, target.Quota, target.NotFound, target.Conflict,
+		target.Invalid, target.Throttled, target.Unavailable, target.Timeout,
 	} {
 		provoke := b.Failures[class]
 		if provoke == nil {

@@ -7,8 +7,8 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 )
 
-// Join are the user data of a machine of a cloud. Others may read them there, so they hold no password: the agent exchanges the
-// token for its own user data.
+// Join are the user data of a machine of a cloud. Others may read them there, so they hold no password: the agent
+// exchanges the token for its own user data.
 type Join struct {
 	URL   string // of the manager, https://HOST:PORT
 	CA    string // the certificate authority of the manager, PEM
@@ -23,7 +23,8 @@ const (
 
 // Format returns them as Java properties.
 func (j Join) Format() string {
-	return property(keyJoinURL, j.URL) + property(keyJoinToken, j.Token) + property(embedded+keyJoinCA, base64.StdEncoding.EncodeToString([]byte(j.CA)))
+	return property(keyJoinURL, j.URL) + property(keyJoinToken, j.Token) +
+		property(embedded+keyJoinCA, base64.StdEncoding.EncodeToString([]byte(j.CA)))
 }
 
 // ParseJoin returns false if user data are complete already.

@@ -152,8 +152,13 @@ func (p *parsed) data() Data {
 	d := Data{
 		Domain: p.keys[keyDomain], App: p.keys[keyApp], Scope: p.keys[keyScope],
 		Broker: bus.Settings{
-			VHost: p.keys[keyHost], User: p.keys[keyUser], Password: p.keys[keyPassword], TLS: p.flag(keyTLS), ServerName: p.keys[keyName],
-			Insecure: p.flag(keyInsecure), Quorum: p.choice(keyQueues, "classic", "quorum") == "quorum",
+			VHost:      p.keys[keyHost],
+			User:       p.keys[keyUser],
+			Password:   p.keys[keyPassword],
+			TLS:        p.flag(keyTLS),
+			ServerName: p.keys[keyName],
+			Insecure:   p.flag(keyInsecure),
+			Quorum:     p.choice(keyQueues, "classic", "quorum") == "quorum",
 		},
 	}
 	if d.Domain == "" {

@@ -14,9 +14,17 @@ func full() Data {
 	return Data{
 		Domain: "salle é", App: "my shop", Scope: "/tc vm 1/inner",
 		Broker: bus.Settings{
-			Addresses: []string{"10.0.0.1:5671", "[fe80::1]:5671"}, VHost: "/a b", User: "agent:1", Password: ` p\a=s:s#w! `, TLS: true, ServerName: "broker",
-			CA: "-----BEGIN CERTIFICATE-----\nca\n", Cert: "-----BEGIN CERTIFICATE-----\nme\n", Key: "-----BEGIN PRIVATE KEY-----\nmine\n",
-			Insecure: true, Quorum: true,
+			Addresses:  []string{"10.0.0.1:5671", "[fe80::1]:5671"},
+			VHost:      "/a b",
+			User:       "agent:1",
+			Password:   ` p\a=s:s#w! `,
+			TLS:        true,
+			ServerName: "broker",
+			CA:         "-----BEGIN CERTIFICATE-----\nca\n",
+			Cert:       "-----BEGIN CERTIFICATE-----\nme\n",
+			Key:        "-----BEGIN PRIVATE KEY-----\nmine\n",
+			Insecure:   true,
+			Quorum:     true,
 		},
 		Agent: map[string]string{"ip-address-of-the-agent": "10.0.0.7", "heartbeat": "5s", "empty": ""},
 	}
@@ -40,12 +48,18 @@ func TestReference(t *testing.T) {
 	text := "# user data\r\n! of a machine\n\napplication.name: shop\nscoped.instance.path=/tc\\u0020vm\ndomain default2\n" +
 		"net.roboconf.messaging.type = rabbitmq\nnet.roboconf.messaging.rabbitmq.server.ip = 10.0.0.1\\:5672\n" +
 		"net.roboconf.messaging.rabbitmq.server.username=ro\\\n   bot\nnet.roboconf.messaging.rabbitmq.ssl.use = TRUE\n" +
-		"net.roboconf.messaging.rabbitmq.ssl.trust.store.path = /etc/ca.pem\nnet.roboconf.messaging.rabbitmq.ssl.key.store.path=/etc/me.pem\n" +
+		"net.roboconf.messaging.rabbitmq.ssl.trust.store.path = /etc/ca.pem\n" +
+		"net.roboconf.messaging.rabbitmq.ssl.key.store.path=/etc/me.pem\n" +
 		"unknown.key = kept out\n"
 	files := map[string]string{"/etc/ca.pem": "CA", "/etc/me.pem": "CERT -----BEGIN PRIVATE KEY-----"}
 	d, err := Parse(text, func(name string) ([]byte, error) { return []byte(files[name]), nil })
 	want := Data{Domain: "default2", App: "shop", Scope: "/tc vm", Broker: bus.Settings{
-		Addresses: []string{"10.0.0.1:5672"}, User: "robot", TLS: true, CA: "CA", Cert: files["/etc/me.pem"], Key: files["/etc/me.pem"],
+		Addresses: []string{"10.0.0.1:5672"},
+		User:      "robot",
+		TLS:       true,
+		CA:        "CA",
+		Cert:      files["/etc/me.pem"],
+		Key:       files["/etc/me.pem"],
 	}}
 	if err != nil || !reflect.DeepEqual(d, want) {
 		t.Errorf("%v\n%+v\n%+v", err, d, want)

@@ -73,7 +73,8 @@ func login(ctx context.Context, a account, dial cloud.Dial) (*client, error) {
 	transport.ForceAttemptHTTP2 = false // as in the vendor's SDK
 	var err error
 	if c.content, err = c.call(ctx, ref{"ServiceInstance", "ServiceInstance"}, "RetrieveServiceContent"); err == nil {
-		_, err = c.call(ctx, c.manager("sessionManager"), "Login", text("userName", a.user), text("password", a.password), text("locale", "en_US"))
+		_, err = c.call(ctx, c.manager("sessionManager"), "Login",
+			text("userName", a.user), text("password", a.password), text("locale", "en_US"))
 	}
 	if err != nil {
 		c.http.CloseIdleConnections()
@@ -138,7 +139,8 @@ func (c *client) machines(ctx context.Context, folder ref, paths ...string) ([]o
 func (c *client) below(ctx context.Context, folder ref, kind string, paths ...string) ([]object, error) {
 	// The selection refers to itself by name, so it goes down any number of levels (API reference, SelectionSpec).
 	return c.retrieve(ctx, kind, paths, el("objectSet", folder.as("obj"), yes("skip"), el("selectSet",
-		text("name", "down"), text("type", "Folder"), text("path", "childEntity"), el("selectSet", text("name", "down")).of("SelectionSpec"),
+		text("name", "down"), text("type", "Folder"), text("path", "childEntity"),
+		el("selectSet", text("name", "down")).of("SelectionSpec"),
 	).of("TraversalSpec")))
 }
 
@@ -148,7 +150,8 @@ func (c *client) retrieve(ctx context.Context, kind string, paths []string, from
 		properties.children = append(properties.children, text("pathSet", p))
 	}
 	collector := c.manager("propertyCollector")
-	page, err := c.call(ctx, collector, "RetrievePropertiesEx", el("specSet", append([]node{properties}, from...)...), el("options"))
+	page, err := c.call(ctx, collector, "RetrievePropertiesEx",
+		el("specSet", append([]node{properties}, from...)...), el("options"))
 	var all []object
 	for {
 		if err != nil {
@@ -159,7 +162,8 @@ func (c *client) retrieve(ctx context.Context, kind string, paths []string, from
 			for _, p := range found.all("propSet") {
 				o.values[p.get("name").text] = p.get("val")
 			}
-			for _, p := range found.all("missingSet") { // these could not be read, unlike those that the object does not have
+			// these could not be read, unlike those that the object does not have
+			for _, p := range found.all("missingSet") {
 				return nil, localized(p.get("fault"))
 			}
 			all = append(all, o)

@@ -35,7 +35,8 @@ func (c *client) cloning(ctx context.Context, s settings, k target.Key) (*object
 			continue
 		}
 		events, err := c.request(ctx, c.manager("eventManager"), "QueryEvents",
-			el("filter", number("eventChainId", info.get("eventChainId").asInt()), text("eventTypeId", "VmBeingClonedEvent")))
+			el("filter", number("eventChainId", info.get("eventChainId").asInt()),
+				text("eventTypeId", "VmBeingClonedEvent")))
 		if err != nil {
 			return nil, err
 		}

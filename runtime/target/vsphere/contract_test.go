@@ -64,8 +64,12 @@ func contract(t *testing.T, v *vcenter) {
 				return false
 			},
 			Failures: map[target.Class]func(*testing.T) (map[string]string, func()){
-				target.Credentials: func(*testing.T) (map[string]string, func()) { return v.with(keyPassword, "wrong"), func() {} },
-				target.NotFound:    func(*testing.T) (map[string]string, func()) { return v.with(keyTemplate, "none"), func() {} },
+				target.Credentials: func(*testing.T) (map[string]string, func()) {
+					return v.with(keyPassword, "wrong"), func() {}
+				},
+				target.NotFound: func(*testing.T) (map[string]string, func()) {
+					return v.with(keyTemplate, "none"), func() {}
+				},
 				target.Unavailable: func(*testing.T) (map[string]string, func()) {
 					return v.with(keyURL, "http://"+closed.Addr().String()), func() {}
 				},
@@ -75,8 +79,14 @@ func contract(t *testing.T, v *vcenter) {
 				},
 				target.Quota: func(*testing.T) (map[string]string, func()) {
 					v.Service.AddFaultRule(&simulator.FaultInjectionRule{
-						MethodName: "CloneVM_Task", ObjectType: "*", ObjectName: "*", Probability: 1, Enabled: true,
-						FaultType: simulator.FaultTypeCustom, Fault: &types.InsufficientMemoryResourcesFault{}, Message: "no memory is left",
+						MethodName:  "CloneVM_Task",
+						ObjectType:  "*",
+						ObjectName:  "*",
+						Probability: 1,
+						Enabled:     true,
+						FaultType:   simulator.FaultTypeCustom,
+						Fault:       &types.InsufficientMemoryResourcesFault{},
+						Message:     "no memory is left",
 					})
 					return nil, v.Service.ClearFaultRules
 				},

@@ -38,7 +38,8 @@ func failure(op i18n.Text, s target.Spec, err error) error {
 	case errors.Is(err, errOtherLabels):
 		e.Class, e.Fix = target.Conflict, "remove it yourself if it is not needed"
 	case errors.As(err, &untrusted):
-		e.Class, e.Fix = target.Credentials, "install the certificate of its authority on this host, or set "+keyIgnoreCert+" = true"
+		e.Class, e.Fix = target.Credentials,
+			"install the certificate of its authority on this host, or set "+keyIgnoreCert+" = true"
 	case errors.As(err, &status) && status.status < http.StatusInternalServerError:
 		e.Class, e.Fix = target.Invalid, "check "+keyURL
 	case errors.As(err, &status):
@@ -65,7 +66,8 @@ func classOf(f *fault) (class target.Class, retry bool, advice i18n.Text) {
 		return target.Credentials, false, advice
 	case "DuplicateName":
 		return target.Conflict, false, "rename or remove the other machine"
-	case "ManagedObjectNotFound", "TaskInProgress", "ConcurrentAccess", "ResourceInUse", "RequestCanceled", "QuestionPending", "VmPowerOnDisabled":
+	case "ManagedObjectNotFound", "TaskInProgress", "ConcurrentAccess",
+		"ResourceInUse", "RequestCanceled", "QuestionPending", "VmPowerOnDisabled":
 		return target.Conflict, true, ""
 	case "HostCommunication", "HostNotConnected", "HostNotReachable":
 		return target.Unavailable, true, ""

@@ -13,14 +13,18 @@ const guestPath = "/tmp/roboconf.properties"
 
 // copyUserData writes the user data into a running machine, for templates without cloud-init. It returns when to
 // try again if the guest tools do not run yet.
-func (c *client) copyUserData(ctx context.Context, s settings, vm ref, userData string) (again time.Duration, err error) {
+func (c *client) copyUserData(
+	ctx context.Context, s settings, vm ref, userData string,
+) (again time.Duration, err error) {
 	o, err := c.get(ctx, c.manager("guestOperationsManager"), "fileManager")
 	if err != nil {
 		return 0, err
 	}
 	started, err := c.call(ctx, o.values["fileManager"].asRef(), "InitiateFileTransferToGuest", vm.as("vm"),
-		el("auth", text("interactiveSession", "false"), text("username", s.guestUser), text("password", s.guestPassword)).of("NamePasswordAuthentication"),
-		text("guestFilePath", guestPath), el("fileAttributes", number("permissions", 0o600)).of("GuestPosixFileAttributes"),
+		el("auth", text("interactiveSession", "false"), text("username", s.guestUser),
+			text("password", s.guestPassword)).of("NamePasswordAuthentication"),
+		text("guestFilePath", guestPath),
+		el("fileAttributes", number("permissions", 0o600)).of("GuestPosixFileAttributes"),
 		number("fileSize", len(userData)), yes("overwrite"))
 	if isFault(err, "GuestOperationsUnavailable") {
 		return 2 * time.Second, nil
@@ -29,7 +33,8 @@ func (c *client) copyUserData(ctx context.Context, s settings, vm ref, userData 
 		return 0, err
 	}
 	to := started.text
-	if u, err := url.Parse(c.url); err == nil { // a server that does not know its name says * (API reference, the return value)
+	// a server that does not know its name says * (API reference, the return value)
+	if u, err := url.Parse(c.url); err == nil {
 		to = strings.Replace(to, "://*", "://"+u.Hostname(), 1)
 	}
 	r, err := http.NewRequestWithContext(ctx, http.MethodPut, to, strings.NewReader(userData))

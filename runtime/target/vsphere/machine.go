@@ -70,8 +70,8 @@ func usableAddress(text string) string {
 	return text
 }
 
-// locate returns the virtual machine of a key, or the task that clones it; nil if there is neither. A machine that is off
-// may still be cloned, and one that is not there may have appeared before the tasks were listed.
+// locate returns the virtual machine of a key, or the task that clones it; nil if there is neither. A machine that is
+// off may still be cloned, and one that is not there may have appeared before the tasks were listed.
 func (c *client) locate(ctx context.Context, s settings, k target.Key) (*object, error) {
 	for again := false; ; again = true {
 		o, err := c.byID(ctx, k)
@@ -87,7 +87,8 @@ func (c *client) locate(ctx context.Context, s settings, k target.Key) (*object,
 
 // byID returns the virtual machine of a key with the observed properties and others; nil if there is none.
 func (c *client) byID(ctx context.Context, k target.Key, others ...string) (*object, error) {
-	found, err := c.call(ctx, c.manager("searchIndex"), "FindByUuid", text("uuid", instanceID(k)), yes("vmSearch"), yes("instanceUuid"))
+	found, err := c.call(ctx, c.manager("searchIndex"), "FindByUuid",
+		text("uuid", instanceID(k)), yes("vmSearch"), yes("instanceUuid"))
 	if err != nil || found.name == "" {
 		return nil, err
 	}
@@ -156,7 +157,8 @@ func configuration(s settings, m target.Spec) (node, error) {
 		maps.Copy(extra, info)
 	}
 	config := el("config", text("instanceUuid", instanceID(m.Key)), text("annotation", "Roboconf: "+m.Key.String()),
-		number("numCPUs", s.cpus), number("numCoresPerSocket", s.cpus), // that of the template may not divide the number
+		// that of the template may not divide the number
+		number("numCPUs", s.cpus), number("numCoresPerSocket", s.cpus),
 		number("memoryMB", s.memory))
 	for key, value := range extra {
 		if value != "" { // a domain can be empty, an option cannot
@@ -213,7 +215,9 @@ func (h *Handler) Observe(ctx context.Context, m target.Spec) (target.Machine, e
 
 // Advance switches a machine on. Without cloud-init, it then copies the user data. If the manager connects to the
 // machine, it waits for its address.
-func (h *Handler) Advance(ctx context.Context, m target.Spec, seen target.Machine) (done bool, again time.Duration, err error) {
+func (h *Handler) Advance(
+	ctx context.Context, m target.Spec, seen target.Machine,
+) (done bool, again time.Duration, err error) {
 	const op = "start the machine"
 	s, err := h.spec(op, m)
 	copies := seen.Phase == target.Running && s.guestUser != "" && m.UserData != ""
@@ -245,7 +249,8 @@ func (c *client) start(ctx context.Context, s settings, vm ref) error {
 	if datacenter == (ref{}) {
 		return notFound{keyDatacenter, s.datacenter}
 	}
-	result, err := c.run(ctx, datacenter, "PowerOnMultiVM_Task", vm.as("vm"), option("option", "OverrideAutomationLevel", "fullyAutomated"))
+	result, err := c.run(ctx, datacenter, "PowerOnMultiVM_Task", vm.as("vm"),
+		option("option", "OverrideAutomationLevel", "fullyAutomated"))
 	if err != nil {
 		return err
 	}
@@ -328,8 +333,8 @@ func (h *Handler) List(ctx context.Context, properties map[string]string, domain
 	return all, nil
 }
 
-// labelPaths returns the paths of the labels, so that the other options are not sent. OpenStack Nova finds its machines in
-// this way (vm_util.py, nvp.vm-uuid).
+// labelPaths returns the paths of the labels, so that the other options are not sent. OpenStack Nova finds its machines
+// in this way (vm_util.py, nvp.vm-uuid).
 func labelPaths() []string {
 	var all []string
 	for _, label := range target.LabelNames() {

@@ -41,7 +41,11 @@ func (h *Handler) Propose(ctx context.Context, answers target.Answers) (target.P
 		{Key: keyPassword, Value: login.password, Secret: true},
 	}
 	if login.anyCertificate {
-		p.Settings = append(p.Settings, target.Setting{Key: keyIgnoreCert, Value: "true", Comment: "from GOVC_INSECURE"})
+		p.Settings = append(p.Settings, target.Setting{
+			Key:     keyIgnoreCert,
+			Value:   "true",
+			Comment: "from GOVC_INSECURE",
+		})
 	}
 	var rest proposer
 	err = h.with(ctx, settings{account: login.account}, func(c *client) error {

@@ -56,7 +56,12 @@ func (h *Handler) Usages(ctx context.Context, properties map[string]string) ([]t
 		}}
 		store, err := c.get(ctx, disks, "summary.capacity", "summary.freeSpace")
 		size, free := store.values["summary.capacity"].asInt(), store.values["summary.freeSpace"].asInt()
-		space := target.Usage{Account: s.url + " " + disks.id, Name: i18n.Key("disk in GB"), Limit: size >> 30, Used: (size - free) >> 30}
+		space := target.Usage{
+			Account: s.url + " " + disks.id,
+			Name:    i18n.Key("disk in GB"),
+			Limit:   size >> 30,
+			Used:    (size - free) >> 30,
+		}
 		if !s.linked { // a linked clone begins empty
 			space.Each = template.values["summary.storage.committed"].asInt() >> 30
 		}

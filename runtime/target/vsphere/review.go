@@ -43,7 +43,9 @@ func (h *Handler) Review(ctx context.Context, m target.Spec) (review target.Revi
 		return err
 	})
 	if template.text(propCards) == "0" {
-		review.Refusals = []i18n.Text{i18n.Textf("the template %s has no network card; add one in a network with DHCP", s.template)}
+		review.Refusals = []i18n.Text{
+			i18n.Textf("the template %s has no network card; add one in a network with DHCP", s.template),
+		}
 	}
 	if template.text(propTools) == "guestToolsNotInstalled" { // also if it has not run since its import
 		review.Cautions = append(review.Cautions, i18n.Textf("vSphere has seen no guest tools in the template "+

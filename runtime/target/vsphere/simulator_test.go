@@ -147,7 +147,9 @@ func (v *vcenter) with(pairs ...string) map[string]string {
 
 func (v *vcenter) stop(t *testing.T, s target.Spec) {
 	t.Helper()
-	task, err := methods.PowerOffVM_Task(t.Context(), v.admin, &types.PowerOffVM_Task{This: v.find(t, instanceID(s.Key))})
+	task, err := methods.PowerOffVM_Task(t.Context(), v.admin, &types.PowerOffVM_Task{
+		This: v.find(t, instanceID(s.Key)),
+	})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -158,7 +160,10 @@ func (v *vcenter) stop(t *testing.T, s target.Spec) {
 func (v *vcenter) label(t *testing.T, id string, labels map[string]string) {
 	t.Helper()
 	config := types.VirtualMachineConfigSpec{ExtraConfig: sdk.OptionValueListFromMap(labels)}
-	task, err := methods.ReconfigVM_Task(t.Context(), v.admin, &types.ReconfigVM_Task{This: v.find(t, id), Spec: config})
+	task, err := methods.ReconfigVM_Task(t.Context(), v.admin, &types.ReconfigVM_Task{
+		This: v.find(t, id),
+		Spec: config,
+	})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -182,8 +187,8 @@ func (v *vcenter) userData(t *testing.T, m target.Machine) string {
 	return string(parsed.Files[0].Content)
 }
 
-// sameAsSDK checks that each request is the one that the vendor's SDK would send. Servers refuse elements in a wrong order,
-// but the simulator does not.
+// sameAsSDK checks that each request is the one that the vendor's SDK would send. Servers refuse elements in a wrong
+// order, but the simulator does not.
 func (v *vcenter) sameAsSDK(t *testing.T, next http.Handler) http.Handler {
 	body := func(text []byte) node {
 		var n node
@@ -205,7 +210,9 @@ func (v *vcenter) sameAsSDK(t *testing.T, next http.Handler) http.Handler {
 				(*watch)(method)
 			}
 			var again bytes.Buffer
-			if err := xml.NewEncoder(&again).EncodeElement(method.Body, xml.StartElement{Name: xml.Name{Local: method.Name}}); err != nil {
+			if err := xml.NewEncoder(&again).EncodeElement(method.Body, xml.StartElement{
+				Name: xml.Name{Local: method.Name},
+			}); err != nil {
 				t.Error(err)
 			}
 			if got, want := body(sent).get("Body", method.Name), body(again.Bytes()); !reflect.DeepEqual(got, want) {

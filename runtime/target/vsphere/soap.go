@@ -17,8 +17,8 @@ import (
 // ref refers to an object of vSphere.
 type ref struct{ kind, id string }
 
-// node is an element of a request or an answer. The few requests that are needed are written with it, because the types of
-// the vendor's SDK add 11 MB to the program. The tests compare all requests with those of the SDK.
+// node is an element of a request or an answer. The few requests that are needed are written with it, because the types
+// of the vendor's SDK add 11 MB to the program. The tests compare all requests with those of the SDK.
 type node struct {
 	name     string
 	xsi      string // the type, where the schema leaves a choice
@@ -173,11 +173,13 @@ func (c *client) call(ctx context.Context, on ref, method string, arguments ...n
 // request calls a method and returns the answer with all results. Arguments must stand in the order of the schema.
 func (c *client) request(ctx context.Context, on ref, method string, arguments ...node) (node, error) {
 	var b bytes.Buffer
-	b.WriteString(xml.Header + `<Envelope xmlns="http://schemas.xmlsoap.org/soap/envelope/" xmlns:xsd="http://www.w3.org/2001/XMLSchema" ` +
+	b.WriteString(xml.Header +
+		`<Envelope xmlns="http://schemas.xmlsoap.org/soap/envelope/" xmlns:xsd="http://www.w3.org/2001/XMLSchema" ` +
 		`xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"><Body>`)
 	var request bytes.Buffer
 	el(method, append([]node{on.as("_this")}, arguments...)...).write(&request)
-	b.WriteString(strings.Replace(request.String(), "<"+method, "<"+method+` xmlns="urn:vim25"`, 1) + "</Body></Envelope>")
+	b.WriteString(strings.Replace(request.String(), "<"+method, "<"+method+` xmlns="urn:vim25"`, 1) +
+		"</Body></Envelope>")
 	r, err := http.NewRequestWithContext(ctx, http.MethodPost, c.url, &b)
 	if err != nil {
 		return node{}, err

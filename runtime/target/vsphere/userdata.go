@@ -31,8 +31,8 @@ type file struct {
 	Content     []byte `json:"content"` // JSON has it in base64
 }
 
-// cloudConfig makes cloud-init write the user data, and start the agent of the template as a service. JSON is valid YAML. User data that are for
-// cloud-init already stay as they are.
+// cloudConfig makes cloud-init write the user data, and start the agent of the template as a service. JSON is valid
+// YAML. User data that are for cloud-init already stay as they are.
 func cloudConfig(userData string) string {
 	if targetkeys.UserDataHeader(userData) != "" || strings.HasPrefix(userData, "Content-Type: multipart/") {
 		return userData

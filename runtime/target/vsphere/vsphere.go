@@ -81,9 +81,14 @@ type account struct {
 func (h *Handler) read(properties map[string]string) (settings, *target.Reader) {
 	r := cloud.Read(h.Describe(), properties)
 	s := settings{
-		account:    account{r.Text(keyURL), r.Text(keyUser), r.Text(keyPassword), r.Bool(keyIgnoreCert)},
-		datacenter: strings.Trim(r.Text(keyDatacenter), "/"), template: r.Text(keyTemplate), linked: r.Bool(keyLinked),
-		cpus: r.Int(keyCPUs, 0), memory: r.Int(keyMemory, 0), guestUser: r.Text(keyGuestUser), guestPassword: r.Text(keyGuestPass),
+		account:       account{r.Text(keyURL), r.Text(keyUser), r.Text(keyPassword), r.Bool(keyIgnoreCert)},
+		datacenter:    strings.Trim(r.Text(keyDatacenter), "/"),
+		template:      r.Text(keyTemplate),
+		linked:        r.Bool(keyLinked),
+		cpus:          r.Int(keyCPUs, 0),
+		memory:        r.Int(keyMemory, 0),
+		guestUser:     r.Text(keyGuestUser),
+		guestPassword: r.Text(keyGuestPass),
 	}
 	// The folders of a data center have these names (API reference, SearchIndex.FindByInventoryPath).
 	s.cluster = path.Join(s.datacenter, "host", r.Text(keyCluster))

@@ -28,7 +28,11 @@ import (
 )
 
 func spec(properties map[string]string) target.Spec {
-	return target.Spec{Key: target.Key{Domain: "d", App: "shop", Scope: "/vm", Gen: 1}, Properties: properties, UserData: "a = b\n"}
+	return target.Spec{
+		Key:        target.Key{Domain: "d", App: "shop", Scope: "/vm", Gen: 1},
+		Properties: properties,
+		UserData:   "a = b\n",
+	}
 }
 
 // up creates and starts a machine, which the end of the test destroys.
@@ -49,11 +53,18 @@ func up(t *testing.T, h *Handler, s target.Spec) target.Machine {
 func TestWithOneSimulator(t *testing.T) {
 	v := start(t, true)
 	for name, test := range map[string]func(*testing.T, *vcenter){
-		"the keys of a machine apply": keysApply, "a session that ended is replaced": sessionEnds, "copies of a machine are not listed": copies,
-		"templates without cloud-init get user data": guestTools, "errors say what to do": reasons, "resources and changes": resources, "the page is right": page,
-		"a machine with other labels stays": otherLabels, "a machine that is missing for a moment is waited for": missing,
-		"an address is waited for": awaitsAddress, "labels follow the spec": relabels,
-		"the template is reviewed": reviews,
+		"the keys of a machine apply":                          keysApply,
+		"a session that ended is replaced":                     sessionEnds,
+		"copies of a machine are not listed":                   copies,
+		"templates without cloud-init get user data":           guestTools,
+		"errors say what to do":                                reasons,
+		"resources and changes":                                resources,
+		"the page is right":                                    page,
+		"a machine with other labels stays":                    otherLabels,
+		"a machine that is missing for a moment is waited for": missing,
+		"an address is waited for":                             awaitsAddress,
+		"labels follow the spec":                               relabels,
+		"the template is reviewed":                             reviews,
 	} {
 		t.Run(name, func(t *testing.T) { test(t, v) })
 	}
@@ -73,10 +84,12 @@ func keysApply(t *testing.T, v *vcenter) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	p := v.with(keyFolder, "apps", keyDatastore, "LocalDS_0", keyCPUs, "3", keyMemory, "512", keyLinked, "true", keyCluster, "DC0_C0/Resources")
+	p := v.with(keyFolder, "apps", keyDatastore, "LocalDS_0", keyCPUs, "3",
+		keyMemory, "512", keyLinked, "true", keyCluster, "DC0_C0/Resources")
 	h, s := v.handler(t), spec(p)
 	s.UserData = strings.Repeat("long = yes\n", 10_000) // it has to be compressed
-	if _, err := h.Create(t.Context(), s); target.ClassOf(err) != target.NotFound || !strings.Contains(err.Error(), "snapshot of") {
+	if _, err := h.Create(t.Context(), s); target.ClassOf(err) != target.NotFound ||
+		!strings.Contains(err.Error(), "snapshot of") {
 		t.Errorf("a linked clone without a snapshot: %v", err)
 	}
 	snapshot, err := template.CreateSnapshot(t.Context(), "base", "", false, false)
@@ -89,11 +102,13 @@ func keysApply(t *testing.T, v *vcenter) {
 		t.Errorf("the user data have %d bytes instead of %d", len(got), len(s.UserData))
 	}
 	m := v.machine(t, made.ID)
-	if hardware := m.Config.Hardware; *m.Parent != folder.Reference() || hardware.NumCPU != 3 || hardware.MemoryMB != 512 {
+	if hardware := m.Config.Hardware; *m.Parent != folder.Reference() ||
+		hardware.NumCPU != 3 || hardware.MemoryMB != 512 {
 		t.Errorf("%v, %+v", m.Parent, hardware)
 	}
 	clone := v.cloned.Load().Spec
-	if clone.Location.DiskMoveType != "createNewChildDiskBacking" || clone.Snapshot == nil || clone.Location.Datastore == nil {
+	if clone.Location.DiskMoveType != "createNewChildDiskBacking" ||
+		clone.Snapshot == nil || clone.Location.Datastore == nil {
 		t.Errorf("the request is %+v", clone)
 	}
 }
@@ -153,7 +168,8 @@ func awaitsAddress(t *testing.T, v *vcenter) {
 	o := quick()
 	o.Limits.Finish = 100 * time.Millisecond
 	m, err := target.Converge(t.Context(), h, s, target.Up, o)
-	if m.Address != "" || m.Waiting.String() != awaitingAddress || err == nil || !strings.Contains(err.Error(), "DHCP") {
+	if m.Address != "" || m.Waiting.String() != awaitingAddress ||
+		err == nil || !strings.Contains(err.Error(), "DHCP") {
 		t.Errorf("without DHCP: %+v, %v", m, err)
 	}
 }
@@ -215,7 +231,9 @@ func copies(t *testing.T, v *vcenter) {
 	h, s := v.handler(t), spec(v.properties)
 	m := up(t, h, s)
 	clone := *v.cloned.Load()
-	clone.This, clone.Name, clone.Spec.Config = v.find(t, m.ID), "copy", &types.VirtualMachineConfigSpec{ExtraConfig: sdk.OptionValueListFromMap(s.Key.Labels())}
+	clone.This, clone.Name, clone.Spec.Config = v.find(t, m.ID), "copy", &types.VirtualMachineConfigSpec{
+		ExtraConfig: sdk.OptionValueListFromMap(s.Key.Labels()),
+	}
 	task, err := methods.CloneVM_Task(t.Context(), v.admin, &clone)
 	if err != nil {
 		t.Fatal(err)
@@ -233,7 +251,9 @@ type guestFiles struct {
 	asked []*types.InitiateFileTransferToGuest
 }
 
-func (g *guestFiles) InitiateFileTransferToGuest(_ *simulator.Context, r *types.InitiateFileTransferToGuest) soap.HasFault {
+func (g *guestFiles) InitiateFileTransferToGuest(
+	_ *simulator.Context, r *types.InitiateFileTransferToGuest,
+) soap.HasFault {
 	body := new(methods.InitiateFileTransferToGuestBody)
 	if g.asked = append(g.asked, r); len(g.asked) == 1 {
 		body.Fault_ = simulator.Fault("the tools do not run", new(types.GuestOperationsUnavailable))
@@ -250,7 +270,8 @@ func (v *vcenter) addGuestFiles(t *testing.T, written *[]byte) *guestFiles {
 	}))
 	t.Cleanup(host.Close)
 	var manager mo.GuestOperationsManager
-	if err := property.DefaultCollector(v.admin).RetrieveOne(t.Context(), *v.admin.ServiceContent.GuestOperationsManager, nil, &manager); err != nil {
+	if err := property.DefaultCollector(v.admin).RetrieveOne(t.Context(),
+		*v.admin.ServiceContent.GuestOperationsManager, nil, &manager); err != nil {
 		t.Fatal(err)
 	}
 	files := &guestFiles{url: host.URL}
@@ -267,7 +288,8 @@ func guestTools(t *testing.T, v *vcenter) {
 	if string(written) != s.UserData || len(files.asked) != 2 {
 		t.Errorf("after %d requests, the user data are %q", len(files.asked), written)
 	}
-	if last := files.asked[len(files.asked)-1]; last.GuestFilePath != guestPath || last.Auth.(*types.NamePasswordAuthentication).Password != "toor" {
+	if last := files.asked[len(files.asked)-1]; last.GuestFilePath != guestPath ||
+		last.Auth.(*types.NamePasswordAuthentication).Password != "toor" {
 		t.Errorf("the request is %+v", last)
 	}
 }
@@ -285,8 +307,20 @@ func reasons(t *testing.T, v *vcenter) {
 		{v.with(keyTemplate, "none"), "", nil, target.NotFound, `there is no "none" (vmware.template)`},
 		{v.with(keyCluster, "none"), "", nil, target.NotFound, `there is no "DC0/host/none" (vmware.cluster)`},
 		{v.with(keyURL, v.properties[keyURL]+"/elsewhere"), "", nil, target.Invalid, "check vmware.url"},
-		{v.properties, "CloneVM_Task", &types.NoPermission{PrivilegeId: "VirtualMachine.Provisioning.Clone"}, target.Credentials, "the privilege VirtualMachine.Provisioning.Clone"},
-		{v.properties, "PowerOnMultiVM_Task", new(types.InsufficientMemoryResourcesFault), target.Quota, "undeploy something"},
+		{
+			v.properties,
+			"CloneVM_Task",
+			&types.NoPermission{PrivilegeId: "VirtualMachine.Provisioning.Clone"},
+			target.Credentials,
+			"the privilege VirtualMachine.Provisioning.Clone",
+		},
+		{
+			v.properties,
+			"PowerOnMultiVM_Task",
+			new(types.InsufficientMemoryResourcesFault),
+			target.Quota,
+			"undeploy something",
+		},
 		{v.properties, "PowerOnMultiVM_Task", new(types.InvalidHostState), target.Conflict, "the server says so"},
 	} {
 		if c.fault != nil {
@@ -322,15 +356,20 @@ func resources(t *testing.T, v *vcenter) {
 	if changes, err := h.Compare(t.Context(), s); err != nil || changes != nil {
 		t.Errorf("%+v, %v", changes, err)
 	}
-	task, err := methods.ReconfigVM_Task(t.Context(), v.admin, &types.ReconfigVM_Task{This: v.find(t, m.ID), Spec: types.VirtualMachineConfigSpec{
-		MemoryMB: 512, ExtraConfig: sdk.OptionValueListFromMap(map[string]string{target.LabelApp: ""}),
-	}})
+	task, err := methods.ReconfigVM_Task(t.Context(), v.admin, &types.ReconfigVM_Task{
+		This: v.find(t, m.ID),
+		Spec: types.VirtualMachineConfigSpec{
+			MemoryMB: 512, ExtraConfig: sdk.OptionValueListFromMap(map[string]string{target.LabelApp: ""}),
+		},
+	})
 	if err != nil {
 		t.Fatal(err)
 	}
 	v.wait(t, task.Returnval)
 	changes, err := h.Compare(t.Context(), s)
-	if err != nil || len(changes) != 2 || changes[0] != (target.Difference{What: "memory in MB", Want: "256", Has: "512"}) || changes[1].What != "labels" {
+	if err != nil || len(changes) != 2 ||
+		changes[0] != (target.Difference{What: "memory in MB", Want: "256", Has: "512"}) ||
+		changes[1].What != "labels" {
 		t.Errorf("%+v, %v", changes, err)
 	}
 }
@@ -367,8 +406,13 @@ func TestUserDataForCloudInit(t *testing.T) {
 // A token stays in the settings of a machine, for its agent. User data that may have a password do not.
 func TestUserDataForTheAgent(t *testing.T) {
 	join := userdata.Join{URL: "https://manager:28568", CA: "authority", Token: "token"}.Format()
-	for text, want := range map[string]string{join: base64.StdEncoding.EncodeToString([]byte(join)), "password = secret\n": "", cloudConfig(join): ""} {
-		if values, err := guestInfo(target.Spec{UserData: text}); err != nil || values["guestinfo.roboconf.userdata"] != want {
+	for text, want := range map[string]string{
+		join:                  base64.StdEncoding.EncodeToString([]byte(join)),
+		"password = secret\n": "",
+		cloudConfig(join):     "",
+	} {
+		if values, err := guestInfo(target.Spec{UserData: text}); err != nil ||
+			values["guestinfo.roboconf.userdata"] != want {
 			t.Errorf("%q: %q, %v", text, values["guestinfo.roboconf.userdata"], err)
 		}
 	}

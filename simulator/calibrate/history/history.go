@@ -32,7 +32,13 @@ func eventsOf(history []api.Record, instances []api.Instance) []calibrate.Event 
 	var events []calibrate.Event
 	for _, r := range history {
 		i, there := known[r.Instance]
-		e := calibrate.Event{At: r.At, Path: r.Instance, Component: i.Component, Machine: i.Machine, Operation: r.Operation}
+		e := calibrate.Event{
+			At:        r.At,
+			Path:      r.Instance,
+			Component: i.Component,
+			Machine:   i.Machine,
+			Operation: r.Operation,
+		}
 		var err error
 		switch r.Kind {
 		case "created":

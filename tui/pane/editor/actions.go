@@ -53,20 +53,44 @@ func (p *Pane) fileActions() []pane.Action {
 		gone = "the file was deleted: there is nothing to merge"
 	}
 	acts := []pane.Action{
-		{ID: "editor.save", Key: "ctrl+s", Title: "Save the file", Off: clean, Do: func() []pane.Intent { return []pane.Intent{pane.Save{File: p.File()}} }},
+		{
+			ID:    "editor.save",
+			Key:   "ctrl+s",
+			Title: "Save the file",
+			Off:   clean,
+			Do:    func() []pane.Intent { return []pane.Intent{pane.Save{File: p.File()}} },
+		},
 		{ID: "editor.close", Key: "ctrl+w", Title: "Close the file", Off: none, Do: p.close},
-		{ID: "editor.next-file", Key: "ctrl+pgdown", Title: "Next open file", Off: single, Do: func() []pane.Intent { return p.turn(1) }},
-		{ID: "editor.previous-file", Key: "ctrl+pgup", Title: "Previous open file", Off: single, Do: func() []pane.Intent { return p.turn(-1) }},
+		{
+			ID:    "editor.next-file",
+			Key:   "ctrl+pgdown",
+			Title: "Next open file",
+			Off:   single,
+			Do:    func() []pane.Intent { return p.turn(1) },
+		},
+		{
+			ID:    "editor.previous-file",
+			Key:   "ctrl+pgup",
+			Title: "Previous open file",
+			Off:   single,
+			Do:    func() []pane.Intent { return p.turn(-1) },
+		},
 		{ID: "editor.keep-mine", Title: "Changed on disk: keep my version", Off: asked, Do: p.keepMine},
 		{ID: "editor.take-theirs", Title: "Changed on disk: use the version on disk", Off: asked, Do: p.takeTheirs},
 		{ID: "editor.merge", Title: "Changed on disk: merge with conflict markers", Off: gone, Do: p.mergeMarked},
 		{ID: "editor.compare", Title: "Changed on disk: compare both versions", Off: gone, Do: p.compare},
 	}
 	if p.pending() != nil {
-		acts = append(acts, pane.Action{ID: "editor.choose", Key: "esc", Title: "Choose between my version and the one on disk", Off: choose, Do: func() []pane.Intent {
-			p.choose = true
-			return nil
-		}})
+		acts = append(acts, pane.Action{
+			ID:    "editor.choose",
+			Key:   "esc",
+			Title: "Choose between my version and the one on disk",
+			Off:   choose,
+			Do: func() []pane.Intent {
+				p.choose = true
+				return nil
+			},
+		})
 	}
 	return acts
 }
@@ -127,10 +151,34 @@ func (p *Pane) searchActions() []pane.Action {
 		idle = "nothing to search for yet: press ^F"
 	}
 	return []pane.Action{
-		{ID: "editor.find", Key: "ctrl+f", Title: "Find", Off: none, Do: func() []pane.Intent { return p.find.start(p, false) }},
-		{ID: "editor.replace", Key: "ctrl+r", Title: "Replace", Off: p.writing(), Do: func() []pane.Intent { return p.find.start(p, true) }},
-		{ID: "editor.find-next", Key: "f3", Title: "Find next", Off: idle, Do: func() []pane.Intent { return p.find.next(p) }},
-		{ID: "editor.find-previous", Key: "shift+f3", Title: "Find previous", Off: idle, Do: func() []pane.Intent { return p.find.previous(p) }},
+		{
+			ID:    "editor.find",
+			Key:   "ctrl+f",
+			Title: "Find",
+			Off:   none,
+			Do:    func() []pane.Intent { return p.find.start(p, false) },
+		},
+		{
+			ID:    "editor.replace",
+			Key:   "ctrl+r",
+			Title: "Replace",
+			Off:   p.writing(),
+			Do:    func() []pane.Intent { return p.find.start(p, true) },
+		},
+		{
+			ID:    "editor.find-next",
+			Key:   "f3",
+			Title: "Find next",
+			Off:   idle,
+			Do:    func() []pane.Intent { return p.find.next(p) },
+		},
+		{
+			ID:    "editor.find-previous",
+			Key:   "shift+f3",
+			Title: "Find previous",
+			Off:   idle,
+			Do:    func() []pane.Intent { return p.find.previous(p) },
+		},
 		{ID: "editor.go-to-line", Key: "ctrl+g", Title: "Go to line", Off: none, Do: p.askLine},
 	}
 }

@@ -16,7 +16,8 @@ import (
 func document(n int) string {
 	var b strings.Builder
 	for i := range n / 5 {
-		b.WriteString("Component" + string(rune('a'+i%26)) + " {\n\tinstaller: script; # how\n\texports: ip, port = 8080;\n}\n\n")
+		b.WriteString("Component" + string(rune('a'+i%26)) +
+			" {\n\tinstaller: script; # how\n\texports: ip, port = 8080;\n}\n\n")
 	}
 	return b.String()
 }
@@ -56,7 +57,8 @@ func BenchmarkKeyToFrame100000Lines(b *testing.B) { benchmarkKey(b, 100_000) }
 // Scripts are highlighted from the beginning after each change.
 func BenchmarkKeyToFrameScript(b *testing.B) {
 	d := drive(b, 200, 60)
-	d.open("start.sh", strings.Repeat("export PORT=${PORT:-8080} # usual\nif [ \"$1\" = \"$HOST\" ]; then\n\techo 'no'\nfi\n", 2500))
+	d.open("start.sh",
+		strings.Repeat("export PORT=${PORT:-8080} # usual\nif [ \"$1\" = \"$HOST\" ]; then\n\techo 'no'\nfi\n", 2500))
 	g := cell.New(200, 60)
 	fr := pane.Frame{Theme: theme.Dark(), Focused: true}
 	keys := []tea.KeyPressMsg{press("x"), press("backspace")}

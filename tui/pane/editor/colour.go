@@ -96,9 +96,16 @@ func (t *tab) language() language {
 
 // classes maps classes of tokens to colour roles.
 var classes = map[syntax.Class]theme.Role{
-	syntax.ClassComment: theme.SynComment, syntax.ClassKeyword: theme.SynKeyword, syntax.ClassProperty: theme.SynProperty,
-	syntax.ClassType: theme.SynType, syntax.ClassVariable: theme.SynVariable, syntax.ClassValue: theme.SynValue,
-	syntax.ClassString: theme.SynString, syntax.ClassName: theme.SynName, syntax.ClassPunct: theme.SynPunct, syntax.ClassBad: theme.SynBad,
+	syntax.ClassComment:  theme.SynComment,
+	syntax.ClassKeyword:  theme.SynKeyword,
+	syntax.ClassProperty: theme.SynProperty,
+	syntax.ClassType:     theme.SynType,
+	syntax.ClassVariable: theme.SynVariable,
+	syntax.ClassValue:    theme.SynValue,
+	syntax.ClassString:   theme.SynString,
+	syntax.ClassName:     theme.SynName,
+	syntax.ClassPunct:    theme.SynPunct,
+	syntax.ClassBad:      theme.SynBad,
 }
 
 // colour returns the tints of a range of whole lines, in order.

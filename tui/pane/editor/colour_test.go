@@ -58,7 +58,13 @@ next = 5
 
 func TestLanguageOf(t *testing.T) {
 	for file, want := range map[string]language{
-		"a.graph": graphs, "b.instances": graphs, "start.sh": shell, "x.properties": properties, "README.md": plain, "site.pp": plain, "graph/Web/roboconf-templates/a.template": others,
+		"a.graph":      graphs,
+		"b.instances":  graphs,
+		"start.sh":     shell,
+		"x.properties": properties,
+		"README.md":    plain,
+		"site.pp":      plain,
+		"graph/Web/roboconf-templates/a.template": others,
 	} {
 		if got := languageOf(file, ""); got != want {
 			t.Errorf("%s: %d, want %d", file, got, want)

@@ -16,23 +16,36 @@ func (p *Pane) cursorActions() []pane.Action {
 		}}
 	}
 	acts := []pane.Action{
-		{ID: "editor.next-same", Key: "ctrl+d", Title: "Select the word, then its next occurrence", Off: none, Do: func() []pane.Intent {
-			return p.cursors(func(b *text.Buffer) i18n.Text {
-				at, ok := b.AddNext()
-				p.tab().seek = at
-				return when(!ok, "every occurrence is selected")
-			})
-		}},
+		{
+			ID:    "editor.next-same",
+			Key:   "ctrl+d",
+			Title: "Select the word, then its next occurrence",
+			Off:   none,
+			Do: func() []pane.Intent {
+				return p.cursors(func(b *text.Buffer) i18n.Text {
+					at, ok := b.AddNext()
+					p.tab().seek = at
+					return when(!ok, "every occurrence is selected")
+				})
+			},
+		},
 		{ID: "editor.all-same", Title: "Select every occurrence of the word", Off: none, Do: func() []pane.Intent {
-			return p.cursors(func(b *text.Buffer) i18n.Text { return i18n.Textf("%d selected; Esc: single cursor", b.AddAll()) })
+			return p.cursors(func(b *text.Buffer) i18n.Text {
+				return i18n.Textf("%d selected; Esc: single cursor", b.AddAll())
+			})
 		}},
 		below("cursor-above", "Add a cursor above", "there is no line above", (*text.Buffer).AddAbove),
 		below("cursor-below", "Add a cursor below", "there is no line below", (*text.Buffer).AddBelow),
 	}
 	if p.several() && p.pending() == nil {
-		acts = append(acts, pane.Action{ID: "editor.one-cursor", Key: "esc", Title: "Single cursor", Do: func() []pane.Intent {
-			return append(p.cursors(func(b *text.Buffer) i18n.Text { b.Single(); return "" }), pane.Taken{})
-		}})
+		acts = append(acts, pane.Action{
+			ID:    "editor.one-cursor",
+			Key:   "esc",
+			Title: "Single cursor",
+			Do: func() []pane.Intent {
+				return append(p.cursors(func(b *text.Buffer) i18n.Text { b.Single(); return "" }), pane.Taken{})
+			},
+		})
 	}
 	return acts
 }

@@ -68,7 +68,8 @@ func TestEarlierTexts(t *testing.T) {
 	for _, s := range list.Sights {
 		got = append(got, s.Title.String()+"|"+s.Detail.String())
 	}
-	if want := `12:00:00,  3 min ago|typed "# lost"  (undone)` + "\n" + `at the beginning  |when opened`; strings.Join(got, "\n") != want {
+	if want := `12:00:00,  3 min ago|typed "# lost"  (undone)` + "\n" +
+		`at the beginning  |when opened`; strings.Join(got, "\n") != want {
 		t.Fatalf("got\n%s", strings.Join(got, "\n"))
 	}
 	if rows := list.Sights[0].Rows(); len(rows) < 2 || rows[0].Text != "# kept VM {" || rows[1].Text != "# lost VM {" {

@@ -30,11 +30,14 @@ func (p *Pane) disk(c workspace.Change) []pane.Intent {
 	switch {
 	case c.Removed && !c.Dirty:
 		t.versions.prefer(t.buf)
-		problem := i18n.Textf("%s was deleted on disk. Its text is still open here; to write it again, edit it and press ^S.", name)
+		problem := i18n.Textf("%s was deleted on disk. Its text is still open here; to write it again, edit it and press ^S.",
+			name)
 		return []pane.Intent{pane.Tell{Text: problem, Problem: true}}
 	case c.Removed:
 		t.theirs = &c
-		return []pane.Intent{pane.Tell{Text: i18n.Textf("%s was deleted on disk; your unsaved changes are kept.", name), Problem: true}}
+		return []pane.Intent{
+			pane.Tell{Text: i18n.Textf("%s was deleted on disk; your unsaved changes are kept.", name), Problem: true},
+		}
 	case mine == c.Text:
 		t.theirs = nil
 		t.versions.take(t.buf)
@@ -54,7 +57,8 @@ func (p *Pane) disk(c workspace.Change) []pane.Intent {
 		return []pane.Intent{
 			pane.Rebased{File: c.File, Base: c.Base},
 			pane.Tell{
-				Text:    i18n.Textf("%s changed on disk, in the same lines as here. Your text is kept; press Esc to choose.", name),
+				Text: i18n.Textf("%s changed on disk, in the same lines as here. Your text is kept; press Esc to choose.",
+					name),
 				Problem: true,
 			},
 		}
@@ -135,16 +139,20 @@ func (p *Pane) compare() []pane.Intent {
 			Title: title, Detail: detail, Rows: func() []text.Row { return text.Compare(from, to, 3) },
 			Take: func() []pane.Intent {
 				if p.pending() != c {
-					return []pane.Intent{pane.Tell{Text: "The file changed on disk again: compare again.", Problem: true}}
+					return []pane.Intent{
+						pane.Tell{Text: "The file changed on disk again: compare again.", Problem: true},
+					}
 				}
 				return take()
 			},
 		}
 	}
 	return []pane.Intent{pane.Preview{
-		Title: i18n.Textf("Changed on disk: %s", path.Base(t.file)), Hint: "You and another program changed the same lines.",
+		Title: i18n.Textf("Changed on disk: %s", path.Base(t.file)),
+		Hint:  "You and another program changed the same lines.",
 		Sights: []pane.Sight{
-			sight("Merge with conflict markers", "both versions of each conflict", mine, text.Merge(c.Base, mine, c.Text).Text, p.mergeMarked),
+			sight("Merge with conflict markers", "both versions of each conflict",
+				mine, text.Merge(c.Base, mine, c.Text).Text, p.mergeMarked),
 			sight("Use the version on disk", "how your text changes", mine, c.Text, p.takeTheirs),
 			sight("Keep my version", "your changes", c.Base, mine, p.keepMine),
 		},

@@ -289,15 +289,17 @@ func TestUndoneMergeIsNotSavedSilently(t *testing.T) {
 		keys         []string
 		refused      bool
 	}{
-		"merged with marks, undone":           {"x", "y" + base, []string{"esc", "m", "ctrl+z"}, true},
-		"merged with marks, undone, redone":   {"x", "y" + base, []string{"esc", "m", "ctrl+z", "ctrl+y"}, false},
-		"taken, undone":                       {"x", "y" + base, []string{"esc", "t", "ctrl+z"}, true},
-		"taken, undone, then typed":           {"x", "y" + base, []string{"esc", "t", "ctrl+z", "z"}, true},
-		"merged by itself, undone":            {"x", base + "# y\n", []string{"ctrl+z"}, true},
-		"shown, since nothing was typed":      {"", "y" + base, []string{"ctrl+z"}, true},
-		"kept, then undone":                   {"x", "y" + base, []string{"esc", "k", "ctrl+z", "z"}, false},
-		"undone, then merged again":           {"x", "y" + base, []string{"esc", "m", "ctrl+z", "esc", "m"}, false},
-		"merged, typed on, all of it undone":  {"x", "y" + base, []string{"esc", "m", "home", "z", "ctrl+z", "ctrl+z"}, true},
+		"merged with marks, undone":         {"x", "y" + base, []string{"esc", "m", "ctrl+z"}, true},
+		"merged with marks, undone, redone": {"x", "y" + base, []string{"esc", "m", "ctrl+z", "ctrl+y"}, false},
+		"taken, undone":                     {"x", "y" + base, []string{"esc", "t", "ctrl+z"}, true},
+		"taken, undone, then typed":         {"x", "y" + base, []string{"esc", "t", "ctrl+z", "z"}, true},
+		"merged by itself, undone":          {"x", base + "# y\n", []string{"ctrl+z"}, true},
+		"shown, since nothing was typed":    {"", "y" + base, []string{"ctrl+z"}, true},
+		"kept, then undone":                 {"x", "y" + base, []string{"esc", "k", "ctrl+z", "z"}, false},
+		"undone, then merged again":         {"x", "y" + base, []string{"esc", "m", "ctrl+z", "esc", "m"}, false},
+		"merged, typed on, all of it undone": {
+			"x", "y" + base, []string{"esc", "m", "home", "z", "ctrl+z", "ctrl+z"}, true,
+		},
 		"merged, typed on, a part was undone": {"x", "y" + base, []string{"esc", "m", "home", "z", "ctrl+z"}, false},
 	} {
 		t.Run(name, func(t *testing.T) {

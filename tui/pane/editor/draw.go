@@ -206,7 +206,12 @@ func (p *Pane) putCursor(f *frame) {
 		head = p.vim.On(f.t.buf.Text(), f.t.buf.Cursor())
 	}
 	x, y, ok := p.cellOf(f.t, head)
-	*f.Cursor = pane.Point{X: x, Y: y, Show: ok && p.shape.text.Contains(x, y), Bar: p.vim != nil && p.vim.Mode() == vim.Insert}
+	*f.Cursor = pane.Point{
+		X:    x,
+		Y:    y,
+		Show: ok && p.shape.text.Contains(x, y),
+		Bar:  p.vim != nil && p.vim.Mode() == vim.Insert,
+	}
 }
 
 // drawGutter draws the line numbers and the most severe problem of each line.
@@ -357,7 +362,9 @@ func (f *finder) drawField(fr *frame, field *text.Buffer, focused bool, x, y, wi
 	area.Put(-left, 0, s, style)
 	if focused && !c.Empty() {
 		from, to := cell.Width(s[:c.Span().Start])-left, cell.Width(s[:c.Span().End])-left
-		area.Restyle(cell.Rect{X: from, Y: 0, W: to - from, H: 1}, func(o cell.Style) cell.Style { return fr.Theme.On(o, theme.Selection) })
+		area.Restyle(cell.Rect{X: from, Y: 0, W: to - from, H: 1}, func(o cell.Style) cell.Style {
+			return fr.Theme.On(o, theme.Selection)
+		})
 	}
 	if focused && fr.Focused && fr.Cursor != nil {
 		*fr.Cursor = pane.Point{X: x + cell.Width(s[:c.Head]) - left, Y: y, Show: true}

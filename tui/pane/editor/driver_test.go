@@ -46,7 +46,11 @@ func (d *driver) open(file, text string) {
 // snapshot sends a snapshot that contains only the results of the parser.
 func (d *driver) snapshot() {
 	d.version++
-	s := &workspace.Snapshot{Version: d.version, Dirty: map[string]bool{}, Result: &load.Result{Files: map[string]*load.File{}}}
+	s := &workspace.Snapshot{
+		Version: d.version,
+		Dirty:   map[string]bool{},
+		Result:  &load.Result{Files: map[string]*load.File{}},
+	}
 	for name, text := range d.texts {
 		if text != d.saved[name] {
 			s.Dirty[name] = true
@@ -88,7 +92,10 @@ func (d *driver) take(intents []pane.Intent) {
 		case pane.Cure:
 			for _, e := range i.Fix.Edits {
 				text := d.texts[e.Place.File]
-				d.take(d.p.Update(pane.Replace{File: e.Place.File, Text: text[:e.Place.Span.Start] + e.With + text[e.Place.Span.End:]}))
+				d.take(d.p.Update(pane.Replace{
+					File: e.Place.File,
+					Text: text[:e.Place.Span.Start] + e.With + text[e.Place.Span.End:],
+				}))
 			}
 		}
 	}
@@ -139,9 +146,22 @@ func (d *driver) keys(names ...string) {
 }
 
 var named = map[string]rune{
-	"enter": tea.KeyEnter, "tab": tea.KeyTab, "esc": tea.KeyEscape, "backspace": tea.KeyBackspace, "delete": tea.KeyDelete,
-	"left": tea.KeyLeft, "right": tea.KeyRight, "up": tea.KeyUp, "down": tea.KeyDown, "home": tea.KeyHome, "end": tea.KeyEnd,
-	"pgup": tea.KeyPgUp, "pgdown": tea.KeyPgDown, "f3": tea.KeyF3, "f7": tea.KeyF7, "space": tea.KeySpace,
+	"enter":     tea.KeyEnter,
+	"tab":       tea.KeyTab,
+	"esc":       tea.KeyEscape,
+	"backspace": tea.KeyBackspace,
+	"delete":    tea.KeyDelete,
+	"left":      tea.KeyLeft,
+	"right":     tea.KeyRight,
+	"up":        tea.KeyUp,
+	"down":      tea.KeyDown,
+	"home":      tea.KeyHome,
+	"end":       tea.KeyEnd,
+	"pgup":      tea.KeyPgUp,
+	"pgdown":    tea.KeyPgDown,
+	"f3":        tea.KeyF3,
+	"f7":        tea.KeyF7,
+	"space":     tea.KeySpace,
 }
 
 var modifiers = map[string]tea.KeyMod{"ctrl": tea.ModCtrl, "shift": tea.ModShift, "alt": tea.ModAlt}

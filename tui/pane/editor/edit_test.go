@@ -321,7 +321,14 @@ func TestQuickFix(t *testing.T) {
 	place := source.Place{File: graph, Span: source.Span{Start: 5, End: 23}}
 	d.p.snap.Problems = []diag.Problem{{
 		Code: diag.PPropertyEndsWithSemiColon, Place: place,
-		Fixes: []diag.Fix{{Title: diag.Say("add a semicolon"), Edits: []source.Edit{{Place: source.Place{File: graph, Span: source.Span{Start: 23, End: 23}}, With: ";"}}}},
+		Fixes: []diag.Fix{
+			{
+				Title: diag.Say("add a semicolon"),
+				Edits: []source.Edit{
+					{Place: source.Place{File: graph, Span: source.Span{Start: 23, End: 23}}, With: ";"},
+				},
+			},
+		},
 	}}
 	d.p.tab().flaws = flaws{}
 	d.keys("down")
@@ -401,8 +408,10 @@ func TestEverySize(t *testing.T) {
 
 func FuzzKeys(f *testing.F) {
 	names := []string{
-		"enter", "tab", "esc", "backspace", "delete", "left", "right", "up", "down", "home", "end", "pgup", "pgdown", "f3", "f7",
-		"ctrl+z", "ctrl+y", "ctrl+x", "ctrl+c", "ctrl+v", "ctrl+f", "ctrl+r", "ctrl+a", "ctrl+/", "ctrl+w", "shift+down", "shift+end",
+		"enter", "tab", "esc", "backspace", "delete", "left", "right",
+		"up", "down", "home", "end", "pgup", "pgdown", "f3", "f7",
+		"ctrl+z", "ctrl+y", "ctrl+x", "ctrl+c", "ctrl+v", "ctrl+f", "ctrl+r",
+		"ctrl+a", "ctrl+/", "ctrl+w", "shift+down", "shift+end",
 		"shift+tab", "ctrl+shift+left", "ctrl+left", "ctrl+l", "{", "}", "k", "t", "m", ";", "é",
 	}
 	f.Add([]byte("hello"), "VM {\n}\n")

@@ -383,7 +383,11 @@ func (p *Pane) close() []pane.Intent {
 	p.at = max(0, min(p.at, len(p.tabs)-1))
 	p.choose = false
 	if p.dirty(t.file) {
-		return []pane.Intent{pane.Tell{Text: i18n.Textf("%s has unsaved changes: open it and press ^S to save them.", path.Base(t.file))}}
+		return []pane.Intent{
+			pane.Tell{
+				Text: i18n.Textf("%s has unsaved changes: open it and press ^S to save them.", path.Base(t.file)),
+			},
+		}
 	}
 	return nil
 }

@@ -150,7 +150,9 @@ func (f *finder) next(p *Pane) []pane.Intent {
 }
 
 func (f *finder) previous(p *Pane) []pane.Intent {
-	return f.goTo(p, func(q text.Query, s string, now source.Span) (source.Span, bool) { return q.Previous(s, now.Start) })
+	return f.goTo(p, func(q text.Query, s string, now source.Span) (source.Span, bool) {
+		return q.Previous(s, now.Start)
+	})
 }
 
 func (f *finder) goTo(p *Pane, search func(text.Query, string, source.Span) (source.Span, bool)) []pane.Intent {

@@ -26,7 +26,14 @@ var edits = map[string]func(*text.Buffer) bool{
 }
 
 // aliases maps keys to the keys that they stand for, because some terminals cannot send those.
-var aliases = map[string]string{"ctrl+_": "ctrl+/", "ctrl+7": "ctrl+/", "ctrl+insert": "ctrl+c", "shift+insert": "ctrl+v", "shift+delete": "ctrl+x", "ctrl+@": "ctrl+space"}
+var aliases = map[string]string{
+	"ctrl+_":       "ctrl+/",
+	"ctrl+7":       "ctrl+/",
+	"ctrl+insert":  "ctrl+c",
+	"shift+insert": "ctrl+v",
+	"shift+delete": "ctrl+x",
+	"ctrl+@":       "ctrl+space",
+}
 
 func keyOf(msg tea.KeyPressMsg) string {
 	key := msg.Keystroke()

@@ -190,7 +190,8 @@ func (pt *painter) gather(p *Pane, window source.Span) {
 func (pt *painter) row(y int, r row, at int, line string) {
 	now, width := r.line == pt.now, pt.area.Bounds().W
 	if now && pt.f.Focused {
-		pt.area.Fill(cell.Rect{X: 0, Y: y, W: width, H: 1}, " ", pt.f.Theme.On(pt.f.style(theme.Text), theme.CursorLine))
+		pt.area.Fill(cell.Rect{X: 0, Y: y, W: width, H: 1}, " ",
+			pt.f.Theme.On(pt.f.style(theme.Text), theme.CursorLine))
 	}
 	pt.left = r.from
 	first, column, end := r.start, r.from, r.end
@@ -275,7 +276,8 @@ func (pt *painter) mix(at, n int, end bool) []ink {
 	for _, s := range pt.stains {
 		for i := max(0, s.span.Start-at); i < min(n, s.span.End-at); i++ {
 			inks[i].flags |= s.flags
-			if s.level != 0 && (inks[i].level == 0 || s.level < inks[i].level) && (!end || i < n-1 || s.span.Start == at+i) {
+			if s.level != 0 && (inks[i].level == 0 || s.level < inks[i].level) &&
+				(!end || i < n-1 || s.span.Start == at+i) {
 				inks[i].level = s.level
 			}
 		}

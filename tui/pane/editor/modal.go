@@ -53,7 +53,9 @@ func (p *Pane) wished(w vim.Wish) []pane.Intent {
 	case vim.Copied:
 		return []pane.Intent{pane.Copy{Text: p.clip.String()}}
 	case vim.Ask:
-		return []pane.Intent{pane.Ask{Title: ":", Hint: "w: save, q: close, wq: both, 12: go to line 12, e FILE: open", Then: p.command}}
+		return []pane.Intent{
+			pane.Ask{Title: ":", Hint: "w: save, q: close, wq: both, 12: go to line 12, e FILE: open", Then: p.command},
+		}
 	case vim.Find:
 		intents := p.find.start(p, false)
 		p.find.brief = true

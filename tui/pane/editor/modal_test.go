@@ -93,7 +93,11 @@ func TestVimWithOtherActions(t *testing.T) {
 	d.keys("esc")
 	d.typed("u")
 	d.want("ip port ip\nip\n")
-	d.send(tea.MouseClickMsg{X: 4 + 3, Y: 0, Button: tea.MouseLeft}, tea.MouseMotionMsg{X: 4 + 7, Y: 0, Button: tea.MouseLeft}, tea.MouseReleaseMsg{})
+	d.send(tea.MouseClickMsg{
+		X:      4 + 3,
+		Y:      0,
+		Button: tea.MouseLeft,
+	}, tea.MouseMotionMsg{X: 4 + 7, Y: 0, Button: tea.MouseLeft}, tea.MouseReleaseMsg{})
 	d.typed("d")
 	d.want("ip  ip\nip\n")
 }

@@ -77,7 +77,8 @@ func (p *Pane) press(m tea.Mouse) []pane.Intent {
 			return p.selected(p.tabs[s.tab])
 		}
 	}
-	if p.tab() == nil || m.Button != tea.MouseLeft || !p.shape.text.Contains(m.X, m.Y) && !p.shape.gutter.Contains(m.X, m.Y) {
+	if p.tab() == nil || m.Button != tea.MouseLeft ||
+		!p.shape.text.Contains(m.X, m.Y) && !p.shape.gutter.Contains(m.X, m.Y) {
 		return nil
 	}
 	now := p.options.Now()

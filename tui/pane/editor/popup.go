@@ -10,10 +10,21 @@ import (
 
 // kindRoles maps kinds of completion items to colour roles.
 var kindRoles = map[langquery.Kind]theme.Role{
-	langquery.KindKeyword: theme.SynKeyword, langquery.KindProperty: theme.SynProperty, langquery.KindComponent: theme.SynType, langquery.KindFacet: theme.SynType,
-	langquery.KindVariable: theme.SynVariable, langquery.KindInstance: theme.SynName, langquery.KindValue: theme.SynValue, langquery.KindCommand: theme.SynName,
-	langquery.KindRule: theme.SynName, langquery.KindEvent: theme.SynName, langquery.KindFile: theme.SynString, langquery.KindFolder: theme.SynString,
-	langquery.KindTarget: theme.SynName, langquery.KindApplication: theme.SynName, langquery.KindSection: theme.SynName,
+	langquery.KindKeyword:     theme.SynKeyword,
+	langquery.KindProperty:    theme.SynProperty,
+	langquery.KindComponent:   theme.SynType,
+	langquery.KindFacet:       theme.SynType,
+	langquery.KindVariable:    theme.SynVariable,
+	langquery.KindInstance:    theme.SynName,
+	langquery.KindValue:       theme.SynValue,
+	langquery.KindCommand:     theme.SynName,
+	langquery.KindRule:        theme.SynName,
+	langquery.KindEvent:       theme.SynName,
+	langquery.KindFile:        theme.SynString,
+	langquery.KindFolder:      theme.SynString,
+	langquery.KindTarget:      theme.SynName,
+	langquery.KindApplication: theme.SynName,
+	langquery.KindSection:     theme.SynName,
 }
 
 // The sizes of the list and of the documentation beside it, in cells.

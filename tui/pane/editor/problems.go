@@ -31,7 +31,9 @@ func (p *Pane) problems(t *tab) []diag.Problem {
 				t.flaws.list = append(t.flaws.list, d)
 			}
 		}
-		slices.SortStableFunc(t.flaws.list, func(a, b diag.Problem) int { return a.Place.Span.Start - b.Place.Span.Start })
+		slices.SortStableFunc(t.flaws.list, func(a, b diag.Problem) int {
+			return a.Place.Span.Start - b.Place.Span.Start
+		})
 	}
 	return t.flaws.list
 }

@@ -49,7 +49,8 @@ func fitting(items []langquery.Item, text string, at int, bare bool) []langquery
 // written reports whether a complete item already precedes the cursor. Longer items are then only suggestions.
 func written(items []langquery.Item, text string, at int) bool {
 	return slices.ContainsFunc(items, func(it langquery.Item) bool {
-		return it.Replace.Start >= 0 && it.Replace.Start < at && it.Replace.End <= at && it.Text == text[it.Replace.Start:at]
+		return it.Replace.Start >= 0 && it.Replace.Start < at &&
+			it.Replace.End <= at && it.Text == text[it.Replace.Start:at]
 	})
 }
 

@@ -28,12 +28,27 @@ func (p *Pane) layRows(t *tab) {
 	}
 	for n := t.top; n < s.Lines() && len(p.shape.lines) < r.H; n++ {
 		if !p.wrap {
-			p.shape.lines = append(p.shape.lines, row{line: n, from: t.left, to: t.left + r.W, first: true, last: true, cut: true})
+			p.shape.lines = append(p.shape.lines, row{
+				line:  n,
+				from:  t.left,
+				to:    t.left + r.W,
+				first: true,
+				last:  true,
+				cut:   true,
+			})
 			continue
 		}
 		folds := p.folds(t, n)
 		for k, f := range folds {
-			shown := row{line: n, from: f.column, to: f.column + r.W, first: k == 0, last: k == len(folds)-1, start: f.offset, end: math.MaxInt}
+			shown := row{
+				line:  n,
+				from:  f.column,
+				to:    f.column + r.W,
+				first: k == 0,
+				last:  k == len(folds)-1,
+				start: f.offset,
+				end:   math.MaxInt,
+			}
 			if !shown.last {
 				shown.to, shown.end = folds[k+1].column, folds[k+1].offset
 			}

@@ -52,7 +52,8 @@ func FuzzWrapped(f *testing.F) {
 			}
 			part := line[from.offset:to.offset]
 			blanks := len(part) - len(strings.TrimRight(part, " "))
-			if to.column-from.column-blanks > width || i > 0 && from.column <= folds[i-1].column || columnAt(line, from.offset) != from.column {
+			if to.column-from.column-blanks > width || i > 0 && from.column <= folds[i-1].column ||
+				columnAt(line, from.offset) != from.column {
 				t.Fatalf("%q in %d columns begins at %v", line, width, folds)
 			}
 		}
@@ -65,7 +66,8 @@ func TestWrappedLines(t *testing.T) {
 	long := "one two three four five six seven eight nine ten"
 	d.open("notes.txt", "short\n"+long+"\nlast\n")
 	d.send(pane.Manner{Wrap: true})
-	if s := d.screen(); !strings.Contains(s, "  2 one two three four") || !strings.Contains(s, "    five six seven") || !strings.Contains(s, "    eight nine ten") {
+	if s := d.screen(); !strings.Contains(s, "  2 one two three four") ||
+		!strings.Contains(s, "    five six seven") || !strings.Contains(s, "    eight nine ten") {
 		t.Fatalf("not wrapped:\n%q", s)
 	}
 	d.keys("right", "right", "down", "down")
@@ -100,10 +102,15 @@ func TestWrappedLinesWithSeveralCursors(t *testing.T) {
 	d.want(strings.ReplaceAll(long, "five", "+five") + "\n" + strings.ReplaceAll(long, "five", "+five") + "\n")
 	d.keys("ctrl+z", "ctrl+home", "pgdown")
 	if tab := d.p.tab(); tab.top != 0 || tab.skip != 0 || tab.buf.Cursor().Head != 2*len(long)+2 {
-		t.Errorf("a page leads to row %d of line %d, the cursor to %+v\n%s", tab.skip, tab.top, tab.buf.Cursor(), d.screen())
+		t.Errorf("a page leads to row %d of line %d, the cursor to %+v\n%s",
+			tab.skip, tab.top, tab.buf.Cursor(), d.screen())
 	}
 	d.keys("ctrl+home")
-	d.send(tea.MouseClickMsg{X: 4 + 4, Y: 0, Button: tea.MouseLeft}, tea.MouseMotionMsg{X: 4 + 4, Y: 1, Button: tea.MouseLeft})
+	d.send(tea.MouseClickMsg{
+		X:      4 + 4,
+		Y:      0,
+		Button: tea.MouseLeft,
+	}, tea.MouseMotionMsg{X: 4 + 4, Y: 1, Button: tea.MouseLeft})
 	if got := d.p.tab().buf.Copy().String(); got != "two three four five" {
 		t.Errorf("selected %q", got)
 	}

@@ -96,7 +96,9 @@ func (s snippet) indented(lineEnd, by string) snippet {
 	shift := func(at int) int { return at + (len(end)-1)*strings.Count(s.text[:at], "\n") }
 	out := snippet{text: strings.ReplaceAll(s.text, "\n", end)}
 	for _, st := range s.stops {
-		out.stops = append(out.stops, stop{st.number, source.Span{Start: shift(st.span.Start), End: shift(st.span.End)}})
+		out.stops = append(out.stops, stop{
+			st.number, source.Span{Start: shift(st.span.Start), End: shift(st.span.End)},
+		})
 	}
 	return out
 }
@@ -169,7 +171,8 @@ func (s *stops) past(b *text.Buffer, typed string) int {
 		return 0
 	}
 	from, to := s.places[s.at].End, s.places[s.at+1].Start
-	if b.Cursor().Head != from || to < from || typed == "" || b.Text().Slice(source.Span{Start: from, End: to}) != typed {
+	if b.Cursor().Head != from || to < from || typed == "" ||
+		b.Text().Slice(source.Span{Start: from, End: to}) != typed {
 		return 0
 	}
 	return to - from
@@ -187,7 +190,8 @@ func (s *stops) splits(b *text.Buffer) bool {
 
 // endsLine reports whether only the end of the snippet follows the current placeholder, on the same line.
 func (s *stops) endsLine(b *text.Buffer) bool {
-	return s.at+2 == len(s.places) && s.places[s.at+1].Start >= s.places[s.at].End && !strings.Contains(s.between(b), "\n")
+	return s.at+2 == len(s.places) && s.places[s.at+1].Start >= s.places[s.at].End &&
+		!strings.Contains(s.between(b), "\n")
 }
 
 // between returns the text from the current placeholder to the next one.

@@ -47,7 +47,12 @@ var kinds = []kind{
 // chooseKind asks for the kind of a new file, then for its name.
 func (p *Pane) chooseKind() []pane.Intent {
 	option := func(key string, title i18n.Text, ask pane.Ask) pane.Action {
-		return pane.Action{ID: "new." + key, Key: key, Title: title, Do: func() []pane.Intent { return []pane.Intent{ask} }}
+		return pane.Action{
+			ID:    "new." + key,
+			Key:   key,
+			Title: title,
+			Do:    func() []pane.Intent { return []pane.Intent{ask} },
+		}
 	}
 	c := pane.Choose{Title: "New file", Options: []pane.Action{option("f", "Any file, by its path", pane.Ask{
 		Title: "New file", Hint: "its path in the application", Text: p.chosenFolder(), Start: true,

@@ -213,7 +213,13 @@ func (p *Pane) Actions() []pane.Action {
 	}
 	return []pane.Action{
 		{ID: "files.open", Key: "enter", Title: "Open", Off: none, Do: p.enter},
-		{ID: "files.unfold", Key: "right", Title: "Expand", Off: folder, Do: func() []pane.Intent { return p.fold(false) }},
+		{
+			ID:    "files.unfold",
+			Key:   "right",
+			Title: "Expand",
+			Off:   folder,
+			Do:    func() []pane.Intent { return p.fold(false) },
+		},
 		{ID: "files.fold", Key: "left", Title: "Collapse", Off: none, Do: func() []pane.Intent { return p.fold(true) }},
 		{ID: "files.new", Key: "n", Title: "New file", Do: p.chooseKind},
 		{ID: "files.rename", Key: "r", Title: "Rename", Off: none, Do: p.askRename},

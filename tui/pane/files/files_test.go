@@ -25,12 +25,25 @@ func shop(files ...string) *workspace.Snapshot {
 	}
 	return &workspace.Snapshot{
 		All: append([]string{
-			"README.md", "descriptor/application.properties", "graph/Tomcat/scripts/start.sh", "graph/Tomcat/scripts/stop.sh",
+			"README.md", "descriptor/application.properties",
+			"graph/Tomcat/scripts/start.sh", "graph/Tomcat/scripts/stop.sh",
 			"graph/main.graph", "graph/tiers/database.graph", "instances/main.instances",
 		}, files...),
-		Dirty:    map[string]bool{"graph/main.graph": true, "graph/tiers/database.graph": true},
-		Problems: []diag.Problem{severe("graph/main.graph"), severe("graph/main.graph"), severe("graph/Tomcat/scripts/start.sh"), {Code: diag.PEmptyFile, Place: source.Place{File: "instances/main.instances"}}, {Code: diag.PInvalidProperty}},
-		Result:   &load.Result{Resources: map[string][]string{"Tomcat": {"scripts/start.sh", "scripts/stop.sh"}, "tiers": {"database.graph"}}, Files: map[string]*load.File{"graph/tiers/database.graph": nil}},
+		Dirty: map[string]bool{"graph/main.graph": true, "graph/tiers/database.graph": true},
+		Problems: []diag.Problem{
+			severe("graph/main.graph"),
+			severe("graph/main.graph"),
+			severe("graph/Tomcat/scripts/start.sh"),
+			{Code: diag.PEmptyFile, Place: source.Place{File: "instances/main.instances"}},
+			{Code: diag.PInvalidProperty},
+		},
+		Result: &load.Result{
+			Resources: map[string][]string{
+				"Tomcat": {"scripts/start.sh", "scripts/stop.sh"},
+				"tiers":  {"database.graph"},
+			},
+			Files: map[string]*load.File{"graph/tiers/database.graph": nil},
+		},
 	}
 }
 
@@ -72,9 +85,19 @@ func TestKeys(t *testing.T) {
 		{"opens a file", []string{"enter"}, "README.md", "README.md"},
 		{"opens another", []string{"end", "enter"}, "instances/main.instances", "instances/main.instances"},
 		{"goes down", []string{"down", "j", "down"}, "graph", ""},
-		{"folds, then unfolds with enter", []string{"down", "enter", "enter", "down"}, "descriptor/application.properties", ""},
+		{
+			"folds, then unfolds with enter",
+			[]string{"down", "enter", "enter", "down"},
+			"descriptor/application.properties",
+			"",
+		},
 		{"folded folders are passed", []string{"down", "left", "down"}, "graph", ""},
-		{"unfolds a recipe", []string{"down", "down", "down", "down", "right", "down", "down", "enter"}, "graph/Tomcat/scripts/start.sh", "graph/Tomcat/scripts/start.sh"},
+		{
+			"unfolds a recipe",
+			[]string{"down", "down", "down", "down", "right", "down", "down", "enter"},
+			"graph/Tomcat/scripts/start.sh",
+			"graph/Tomcat/scripts/start.sh",
+		},
 		{"goes up from a file", []string{"end", "left"}, "instances", ""},
 		{"goes up from a folded folder", []string{"down", "down", "down", "down", "left"}, "graph", ""},
 		{"a letter does nothing", []string{"x", "s", "f5"}, "README.md", ""},
@@ -87,7 +110,8 @@ func TestKeys(t *testing.T) {
 			}
 		}
 		if p.Chosen() != tt.chosen || opened != tt.opened {
-			t.Errorf("%s: chosen %q, opened %q; want %q, %q\n%s", tt.name, p.Chosen(), opened, tt.chosen, tt.opened, screen(p, 40, 14))
+			t.Errorf("%s: chosen %q, opened %q; want %q, %q\n%s",
+				tt.name, p.Chosen(), opened, tt.chosen, tt.opened, screen(p, 40, 14))
 		}
 	}
 	if got := keys(New(), "enter", "left", "right", "down"); len(got) != 3 {

@@ -30,7 +30,13 @@ func (p *Pane) rebuild() {
 
 // title adds the heading: the path of the instance and its component.
 func (p *Pane) title(component string) {
-	p.facts = append(p.facts, fact{label: i18n.Raw(p.path), value: i18n.Raw(component), role: theme.SynType, heading: true, copy: p.path})
+	p.facts = append(p.facts, fact{
+		label:   i18n.Raw(p.path),
+		value:   i18n.Raw(component),
+		role:    theme.SynType,
+		heading: true,
+		copy:    p.path,
+	})
 }
 
 func (p *Pane) head(name i18n.Text) { p.facts = append(p.facts, fact{label: name, heading: true}) }
@@ -109,7 +115,13 @@ func (p *Pane) machine(s manager.Status) {
 	}
 	p.head("Machine")
 	if path != s.Path {
-		p.facts = append(p.facts, fact{label: "runs on", value: i18n.Raw(path), role: theme.SynName, copy: path, jump: path})
+		p.facts = append(p.facts, fact{
+			label: "runs on",
+			value: i18n.Raw(path),
+			role:  theme.SynName,
+			copy:  path,
+			jump:  path,
+		})
 	}
 	if at.Address != "" {
 		p.fact("address", i18n.Raw(at.Address), theme.Text)
@@ -119,7 +131,9 @@ func (p *Pane) machine(s manager.Status) {
 	}
 	m := p.view.Machines[path]
 	for _, f := range [][2]i18n.Text{
-		{"public", i18n.Raw(m.PublicAddress)}, {"runs as", m.Kind}, {"image", i18n.Raw(m.Image)}, {"memory", size(m.Memory)},
+		{
+			"public", i18n.Raw(m.PublicAddress),
+		}, {"runs as", m.Kind}, {"image", i18n.Raw(m.Image)}, {"memory", size(m.Memory)},
 	} {
 		if f[1] != "" {
 			p.fact(f[0], f[1], theme.Text)
@@ -153,7 +167,13 @@ func (p *Pane) imports(s manager.Status) {
 	}
 	for _, i := range s.Imports {
 		text := i18n.Textf("%s  %s", i18n.Textf("from %s", i.Path), values(i.Vars))
-		p.facts = append(p.facts, fact{label: i18n.Raw(i.Prefix), value: text, role: theme.Text, copy: values(i.Vars), jump: i.Path})
+		p.facts = append(p.facts, fact{
+			label: i18n.Raw(i.Prefix),
+			value: text,
+			role:  theme.Text,
+			copy:  values(i.Vars),
+			jump:  i.Path,
+		})
 	}
 	for _, n := range present.MissingImports(needs, s) {
 		text, role := present.MissingImport(n), theme.StateUnresolved

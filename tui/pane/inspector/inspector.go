@@ -111,7 +111,13 @@ func (p *Pane) Actions() []pane.Action {
 	}
 	return append([]pane.Action{
 		enter,
-		{ID: "inspector.copy", Key: "c", Title: "Copy the value", Off: copied, Do: func() []pane.Intent { return []pane.Intent{pane.Copy{Text: r.copy}} }},
+		{
+			ID:    "inspector.copy",
+			Key:   "c",
+			Title: "Copy the value",
+			Off:   copied,
+			Do:    func() []pane.Intent { return []pane.Intent{pane.Copy{Text: r.copy}} },
+		},
 	}, p.target().Actions("inspector")...)
 }
 

@@ -34,20 +34,32 @@ func run(snap *workspace.Snapshot) *live.View {
 		App: snap.Result.App, Log: &live.Log{}, Real: true,
 		Faults: []live.Fault{{Text: "partition /front", Ends: "heal /front"}},
 		Machines: map[string]live.Machine{"/front": {
-			Kind: "container 3f2a", Image: "roboconf/host", Memory: 12 << 20, Ports: []live.Port{{Inner: 80, Outer: "127.0.0.1:32768"}},
+			Kind:   "container 3f2a",
+			Image:  "roboconf/host",
+			Memory: 12 << 20,
+			Ports:  []live.Port{{Inner: 80, Outer: "127.0.0.1:32768"}},
 		}},
 	}
 	for path, i := range model.Walk(snap.Result.App.Instances) {
-		s := manager.Status{Path: path, Component: i.Component, Machine: i.Component == "VM", State: lifecycle.DeployedStarted}
+		s := manager.Status{
+			Path:      path,
+			Component: i.Component,
+			Machine:   i.Component == "VM",
+			State:     lifecycle.DeployedStarted,
+		}
 		switch path {
 		case "/front":
 			s.Address = "10.0.0.1"
 		case "/front/haproxy":
 			s.Imports = []manager.Import{{Prefix: "GuestBook", Path: "/app1/tomcat/guestbook", Vars: []model.Variable{
-				{Name: "GuestBook.ip", Value: model.Text("10.0.0.2")}, {Name: "GuestBook.port", Value: model.Text("8080")},
+				{Name: "GuestBook.ip", Value: model.Text("10.0.0.2")},
+				{Name: "GuestBook.port", Value: model.Text("8080")},
 			}}}
 		case "/back/mysql":
-			s.State, s.Failure = lifecycle.DeployedStopped, &lifecycle.Failure{Operation: "start", Message: "exit 1: the port is taken by another program of this machine"}
+			s.State, s.Failure = lifecycle.DeployedStopped, &lifecycle.Failure{
+				Operation: "start",
+				Message:   "exit 1: the port is taken by another program of this machine",
+			}
 		case "/app1/tomcat/guestbook":
 			s.State = lifecycle.Unresolved
 		}
@@ -97,7 +109,8 @@ func TestLinesLeadOn(t *testing.T) {
 	}
 	p.lay(60)
 	at("GuestBook")
-	if got := tuitest.PressAll(p.Update, "enter"); len(got) != 1 || got[0] != (pane.Select{Instance: "/app1/tomcat/guestbook"}) {
+	if got := tuitest.PressAll(p.Update, "enter"); len(got) != 1 ||
+		got[0] != (pane.Select{Instance: "/app1/tomcat/guestbook"}) {
 		t.Errorf("enter: %v", got)
 	}
 	at("HAProxy.port")

@@ -17,13 +17,37 @@ func (p *Pane) Actions() []pane.Action {
 		text = "there are no instances"
 	}
 	own := []pane.Action{
-		{ID: "instances.open", Key: "enter", Title: "Go to its declaration", Off: p.noText(r, text), Do: func() []pane.Intent { return p.open(r) }},
-		{ID: "instances.add", Key: "a", Title: "Add a copy", Off: p.noText(r, text), Do: func() []pane.Intent { return p.ask(r) }},
+		{
+			ID:    "instances.open",
+			Key:   "enter",
+			Title: "Go to its declaration",
+			Off:   p.noText(r, text),
+			Do:    func() []pane.Intent { return p.open(r) },
+		},
+		{
+			ID:    "instances.add",
+			Key:   "a",
+			Title: "Add a copy",
+			Off:   p.noText(r, text),
+			Do:    func() []pane.Intent { return p.ask(r) },
+		},
 		{ID: "instances.remove", Key: "delete", Title: "Remove", Off: p.noText(r, text), Do: func() []pane.Intent {
 			return []pane.Intent{pane.Deletes{Path: r.path}}
 		}},
-		{ID: "instances.unfold", Key: "right", Title: "Expand", Off: text, Do: func() []pane.Intent { return p.fold(false) }},
-		{ID: "instances.fold", Key: "left", Title: "Collapse", Off: text, Do: func() []pane.Intent { return p.fold(true) }},
+		{
+			ID:    "instances.unfold",
+			Key:   "right",
+			Title: "Expand",
+			Off:   text,
+			Do:    func() []pane.Intent { return p.fold(false) },
+		},
+		{
+			ID:    "instances.fold",
+			Key:   "left",
+			Title: "Collapse",
+			Off:   text,
+			Do:    func() []pane.Intent { return p.fold(true) },
+		},
 	}
 	target := pane.Target{Path: r.path, View: p.view, Off: why}
 	if r.head {

@@ -17,7 +17,8 @@ func (p *Pane) Draw(g *cell.Grid, f pane.Frame) {
 		return
 	}
 	if len(p.rows) == 0 {
-		widget.Empty(g, f.Theme, "There are no instances.", "Declare one in a file in instances/: instance of NAME { name: one; }")
+		widget.Empty(g, f.Theme, "There are no instances.",
+			"Declare one in a file in instances/: instance of NAME { name: one; }")
 		return
 	}
 	g = p.drawFailure(p.drawRollout(g, f.Theme), f.Theme)
@@ -48,7 +49,8 @@ func (p *Pane) drawRollout(g *cell.Grid, t *theme.Theme) *cell.Grid {
 }
 
 // drawFailure draws the whole reason of the selected instance in the last lines if its recipe has failed, because rows
-// cut the last line of output. For another instance it draws the first failure. It only takes lines that rows leave free.
+// cut the last line of output. For another instance it draws the first failure. It only takes lines that rows leave
+// free.
 func (p *Pane) drawFailure(g *cell.Grid, t *theme.Theme) *cell.Grid {
 	_, h := g.Size()
 	free := h - len(p.rows) - p.header

@@ -134,7 +134,13 @@ func (p *Pane) rebuild() []pane.Intent {
 			if known[path] || renamed[path] != "" {
 				continue
 			}
-			r := row{path: path, name: in.Name, component: in.Component, depth: strings.Count(path, "/") - 1, missing: p.view != nil}
+			r := row{
+				path:      path,
+				name:      in.Name,
+				component: in.Component,
+				depth:     strings.Count(path, "/") - 1,
+				missing:   p.view != nil,
+			}
 			if c := p.app.Graph.Component(in.Component); c != nil {
 				r.machine = p.app.Graph.IsMachine(c)
 			}

@@ -169,7 +169,8 @@ func TestEnterShowsTheText(t *testing.T) {
 	p := with(t, nil)
 	p.Update(pane.Selected{Instance: "/back/mysql"})
 	got := keys(p, "enter")
-	if len(got) != 2 || got[0] != (pane.Select{Instance: "/back/mysql"}) || got[1].(pane.Open).File != "instances/main.instances" || got[1].(pane.Open).Span.Start == 0 {
+	if len(got) != 2 || got[0] != (pane.Select{Instance: "/back/mysql"}) ||
+		got[1].(pane.Open).File != "instances/main.instances" || got[1].(pane.Open).Span.Start == 0 {
 		t.Errorf("%v", got)
 	}
 }
@@ -199,7 +200,8 @@ func TestMovingSelects(t *testing.T) {
 		t.Errorf("at the top, up selects nothing new: %v", got)
 	}
 	screen(p, 60, 11)
-	if got := p.Update(tea.MouseClickMsg{Y: 4, Button: tea.MouseLeft}); len(got) != 1 || got[0] != (pane.Select{Instance: "/app2/tomcat"}) {
+	if got := p.Update(tea.MouseClickMsg{Y: 4, Button: tea.MouseLeft}); len(got) != 1 ||
+		got[0] != (pane.Select{Instance: "/app2/tomcat"}) {
 		t.Errorf("a click: %v", got)
 	}
 	screen(p, 60, 4)
@@ -245,7 +247,12 @@ func TestActionsAreWhole(t *testing.T) {
 func BenchmarkThousandInstances(b *testing.B) {
 	v := &live.View{}
 	for i := range 1000 {
-		v.Statuses = append(v.Statuses, manager.Status{Path: fmt.Sprintf("/vm%d", i), Component: "VM", Machine: true, State: lifecycle.DeployedStarted})
+		v.Statuses = append(v.Statuses, manager.Status{
+			Path:      fmt.Sprintf("/vm%d", i),
+			Component: "VM",
+			Machine:   true,
+			State:     lifecycle.DeployedStarted,
+		})
 	}
 	p := with(b, v)
 	g := cell.New(60, 40)

@@ -19,7 +19,10 @@ func measured() *live.View {
 		s := &v.Statuses[k]
 		s.State, s.Failure, s.Service = lifecycle.DeployedStarted, nil, strings.Count(s.Path, "/") == 2
 	}
-	web := api.Figures{Load: &api.Load{MilliCPU: 120, Memory: 600 << 20}, Traffic: &api.Traffic{Requests: 900, Errors: 2}}
+	web := api.Figures{
+		Load:    &api.Load{MilliCPU: 120, Memory: 600 << 20},
+		Traffic: &api.Traffic{Requests: 900, Errors: 2},
+	}
 	v.Real, v.Log = true, &live.Log{}
 	v.Usage = api.Usage{"/app1/tomcat": web, "/app2/tomcat": web, "/back/mysql": {Load: &api.Load{Memory: 9 << 20}}}
 	v.Log.Add(live.Line{Path: "/app2/tomcat", Text: "SEVERE: no"})

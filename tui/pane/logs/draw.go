@@ -18,7 +18,12 @@ import (
 func (p *Pane) Actions() []pane.Action {
 	if p.typing {
 		return []pane.Action{
-			{ID: "logs.keep-filter", Key: "enter", Title: "Keep the filter", Do: func() []pane.Intent { p.typing = false; return nil }},
+			{
+				ID:    "logs.keep-filter",
+				Key:   "enter",
+				Title: "Keep the filter",
+				Do:    func() []pane.Intent { p.typing = false; return nil },
+			},
 			{ID: "logs.drop-filter", Key: "esc", Title: "Clear the filter", Do: p.drop},
 		}
 	}
@@ -53,15 +58,45 @@ func (p *Pane) Actions() []pane.Action {
 	}
 	actions := []pane.Action{
 		enter,
-		{ID: "logs.filter", Key: "/", Title: "Filter by regular expression, ! to exclude", Off: none, Do: func() []pane.Intent {
-			p.typing, p.anchor = true, p.line()
-			p.input.Set(p.filter.Text)
-			return nil
-		}},
-		{ID: "logs.only", Key: "o", Title: only, Off: one, Do: func() []pane.Intent { p.only = !p.only; p.again(); return nil }},
-		{ID: "logs.follow", Key: "f", Title: "Follow new lines", Off: none, Do: func() []pane.Intent { p.follow = true; p.take(p.view); return nil }},
-		{ID: "logs.select", Key: "s", Title: "Select its instance", Off: line, Do: func() []pane.Intent { return []pane.Intent{pane.Select{Instance: l.Path}} }},
-		{ID: "logs.copy", Key: "c", Title: "Copy the line", Off: line, Do: func() []pane.Intent { return []pane.Intent{pane.Copy{Text: l.Text}} }},
+		{
+			ID:    "logs.filter",
+			Key:   "/",
+			Title: "Filter by regular expression, ! to exclude",
+			Off:   none,
+			Do: func() []pane.Intent {
+				p.typing, p.anchor = true, p.line()
+				p.input.Set(p.filter.Text)
+				return nil
+			},
+		},
+		{
+			ID:    "logs.only",
+			Key:   "o",
+			Title: only,
+			Off:   one,
+			Do:    func() []pane.Intent { p.only = !p.only; p.again(); return nil },
+		},
+		{
+			ID:    "logs.follow",
+			Key:   "f",
+			Title: "Follow new lines",
+			Off:   none,
+			Do:    func() []pane.Intent { p.follow = true; p.take(p.view); return nil },
+		},
+		{
+			ID:    "logs.select",
+			Key:   "s",
+			Title: "Select its instance",
+			Off:   line,
+			Do:    func() []pane.Intent { return []pane.Intent{pane.Select{Instance: l.Path}} },
+		},
+		{
+			ID:    "logs.copy",
+			Key:   "c",
+			Title: "Copy the line",
+			Off:   line,
+			Do:    func() []pane.Intent { return []pane.Intent{pane.Copy{Text: l.Text}} },
+		},
 		full,
 	}
 	actions[1].Brief = "[[key]]filter"
@@ -167,11 +202,13 @@ func (p *Pane) Draw(g *cell.Grid, f pane.Frame) {
 	}
 	switch {
 	case p.view == nil:
-		widget.Empty(body, f.Theme, "No run is open.", "Press F5 to run the application. In the lab, the output of recipes and agents appears here.")
+		widget.Empty(body, f.Theme, "No run is open.",
+			"Press F5 to run the application. In the lab, the output of recipes and agents appears here.")
 	case p.view.Record != "":
 		widget.Empty(body, f.Theme, "A trace contains no logs.", "Press Shift+F5 to close it.")
 	case p.log == nil:
-		widget.Empty(body, f.Theme, "Recipes are simulated, so there is no output.", "To use the lab, press Shift+F5, then F5.")
+		widget.Empty(body, f.Theme, "Recipes are simulated, so there is no output.",
+			"To use the lab, press Shift+F5, then F5.")
 	case len(p.rows) == 0 && p.log.Len() > 0:
 		widget.Empty(body, f.Theme, "No matching lines.", "Press Esc to clear the filter.")
 	case len(p.rows) == 0:

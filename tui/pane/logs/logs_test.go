@@ -20,7 +20,11 @@ func printed() *live.Log {
 	at := time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
 	for i, line := range []live.Line{
 		{Path: "/back", Source: "agent", Text: "connected to the broker"},
-		{Path: "/back/mysql", Source: "start", Text: "InnoDB: Initializing buffer pool, total size = 128.0M, instances = 1, chunk size = 128.0M"},
+		{
+			Path:   "/back/mysql",
+			Source: "start",
+			Text:   "InnoDB: Initializing buffer pool, total size = 128.0M, instances = 1, chunk size = 128.0M",
+		},
 		{Path: "/back/mysql", Source: "start", Text: "Can't open the mysql.plugin table", Bad: true},
 		{Path: "/app1/tomcat/guestbook", Source: "deploy", Text: "unpacking guestbook.war"},
 		{Path: "/back/mysql", Source: "start", Text: "ready for connections, port 3306"},

@@ -24,7 +24,8 @@ func raised(t *testing.T) *Pane {
 	snap.Result.Images = map[string]*image.Spec{"Tomcat": {Values: map[string]string{image.KeyBuild: "."}}}
 	l.Add(live.Line{Path: "/back/mysql", Text: "ERROR: no table"})
 	for _, text := range []string{
-		"Traceback (most recent call last):", `  File "/srv/app.py", line 5, in a`, `  File "/srv/app.py", line 17, in b`,
+		"Traceback (most recent call last):", `  File "/srv/app.py", line 5, in a`,
+		`  File "/srv/app.py", line 17, in b`,
 		`  File "/venv/site-packages/flask/app.py", line 9, in c`, "KeyError: 1", "GET / 500",
 	} {
 		l.Add(live.Line{Path: "/app2/tomcat", Text: text})
@@ -93,7 +94,9 @@ func TestLongLinesWrapOrScroll(t *testing.T) {
 func TestErrorThatIsStillArriving(t *testing.T) {
 	p := raised(t)
 	p.MarkRead()
-	for k, text := range []string{"Traceback (most recent call last):", `  File "/srv/app.py", line 8, in a`, "KeyError: 2"} {
+	for k, text := range []string{
+		"Traceback (most recent call last):", `  File "/srv/app.py", line 8, in a`, "KeyError: 2",
+	} {
 		if p.log.Add(live.Line{Path: "/app2/tomcat", Text: text}); k == 0 {
 			p.Update(pane.ReadLog{Path: "/app2/tomcat"})
 		}

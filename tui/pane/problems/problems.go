@@ -90,7 +90,8 @@ func (p *Pane) take(snap *workspace.Snapshot) {
 		return
 	}
 	for i, other := range snap.Problems {
-		if other.Code == chosen.Code && other.Place.File == chosen.Place.File && other.Range.Start.Line == chosen.Range.Start.Line {
+		if other.Code == chosen.Code && other.Place.File == chosen.Place.File &&
+			other.Range.Start.Line == chosen.Range.Start.Line {
 			p.list.Select(i)
 			return
 		}
@@ -116,7 +117,9 @@ func (p *Pane) Step(n int) (diag.Problem, bool) {
 	for i := range order {
 		order[i] = i
 	}
-	slices.SortStableFunc(order, func(a, b int) int { return cmp.Compare(p.snap.Problems[a].Level(), p.snap.Problems[b].Level()) })
+	slices.SortStableFunc(order, func(a, b int) int {
+		return cmp.Compare(p.snap.Problems[a].Level(), p.snap.Problems[b].Level())
+	})
 	at := slices.Index(order, p.list.At) + n
 	if !p.stepped {
 		at = 0

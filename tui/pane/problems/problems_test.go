@@ -19,7 +19,10 @@ import (
 )
 
 func at(code diag.Code, file string, line int) diag.Problem {
-	p := diag.Problem{Code: code, Place: source.Place{File: file, Span: source.Span{Start: 10 * line, End: 10*line + 3}}}
+	p := diag.Problem{
+		Code:  code,
+		Place: source.Place{File: file, Span: source.Span{Start: 10 * line, End: 10*line + 3}},
+	}
 	p.Range.Start = source.Position{Line: line, Column: 4}
 	return p
 }
@@ -28,13 +31,20 @@ func at(code diag.Code, file string, line int) diag.Problem {
 func found() []diag.Problem {
 	unknown := at(diag.RMUnresolvableVariable, "graph/main.graph", 12)
 	unknown.On = "HAProxy"
-	unknown.Details = []diag.Detail{{Kind: diag.KindVariable, Text: "Tomcat.por"}, {Kind: diag.KindComponent, Text: "HAProxy"}}
+	unknown.Details = []diag.Detail{
+		{Kind: diag.KindVariable, Text: "Tomcat.por"},
+		{Kind: diag.KindComponent, Text: "HAProxy"},
+	}
 	unknown.Fixes = []diag.Fix{{Title: diag.Say("Import Tomcat.port")}}
-	unknown.Related = []diag.Related{{Place: source.Place{File: "graph/tiers/tomcat.graph"}, Message: diag.Say("Tomcat is declared here")}}
+	unknown.Related = []diag.Related{
+		{Place: source.Place{File: "graph/tiers/tomcat.graph"}, Message: diag.Say("Tomcat is declared here")},
+	}
 	unknown.Related[0].Range.Start.Line = 3
 	two := at(diag.PInvalidProperty, "graph/main.graph", 40)
 	two.Fixes = []diag.Fix{{Title: diag.Say("Remove the line")}, {Title: diag.Say("Make it a comment")}}
-	return []diag.Problem{unknown, two, at(diag.PEmptyFile, "instances/more.instances", 1), {Code: diag.PInvalidProperty}}
+	return []diag.Problem{
+		unknown, two, at(diag.PEmptyFile, "instances/more.instances", 1), {Code: diag.PInvalidProperty},
+	}
 }
 
 func with(list []diag.Problem) *Pane {
@@ -74,10 +84,12 @@ func TestScreens(t *testing.T) {
 
 func TestKeys(t *testing.T) {
 	p := with(found())
-	if got := keys(p, "enter"); len(got) != 1 || got[0] != (pane.Open{File: "graph/main.graph", Span: source.Span{Start: 120, End: 123}}) {
+	if got := keys(p, "enter"); len(got) != 1 ||
+		got[0] != (pane.Open{File: "graph/main.graph", Span: source.Span{Start: 120, End: 123}}) {
 		t.Errorf("enter: %v", got)
 	}
-	if got := keys(p, "c"); len(got) != 1 || !strings.HasPrefix(got[0].(pane.Copy).Text, "main.graph:12:4 ") || !strings.HasSuffix(got[0].(pane.Copy).Text, " [RM_UNRESOLVABLE_VARIABLE]") {
+	if got := keys(p, "c"); len(got) != 1 || !strings.HasPrefix(got[0].(pane.Copy).Text, "main.graph:12:4 ") ||
+		!strings.HasSuffix(got[0].(pane.Copy).Text, " [RM_UNRESOLVABLE_VARIABLE]") {
 		t.Errorf("c: %v", got)
 	}
 	if got := keys(p, "f7"); len(got) != 1 || got[0].(pane.Cure).Fix.Title.String() != "Import Tomcat.port" {
@@ -91,14 +103,17 @@ func TestKeys(t *testing.T) {
 	if cure := second.Do()[0].(pane.Cure); second.Key != "2" || cure.Fix.Title.String() != "Make it a comment" {
 		t.Errorf("the second fix: %+v", cure)
 	}
-	if got := keys(p, "down", "f7"); len(got) != 1 || !strings.Contains(got[0].(pane.Tell).Text.String(), "no quick fix") {
+	if got := keys(p, "down", "f7"); len(got) != 1 ||
+		!strings.Contains(got[0].(pane.Tell).Text.String(), "no quick fix") {
 		t.Errorf("no fix: %v", got)
 	}
-	if got := keys(p, "end", "enter"); len(got) != 1 || !strings.Contains(got[0].(pane.Tell).Text.String(), "no location") {
+	if got := keys(p, "end", "enter"); len(got) != 1 ||
+		!strings.Contains(got[0].(pane.Tell).Text.String(), "no location") {
 		t.Errorf("no place: %v", got)
 	}
 	for _, key := range []string{"enter", "f7", "c"} {
-		if got := keys(with(nil), key); len(got) != 1 || !strings.Contains(got[0].(pane.Tell).Text.String(), "there is no problem") {
+		if got := keys(with(nil), key); len(got) != 1 ||
+			!strings.Contains(got[0].(pane.Tell).Text.String(), "there is no problem") {
 			t.Errorf("%s without problems: %v", key, got)
 		}
 	}
@@ -108,7 +123,9 @@ func TestKeys(t *testing.T) {
 func TestSnapshotsKeepTheChoice(t *testing.T) {
 	p := with(found())
 	keys(p, "down")
-	p.Update(pane.Snapshot{Now: &workspace.Snapshot{Problems: append([]diag.Problem{at(diag.PEmptyFile, "a", 1)}, found()...)}})
+	p.Update(pane.Snapshot{
+		Now: &workspace.Snapshot{Problems: append([]diag.Problem{at(diag.PEmptyFile, "a", 1)}, found()...)},
+	})
 	if got, _ := p.Chosen(); len(got.Fixes) != 2 {
 		t.Errorf("chosen %v", got)
 	}
@@ -163,7 +180,8 @@ func TestMouse(t *testing.T) {
 		}
 	}
 	if chosen, _ := p.Chosen(); chosen.Range.Start.Line != 40 {
-		t.Errorf("clicked line 40, chosen line %d: what helps stands between\n%s", chosen.Range.Start.Line, screen(p, 80, 9))
+		t.Errorf("clicked line 40, chosen line %d: what helps stands between\n%s",
+			chosen.Range.Start.Line, screen(p, 80, 9))
 	}
 	screen(p, 80, 3)
 	p.Update(tea.MouseWheelMsg{Button: tea.MouseWheelDown})

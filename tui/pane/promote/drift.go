@@ -63,7 +63,12 @@ func (p *Pane) driftAction() pane.Action {
 			if i < 9 {
 				key = fmt.Sprint(i + 1)
 			}
-			c.Options = append(c.Options, pane.Action{ID: fmt.Sprintf("drift.%d", i), Key: key, Title: describe(d), Do: func() []pane.Intent { return p.resolve(d) }})
+			c.Options = append(c.Options, pane.Action{
+				ID:    fmt.Sprintf("drift.%d", i),
+				Key:   key,
+				Title: describe(d),
+				Do:    func() []pane.Intent { return p.resolve(d) },
+			})
 		}
 		return []pane.Intent{c}
 	}}
@@ -93,6 +98,11 @@ func (p *Pane) resolve(d live.Drift) []pane.Intent {
 		}
 		c.Options = append(c.Options, a)
 	}
-	c.Options = append(c.Options, pane.Action{ID: "drift.ignore", Key: "i", Title: "Ignore it for now", Do: func() []pane.Intent { return nil }})
+	c.Options = append(c.Options, pane.Action{
+		ID:    "drift.ignore",
+		Key:   "i",
+		Title: "Ignore it for now",
+		Do:    func() []pane.Intent { return nil },
+	})
 	return []pane.Intent{c}
 }

@@ -44,7 +44,11 @@ func TestWaitingAndAddress(t *testing.T) {
 	}
 	const want = "en attente de cloud-init : /vm 2m5s la console de /vm se termine par : | Address: none " +
 		"1 machine est en marche et facturée : /vm"
-	silent := api.Progress{Activity: "waiting for cloud-init", Since: now.Add(-125e9), Console: []string{"Address: none"}}
+	silent := api.Progress{
+		Activity: "waiting for cloud-init",
+		Since:    now.Add(-125e9),
+		Console:  []string{"Address: none"},
+	}
 	if text := show(lifecycle.Deploying, &silent); !strings.Contains(text, want) || strings.Contains(text, "http") {
 		t.Error(text)
 	}
@@ -75,7 +79,8 @@ func TestEffectsComeFirst(t *testing.T) {
 	p.Update(Opened{Planned: true, Destination: at})
 	const first = "stops for about 5s: /a/b ! step 1 may lose the data of /c for good takes about 25s"
 	text := shown(p, theme.Plain())
-	if at := strings.Index(text, first); at < 0 || at > strings.Index(text, "costs") || strings.Contains(text, "killed") {
+	if at := strings.Index(text, first); at < 0 ||
+		at > strings.Index(text, "costs") || strings.Contains(text, "killed") {
 		t.Error(text)
 	}
 	pane.Press(p.Actions(), "f")
@@ -91,7 +96,9 @@ func TestEffectsComeFirst(t *testing.T) {
 func TestRecipesThatEndedAreNotAwaited(t *testing.T) {
 	p := New()
 	p.Update(Opened{})
-	facts := map[string]live.Machine{"/vm": {Outlook: api.Outlook{Progress: &api.Progress{Activity: "running recipes"}}}}
+	facts := map[string]live.Machine{
+		"/vm": {Outlook: api.Outlook{Progress: &api.Progress{Activity: "running recipes"}}},
+	}
 	for _, state := range []lifecycle.State{lifecycle.Starting, lifecycle.DeployedStarted} {
 		p.Update(pane.Running{View: &live.View{Machines: facts, Statuses: []manager.Status{
 			{Path: "/vm", Machine: true, State: lifecycle.DeployedStarted},

@@ -228,7 +228,9 @@ func (p *Pane) changed() []pane.Intent {
 		return nil
 	}
 	d := p.open.Destination
-	p.open = &Opened{Destination: live.Destination{Lab: d.Lab, Environment: d.Environment, Title: d.Title, Needs: d.Needs}}
+	p.open = &Opened{
+		Destination: live.Destination{Lab: d.Lab, Environment: d.Environment, Title: d.Title, Needs: d.Needs},
+	}
 	if at := p.index(placeOf(d)); at >= 0 {
 		p.open.Title = p.all[at].Title
 		p.all[at] = p.open.Destination

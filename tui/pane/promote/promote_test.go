@@ -35,7 +35,10 @@ func TestLooksAgain(t *testing.T) {
 	p := New()
 	p.Update(Looked{Preflight: live.Preflight{Destinations: []live.Destination{{Title: "staging"}}}})
 	g := cell.New(80, 10)
-	for want, msg := range map[string]any{"Looking for destinations...": Look{}, "Destinations": Looked{Preflight: p.found.Preflight}} {
+	for want, msg := range map[string]any{
+		"Looking for destinations...": Look{},
+		"Destinations":                Looked{Preflight: p.found.Preflight},
+	} {
 		p.Update(msg)
 		p.Draw(g, pane.Frame{Theme: theme.Plain()})
 		if text := g.Plain(); !strings.Contains(text, " "+want) || !strings.Contains(text, "staging") {
@@ -49,10 +52,18 @@ func TestLooksAgain(t *testing.T) {
 func TestDriftInFrench(t *testing.T) {
 	p := New()
 	p.Update(Opened{Destination: live.Destination{Title: "staging"}})
-	p.Update(Drifted{List: []live.Drift{{Path: "/vm", What: "machine", Want: "running", Has: "gone"}, {Path: "/db", What: "size", Want: "t3.large", Has: "t3.nano"}}})
+	p.Update(Drifted{
+		List: []live.Drift{
+			{Path: "/vm", What: "machine", Want: "running", Has: "gone"},
+			{Path: "/db", What: "size", Want: "t3.large", Has: "t3.nano"},
+		},
+	})
 	g := cell.New(120, 20)
 	p.Draw(g, pane.Frame{Theme: theme.Plain().Speaking(diag.French)})
-	for _, want := range []string{"Modifié par d'autres", "/vm : machine disparue ; attendu : en marche", "/db : taille t3.nano ; attendu : t3.large", "Appuyez sur d"} {
+	for _, want := range []string{
+		"Modifié par d'autres", "/vm : machine disparue ; attendu : en marche",
+		"/db : taille t3.nano ; attendu : t3.large", "Appuyez sur d",
+	} {
 		if text := g.Plain(); !strings.Contains(text, want) {
 			t.Errorf("want %q:\n%s", want, text)
 		}
@@ -114,11 +125,15 @@ func TestRefusedPlan(t *testing.T) {
 	why := i18n.Textf("the name of an application cannot change, it is %s; %s",
 		"lamp", i18n.Text("create the application again from its files"))
 	refusal := planline.Warningf(" cannot %s", i18n.Textf("change the name to %s", "shop")).With(why)
-	p.Update(Opened{Planned: true, Destination: live.Destination{Title: "lab", Remarks: 1, Steps: []planline.Line{refusal}}})
+	p.Update(Opened{
+		Planned:     true,
+		Destination: live.Destination{Title: "lab", Remarks: 1, Steps: []planline.Line{refusal}},
+	})
 	g := cell.New(80, 10)
 	p.Draw(g, pane.Frame{Theme: theme.Plain().Speaking(diag.French)})
 	text := strings.Join(strings.Fields(g.Plain()), " ")
-	if !strings.Contains(text, "à partir de ses fichiers") || strings.Contains(text, "Entrée") || p.Actions()[0].Off == "" {
+	if !strings.Contains(text, "à partir de ses fichiers") ||
+		strings.Contains(text, "Entrée") || p.Actions()[0].Off == "" {
 		t.Errorf("Enter is off: %q\n%s", p.Actions()[0].Off, g.Plain())
 	}
 }

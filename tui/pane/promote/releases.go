@@ -232,7 +232,8 @@ func (p *Pane) drawRelease(g *cell.Grid, t *theme.Theme, y int, r api.Release) {
 			break
 		}
 	}
-	g.Put(x, y, cell.Cut(t.SayPlain(present.ReleaseSummary(r)), max(end-x, 0), t.Glyphs().Ellipsis), t.Style(theme.Text))
+	g.Put(x, y, cell.Cut(t.SayPlain(present.ReleaseSummary(r)), max(end-x, 0), t.Glyphs().Ellipsis),
+		t.Style(theme.Text))
 }
 
 // stateOf leaves the progress of a rollout to the title, which has the present one.

@@ -33,7 +33,8 @@ func (p *Pane) Draw(g *cell.Grid, f pane.Frame) {
 		widget.Empty(g, t, "A recorded run does not keep the state of rules.", "The timeline shows what they did.")
 		return
 	case p.list.Len == 0:
-		widget.Empty(g, t, "The application has no rules.", "A rule runs a command after an event: see rules.autonomic/ in samples/lamp.")
+		widget.Empty(g, t, "The application has no rules.",
+			"A rule runs a command after an event: see rules.autonomic/ in samples/lamp.")
 		return
 	}
 	w, h := g.Size()
@@ -163,7 +164,12 @@ func (p *Pane) ruleRow(t *theme.Theme, r manager.RuleStatus) row {
 }
 
 func (p *Pane) jobRow(t *theme.Theme, j manager.JobStatus) row {
-	out := row{sign: t.Glyphs().Started, role: theme.Good, name: j.Name, what: j.Times + " " + t.Glyphs().ArrowR + " " + j.Command}
+	out := row{
+		sign: t.Glyphs().Started,
+		role: theme.Good,
+		name: j.Name,
+		what: j.Times + " " + t.Glyphs().ArrowR + " " + j.Command,
+	}
 	next := i18n.Textf("next at %s", p.moment(j.Next))
 	if j.Next.IsZero() {
 		out.sign, out.role, next = t.Glyphs().Stopped, theme.Muted, "never runs again"

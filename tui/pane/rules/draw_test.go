@@ -33,7 +33,14 @@ func troubled() *live.View {
 				i18n.Textf("%d instances, such as %s", 2, "/app1/tomcat"), "\x1b[2Jtimeout"),
 		},
 		Rules: []manager.RuleStatus{{Name: "web", Accepted: true, Scale: &manager.ScaleStatus{
-			Component: "Tomcat", Quantity: "sessions", Target: 150, Value: new(168.4), Min: 2, Max: 6, Serving: 3, Wanted: 4,
+			Component: "Tomcat",
+			Quantity:  "sessions",
+			Target:    150,
+			Value:     new(168.4),
+			Min:       2,
+			Max:       6,
+			Serving:   3,
+			Wanted:    4,
 		}}},
 		Jobs: []manager.JobStatus{{
 			Name: "night", Command: "backup", Times: "@daily", Last: now, Next: now.Add(time.Hour),

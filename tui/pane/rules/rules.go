@@ -148,11 +148,23 @@ func (p *Pane) Actions() []pane.Action {
 			return p.raise(rule)
 		}},
 		{ID: "rules.load", Key: "l", Title: "Set the load", Off: unmeasured, Main: true, Do: p.askLoad},
-		{ID: "rules.continue", Key: "c", Title: "Answer: continue", Off: calm, Do: func() []pane.Intent { return steer(rule.Name, manager.Continue) }},
+		{
+			ID:    "rules.continue",
+			Key:   "c",
+			Title: "Answer: continue",
+			Off:   calm,
+			Do:    func() []pane.Intent { return steer(rule.Name, manager.Continue) },
+		},
 		{ID: "rules.cancel", Key: "x", Title: "Cancel the command", Off: ended, Do: func() []pane.Intent {
 			return []pane.Intent{pane.Operate{Op: manager.Cancel{ID: running.ID}}}
 		}},
-		{ID: "rules.open", Key: "o", Title: "Open its file", Off: none, Do: func() []pane.Intent { return p.open(rule.Name) }},
+		{
+			ID:    "rules.open",
+			Key:   "o",
+			Title: "Open its file",
+			Off:   none,
+			Do:    func() []pane.Intent { return p.open(rule.Name) },
+		},
 	}
 }
 
@@ -185,7 +197,10 @@ func (p *Pane) noCommand() i18n.Text {
 func (p *Pane) choose() []pane.Intent {
 	c := pane.Pick{Title: "Run a command"}
 	for _, name := range p.commands() {
-		c.Options = append(c.Options, pane.Option{Title: i18n.Raw(name), Do: func() []pane.Intent { return p.run(name) }})
+		c.Options = append(c.Options, pane.Option{
+			Title: i18n.Raw(name),
+			Do:    func() []pane.Intent { return p.run(name) },
+		})
 	}
 	return []pane.Intent{c}
 }
@@ -203,7 +218,9 @@ func (p *Pane) run(name string) []pane.Intent {
 		return []pane.Intent{pane.Operate{Op: manager.RunCommand{Command: name}}}
 	}
 	return []pane.Intent{pane.Ask{
-		Title: i18n.Textf("Parameters of %s", name), Hint: "NAME=VALUE, separated by commas", Text: strings.Join(needed, "=, ") + "=",
+		Title: i18n.Textf("Parameters of %s", name),
+		Hint:  "NAME=VALUE, separated by commas",
+		Text:  strings.Join(needed, "=, ") + "=",
 		Then: func(text string) []pane.Intent {
 			given := command.ParseParameters(text)
 			if given == nil {

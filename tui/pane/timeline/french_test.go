@@ -52,7 +52,8 @@ func TestRunInFrench(t *testing.T) {
 	for i := range w.Trace().Len() {
 		e := w.Trace().At(i)
 		text, french := e.Text, locale.In(diag.French, e.Words)
-		if !told[text] && (strings.Contains(text, " ") || e.Kind == trace.State) && (french == text || english.MatchString(french)) {
+		if !told[text] && (strings.Contains(text, " ") || e.Kind == trace.State) &&
+			(french == text || english.MatchString(french)) {
 			t.Errorf("%q is not in French", french)
 		}
 		told[text] = true

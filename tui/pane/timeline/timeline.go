@@ -222,7 +222,12 @@ func (p *Pane) selected() []pane.Intent {
 func (p *Pane) Actions() []pane.Action {
 	if p.typing {
 		return []pane.Action{
-			{ID: "timeline.keep-filter", Key: "enter", Title: "Keep the filter", Do: func() []pane.Intent { p.typing = false; return nil }},
+			{
+				ID:    "timeline.keep-filter",
+				Key:   "enter",
+				Title: "Keep the filter",
+				Do:    func() []pane.Intent { p.typing = false; return nil },
+			},
 			{ID: "timeline.drop-filter", Key: "esc", Title: "Clear the filter", Do: p.drop},
 		}
 	}
@@ -244,14 +249,43 @@ func (p *Pane) Actions() []pane.Action {
 	}
 	actions := []pane.Action{
 		{ID: "timeline.travel", Key: "enter", Title: "Go to this moment", Off: entry, Main: true, Do: p.goes},
-		{ID: "timeline.mark", Key: "m", Title: "Mark this moment", Off: entry, Do: func() []pane.Intent { return p.marks(e.Seq) }},
-		{ID: "timeline.compare", Key: "c", Title: compare, Off: entry, Do: func() []pane.Intent { return []pane.Intent{pane.Compare{From: e.Seq, To: to}} }},
-		{ID: "timeline.why", Key: "w", Title: "Explain its state", Off: path, Do: func() []pane.Intent { return []pane.Intent{pane.Explain{Path: e.Path}} }},
-		{ID: "timeline.filter", Key: "/", Title: "Filter", Off: none, Do: func() []pane.Intent { p.typing = true; p.input.Set(p.filter); return nil }},
+		{
+			ID:    "timeline.mark",
+			Key:   "m",
+			Title: "Mark this moment",
+			Off:   entry,
+			Do:    func() []pane.Intent { return p.marks(e.Seq) },
+		},
+		{
+			ID:    "timeline.compare",
+			Key:   "c",
+			Title: compare,
+			Off:   entry,
+			Do:    func() []pane.Intent { return []pane.Intent{pane.Compare{From: e.Seq, To: to}} },
+		},
+		{
+			ID:    "timeline.why",
+			Key:   "w",
+			Title: "Explain its state",
+			Off:   path,
+			Do:    func() []pane.Intent { return []pane.Intent{pane.Explain{Path: e.Path}} },
+		},
+		{
+			ID:    "timeline.filter",
+			Key:   "/",
+			Title: "Filter",
+			Off:   none,
+			Do:    func() []pane.Intent { p.typing = true; p.input.Set(p.filter); return nil },
+		},
 		{ID: "timeline.follow", Key: "f", Title: "Follow new lines", Off: none, Do: p.following},
 	}
 	if p.filter != "" {
-		actions = append(actions, pane.Action{ID: "timeline.drop-filter", Key: "esc", Title: "Clear the filter", Do: p.drop})
+		actions = append(actions, pane.Action{
+			ID:    "timeline.drop-filter",
+			Key:   "esc",
+			Title: "Clear the filter",
+			Do:    p.drop,
+		})
 	}
 	return actions
 }
@@ -401,7 +435,11 @@ var (
 		trace.Began: "%s recipe began", trace.Ended: "%s recipe ended", trace.Failed: "%s recipe failed",
 	}
 	kindNames = map[string]i18n.Text{
-		trace.Message: "message", trace.Operation: "operation", trace.Fault: "fault", trace.Machine: "machine", trace.Note: "note",
+		trace.Message:   "message",
+		trace.Operation: "operation",
+		trace.Fault:     "fault",
+		trace.Machine:   "machine",
+		trace.Note:      "note",
 	}
 )
 

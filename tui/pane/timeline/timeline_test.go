@@ -22,11 +22,33 @@ func told() *trace.Trace {
 	t := &trace.Trace{}
 	at := func(seconds float64) time.Duration { return time.Duration(seconds * float64(time.Second)) }
 	t.Add(trace.Entry{Kind: trace.Operation, Text: "deploy all"})
-	t.Add(trace.Entry{At: at(0.2), Kind: trace.State, Path: "/app1", From: "NOT_DEPLOYED", To: "DEPLOYING", Text: "on request"})
+	t.Add(trace.Entry{
+		At:   at(0.2),
+		Kind: trace.State,
+		Path: "/app1",
+		From: "NOT_DEPLOYED",
+		To:   "DEPLOYING",
+		Text: "on request",
+	})
 	t.Add(trace.Entry{At: at(4.25), Kind: trace.Machine, Path: "/app1", Text: "an agent came"})
 	t.Add(trace.Entry{At: at(5), Kind: trace.Recipe, Path: "/app1/tomcat", From: "deploy", To: trace.Began})
-	t.Add(trace.Entry{At: at(7.5), Kind: trace.Recipe, Path: "/app1/tomcat", From: "deploy", To: trace.Failed, Text: "exit 3 after 2.5s", Problem: true})
-	t.Add(trace.Entry{At: at(65), Kind: trace.State, Path: "/app1/tomcat/guestbook", From: "DEPLOYED_STOPPED", To: "UNRESOLVED", Text: "waits for MySQL"})
+	t.Add(trace.Entry{
+		At:      at(7.5),
+		Kind:    trace.Recipe,
+		Path:    "/app1/tomcat",
+		From:    "deploy",
+		To:      trace.Failed,
+		Text:    "exit 3 after 2.5s",
+		Problem: true,
+	})
+	t.Add(trace.Entry{
+		At:   at(65),
+		Kind: trace.State,
+		Path: "/app1/tomcat/guestbook",
+		From: "DEPLOYED_STOPPED",
+		To:   "UNRESOLVED",
+		Text: "waits for MySQL",
+	})
 	t.Add(trace.Entry{At: at(70), Kind: trace.Fault, Path: "/back", Text: "crashes"})
 	t.Add(trace.Entry{
 		At: at(3700), Kind: trace.State, Path: "/back/mysql",
@@ -229,14 +251,17 @@ func TestKeysAndMouse(t *testing.T) {
 	if got := keys(p, "enter"); len(got) != 2 || got[0] != (pane.Travel{Entry: 1}) {
 		t.Errorf("enter: %v", got)
 	}
-	if got := keys(p, "home", "w"); len(got) != 1 || !strings.Contains(got[0].(pane.Tell).Text.String(), "not about an instance") {
+	if got := keys(p, "home", "w"); len(got) != 1 ||
+		!strings.Contains(got[0].(pane.Tell).Text.String(), "not about an instance") {
 		t.Errorf("w on an operation: %v", got)
 	}
-	if got := p.Update(tea.MouseClickMsg{Y: 5, Button: tea.MouseLeft}); len(got) != 1 || got[0] != (pane.Select{Instance: "/app1/tomcat/guestbook"}) {
+	if got := p.Update(tea.MouseClickMsg{Y: 5, Button: tea.MouseLeft}); len(got) != 1 ||
+		got[0] != (pane.Select{Instance: "/app1/tomcat/guestbook"}) {
 		t.Errorf("a click: %v", got)
 	}
 	for _, key := range []string{"enter", "w", "/", "f"} {
-		if got := keys(New(), key); len(got) != 1 || !strings.Contains(got[0].(pane.Tell).Text.String(), "nothing has run yet") {
+		if got := keys(New(), key); len(got) != 1 ||
+			!strings.Contains(got[0].(pane.Tell).Text.String(), "nothing has run yet") {
 			t.Errorf("%s before a run: %v", key, got)
 		}
 	}
@@ -252,7 +277,8 @@ func TestLookingAtThePast(t *testing.T) {
 	if e, _ := p.Chosen(); e.Seq != 5 {
 		t.Errorf("chosen entry %d", e.Seq)
 	}
-	if got := keys(p, "up"); len(got) != 2 || got[0] != (pane.Travel{Entry: 4}) || got[1] != (pane.Select{Instance: "/app1/tomcat"}) {
+	if got := keys(p, "up"); len(got) != 2 || got[0] != (pane.Travel{Entry: 4}) ||
+		got[1] != (pane.Select{Instance: "/app1/tomcat"}) {
 		t.Errorf("up: %v", got)
 	}
 	if got := keys(p, "end"); len(got) != 2 || got[0] != (pane.Travel{Entry: 9}) {
@@ -297,8 +323,13 @@ func TestMark(t *testing.T) {
 
 func TestClock(t *testing.T) {
 	for at, want := range map[time.Duration]string{
-		0: "0.0s", 7500 * time.Millisecond: "7.5s", 59949 * time.Millisecond: "59.9s", 60 * time.Second: "1m00.0s", 127500 * time.Millisecond: "2m07.5s",
-		time.Hour: "1h00m00s", 26*time.Hour + 3*time.Minute + 9*time.Second: "26h03m09s",
+		0:                         "0.0s",
+		7500 * time.Millisecond:   "7.5s",
+		59949 * time.Millisecond:  "59.9s",
+		60 * time.Second:          "1m00.0s",
+		127500 * time.Millisecond: "2m07.5s",
+		time.Hour:                 "1h00m00s",
+		26*time.Hour + 3*time.Minute + 9*time.Second: "26h03m09s",
 	} {
 		if got := pane.Clock(at); got != want {
 			t.Errorf("%v is %s, want %s", at, got, want)

@@ -51,12 +51,36 @@ func (p *Pane) viewActions() []pane.Action {
 		{ID: "topology.zoom-in", Key: "+", Title: "Zoom in", Off: near, Do: quiet(func() { p.zoomTo(p.zoom + 1) })},
 		{ID: "topology.zoom-out", Key: "-", Title: "Zoom out", Off: far, Do: quiet(func() { p.zoomTo(p.zoom - 1) })},
 		{ID: "topology.zoom-reset", Key: "0", Title: "Show names", Off: empty, Do: quiet(p.reset)},
-		{ID: "topology.types", Key: "c", Title: "Show components", Off: p.shows(types), Do: quiet(func() { p.turnTo(types) })},
-		{ID: "topology.instances", Key: "i", Title: "Show instances", Off: p.shows(instances), Do: quiet(func() { p.turnTo(instances) })},
-		{ID: "topology.focus", Key: "f", Title: "Only neighbours of the box, or everything", Off: around, Do: quiet(p.toggleFocus)},
+		{
+			ID:    "topology.types",
+			Key:   "c",
+			Title: "Show components",
+			Off:   p.shows(types),
+			Do:    quiet(func() { p.turnTo(types) }),
+		},
+		{
+			ID:    "topology.instances",
+			Key:   "i",
+			Title: "Show instances",
+			Off:   p.shows(instances),
+			Do:    quiet(func() { p.turnTo(instances) }),
+		},
+		{
+			ID:    "topology.focus",
+			Key:   "f",
+			Title: "Only neighbours of the box, or everything",
+			Off:   around,
+			Do:    quiet(p.toggleFocus),
+		},
 		p.wayAction(),
 		{ID: "topology.save", Key: "e", Title: "Save the picture as a file", Off: empty, Do: p.save},
-		{ID: "topology.filter", Key: "/", Title: "Filter: words, !not, state:, re:", Off: empty, Do: quiet(func() { p.typing = true })},
+		{
+			ID:    "topology.filter",
+			Key:   "/",
+			Title: "Filter: words, !not, state:, re:",
+			Off:   empty,
+			Do:    quiet(func() { p.typing = true }),
+		},
 		p.escape(),
 	}
 }
@@ -88,8 +112,20 @@ func (p *Pane) moveActions() []pane.Action {
 			pane.Action{ID: "topology.pan-" + d.key, Key: "shift+" + d.key, Title: d.scroll, Off: whole, Do: pan})
 	}
 	return append(out,
-		pane.Action{ID: "topology.next", Key: "tab", Title: "Select the next box", Off: empty, Do: func() []pane.Intent { return p.turn(1) }},
-		pane.Action{ID: "topology.previous", Key: "shift+tab", Title: "Select the previous box", Off: empty, Do: func() []pane.Intent { return p.turn(-1) }})
+		pane.Action{
+			ID:    "topology.next",
+			Key:   "tab",
+			Title: "Select the next box",
+			Off:   empty,
+			Do:    func() []pane.Intent { return p.turn(1) },
+		},
+		pane.Action{
+			ID:    "topology.previous",
+			Key:   "shift+tab",
+			Title: "Select the previous box",
+			Off:   empty,
+			Do:    func() []pane.Intent { return p.turn(-1) },
+		})
 }
 
 // quiet returns an action without intents.

@@ -30,7 +30,11 @@ func estate(b *testing.B, n int) *model.Application {
 func running(app *model.Application) *live.View {
 	v := &live.View{App: app}
 	for path, i := range model.Walk(app.Instances) {
-		v.Statuses = append(v.Statuses, manager.Status{Path: path, Component: i.Component, State: lifecycle.DeployedStarted})
+		v.Statuses = append(v.Statuses, manager.Status{
+			Path:      path,
+			Component: i.Component,
+			State:     lifecycle.DeployedStarted,
+		})
 	}
 	return v
 }

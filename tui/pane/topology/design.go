@@ -86,7 +86,9 @@ func (p *Pane) editActions() []pane.Action {
 	return append(own(),
 		p.onService("more", ">", "One copy more", func(name string) pane.Intent { return Recount{name, 1} }),
 		p.onService("fewer", "<", "One copy less", func(name string) pane.Intent { return Recount{name, -1} }),
-		p.onService("upgrade", "U", "Upgrade the service", func(name string) pane.Intent { return UpgradeService{name} }),
+		p.onService("upgrade", "U", "Upgrade the service", func(name string) pane.Intent {
+			return UpgradeService{name}
+		}),
 		pane.Action{ID: "topology.undo", Key: "ctrl+z", Title: "Undo the last change", Do: func() []pane.Intent {
 			return []pane.Intent{pane.Act{ID: "text.take-back"}}
 		}})

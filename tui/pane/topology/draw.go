@@ -37,7 +37,14 @@ func (p *Pane) Draw(g *cell.Grid, f pane.Frame) {
 		foot = min(len(p.way.steps)+1, h/3)
 	}
 	p.layout(w, h-1, foot)
-	b := brush{p: p, g: g.Sub(cell.Rect{W: w, H: p.sight()}), t: f.Theme, focused: f.Focused, sel: p.box(), set: diagram.Unicode()}
+	b := brush{
+		p:       p,
+		g:       g.Sub(cell.Rect{W: w, H: p.sight()}),
+		t:       f.Theme,
+		focused: f.Focused,
+		sel:     p.box(),
+		set:     diagram.Unicode(),
+	}
 	if b.t.Glyphs().H == "-" {
 		b.set = diagram.ASCII()
 	}
@@ -203,7 +210,9 @@ func (p *Pane) more(g *theme.Glyphs) string {
 	for _, d := range []struct {
 		on    bool
 		glyph string
-	}{{p.at.X > 0, g.ArrowL}, {p.at.Y > 0, g.ArrowU}, {p.at.Y+p.sight() < p.pic.H, g.ArrowD}, {p.at.X+p.w < p.pic.W, g.ArrowR}} {
+	}{{
+		p.at.X > 0, g.ArrowL,
+	}, {p.at.Y > 0, g.ArrowU}, {p.at.Y+p.sight() < p.pic.H, g.ArrowD}, {p.at.X+p.w < p.pic.W, g.ArrowR}} {
 		if d.on {
 			text += d.glyph
 		}
@@ -223,7 +232,8 @@ func (p *Pane) below(g *cell.Grid, f pane.Frame) {
 		return
 	}
 	if len(p.pic.Boxes) == 0 {
-		g.Put(0, 0, cell.Cut(f.Theme.Say("No matches. Press Esc to clear the filter."), w, f.Theme.Glyphs().Ellipsis), f.Theme.Style(theme.Warning))
+		g.Put(0, 0, cell.Cut(f.Theme.Say("No matches. Press Esc to clear the filter."), w, f.Theme.Glyphs().Ellipsis),
+			f.Theme.Style(theme.Warning))
 		return
 	}
 	if more := p.more(f.Theme.Glyphs()); more != "" {

@@ -81,7 +81,9 @@ func (p *Pane) add() []pane.Intent {
 	}
 	if t := p.component(); t != nil {
 		for _, c := range p.app.Graph.Children(t) {
-			offer(i18n.Raw(c.Name), i18n.Textf("a child of %s", p.sel), func() []pane.Intent { return p.addTo(p.sel, c.Name) })
+			offer(i18n.Raw(c.Name), i18n.Textf("a child of %s", p.sel), func() []pane.Intent {
+				return p.addTo(p.sel, c.Name)
+			})
 		}
 	}
 	for _, c := range p.app.Graph.Roots() {
@@ -116,10 +118,15 @@ func (p *Pane) addCopy() []pane.Intent {
 
 // named asks for a name below a parent. The suggestion is a name that neither the files nor the run use.
 func (p *Pane) named(title i18n.Text, parent, wish string, do func(name string) pane.Intent) []pane.Intent {
-	name := pane.Fresh(wish, func(name string) bool { return p.knows(parent+"/"+name) || refactor.Taken(p.result, parent, name) })
-	return []pane.Intent{pane.Ask{Title: title, Hint: "name of the new instance", Text: name, Then: func(name string) []pane.Intent {
-		return []pane.Intent{do(strings.TrimSpace(name))}
-	}}}
+	name := pane.Fresh(wish, func(name string) bool {
+		return p.knows(parent+"/"+name) ||
+			refactor.Taken(p.result, parent, name)
+	})
+	return []pane.Intent{
+		pane.Ask{Title: title, Hint: "name of the new instance", Text: name, Then: func(name string) []pane.Intent {
+			return []pane.Intent{do(strings.TrimSpace(name))}
+		}},
+	}
 }
 
 // addGuest lets the user choose a component that may run on the selected one.
@@ -140,9 +147,13 @@ func (p *Pane) imports() []pane.Intent {
 	t := p.component()
 	var options []pane.Option
 	for _, i := range refactor.Importables(p.app.Graph, t) {
-		options = append(options, pane.Option{Title: i18n.Raw(i.Entry), Detail: i18n.Raw(i.Gives), Do: func() []pane.Intent {
-			return []pane.Intent{pane.Enlists{Component: t.Name, List: "imports", Entry: i.Entry}}
-		}})
+		options = append(options, pane.Option{
+			Title:  i18n.Raw(i.Entry),
+			Detail: i18n.Raw(i.Gives),
+			Do: func() []pane.Intent {
+				return []pane.Intent{pane.Enlists{Component: t.Name, List: "imports", Entry: i.Entry}}
+			},
+		})
 	}
 	return []pane.Intent{pane.Pick{Title: i18n.Textf("What should %s also import?", t.Name), Options: options}}
 }

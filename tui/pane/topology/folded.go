@@ -148,7 +148,8 @@ func (p *Pane) stateOfCopy(c services.Copy) (manager.Status, bool) {
 		}
 	}
 	for _, path := range c.Parts {
-		if part, runs := p.statuses[path]; runs && (!part.Job || explain.Failing(part)) && urgency(&part) > urgency(&s) {
+		if part, runs := p.statuses[path]; runs &&
+			(!part.Job || explain.Failing(part)) && urgency(&part) > urgency(&s) {
 			s = part
 		}
 	}

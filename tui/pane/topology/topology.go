@@ -209,11 +209,13 @@ func (p *Pane) setGraph(g diagram.Graph) {
 
 // alike reports whether a graph looks the same as the current one.
 func (p *Pane) alike(g diagram.Graph) bool {
-	return slices.Equal(g.Edges, p.graph.Edges) && slices.EqualFunc(g.Nodes, p.graph.Nodes, func(a, b diagram.Node) bool {
-		return a.ID == b.ID && a.Parent == b.Parent && a.Name == b.Name && a.Kind == b.Kind && a.Machine == b.Machine &&
-			a.Tag == b.Tag && a.Mark == b.Mark && a.Summary == b.Summary && slices.Equal(a.Lines, b.Lines) &&
-			a.Shape == b.Shape && slices.Equal(a.Badges, b.Badges)
-	})
+	return slices.Equal(g.Edges, p.graph.Edges) &&
+		slices.EqualFunc(g.Nodes, p.graph.Nodes, func(a, b diagram.Node) bool {
+			return a.ID == b.ID && a.Parent == b.Parent && a.Name == b.Name &&
+				a.Kind == b.Kind && a.Machine == b.Machine &&
+				a.Tag == b.Tag && a.Mark == b.Mark && a.Summary == b.Summary && slices.Equal(a.Lines, b.Lines) &&
+				a.Shape == b.Shape && slices.Equal(a.Badges, b.Badges)
+		})
 }
 
 // knows reports whether the graph contains a box, or an instance that is folded into one.

@@ -106,14 +106,24 @@ func (d *driver) golden(name string) {
 // run returns a view of lamp in which the balancer waits for a Tomcat that is starting.
 func run(app *model.Application) *live.View {
 	states := map[string]lifecycle.State{
-		"/front": lifecycle.DeployedStarted, "/front/haproxy": lifecycle.Unresolved,
-		"/app1": lifecycle.DeployedStarted, "/app1/tomcat": lifecycle.Starting, "/app1/tomcat/guestbook": lifecycle.WaitingForAncestor,
-		"/app2": lifecycle.Deploying, "/back": lifecycle.DeployedStarted, "/back/mysql": lifecycle.DeployedStarted,
+		"/front":                 lifecycle.DeployedStarted,
+		"/front/haproxy":         lifecycle.Unresolved,
+		"/app1":                  lifecycle.DeployedStarted,
+		"/app1/tomcat":           lifecycle.Starting,
+		"/app1/tomcat/guestbook": lifecycle.WaitingForAncestor,
+		"/app2":                  lifecycle.Deploying,
+		"/back":                  lifecycle.DeployedStarted,
+		"/back/mysql":            lifecycle.DeployedStarted,
 	}
 	v := &live.View{App: app, Reasons: map[string]i18n.Text{"/front/haproxy": "waits for Tomcat"}}
 	for path, i := range model.Walk(app.Instances) {
 		c := app.Graph.Component(i.Component)
-		v.Statuses = append(v.Statuses, manager.Status{Path: path, Component: i.Component, Machine: app.Graph.IsMachine(c), State: states[path]})
+		v.Statuses = append(v.Statuses, manager.Status{
+			Path:      path,
+			Component: i.Component,
+			Machine:   app.Graph.IsMachine(c),
+			State:     states[path],
+		})
 	}
 	return v
 }
@@ -171,7 +181,11 @@ func TestEmptyStatesSayWhyAndWhatToDo(t *testing.T) {
 		{&model.Application{Graph: model.NewGraph([]*model.Component{vm}, nil)}, "", "Press a"},
 		{&model.Application{Graph: model.NewGraph([]*model.Component{vm}, nil)}, "c", "VM"},
 		{&model.Application{Graph: model.NewGraph([]*model.Component{vm}, nil)}, "i", "c: show the components"},
-		{&model.Application{Graph: model.NewGraph(nil, nil), Instances: []*model.Instance{{Name: "vm"}}}, "c", "i: show the instances"},
+		{
+			&model.Application{Graph: model.NewGraph(nil, nil), Instances: []*model.Instance{{Name: "vm"}}},
+			"c",
+			"i: show the instances",
+		},
 	} {
 		d := &driver{t: t, p: New(), w: 40, h: 8, th: theme.Plain()}
 		d.p.SetModel(tt.app)
@@ -199,7 +213,11 @@ func TestArrowsGoToTheNearestBox(t *testing.T) {
 		t.Errorf("intents: %v, want %v", d.out, want)
 	}
 	for _, step := range []struct{ key, want string }{
-		{"right", "/app2"}, {"up", "/app1/tomcat/guestbook"}, {"right", "/back"}, {"j", "/back/mysql"}, {"k", "/back"}, {"h", "/app2"}, {"h", "/front"},
+		{
+			"right", "/app2",
+		}, {
+			"up", "/app1/tomcat/guestbook",
+		}, {"right", "/back"}, {"j", "/back/mysql"}, {"k", "/back"}, {"h", "/app2"}, {"h", "/front"},
 	} {
 		d.keys(step.key)
 		d.wantSelected(step.want)
@@ -294,7 +312,9 @@ func TestFilterAndFocus(t *testing.T) {
 		filter string
 		want   int
 	}{
-		{"tomcat", 6}, {"tomcat !app2", 3}, {"state:started", 4}, {"re:^/app[0-9]$", 2}, {"nothing-like-it", 0}, {"re:(", 10},
+		{
+			"tomcat", 6,
+		}, {"tomcat !app2", 3}, {"state:started", 4}, {"re:^/app[0-9]$", 2}, {"nothing-like-it", 0}, {"re:(", 10},
 	} {
 		d.keys("/")
 		for _, r := range tt.filter {
@@ -332,12 +352,14 @@ func TestWayIsInSight(t *testing.T) {
 				o.Do()
 			}
 		}
-		if got := d.screen(); !strings.Contains(got, "imports MySQL from /back/mysql") || !strings.Contains(got, "runs on /back") {
+		if got := d.screen(); !strings.Contains(got, "imports MySQL from /back/mysql") ||
+			!strings.Contains(got, "runs on /back") {
 			t.Errorf("%v: the way is not told:\n%s", size, got)
 		}
 		for i, on := range d.p.on {
 			b := d.p.pic.Boxes[i]
-			if name := b.Texts[0]; on && !(cell.Rect{X: d.p.at.X, Y: d.p.at.Y, W: d.p.w, H: d.p.sight()}).Contains(name.X, name.Y) {
+			if name := b.Texts[0]; on &&
+				!(cell.Rect{X: d.p.at.X, Y: d.p.at.Y, W: d.p.w, H: d.p.sight()}).Contains(name.X, name.Y) {
 				t.Errorf("%v: %s is out of sight\n%s", size, b.ID, d.screen())
 			}
 		}
@@ -377,7 +399,10 @@ func TestPictureStaysWhenTheModelChangesALittle(t *testing.T) {
 	d.screen()
 	old := d.p.pic
 	app := *d.p.app
-	app.Instances = append(append([]*model.Instance(nil), app.Instances...), &model.Instance{Name: "spare", Component: "VM"})
+	app.Instances = append(append([]*model.Instance(nil), app.Instances...), &model.Instance{
+		Name:      "spare",
+		Component: "VM",
+	})
 	d.p.SetModel(&app)
 	d.screen()
 	if d.p.pic == old {
@@ -409,7 +434,8 @@ func TestEveryActionHasItsWords(t *testing.T) {
 	d := drive(t, 80, 24)
 	ids, keys := map[string]bool{}, map[string]bool{}
 	for _, a := range d.p.Actions() {
-		if a.Title == "" || !strings.HasPrefix(a.ID, "topology.") || a.Do == nil || ids[a.ID] || a.Key != "" && keys[a.Key] {
+		if a.Title == "" || !strings.HasPrefix(a.ID, "topology.") ||
+			a.Do == nil || ids[a.ID] || a.Key != "" && keys[a.Key] {
 			t.Errorf("action %+v", a)
 		}
 		ids[a.ID], keys[a.Key] = true, true
@@ -425,8 +451,13 @@ func FuzzKeys(f *testing.F) {
 		d := drive(t, min(max(w, 0), 300), min(max(h, 0), 100))
 		d.send(pane.Running{View: run(d.p.app)})
 		d.keys(keys)
-		d.send(tea.MouseClickMsg{X: w % 99, Y: h % 77, Button: tea.MouseLeft}, tea.MouseMotionMsg{X: h, Y: w}, pane.Running{})
-		if d.p.pic != nil && d.p.sel != "" && !d.p.typing && d.p.filter.text == "" && d.p.focus == "" && !d.p.knows(d.p.sel) {
+		d.send(tea.MouseClickMsg{
+			X:      w % 99,
+			Y:      h % 77,
+			Button: tea.MouseLeft,
+		}, tea.MouseMotionMsg{X: h, Y: w}, pane.Running{})
+		if d.p.pic != nil && d.p.sel != "" && !d.p.typing &&
+			d.p.filter.text == "" && d.p.focus == "" && !d.p.knows(d.p.sel) {
 			t.Errorf("%q is selected, which nobody knows", d.p.sel)
 		}
 		_ = diagram.Names

@@ -23,7 +23,13 @@ func (p *Pane) wayAction() pane.Action {
 	case len(p.graph.Nodes) < 2:
 		off = "there is no other box"
 	}
-	return pane.Action{ID: "topology.way", Key: "r", Title: "Show how it depends on another box", Off: off, Do: p.askWay}
+	return pane.Action{
+		ID:    "topology.way",
+		Key:   "r",
+		Title: "Show how it depends on another box",
+		Off:   off,
+		Do:    p.askWay,
+	}
 }
 
 // askWay lists the other boxes, starting with those on which the selected one depends.
@@ -44,7 +50,9 @@ func (p *Pane) askWay() []pane.Intent {
 			near = append(near, o)
 		}
 	}
-	return []pane.Intent{pane.Pick{Title: i18n.Textf("How does %s depend on ...", from), Options: append(near, rest...)}}
+	return []pane.Intent{
+		pane.Pick{Title: i18n.Textf("How does %s depend on ...", from), Options: append(near, rest...)},
+	}
 }
 
 // showWay highlights the dependency between two boxes, in either direction.
@@ -55,7 +63,9 @@ func (p *Pane) showWay(from, to string) []pane.Intent {
 		if steps = p.graph.Chains(to)[from]; steps == nil {
 			return []pane.Intent{pane.Tell{Text: i18n.Textf("neither %s nor %s depends on the other", from, to)}}
 		}
-		told = []pane.Intent{pane.Tell{Text: i18n.Textf("%s does not depend on %s; it is the other way round", from, to)}}
+		told = []pane.Intent{
+			pane.Tell{Text: i18n.Textf("%s does not depend on %s; it is the other way round", from, to)},
+		}
 		from, to = to, from
 	}
 	p.clear()

@@ -191,7 +191,11 @@ func (s State) Marks() pane.Marks {
 			if s.Stale {
 				marks[service] = pane.Mark{Sign: "?", Text: Simulating}
 			} else {
-				marks[service] = pane.Mark{Sign: "!", Severe: marks[service].Severe || l.Severe(), Text: s.remark(service)}
+				marks[service] = pane.Mark{
+					Sign:   "!",
+					Severe: marks[service].Severe || l.Severe(),
+					Text:   s.remark(service),
+				}
 			}
 		}
 	}

@@ -42,7 +42,13 @@ func Start(cmd *exec.Cmd, columns, lines int) (*Terminal, error) {
 	if file, err = closable(file); err != nil {
 		return nil, errors.Join(err, cmd.Process.Kill(), cmd.Wait())
 	}
-	t := &Terminal{file: file, cmd: cmd, done: make(chan struct{}), screen: vt.NewEmulator(columns, lines), news: make(chan struct{})}
+	t := &Terminal{
+		file:   file,
+		cmd:    cmd,
+		done:   make(chan struct{}),
+		screen: vt.NewEmulator(columns, lines),
+		news:   make(chan struct{}),
+	}
 	go func() { _, _ = io.Copy(file, t.screen) }() // the answers of a terminal to queries
 	go t.listen()
 	return t, nil

@@ -47,7 +47,8 @@ func listenCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	}
 	appdir.AddSite(cmd, new(string))
 	cmd.Flags().StringVar(&q.URL, "url", "", "the address that users type, if this host has another name for them")
-	cmd.Flags().StringVar(&q.Certificate, "certificate", "", "a PEM file, in place of a certificate that the manager makes")
+	cmd.Flags().StringVar(&q.Certificate, "certificate",
+		"", "a PEM file, in place of a certificate that the manager makes")
 	cmd.Flags().StringVar(&q.Key, "key", "", "the PEM file with the key of that certificate")
 	cmd.Flags().BoolVar(&q.Historical, "historical", false, "also serve the REST interface of the historical Roboconf")
 	cli.FormatFlag(cmd, &format, "text, json, or pem for the certificate that the manager made", "text", "json", "pem")

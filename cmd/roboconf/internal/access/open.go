@@ -47,7 +47,8 @@ func OpenCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	cmd.Flags().StringVar(&o.view, "view", "", "begin with this view: "+strings.Join(views, ", "))
 	cli.CompleteWords(cmd, "view", views...)
 	cmd.Flags().BoolVar(&o.print, "print", false, "only print the link")
-	cmd.Flags().BoolVar(&o.direct, "direct", false, "use the port of manager.listen instead of SSH, for a link to pass on")
+	cmd.Flags().BoolVar(&o.direct, "direct", false,
+		"use the port of manager.listen instead of SSH, for a link to pass on")
 	return cmd
 }
 

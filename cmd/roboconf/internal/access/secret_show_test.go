@@ -24,7 +24,11 @@ func TestShowSecret(t *testing.T) {
 		{[]string{"/db/a b"}, "ONE\n", ""},
 		{[]string{"/db/shop", "password"}, "THREE\n", ""},
 		{[]string{"/db/shop"}, "", "/db/shop has several secrets; name one:" + ofShop},
-		{[]string{"/db/shop", "key"}, "", "/db/shop key has no generated secret; there are:\n  '/db/a b' password" + ofShop},
+		{
+			[]string{"/db/shop", "key"},
+			"",
+			"/db/shop key has no generated secret; there are:\n  '/db/a b' password" + ofShop,
+		},
 	} {
 		var out strings.Builder
 		failure := ""

@@ -24,8 +24,10 @@ func TrustCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "trust",
 		Short: "Manage which applications may use this host",
-		Long: "The targets of an application can use commands, files, variables and secrets of this host, or give a machine access to it with a mounted\n" +
-			"folder or a privileged container. roboconf up and the workbench list each such use in their plan and ask you once per folder. They ask\n" +
+		Long: "The targets of an application can use commands, files, variables and secrets of this host, " +
+			"or give a machine access to it with a mounted\n" +
+			"folder or a privileged container. roboconf up and the workbench list each such use in their plan and " +
+			"ask you once per folder. They ask\n" +
 			"again when one of these uses changes.",
 		Args: cobra.NoArgs,
 	}
@@ -65,7 +67,8 @@ func trustRemoveCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			return err
 		},
 	}
-	cmd.Flags().StringVar(&at, "at", "", "take back what trust add --at allowed on the host of the manager of this environment")
+	cmd.Flags().StringVar(&at, "at", "",
+		"take back what trust add --at allowed on the host of the manager of this environment")
 	appdir.CompleteEnvironments(cmd, "at")
 	h.AcceptSite(cmd)
 	return cmd
@@ -74,7 +77,9 @@ func trustRemoveCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 func trustAddCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	at := ""
 	cmd := &cobra.Command{
-		Use: "add [DIR]", Short: "Trust a folder: show how its application uses this host, and allow it", Args: cli.MaximumNArgs(1),
+		Use:     "add [DIR]",
+		Short:   "Trust a folder: show how its application uses this host, and allow it",
+		Args:    cli.MaximumNArgs(1),
 		Example: "  roboconf trust add shop\n  roboconf trust add shop --at staging",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			dir := workspace.ProjectOf(appdir.Of(args))

@@ -26,7 +26,9 @@ func AddSite(cmd *cobra.Command, to *string) {
 
 // CompleteEnvironments completes a flag with the environments of the application.
 func CompleteEnvironments(cmd *cobra.Command, flag string) {
-	if err := cmd.RegisterFlagCompletionFunc(flag, func(cmd *cobra.Command, args []string, _ string) ([]string, cobra.ShellCompDirective) {
+	if err := cmd.RegisterFlagCompletionFunc(flag, func(
+		cmd *cobra.Command, args []string, _ string,
+	) ([]string, cobra.ShellCompDirective) {
 		dir := Of(args)
 		if named := cmd.Flags().Lookup("site"); named != nil {
 			dir = cmp.Or(named.Value.String(), dir)

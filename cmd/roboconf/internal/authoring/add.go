@@ -200,8 +200,10 @@ with the dependencies, as after roboconf init, and the drivers among them sugges
 	f.StringSliceVar(&o.app.Packages, "packages", nil, "Debian packages, besides those of an Aptfile and the language")
 	f.IntVar(&o.app.Count, "count", 0, "number of web processes (default 1)")
 	f.StringArrayVar(&o.cron, "cron", nil, "NAME=EXPRESSION: run this line at these times, instead of always")
-	f.StringVar(&o.app.Balancer, "balancer", "", "haproxy, nginx or none (default: the one of the application, else haproxy)")
-	f.StringVar(&o.app.Port, "port", "", "port of the host for the balancer, or a range (default: a free one from 8080)")
+	f.StringVar(&o.app.Balancer, "balancer",
+		"", "haproxy, nginx or none (default: the one of the application, else haproxy)")
+	f.StringVar(&o.app.Port, "port",
+		"", "port of the host for the balancer, or a range (default: a free one from 8080)")
 	f.StringVar(&o.app.On, "on", "", "path of a machine for all processes, instead of new ones")
 	cli.CompleteWords(cmd, "needs", "sql", "cache", "amqp", "mqtt", "ldap", "none")
 	cli.CompleteWords(cmd, "form", string(edit.SourceForm), string(edit.ImageForm))

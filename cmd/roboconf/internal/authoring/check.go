@@ -80,18 +80,23 @@ func (o *checkOptions) flags(cmd *cobra.Command, s cli.Streams) {
 	f := cmd.Flags()
 	cli.FormatFlag(cmd, &o.format, "text, json (one line per folder), sarif (2.1.0) or github (annotations)",
 		"text", "json", "sarif", "github")
-	f.BoolVar(&o.strict, "strict", false, "reject the syntax of version 0.1, warn about non-portable constructs, fail on warnings")
+	f.BoolVar(&o.strict, "strict", false,
+		"reject the syntax of version 0.1, warn about non-portable constructs, fail on warnings")
 	f.BoolVar(&o.recipe, "recipe", false, "check the folders as reusable recipes, even with a descriptor")
-	f.BoolVar(&o.fix, "fix", false, "apply all automatic fixes, then check again; with --code, only fixes for these codes")
+	f.BoolVar(&o.fix, "fix", false,
+		"apply all automatic fixes, then check again; with --code, only fixes for these codes")
 	f.BoolVar(&o.dryRun, "dry-run", false, "with --fix: print the changes as a patch, and change nothing")
-	f.BoolVar(&o.watch, "watch", false, "check again when a file changes, until Ctrl-C; the exit code is that of the last check")
+	f.BoolVar(&o.watch, "watch", false,
+		"check again when a file changes, until Ctrl-C; the exit code is that of the last check")
 	f.BoolVar(&o.byCode, "by-code", false, "text: sort by code")
 	f.BoolVar(&o.all, "all", false, "text: show all findings, even many with the same code")
 	f.StringVar(&o.level, "level", diag.Hint.String(), "lowest level to show: severe, warning or hint")
 	f.StringSliceVar(&o.codes, "code", nil, "show only findings with these codes")
 	f.IntVar(&o.max, "max", 0, "show at most this number of findings, the most severe first (0: no limit)")
 	cli.CompleteWords(cmd, "level", "severe", "warning", "hint")
-	err := cmd.RegisterFlagCompletionFunc("code", func(_ *cobra.Command, _ []string, begun string) ([]string, cobra.ShellCompDirective) {
+	err := cmd.RegisterFlagCompletionFunc("code", func(
+		_ *cobra.Command, _ []string, begun string,
+	) ([]string, cobra.ShellCompDirective) {
 		return completeCodes(nil, begun, s.Language()), cobra.ShellCompDirectiveNoFileComp
 	})
 	if err != nil {

@@ -74,7 +74,8 @@ func (w *watched) write(graph string) {
 	}
 }
 
-// Each change is checked; the difference is said; nothing is printed when nothing differs. At the end the verdict is the last one.
+// Each change is checked; the difference is said; nothing is printed when nothing differs. At the end the verdict is
+// the last one.
 func TestWatching(t *testing.T) {
 	looks := make(chan watch.Look)
 	w := startWatching(t, soundGraph, looks)

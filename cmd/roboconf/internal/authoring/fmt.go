@@ -51,7 +51,8 @@ func FmtCommand(s cli.Streams) *cobra.Command {
 		},
 	}
 	cmd.Flags().BoolVarP(&o.write, "write", "w", false, "write the result to the files")
-	cmd.Flags().BoolVar(&o.check, "check", false, "print the names of files that are not formatted; exit code 1 if there are any")
+	cmd.Flags().BoolVar(&o.check, "check", false,
+		"print the names of files that are not formatted; exit code 1 if there are any")
 	cmd.MarkFlagsMutuallyExclusive("write", "check")
 	return cmd
 }

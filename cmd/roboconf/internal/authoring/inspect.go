@@ -77,7 +77,8 @@ func writeModel(s cli.Streams, v resolved.Model) error {
 		installer := cmp.Or(c.Installer, s.Text("no installer"))
 		b.WriteString(s.Styles().Tree(s.Styles().Paint(theme.Strong, name)+" ("+installer+")",
 			slices.Concat(
-				list("facets", c.Facets), list("children", c.Children), list("imports", importLines(c.Imports)), list("exports", exportLines(c.Exports)))))
+				list("facets", c.Facets), list("children", c.Children),
+				list("imports", importLines(c.Imports)), list("exports", exportLines(c.Exports)))))
 	}
 	if len(v.Instances) > 0 {
 		b.WriteByte('\n')

@@ -73,7 +73,8 @@ func listPackages(s cli.Streams, list []edit.Entry, format string) error {
 			state = append(state, s.Text("%s is available", e.Newer))
 		}
 		row := []string{
-			e.Name, e.Version.String(), strings.Join(e.Provides, ", "), strings.Join(state, ", "), s.Text(e.Description),
+			e.Name, e.Version.String(), strings.Join(e.Provides, ", "),
+			strings.Join(state, ", "), s.Text(e.Description),
 		}
 		for i := range row {
 			row[i] = cli.Streams{}.Clean(row[i])
@@ -98,7 +99,8 @@ func showPackageCommand(s cli.Streams) *cobra.Command {
 				return err
 			}
 			var p *catalogue.Package
-			if d, _ := o.openIfAny(); d != nil && ref.Tag == "" && d.Model().Package(args[0]) != nil { // else the program has it
+			// else the program has it
+			if d, _ := o.openIfAny(); d != nil && ref.Tag == "" && d.Model().Package(args[0]) != nil {
 				p, err = d.Package(args[0])
 			} else {
 				p, err = catalogue.Fetch(cmd.Context(), ref, ".")

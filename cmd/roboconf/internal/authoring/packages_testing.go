@@ -40,7 +40,8 @@ func testPackagesCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	}
 	cmd.Flags().BoolVar(&o.all, "all", false, "test all packages of the program")
 	cmd.Flags().BoolVar(&o.noContainers, "no-containers", false, "only check and simulate")
-	cmd.Flags().BoolVar(&o.keep, "keep", false, "stop a test at its first failure, and keep its application and its machines")
+	cmd.Flags().BoolVar(&o.keep, "keep", false,
+		"stop a test at its first failure, and keep its application and its machines")
 	return cmd
 }
 
@@ -92,7 +93,8 @@ func (o testPackagesOptions) run(ctx context.Context, s cli.Streams, h *reach.Ho
 			failed = append(failed, p.Name+" ("+strings.Join(summary.Failed, ", ")+")")
 		}
 	}
-	text := s.Text("%d of %d passed in %s", len(list)-len(failed), len(list), time.Since(begun).Round(100*time.Millisecond))
+	text := s.Text("%d of %d passed in %s",
+		len(list)-len(failed), len(list), time.Since(begun).Round(100*time.Millisecond))
 	if options.Connect == nil {
 		text += s.Text(", by check and simulation only")
 	}

@@ -46,7 +46,9 @@ func TestFixesKeepWhatOthersWrite(t *testing.T) {
 func TestWhatPuppetSays(t *testing.T) {
 	const file = "/tmp/x/manifest.pp"
 	for said, want := range map[string]string{
-		"Warning: old\nError: Could not parse for environment production: Syntax error at '}' (file: /tmp/x/manifest.pp, line: 3, column: 1)\n": "Syntax error at '}' (line: 3, column: 1)",
+		"Warning: old\nError: Could not parse for environment production: Syntax error at '}' (file: " +
+			"/tmp/x/manifest.pp, line: 3, column: 1)\n": "" +
+			"Syntax error at '}' (line: 3, column: 1)",
 		"Error: Could not find /tmp/x/manifest.pp\n": "Could not find manifest",
 		"something else\n":                           "something else",
 		"":                                           "",

@@ -34,7 +34,13 @@ func (m *fixer) patch() error {
 		if !slices.Contains(m.recoded, name) {
 			after, _ = m.w.Form(name).Encode(doc.Text)
 		}
-		p := patched{from: m.named(name), to: m.named(name), before: string(before), after: string(after), isNew: os.IsNotExist(err)}
+		p := patched{
+			from:   m.named(name),
+			to:     m.named(name),
+			before: string(before),
+			after:  string(after),
+			isNew:  os.IsNotExist(err),
+		}
 		if to, moved := moves[name]; moved {
 			p.to = m.named(to)
 			delete(moves, name)

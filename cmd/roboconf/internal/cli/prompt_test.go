@@ -26,7 +26,14 @@ func TestReply(t *testing.T) {
 		t.Error("a question outlives the deployment")
 	}
 	_ = out.Close()
-	for answer, want := range map[string]bool{"y": true, " Yes ": true, "oui": true, "": false, "n": false, "yesterday": false} {
+	for answer, want := range map[string]bool{
+		"y":         true,
+		" Yes ":     true,
+		"oui":       true,
+		"":          false,
+		"n":         false,
+		"yesterday": false,
+	} {
 		if IsYes(answer) != want {
 			t.Errorf("%q: %t", answer, !want)
 		}

@@ -96,7 +96,8 @@ type cleanWriter struct {
 }
 
 func (w cleanWriter) Write(text []byte) (int, error) {
-	safe := w.clean(strings.ReplaceAll(string(text), "\r", " ")) // a carriage return would overwrite the start of the line
+	// a carriage return would overwrite the start of the line
+	safe := w.clean(strings.ReplaceAll(string(text), "\r", " "))
 	if _, err := io.WriteString(w.Writer, safe); err != nil {
 		return 0, err
 	}

@@ -61,7 +61,10 @@ func (s Styles) Paint(r theme.Role, text string) string {
 // Excerpt gives parts of a finding their looks.
 func (s Styles) Excerpt(part excerpt.Part, text string) string {
 	return s.Paint(map[excerpt.Part]theme.Role{
-		excerpt.Severe: theme.Severe, excerpt.Warning: theme.Warning, excerpt.Hint: theme.Hint, excerpt.Margin: theme.Muted,
+		excerpt.Severe:  theme.Severe,
+		excerpt.Warning: theme.Warning,
+		excerpt.Hint:    theme.Hint,
+		excerpt.Margin:  theme.Muted,
 	}[part], text)
 }
 
@@ -71,7 +74,8 @@ func (s Styles) Table(w io.Writer, head []string, rows [][]string, role func(row
 		return nil
 	}
 	t := table.New().Wrap(false).Headers(head...).Rows(rows...).
-		BorderTop(false).BorderBottom(false).BorderLeft(false).BorderRight(false).BorderHeader(false).BorderColumn(false).BorderRow(false).
+		BorderTop(false).BorderBottom(false).BorderLeft(false).BorderRight(false).BorderHeader(false).
+		BorderColumn(false).BorderRow(false).
 		StyleFunc(func(row, column int) lipgloss.Style {
 			look := theme.Text
 			switch {

@@ -14,12 +14,23 @@ import (
 
 // What stands on a machine that nobody hears is told to be unreachable, and who uses it; a job that succeeded is done.
 func TestStatusOfUnreachableInstances(t *testing.T) {
-	silent := &api.Unreachable{Machine: "/b", Since: time.Now().Add(-3 * time.Minute), Reason: "its agent missed 3 heartbeats"}
+	silent := &api.Unreachable{
+		Machine: "/b",
+		Since:   time.Now().Add(-3 * time.Minute),
+		Reason:  "its agent missed 3 heartbeats",
+	}
 	st := api.Status{Name: "Shop", Instances: []api.Instance{
 		{Path: "/a", Component: "VM", Machine: true, State: lifecycle.DeployedStarted},
 		{Path: "/a/app", Component: "App", State: lifecycle.DeployedStarted, UsesUnreachable: []string{"/b/db"}},
 		{Path: "/a/once", Component: "Once", State: lifecycle.DeployedStarted, Job: true},
-		{Path: "/b", Component: "VM", Machine: true, State: lifecycle.Problem, Problem: "heartbeat: its agent missed 3 heartbeats", Unreachable: silent},
+		{
+			Path:        "/b",
+			Component:   "VM",
+			Machine:     true,
+			State:       lifecycle.Problem,
+			Problem:     "heartbeat: its agent missed 3 heartbeats",
+			Unreachable: silent,
+		},
 		{Path: "/b/db", Component: "Db", State: lifecycle.DeployedStarted, Unreachable: silent},
 	}}
 	var out strings.Builder
@@ -28,7 +39,8 @@ func TestStatusOfUnreachableInstances(t *testing.T) {
 	}
 	got := strings.Join(strings.Fields(out.String()), " ")
 	for _, want := range []string{
-		"3 of 5 started", "/a/app App started - uses an unreachable /b/db", "/a/once Once done - -", "/b/db Db unreachable 3m was started; its machine /b does not answer",
+		"3 of 5 started", "/a/app App started - uses an unreachable /b/db", "/a/once Once done - -",
+		"/b/db Db unreachable 3m was started; its machine /b does not answer",
 	} {
 		if !strings.Contains(got, want) {
 			t.Errorf("%q is missing in\n%s", want, out.String())
@@ -50,7 +62,8 @@ func TestStatusOfHeldRules(t *testing.T) {
 	if err := Status(cli.Streams{Out: &out}, st); err != nil {
 		t.Fatal(err)
 	}
-	want := "\nalarm: nothing is repaired\nrule grow: next action possible at " + clock(soon) + ", because its sleep period is 2h0m0s\n" +
+	want := "\nalarm: nothing is repaired\nrule grow: next action possible at " +
+		clock(soon) + ", because its sleep period is 2h0m0s\n" +
 		"rule heal: no action possible now, because all rules are frozen\n" +
 		"rule web only observes (roboconf do --site '' accept rules web)\n"
 	if !strings.HasSuffix(out.String(), want) {
@@ -77,7 +90,10 @@ func TestStatusOfStoredStates(t *testing.T) {
 }
 
 func TestAStartedServiceShowsItsCrashes(t *testing.T) {
-	if got := conditionDetails(api.Instance{State: lifecycle.DeployedStarted, Crashes: 4}); got.String() != "4 crashes" {
+	if got := conditionDetails(api.Instance{
+		State:   lifecycle.DeployedStarted,
+		Crashes: 4,
+	}); got.String() != "4 crashes" {
 		t.Errorf("the details are %q", got)
 	}
 }

@@ -92,7 +92,8 @@ func (h Host) terminal() api.Requirement {
 		n.Problem, n.Fix = i18n.Textf("its size is %d by %d; the workbench needs 60 by 15", w, height),
 			"enlarge the window, or use a smaller font"
 	case theme.Choose(h.env, true).Glyphs().H == theme.Basic().H:
-		n.Problem, n.Fix = "it shows only ASCII characters, so borders and symbols are simplified", "set LANG to a UTF-8 locale such as C.UTF-8, and TERM to the type of your terminal"
+		n.Problem, n.Fix = "it shows only ASCII characters, so borders and symbols are simplified",
+			"set LANG to a UTF-8 locale such as C.UTF-8, and TERM to the type of your terminal"
 	default:
 		n.Found = i18n.Textf("%s, %d by %d", h.env("TERM"), w, height)
 	}

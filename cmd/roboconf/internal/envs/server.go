@@ -26,7 +26,8 @@ func leftoversOfServer(
 		left = append(left, setup.Leftover{ID: l.ID, Path: l.Key.Scope})
 	}
 	return left, func(ctx context.Context, seen []setup.Leftover) error {
-		if machine != "" || slices.ContainsFunc(left, func(l setup.Leftover) bool { return !slices.Contains(seen, l) }) {
+		if machine != "" ||
+			slices.ContainsFunc(left, func(l setup.Leftover) bool { return !slices.Contains(seen, l) }) {
 			return i18n.Errorf("the server may be in use; to remove it with its data: %s --volumes",
 				appdir.SelectorOf(dir, name).Command("destroy"))
 		}

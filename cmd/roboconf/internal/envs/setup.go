@@ -130,7 +130,8 @@ func leftoversIn(ctx context.Context, h *reach.Host, dir, name string) ([]setup.
 	if e.Manager.InCloud() {
 		return leftoversOfServer(ctx, h, dir, name)
 	}
-	if host := reach.ManagerHost(dir, name); host != "" && !e.Manager.IsPod() { // only that host knows which things are its own
+	// only that host knows which things are its own
+	if host := reach.ManagerHost(dir, name); host != "" && !e.Manager.IsPod() {
 		command := appdir.SelectorOf(dir, name).Command("orphans")
 		return nil, nil, i18n.Errorf("ask %s, the host of its manager: %s", host, command)
 	}

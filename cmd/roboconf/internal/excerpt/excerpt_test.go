@@ -49,7 +49,10 @@ func TestExcerpts(t *testing.T) {
 	whole := problem(t, "Tomcat.ipp")
 	whole.Fixes = []diag.Fix{{Title: diag.Say("change to Tomcat.ip")}}
 	place, r := at(t, "Apache")
-	whole.Related = []diag.Related{{Place: place, Range: r, Message: diag.Say("imported here")}, {Message: diag.Say("a word without place")}}
+	whole.Related = []diag.Related{
+		{Place: place, Range: r, Message: diag.Say("imported here")},
+		{Message: diag.Say("a word without place")},
+	}
 
 	lines := problem(t, "{\n\timports")
 	end := problem(t, "}")

@@ -71,7 +71,8 @@ func window(line string, start, end, room int) (shown string, from, to int) {
 		switch {
 		case column >= left && column+cells <= right:
 			b.WriteString(cluster)
-		case column < left && column+cells > left, column < right && column+cells > right: // a wide character at the edge
+		case column < left && column+cells > left, column < right && column+cells > right:
+			// a wide character at the edge
 			b.WriteByte(' ')
 		}
 		column += cells

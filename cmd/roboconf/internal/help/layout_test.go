@@ -24,7 +24,9 @@ func TestReflow(t *testing.T) {
 
 func TestMarkdownKeepsCode(t *testing.T) {
 	got := Markdown("See\n[rules](../reference/rules.md#a).\n\n```python\nif a:\n\n    [b](c)\n```\n\n* x\n  y\n* z\n")
-	for _, want := range []string{"See rules (docs/reference/rules.md).\n", "-\nif a:\n\n    [b](c)\n-", "* x y\n* z\n"} {
+	for _, want := range []string{
+		"See rules (docs/reference/rules.md).\n", "-\nif a:\n\n    [b](c)\n-", "* x y\n* z\n",
+	} {
 		if !strings.Contains(got, want) {
 			t.Errorf("%q is missing in\n%s", want, got)
 		}

@@ -56,7 +56,8 @@ func prepareExactly(
 func (b Build) nodeProcessors(ctx context.Context) []string {
 	own, reference := b.clusterTarget(), deployment.In(b.Dir, b.Environment)
 	root, err := deployment.Root(os.Getenv)
-	if own == nil || reach.UsesLogin(reference) || cmp.Or(err, deployment.CheckKubeconfigs(root, reference, own)) != nil {
+	if own == nil || reach.UsesLogin(reference) ||
+		cmp.Or(err, deployment.CheckKubeconfigs(root, reference, own)) != nil {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, api.AnswerTimeout)

@@ -31,7 +31,8 @@ func Command(s cli.Streams, h *reach.Host) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "image",
 		Short: "Build, list, save, load and push the images of machines",
-		Long: "Machines that are containers (handler = docker) use images with the Debian packages that they need. These images are built\n" +
+		Long: "Machines that are containers (handler = docker) use images with the Debian packages that they need. " +
+			"These images are built\n" +
 			"when the application starts. With these commands you can build them earlier, or copy them to a host without network.",
 		Example: "  roboconf image build\n  roboconf image list",
 		Args:    cobra.NoArgs,
@@ -57,7 +58,8 @@ func imageBuild(s cli.Streams) *cobra.Command {
 		Short: "Build the images for the machines of an application",
 		Long: "Builds the images for the machines of an application, from docker.image and machine.packages " +
 			"in its targets and data.machine.packages\n" +
-			"of its instances. With --packages, builds one image with these packages. Existing images are kept; --clean rebuilds everything, on a\n" +
+			"of its instances. With --packages, builds one image with these packages. Existing images are kept; " +
+			"--clean rebuilds everything, on a\n" +
 			"base image that contains nothing of this host.\n" +
 			"Prints the tags.",
 		Example: "  roboconf image build\n  roboconf image build --packages haproxy,tomcat10",
@@ -76,11 +78,14 @@ func imageBuild(s cli.Streams) *cobra.Command {
 					return err
 				}
 			}
-			return withEngine(cmd.Context(), func(e *docker.Engine) error { return buildImages(cmd.Context(), s, e, images, clean) })
+			return withEngine(cmd.Context(), func(e *docker.Engine) error {
+				return buildImages(cmd.Context(), s, e, images, clean)
+			})
 		},
 	}
 	cmd.Flags().StringSliceVar(&packages, "packages", nil, "build one image with these Debian packages")
-	cmd.Flags().BoolVar(&clean, "clean", false, "rebuild everything, with a base image from Debian's mirrors (needs root and mmdebstrap)")
+	cmd.Flags().BoolVar(&clean, "clean", false,
+		"rebuild everything, with a base image from Debian's mirrors (needs root and mmdebstrap)")
 	return cmd
 }
 
@@ -215,7 +220,8 @@ func imageSave(s cli.Streams) *cobra.Command {
 					if err != nil {
 						return err
 					} else if tag != "" && tag != i.Tag {
-						s.Say("%s is saved in place of %s, and serves only hosts with the system of this one", tag, i.Tag)
+						s.Say("%s is saved in place of %s, and serves only hosts with the system of this one",
+							tag, i.Tag)
 					}
 					tags = append(tags, cmp.Or(tag, i.Tag))
 				}

@@ -21,7 +21,8 @@ func example(t testing.TB, project, target string) []byte {
 	var out bytes.Buffer
 	file := filepath.Join(t.TempDir(), "f")
 	w, err := NewWriter(&out)
-	err = errors.Join(err, os.WriteFile(file, []byte("text"), 0o600), w.AddFile(Files+"/"+project+"/a/run", file, 0o700),
+	err = errors.Join(err, os.WriteFile(file, []byte("text"), 0o600),
+		w.AddFile(Files+"/"+project+"/a/run", file, 0o700),
 		w.AddLink(Files+"/"+project+"/link", target), w.AddBlob(layer, strings.NewReader("layer"), t.TempDir()))
 	images := []Image{{Manifest: transfer.Manifest{Config: layer}}}
 	_, closing := w.Close(Index{Projects: []string{project}, Images: images})

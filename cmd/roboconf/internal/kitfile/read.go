@@ -112,7 +112,8 @@ func (k *Kit) isComplete() bool {
 	entries := map[string]bool{}
 	for _, head := range k.files {
 		entry, rest := split(head)
-		if entries[entry] = true; head.Typeflag == tar.TypeSymlink && (rest == "" || !StaysInside(rest, head.Linkname)) {
+		if entries[entry] = true; head.Typeflag == tar.TypeSymlink &&
+			(rest == "" || !StaysInside(rest, head.Linkname)) {
 			return false
 		}
 	}

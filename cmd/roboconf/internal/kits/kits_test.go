@@ -102,7 +102,8 @@ func TestARefusedKitLeavesNothing(t *testing.T) {
 	} {
 		dir, e := t.TempDir(), goodEngine()
 		_, err := loadInto(t, dir, e, func(b []byte) []byte { worsen(e, &b); return b })
-		if left, _ := os.ReadDir(dir); err == nil || !strings.Contains(err.Error(), want) || len(left)+len(e.images) > 0 {
+		if left, _ := os.ReadDir(dir); err == nil ||
+			!strings.Contains(err.Error(), want) || len(left)+len(e.images) > 0 {
 			t.Errorf("%s: %v, %v, %v", want, err, left, e.images)
 		}
 	}
@@ -125,14 +126,20 @@ func TestLoadingKeepsWhatTheUserHas(t *testing.T) {
 	load("0 loaded, 2 already there")
 	e.images["roboconf/machine:a"] = "newer"
 	load("0 loaded, 2 already there")
-	if text, _ := os.ReadFile(filepath.Join(dir, "shop/app")); string(text) != "mine" || e.images["python:3"] != "mine" {
+	if text, _ := os.ReadFile(filepath.Join(dir, "shop/app")); string(text) != "mine" ||
+		e.images["python:3"] != "mine" {
 		t.Errorf("%q, %v", text, e.images)
 	}
 }
 
 func TestAProjectHasNoSecrets(t *testing.T) {
 	from, to := filepath.Join(t.TempDir(), "p"), t.TempDir()
-	public := course.Project{".gitignore": "local\n", ".env.example": "A=", "app.py": "x", "a/.npmrc": "_authToken=${T}"}
+	public := course.Project{
+		".gitignore":   "local\n",
+		".env.example": "A=",
+		"app.py":       "x",
+		"a/.npmrc":     "_authToken=${T}",
+	}
 	files := course.Project{
 		"local": "x", ".env": "x", "a/.env.prod": "x", "db.env": "x", "roboconf/.roboconf/targets/prod.properties": "x",
 		"key": "-----BEGIN TEST PRIVATE KEY-----", ".npmrc": "//r.test/:_authToken=x",
@@ -162,7 +169,9 @@ func TestAPackageHasOneImageInAllApplications(t *testing.T) {
 			must(t, err)
 			before, err := template.Targets(d.FS(), d.Model().App.Graph)
 			want := append(container.Images(d.Model().App, before), p.images...)
-			must(t, err, d.Add(t.Context(), edit.Service{Ref: catalogue.Ref{Kind: catalogue.FromProgram, Location: p.name}}))
+			must(t, err, d.Add(t.Context(), edit.Service{
+				Ref: catalogue.Ref{Kind: catalogue.FromProgram, Location: p.name},
+			}))
 			after, err := template.Targets(d.FS(), d.Model().App.Graph)
 			got := container.Images(d.Model().App, after)
 			for _, i := range want {

@@ -131,12 +131,14 @@ func restoreManagerCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 		Short: "Start a manager from a backup, which takes over the running agents",
 		Long: "Restores a manager on this host, or on the one that the environment names now. It takes over hosts and machines\n" +
 			"of clouds that it reaches over SSH. No service is restarted, and a former manager ends. No deployment is replaced.\n" +
-			"If the folder of --site does not exist, it gets the files of the application from the backup.\n" + reach.ConfirmHelp +
+			"If the folder of --site does not exist, it gets the files of the application from the backup.\n" +
+			reach.ConfirmHelp +
 			"Exit code: 0 restored, 1 restored but not every agent answers, 2 an error.",
 		Example: "  roboconf manage restore shop.backup --site shop --at staging",
 		RunE:    func(cmd *cobra.Command, args []string) error { return o.restore(cmd, s, h, args[0]) },
 	}
-	cmd.Flags().BoolVar(&o.withoutMachines, "without-machines", false, "take no machine over: nothing is deployed afterwards")
+	cmd.Flags().BoolVar(&o.withoutMachines, "without-machines",
+		false, "take no machine over: nothing is deployed afterwards")
 	reach.AddConfirm(cmd)
 	return o.addFlags(cmd, s)
 }

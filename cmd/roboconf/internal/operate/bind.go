@@ -24,7 +24,8 @@ func BindCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "bind [APPLICATION [PREFIX [OTHER...]]]",
 		Short: "Let an application import variables of others",
-		Long: "An application can import variables that others export: \"external PREFIX.variable\" in its graph, and exports-prefix = PREFIX in\n" +
+		Long: "An application can import variables that others export: \"external PREFIX.variable\" in its graph, " +
+			"and exports-prefix = PREFIX in\n" +
 			"the descriptor of the other one. Both must run in one deployment, see roboconf up --domain. This command binds them.\n" +
 			"Without OTHER it takes the only application that exports the prefix. Without PREFIX it lists what is imported.",
 		Example: "  roboconf new lamp --from lamp\n  roboconf up --domain demo lamp\n" +

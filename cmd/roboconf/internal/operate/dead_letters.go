@@ -29,7 +29,8 @@ func LettersCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "dead-letters",
 		Short: "Manage messages that could not be processed",
-		Long: "A message that its receiver could not read, or that the broker gave up on, becomes a dead letter. The reason is kept with it.\n" +
+		Long: "A message that its receiver could not read, or that the broker gave up on, becomes a dead letter. " +
+			"The reason is kept with it.\n" +
 			"Up to 10,000 dead letters are kept, for 7 days. You can list, show, replay and delete them.",
 		Args: cobra.NoArgs,
 	}
@@ -93,7 +94,8 @@ func (o *deadLettersOptions) run(ctx context.Context, s cli.Streams, h *reach.Ho
 		for _, l := range found.List {
 			s.Print("%s  %s %s\n  from queue %s at %s: %s\n  published to %s with %s, %d bytes\n%s", l.Ref,
 				cmp.Or(l.Type, s.Text("(no type)")), l.ID,
-				l.Queue, l.At.Local().Format("2006-01-02 15:04:05"), strings.TrimSpace(l.Reason+" "+l.Detail), l.Exchange, l.Key, l.Size, l.Body)
+				l.Queue, l.At.Local().Format("2006-01-02 15:04:05"),
+				strings.TrimSpace(l.Reason+" "+l.Detail), l.Exchange, l.Key, l.Size, l.Body)
 		}
 		return nil
 	}

@@ -30,7 +30,8 @@ func DownCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "down [DIR|NAME]",
 		Short: "Undeploy an application and remove its machines",
-		Long: "Undeploys the application, then removes its machines, and with the last application of a deployment its broker and its state.\n" +
+		Long: "Undeploys the application, then removes its machines, and with the last application of a deployment " +
+			"its broker and its state.\n" +
 			"Without a manager, it starts one for the recipes on hosts and on machines with connect = ssh; other machines are found\n" +
 			"by their labels and ended without recipes. It works from any folder, and you can run it again.\n" +
 			"Without an argument: the lab of this project. Outside of any project, the only deployment of this host,\n" +
@@ -208,7 +209,8 @@ func defaultToRemove(ctx context.Context, s cli.Streams, h *reach.Host, here str
 
 // addLost adds the flag that gives hosts up. It is one text, so that it reaches the host of a manager as typed.
 func addLost(cmd *cobra.Command) {
-	cmd.Flags().String("lost", "", "give up these hosts, separated by commas, if they do not answer: they are gone for good")
+	cmd.Flags().String("lost", "",
+		"give up these hosts, separated by commas, if they do not answer: they are gone for good")
 }
 
 // lostHosts returns the hosts that the user gives up.
@@ -223,7 +225,8 @@ func DestroyCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "destroy [DIR|NAME] --at ENVIRONMENT",
 		Short: "Remove an application from an environment",
-		Long: "Undeploys the application in an environment, and removes its machines. It is roboconf down, but the environment must be named.\n" +
+		Long: "Undeploys the application in an environment, and removes its machines. It is roboconf down, " +
+			"but the environment must be named.\n" +
 			reach.ConfirmHelp +
 			"Exit code: 0 everything is removed, 1 another deployment may be meant, or a recipe failed, 2 the command failed.",
 		Example: "  roboconf destroy --at staging",

@@ -12,7 +12,11 @@ import (
 )
 
 func TestInterruptedDestroySaysWhatIsLeft(t *testing.T) {
-	d := reach.Deployed{Client: reachtest.ConnectStaging(t, "", "handler = local\n"), Source: "shop", Environment: "staging"}
+	d := reach.Deployed{
+		Client:      reachtest.ConnectStaging(t, "", "handler = local\n"),
+		Source:      "shop",
+		Environment: "staging",
+	}
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	var screen strings.Builder

@@ -22,14 +22,21 @@ import (
 // DriftCommand returns roboconf drift.
 func DriftCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	var format string
-	choices := map[string]*string{api.DriftRepair: new(string), api.DriftReplace: new(string), api.DriftAccept: new(string)}
+	choices := map[string]*string{
+		api.DriftRepair:  new(string),
+		api.DriftReplace: new(string),
+		api.DriftAccept:  new(string),
+	}
 	cmd := &cobra.Command{
 		Use:   "drift [DIR|NAME]",
 		Short: "List what others changed at the machines of a deployment",
-		Long: "Compares the machines of a deployment with what its manager created: machines that are gone or stopped, another size, lost labels.\n" +
-			"With a path it does something: --repair starts a machine again, and returns its address and its volumes; --replace undeploys it with\n" +
+		Long: "Compares the machines of a deployment with what its manager created: machines that are gone or " +
+			"stopped, another size, lost labels.\n" +
+			"With a path it does something: --repair starts a machine again, and returns its address and its " +
+			"volumes; --replace undeploys it with\n" +
 			"everything on it, then creates a new one; --accept does not report the differences any more.\n" +
-			"Replacing a machine interrupts the application; the command waits until that serves again.\n" + reach.ConfirmHelp +
+			"Replacing a machine interrupts the application; the command waits until that serves again.\n" +
+			reach.ConfirmHelp +
 			"Exit code: 0 nothing was changed, 1 there are differences, or something did not start after --replace.",
 		Example: "  roboconf drift --at staging\n  roboconf drift --at staging --replace /vm",
 		Args:    cli.MaximumNArgs(1),
@@ -68,8 +75,10 @@ func DriftCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 		},
 	}
 	cmd.Flags().StringVar(choices[api.DriftRepair], api.DriftRepair, "", "repair the machine with this path")
-	cmd.Flags().StringVar(choices[api.DriftReplace], api.DriftReplace, "", "replace the machine with this path by a new one")
-	cmd.Flags().StringVar(choices[api.DriftAccept], api.DriftAccept, "", "accept what was changed at the machine with this path")
+	cmd.Flags().StringVar(choices[api.DriftReplace], api.DriftReplace,
+		"", "replace the machine with this path by a new one")
+	cmd.Flags().StringVar(choices[api.DriftAccept], api.DriftAccept,
+		"", "accept what was changed at the machine with this path")
 	reach.AddConfirm(cmd)
 	cmd.MarkFlagsMutuallyExclusive(api.DriftRepair, api.DriftReplace, api.DriftAccept)
 	cli.FormatFlag(cmd, &format, "text or json", "text", "json")
@@ -101,7 +110,8 @@ func awaitMachine(ctx context.Context, s cli.Streams, f reach.Deployed, path str
 	}
 	st, err := f.Status(ctx)
 	for _, i := range st.Instances {
-		if i.UpdateFailed || !i.Started() && (strings.HasPrefix(i.Path+"/", path+"/") || !i.Machine && i.Problem != "") {
+		if i.UpdateFailed ||
+			!i.Started() && (strings.HasPrefix(i.Path+"/", path+"/") || !i.Machine && i.Problem != "") {
 			fmt.Fprint(s.Out, s.Text(display.NotStarted(f.Selector(), i)))
 			err = cli.ErrProblems
 		}

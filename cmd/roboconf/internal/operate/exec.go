@@ -61,7 +61,8 @@ func ExecCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			err = execute(ctx, s, d.Client, q, func(session *execwire.Session) {
 				keep()
 				ran = true
-				context.AfterFunc(cmd.Context(), func() { _ = session.Send(execwire.Interrupt, nil) }) // it may have ended
+				// it may have ended
+				context.AfterFunc(cmd.Context(), func() { _ = session.Send(execwire.Interrupt, nil) })
 			})
 			if failure, is := errors.AsType[*execwire.Failure](err); is && failure.Code != 0 {
 				s.Say("%s: %s", cmd.CommandPath(), err)
@@ -117,7 +118,8 @@ func execute(
 			for {
 				select {
 				case size := <-t.Sizes:
-					_ = session.Send(execwire.Resize, []byte(execwire.Size(size.Width, size.Height))) // Run reports errors
+					// Run reports errors
+					_ = session.Send(execwire.Resize, []byte(execwire.Size(size.Width, size.Height)))
 				case <-ctx.Done():
 					return
 				}

@@ -30,8 +30,9 @@ func FaultCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			"\n" +
 			reach.ConfirmHelp +
 			"All faults end with the manager.",
-		Example: "  roboconf fault kill /app1\n  roboconf fault --site Lamp delay /back 200ms\n  roboconf fault broker restart\n  roboconf fault heal",
-		Args:    cobra.ArbitraryArgs,
+		Example: "  roboconf fault kill /app1\n  roboconf fault --site Lamp delay /back 200ms\n" +
+			"  roboconf fault broker restart\n  roboconf fault heal",
+		Args: cobra.ArbitraryArgs,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return o.run(cmd, s, h, args)
 		},

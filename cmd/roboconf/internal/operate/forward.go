@@ -125,7 +125,8 @@ func parsePorts(args []string) (pairs []portPair, err error) {
 		for _, part := range strings.SplitN(arg, ":", 2) {
 			n, err := strconv.ParseUint(part, 10, 16)
 			if err != nil || n == 0 {
-				return nil, i18n.Errorf("%q is no TCP port; write PORT or LOCAL:PORT, with numbers from 1 to 65535", arg)
+				return nil, i18n.Errorf("%q is no TCP port; write PORT or LOCAL:PORT, with numbers from 1 to 65535",
+					arg)
 			}
 			p = portPair{p.remote, uint16(n)}
 		}
@@ -153,7 +154,8 @@ func forward(ctx context.Context, s cli.Streams, f *forwarder, ports []portPair,
 	for k, l := range listeners {
 		remote := cmp.Or(ports[k].remote, info.Port)
 		s.Print("%s leads to port %d of %s", l.Addr().String(), remote, path)
-		if address, hidden := localURL(info.URL, l.Addr().String(), showPassword); address != "" && remote == info.Port {
+		if address, hidden := localURL(info.URL, l.Addr().String(), showPassword); address != "" &&
+			remote == info.Port {
 			if s.Print("connect to %s", address); hidden {
 				s.Print("--show-password adds the password")
 			}

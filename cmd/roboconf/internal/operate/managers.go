@@ -21,7 +21,8 @@ func ManagersCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	manage := &cobra.Command{
 		Use:   "manage",
 		Short: "Start the managers of environments again after a restart of this host",
-		Long: "Starts the manager of every application that was pushed from this host and has none: after a restart of the host, or after a crash.\n" +
+		Long: "Starts the manager of every application that was pushed from this host and has none: " +
+			"after a restart of the host, or after a crash.\n" +
 			"Their machines went on meanwhile. On the host of a manager (manager = ssh://USER@HOST), " +
 			"push makes systemd or cron run this at boot.\n" +
 			"In the folder of an application, it only starts the managers of that one, unless you add --all.",

@@ -26,10 +26,12 @@ func OrphansCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "orphans [DIR|NAME]",
 		Short: "List machines and volumes that no deployment knows",
-		Long: "Lists what is labelled for the application in an environment, but that its manager does not know: after a crash, or after the folder\n" +
+		Long: "Lists what is labelled for the application in an environment, but that its manager does not know: " +
+			"after a crash, or after the folder\n" +
 			"of a deployment was lost. Machines that have expired are listed too, unless the environment is protected.\n" +
 			"It also works when the application is not deployed any more.\n" +
-			"What a manager on another host made is marked: it may still be needed there, or that host may be gone. roboconf clean removes the rest.\n" +
+			"What a manager on another host made is marked: it may still be needed there, or that host may be gone. " +
+			"roboconf clean removes the rest.\n" +
 			"Hosts that do not answer are named after the list.\n" +
 			"Exit code: 0 there are none, 1 there are some, 2 a host could not be asked, or the command failed.",
 		Example: "  roboconf orphans --at staging",
@@ -59,8 +61,10 @@ func CleanCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "clean [DIR|NAME]",
 		Short: "Remove machines and volumes that no deployment knows",
-		Long: "Removes what roboconf orphans lists, after a question. Volumes with data for the next machine stay, unless you add --kept.\n" +
-			"What another manager made stays, unless you add --lost with the name that roboconf orphans shows: do that if its host is gone for good.",
+		Long: "Removes what roboconf orphans lists, after a question. Volumes with data for the next machine stay, " +
+			"unless you add --kept.\n" +
+			"What another manager made stays, unless you add --lost with the name that roboconf orphans shows: " +
+			"do that if its host is gone for good.",
 		Example: "  roboconf clean --at staging\n  roboconf clean --at staging --lost shop-1a2b3c4d",
 		Args:    cli.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {

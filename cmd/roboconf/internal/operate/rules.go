@@ -148,7 +148,11 @@ func RunCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			if o.plan {
 				return planRun(cmd.Context(), s, f, name, given)
 			}
-			return o.run(cmd.Context(), s, f, manager.RunCommand{Command: name, Given: given, By: cmp.Or(os.Getenv("USER"), "")})
+			return o.run(cmd.Context(), s, f, manager.RunCommand{
+				Command: name,
+				Given:   given,
+				By:      cmp.Or(os.Getenv("USER"), ""),
+			})
 		},
 	}
 	cmd.Flags().String("site", "", appdir.SiteUsage)

@@ -23,7 +23,8 @@ func ShellCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "shell [DIR|NAME] PATH [-- PROGRAM ARGUMENTS...]",
 		Short: "Open a shell on a machine",
-		Long: "Opens a shell on the machine of the instance at PATH, as root, or runs a program there. A machine that is a container has its own\n" +
+		Long: "Opens a shell on the machine of the instance at PATH, as root, or runs a program there. " +
+			"A machine that is a container has its own\n" +
 			"file system; a machine that is a process has a folder of this host. The exit code is that of the program.\n" +
 			"For the folder, the account and the variables of an instance, use roboconf exec.",
 		Example: "  roboconf shell /app1\n  roboconf shell --site Lamp /back/mysql -- mysql -e 'show databases'",
@@ -33,7 +34,10 @@ func ShellCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return shell(cmd.Context(), s, d.Client, api.ShellRequest{Path: withSlash(cmd.Context(), d, args[0]), Command: args[1:]})
+			return shell(cmd.Context(), s, d.Client, api.ShellRequest{
+				Path:    withSlash(cmd.Context(), d, args[0]),
+				Command: args[1:],
+			})
 		},
 	}
 	cmd.Flags().StringVar(&named, "site", "", appdir.SiteUsage)

@@ -19,7 +19,8 @@ func VolumeCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "volume",
 		Short: "Manage the volumes of machines",
-		Long: "A volume keeps a folder of a machine after the machine is removed. Declare it in the target or in the data of an instance:\n" +
+		Long: "A volume keeps a folder of a machine after the machine is removed. Declare it in the target or in the " +
+			"data of an instance:\n" +
 			"machine.volumes = data:/var/lib/mysql. roboconf down keeps volumes, " +
 			"and the next machine at the same path of the same application\n" +
 			"uses them again. In a cloud, in a cluster and on hosts, list and remove see the volumes " +

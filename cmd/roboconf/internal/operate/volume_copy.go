@@ -77,7 +77,8 @@ func scriptOn(ctx context.Context, c *client.Client, machine, folder string) fol
 		q := api.ShellRequest{Path: machine, Command: execwire.AsAgent(script, folder)}
 		exit, err := c.Shell(ctx, q, client.Streams{In: in, Out: out, Err: &complaints})
 		if err == nil && exit != 0 {
-			err = i18n.Errorf("copy %s of %s: exit code %d: %s", folder, machine, exit, strings.TrimSpace(complaints.String()))
+			err = i18n.Errorf("copy %s of %s: exit code %d: %s",
+				folder, machine, exit, strings.TrimSpace(complaints.String()))
 		}
 		return exit, err
 	}

@@ -68,7 +68,8 @@ func InitCommand(s cli.Streams) *cobra.Command {
 	f.StringVar(&o.Start, "start", "", "without a Dockerfile: the command that serves HTTP on $PORT")
 	f.StringVar(&o.App, "app", "", "without a Dockerfile: the one to run of several programs")
 	f.StringArrayVar(&o.Keep, "keep", nil, "without a Dockerfile: a file or folder in which the program keeps data")
-	f.StringVar(&o.Balancer, "balancer", "", "what keeps the port of the web process open during a change: haproxy, nginx, none")
+	f.StringVar(&o.Balancer, "balancer",
+		"", "what keeps the port of the web process open during a change: haproxy, nginx, none")
 	cli.CompleteWords(cmd, "balancer", "haproxy", "nginx", "none")
 	f.BoolVar(&o.Reset, "reset", false, "forget the flags of earlier runs")
 	f.Uint16Var(&o.Port, "port", 0, "the port on which the program listens")

@@ -47,7 +47,8 @@ func NewCommand(s cli.Streams) *cobra.Command {
 		},
 	}
 	cmd.Flags().StringVar(&o.from, "from", scaffold.DefaultSample, "the sample to copy")
-	cmd.Flags().StringArrayVar(&o.compose, "from-compose", nil, "Compose file to convert, or - for the standard input; several files are merged in order")
+	cmd.Flags().StringArrayVar(&o.compose, "from-compose",
+		nil, "Compose file to convert, or - for the standard input; several files are merged in order")
 	cmd.Flags().BoolVar(&o.empty, "empty", false, "create no software, for roboconf add; the folder may exist")
 	cmd.MarkFlagsMutuallyExclusive("from", "from-compose", "empty")
 	var names []string

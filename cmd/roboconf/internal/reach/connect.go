@@ -251,8 +251,8 @@ func (h *Host) MaybeDeployed(ctx context.Context, what string) (d Deployed, ther
 	return d, err == nil, err
 }
 
-// DeployedAs returns the folder or name of a deployment. For the model of a Maven project it is the folder of the project,
-// unless the model was deployed alone.
+// DeployedAs returns the folder or name of a deployment. For the model of a Maven project it is the folder of the
+// project, unless the model was deployed alone.
 func (h *Host) DeployedAs(root, what string) string {
 	project := workspace.ProjectOf(what)
 	if project == what {

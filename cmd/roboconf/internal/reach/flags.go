@@ -18,7 +18,8 @@ import (
 	"github.com/roboconf/workbench/runtime/environment"
 )
 
-// InEnvironments gives commands the flag --at. They work on deployments in environments, wherever the manager of those runs.
+// InEnvironments gives commands the flag --at. They work on deployments in environments, wherever the manager of those
+// runs.
 func InEnvironments(s cli.Streams, commands ...*cobra.Command) {
 	for _, cmd := range commands {
 		InEnvironments(s, cmd.Commands()...)

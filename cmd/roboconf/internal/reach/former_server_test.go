@@ -20,7 +20,8 @@ func TestOnlyAbsenceIsDoubted(t *testing.T) {
 		c := &client.Client{Transport: doubtingAbsence(gateway, func(context.Context) error { return api.ErrRefused })}
 		_, planned := client.Get(t.Context(), c, api.GetPlan, api.PlanQuery{})
 		_, removed := c.Remove(t.Context(), api.RemovalRequest{}, nil)
-		if want := absent != nil; errors.Is(planned, api.ErrRefused) != want || errors.Is(removed, api.ErrRefused) != want {
+		if want := absent != nil; errors.Is(planned, api.ErrRefused) != want ||
+			errors.Is(removed, api.ErrRefused) != want {
 			t.Errorf("%s: %v, %v", plan, planned, removed)
 		}
 	}

@@ -71,7 +71,11 @@ func TestPlanNamesMissingSecrets(t *testing.T) {
 func TestVolumesOfProtectedEnvironmentNeedItsName(t *testing.T) {
 	engine := filepath.Join(t.TempDir(), "engine.sock")
 	c := reachtest.ConnectStaging(t, "protected = true\n", "handler = docker\ndocker.endpoint = unix://"+engine+"\n")
-	for answer, want := range map[string]error{"": api.ErrConfirm, "other": api.ErrWrongName, "staging": api.ErrRefused} {
+	for answer, want := range map[string]error{
+		"":        api.ErrConfirm,
+		"other":   api.ErrWrongName,
+		"staging": api.ErrRefused,
+	} {
 		c.Caller.Confirmed = answer
 		q := api.VolumeRemovalRequest{Names: []string{"data"}}
 		_, err := client.List(t.Context(), c, api.PostVolumeRemoval, q)

@@ -150,8 +150,12 @@ func (c *copier) refreshFor(ctx context.Context, r *round) error {
 // migrates reports whether a machine has a job that the round may run.
 func (r *round) migrates(m *machine) bool {
 	return slices.ContainsFunc(r.routes, func(of *route.Route) bool {
-		return slices.ContainsFunc(m.Instances, func(i Instance) bool { return i.Job && i.Component == of.Component }) &&
-			(r.migrate || slices.ContainsFunc(r.since(max(m.has, r.built), of), func(c change) bool { return c.Migrate }))
+		return slices.ContainsFunc(m.Instances, func(i Instance) bool {
+			return i.Job &&
+				i.Component == of.Component
+		}) &&
+			(r.migrate ||
+				slices.ContainsFunc(r.since(max(m.has, r.built), of), func(c change) bool { return c.Migrate }))
 	})
 }
 
@@ -171,7 +175,8 @@ func (c *copier) play(ctx context.Context, r *round) {
 	c.findPrograms(ctx, r.routes)
 	c.handled = r.last
 	tasks := c.tasks(r)
-	if r.Rebuild || !asked && !slices.ContainsFunc(tasks, func(t *task) bool { return t.machine.has == 0 || t.machine.owed }) {
+	if r.Rebuild ||
+		!asked && !slices.ContainsFunc(tasks, func(t *task) bool { return t.machine.has == 0 || t.machine.owed }) {
 		return // a save that has failed is tried again with the next one
 	}
 	if tasks = slices.DeleteFunc(tasks, func(t *task) bool { return !c.compile(ctx, r, t) }); !r.Rebuild {
@@ -291,7 +296,8 @@ func (c *copier) restart(ctx context.Context, r *round, tasks []*task) {
 	balancers(Container.Release)
 	for _, t := range tasks {
 		if t.outcome.GaveUp {
-			r.Note = i18n.Textf("gave up on a request that %s did not answer in time; timeout.stop gives it longer", t.Component)
+			r.Note = i18n.Textf("gave up on a request that %s did not answer in time; timeout.stop gives it longer",
+				t.Component)
 			break
 		}
 		if t.outcome.Killed {

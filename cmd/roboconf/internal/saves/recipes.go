@@ -25,7 +25,10 @@ func (c *copier) findPrograms(ctx context.Context, routes []*route.Route) {
 	ctx, cancel := context.WithTimeout(ctx, answerLimit)
 	defer cancel()
 	hasSource := func(i Instance) bool {
-		return slices.ContainsFunc(routes, func(r *route.Route) bool { return isRecipe(r) && r.Component == i.Component })
+		return slices.ContainsFunc(routes, func(r *route.Route) bool {
+			return isRecipe(r) &&
+				r.Component == i.Component
+		})
 	}
 	each(c.machines, func(m *machine) {
 		if m.conn == nil || !slices.ContainsFunc(m.Instances, hasSource) {
@@ -59,7 +62,10 @@ func (c *copier) recipeTask(r *round, m *machine, i Instance, of *route.Route, w
 	}
 	for _, change := range t.changes {
 		for k, p := range change.Places {
-			change.Places[k] = dockerfile.Place{Path: path.Join(m.programs[at].Source, p.Path), Owner: m.programs[at].Owner}
+			change.Places[k] = dockerfile.Place{
+				Path:  path.Join(m.programs[at].Source, p.Path),
+				Owner: m.programs[at].Owner,
+			}
 		}
 	}
 	return t

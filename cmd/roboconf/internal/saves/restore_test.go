@@ -28,7 +28,8 @@ func TestRestoreWaitsForASlowStart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l, begun := &lab{T: t, files: map[string]map[string]string{"web": {"/app.js": "saved"}}}, time.Now()
 		l.machines = []saves.Machine{{Container: "web", Instances: []saves.Instance{{Path: "/m/web"}}}}
-		if err := saves.Restore(t.Context(), slowLab{l}, []string{"web"}); err != nil || time.Since(begun) < time.Minute {
+		if err := saves.Restore(t.Context(), slowLab{l}, []string{"web"}); err != nil ||
+			time.Since(begun) < time.Minute {
 			t.Errorf("it ends after %s with %v", time.Since(begun), err)
 		}
 		time.Sleep(2 * time.Second) // the watch for a next save ends at its tick

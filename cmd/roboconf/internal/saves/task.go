@@ -114,7 +114,8 @@ func (t *task) decide(result patch.Result) (commands [][]string) {
 			stuck, t.withheld = false, true
 		}
 		t.restarts = t.restarts || stuck || t.Job && c.Migrate || !t.Job && c.Restart
-		if c.Exec != nil && !slices.ContainsFunc(commands, func(args []string) bool { return slices.Equal(args, c.Exec) }) {
+		if c.Exec != nil &&
+			!slices.ContainsFunc(commands, func(args []string) bool { return slices.Equal(args, c.Exec) }) {
 			commands = append(commands, c.Exec)
 		}
 	}

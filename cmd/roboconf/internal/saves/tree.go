@@ -74,7 +74,8 @@ func (t *tree) path(name string) string { return filepath.Join(t.Dir, filepath.F
 func (t *tree) update(ctx context.Context, b watch.Burst) (changed []string, scanned bool, err error) {
 	scanned = b.All || t.failed
 	for _, file := range b.Paths {
-		scanned = scanned || t.Git && slices.Contains([]string{".gitignore", gitfiles.IgnoreFile, "HEAD"}, filepath.Base(file))
+		scanned = scanned ||
+			t.Git && slices.Contains([]string{".gitignore", gitfiles.IgnoreFile, "HEAD"}, filepath.Base(file))
 		name, inside := route.Inside(t.Dir, file)
 		if _, above := route.Inside(file, t.Dir); !inside {
 			scanned = scanned || above
@@ -93,7 +94,8 @@ func (t *tree) update(ctx context.Context, b watch.Burst) (changed []string, sca
 				changed = append(changed, name)
 			}
 		case !scanned:
-			isNew := err == nil && (name == "." || t.admits(name, info.IsDir()) && (info.IsDir() || !draft.MatchString(name)))
+			isNew := err == nil &&
+				(name == "." || t.admits(name, info.IsDir()) && (info.IsDir() || !draft.MatchString(name)))
 			scanned = known || wasFolder || isNew
 		}
 	}
@@ -170,7 +172,8 @@ func (t *tree) list(ctx context.Context) (files []gitfiles.File, folders []strin
 
 // ofTools are folders that change without a save. A Dockerfile gets them only because no ignore file names them.
 var ofTools = []string{
-	".git", ".hg", ".idea", ".venv", "venv", "node_modules", "__pycache__", ".pytest_cache", ".mypy_cache", ".ruff_cache",
+	".git", ".hg", ".idea", ".venv", "venv", "node_modules",
+	"__pycache__", ".pytest_cache", ".mypy_cache", ".ruff_cache",
 }
 
 // walk lists what the Dockerfile may get.

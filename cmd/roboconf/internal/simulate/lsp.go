@@ -39,8 +39,10 @@ func LspCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "lsp [--log FILE] [--lang en|fr]",
 		Short: "Run the language server, for use in other editors",
-		Long: "Runs a server for the Language Server Protocol 3.17 on the standard input and output. Your editor starts it; docs/editors explains\n" +
-			"the setup for Neovim, VS Code, Helix and Emacs. It serves all applications and reusable recipes in the folders that the editor has open.\n" +
+		Long: "Runs a server for the Language Server Protocol 3.17 on the standard input and output. " +
+			"Your editor starts it; docs/editors explains\n" +
+			"the setup for Neovim, VS Code, Helix and Emacs. It serves all applications and reusable recipes in the " +
+			"folders that the editor has open.\n" +
 			"Exit code: 0 after shutdown and exit, 1 after exit without shutdown, 2 the server could not run.",
 		Example: "  roboconf lsp\n  roboconf lsp --log /tmp/roboconf-lsp.log --lang fr",
 		Args:    cobra.NoArgs,

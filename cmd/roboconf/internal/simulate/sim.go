@@ -40,7 +40,8 @@ func SimCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 		Use:   "sim [--seed N] [--scenario FILE] [--until D] [--trace FILE] [--from OLD] [--format text|json] [DIR]",
 		Short: "Simulate a deployment",
 		Long: "Runs the application in virtual time: the manager and the agents are real, machines and recipes are simulated.\n" +
-			"Without a scenario, everything is deployed and started. Prints the events, then each instance that did not reach its requested state,\n" +
+			"Without a scenario, everything is deployed and started. Prints the events, then each instance that did " +
+			"not reach its requested state,\n" +
 			"with the reason. The same application, scenario and seed give the same trace, byte for byte.\n" +
 			"Exit code: 0 everything is in its requested state, 1 something is not or a property is violated,\n" +
 			"2 the simulation could not run.\n" +
@@ -63,12 +64,15 @@ func SimCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 		},
 	}
 	cmd.Flags().Uint64Var(&o.seed, "seed", 1, "seed of the random numbers")
-	cmd.Flags().StringVar(&o.scenario, "scenario", "", "scenario file to play, instead of deploying and starting everything")
+	cmd.Flags().StringVar(&o.scenario, "scenario",
+		"", "scenario file to play, instead of deploying and starting everything")
 	cli.DurationFlag(cmd, &o.until, "until", 0, "stop at this virtual time, such as 90s or 2h")
 	cmd.Flags().StringVar(&o.trace, "trace", "", "also save the trace to this file, one JSON object per line")
-	cmd.Flags().BoolVar(&o.flapping, "flapping", false, "search for a load under which rules undo each other's work, and for what ends it")
+	cmd.Flags().BoolVar(&o.flapping, "flapping", false,
+		"search for a load under which rules undo each other's work, and for what ends it")
 	cmd.Flags().StringVar(&o.save, "save", "", "with --flapping: save what is found as this scenario")
-	cmd.Flags().StringVar(&o.prices, "prices", "", "also tell what the machines of the run would cost in this environment, see roboconf push")
+	cmd.Flags().StringVar(&o.prices, "prices",
+		"", "also tell what the machines of the run would cost in this environment, see roboconf push")
 	appdir.CompleteEnvironments(cmd, "prices")
 	o.flags(cmd)
 	cli.FormatFlag(cmd, &o.format, "text or json", "text", "json")

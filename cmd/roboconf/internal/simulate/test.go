@@ -196,7 +196,9 @@ func playScenarios(
 		}
 	}
 	play := func(name string) *simulator.Report {
-		r, _ := cli.Interruptible(ctx, func() *simulator.Report { return simulator.New(app, settings).Tell(stories[name]) })
+		r, _ := cli.Interruptible(ctx, func() *simulator.Report {
+			return simulator.New(app, settings).Tell(stories[name])
+		})
 		return r
 	}
 	for name, r := range parallel.Map(names, play) {

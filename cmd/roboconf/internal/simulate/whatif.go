@@ -35,7 +35,8 @@ func WhatIfCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "what-if [--seed N] [--format text|json] [DIR|NAME] CHANGE...|--all|--fix NAME",
 		Short: "Simulate a change, or find all weak points",
-		Long: "Tries an operation or a fault in a simulation, and shows what happens to each instance. The simulation starts from the current state\n" +
+		Long: "Tries an operation or a fault in a simulation, and shows what happens to each instance. " +
+			"The simulation starts from the current state\n" +
 			"of the deployment or, if there is none, with everything started. The deployment itself is not changed.\n" +
 			"CHANGE is a line of a scenario, as for roboconf sim.\n" +
 			"With --all, it simulates the loss of each process, machine and server of the files. It tells what\n" +
@@ -101,7 +102,8 @@ func BeginsWithApplication(args []string) bool {
 		story, err := scenario.Parse("", strings.Join(words, " "))
 		return err == nil && len(story.Acts) > 0
 	}
-	isVerb := slices.Contains(slices.Concat(operation.Table().Verbs(), fault.Table().Verbs(), []string{"load"}), args[0])
+	isVerb := slices.Contains(slices.Concat(operation.Table().Verbs(), fault.Table().Verbs(), []string{"load"}),
+		args[0])
 	return isChange(args[1:]) || !isChange(args) && (!isVerb || appdir.IsApplication(args[0]))
 }
 

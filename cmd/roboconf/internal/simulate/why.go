@@ -42,7 +42,8 @@ func WhyCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 		Use:   "why [--seed N] [--format text|json] [DIR|NAME] PATH",
 		Short: "Explain why an instance is not started, and how to fix it",
 		Long: "If the application is deployed, explains the current state of the instance. Otherwise, or with --simulate, shows what\n" +
-			"it needs and which instances export it, then simulates the deployment and shows when the instance starts. If it does not start, shows\n" +
+			"it needs and which instances export it, then simulates the deployment and shows when the instance " +
+			"starts. If it does not start, shows\n" +
 			"the reason and the smallest change that fixes it.\n" +
 			"A deployed machine is explained with the instances on it; the exit code is about the machine alone.\n" +
 			"Exit code: 0 it is started, or starts in the simulation, 1 it does not or that is not known, 2 the command could not run.",
@@ -119,10 +120,21 @@ func whyThere(ctx context.Context, h *reach.Host, what, path string) (v whyView,
 	}
 	state, since := e.Now()
 	v = whyView{
-		Path: path, Component: e.Component, Parent: model.Parent(path), Needs: []needView{}, Deployed: f.Name, State: state,
-		Since: &since, Started: e.Started(), Reasons: e.Reasons, Advice: e.Advice,
-		Condition: e.Condition, Upgrade: e.Upgrade, Release: e.Release,
-		unknown: e.Unknown, problem: e.State == lifecycle.Problem && (e.Machine || e.Unreachable == nil),
+		Path:      path,
+		Component: e.Component,
+		Parent:    model.Parent(path),
+		Needs:     []needView{},
+		Deployed:  f.Name,
+		State:     state,
+		Since:     &since,
+		Started:   e.Started(),
+		Reasons:   e.Reasons,
+		Advice:    e.Advice,
+		Condition: e.Condition,
+		Upgrade:   e.Upgrade,
+		Release:   e.Release,
+		unknown:   e.Unknown,
+		problem:   e.State == lifecycle.Problem && (e.Machine || e.Unreachable == nil),
 	}
 	if e.Machine && v.Started {
 		err = v.addInstances(ctx, f.Client)
@@ -235,7 +247,9 @@ func why(ctx context.Context, app *model.Application, o simulator.Options, path 
 		v.Advice = append(v.Advice, a.Words())
 	}
 	cure, err := cli.Interruptible(ctx, func() whatif.Cure {
-		c, _ := whatif.Shortest(func() whatif.World { return deployed() }, app.Graph, path, func() bool { return ctx.Err() != nil })
+		c, _ := whatif.Shortest(func() whatif.World { return deployed() }, app.Graph, path, func() bool {
+			return ctx.Err() != nil
+		})
 		return c
 	})
 	for _, c := range cure.Changes {

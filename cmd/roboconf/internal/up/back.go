@@ -14,7 +14,15 @@ import (
 
 // BackCommand returns roboconf back.
 func BackCommand(s cli.Streams, h *reach.Host) *cobra.Command {
-	o := options{host: h, until: "started", beat: time.Second, grace: removal.Grace, format: "text", back: true, restart: true}
+	o := options{
+		host:    h,
+		until:   "started",
+		beat:    time.Second,
+		grace:   removal.Grace,
+		format:  "text",
+		back:    true,
+		restart: true,
+	}
 	yes := false
 	cmd := &cobra.Command{
 		Use:   "back [DIR|NAME]",
@@ -44,9 +52,11 @@ func BackCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			return o.run(cmd.Context(), s, f.Source)
 		},
 	}
-	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask, unless the plan stops something that runs in an environment")
+	cmd.Flags().BoolVarP(&yes, "yes", "y", false,
+		"do not ask, unless the plan stops something that runs in an environment")
 	cmd.Flags().BoolVar(&o.upgrade, "upgrade", false, upgradeHelp)
-	cmd.Flags().StringVar(&o.apply, "apply", "", "apply only the plan with this digest, which --yes prints when it refuses")
+	cmd.Flags().StringVar(&o.apply, "apply",
+		"", "apply only the plan with this digest, which --yes prints when it refuses")
 	cmd.Flags().IntVar(&o.release, "release", 0, "return to this release instead of the last good one")
 	cmd.Flags().BoolVar(&o.trust, "trust", false, trustHelp)
 	cmd.Flags().BoolVar(&o.atOnce, "at-once", false, cli.AtOnceHelp)

@@ -46,7 +46,8 @@ func PushCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			"  scp.user = debian\n" +
 			"The handlers of clouds are iaas-ec2, iaas-azure, iaas-openstack and iaas-vmware; see docs/targets.\n" +
 			"\n" +
-			"The manager runs on this host, in the background; without it, the hosts go on. With the line manager = ssh://USER@HOST in the\n" +
+			"The manager runs on this host, in the background; without it, the hosts go on. With the line manager = " +
+			"ssh://USER@HOST in the\n" +
 			"environment, it runs on that host: roboconf is copied there. In Kubernetes it runs in a pod; " +
 			"see docs/targets/kubernetes.md.\n" +
 			"For other commands, add --at ENVIRONMENT: roboconf status --at staging, shell --at staging /db,\n" +
@@ -70,7 +71,8 @@ func PushCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	cmd.Flags().BoolVar(&o.atOnce, "at-once", false, cli.AtOnceHelp)
 	cmd.Flags().BoolVar(&o.freePorts, "free-ports", false, freePortsHelp)
 	cmd.Flags().BoolVar(&o.copyVolumes, "copy-volumes", false, copyVolumesHelp)
-	cmd.Flags().BoolVar(&o.logs, "logs", false, "also show the output of recipes; without it, only the last lines of failed recipes")
+	cmd.Flags().BoolVar(&o.logs, "logs", false,
+		"also show the output of recipes; without it, only the last lines of failed recipes")
 	cmd.Flags().BoolVar(&o.attached, "attached", false, "manage the deployment in this process, not in the background")
 	cmd.Flags().BoolVar(&o.faults, "faults", false, faultsHelp)
 	o.environmentFlags(cmd, &to)

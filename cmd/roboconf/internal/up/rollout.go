@@ -122,7 +122,8 @@ func (u *runner) report(ctx context.Context, release int, save present.Save) (st
 	return func() { cancel(); work.Wait() }
 }
 
-// failedStop returns an error if a stop recipe has paused a requested restart, because released programs exit with 2 then.
+// failedStop returns an error if a stop recipe has paused a requested restart, because released programs exit with 2
+// then.
 func (u *runner) failedStop(ctx context.Context) error {
 	if !u.restart {
 		return nil

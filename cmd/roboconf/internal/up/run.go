@@ -36,14 +36,16 @@ type runner struct {
 	output  logPrinter
 	built   func() error // waits for the first build of the images
 
-	name      string        // of the application
-	recipes   string        // how they are executed
-	confirmed string        // the name of the environment, as the user typed it
-	agreed    *api.Plan     // for which the manager was replaced; nil once it is applied
-	fresh     bool          // this command started the manager
-	alone     bool          // no other up attends the deployment, so this one decides when it ends
-	done      bool          // the files are applied; after the end of a manager they are not applied again, because users may have stopped instances since
-	ended     chan struct{} // closed when the manager ends
+	name      string    // of the application
+	recipes   string    // how they are executed
+	confirmed string    // the name of the environment, as the user typed it
+	agreed    *api.Plan // for which the manager was replaced; nil once it is applied
+	fresh     bool      // this command started the manager
+	alone     bool      // no other up attends the deployment, so this one decides when it ends
+	// the files are applied; after the end of a manager they are not applied again, because users may have stopped
+	// instances since
+	done  bool
+	ended chan struct{} // closed when the manager ends
 
 	applying  bool        // a manager has begun a plan, and the end of that was not seen
 	begun     int         // the release that the manager has stored for this command; 0 for none
@@ -154,7 +156,8 @@ func (u *runner) install(ctx context.Context, shown api.Plan) (err error) {
 	return nil
 }
 
-// replaced waits for a moment for the manager of another command: a newer version ends the older one, then starts its own.
+// replaced waits for a moment for the manager of another command: a newer version ends the older one, then starts its
+// own.
 func (u *runner) replaced(ctx context.Context) bool {
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
 	defer cancel()
@@ -316,7 +319,8 @@ func (u *runner) print(e feed.Event) error {
 	return nil
 }
 
-// awaitPrinted waits until all events up to a revision are printed, but not for ever: the stream of events may have ended.
+// awaitPrinted waits until all events up to a revision are printed, but not for ever: the stream of events may have
+// ended.
 func (u *runner) awaitPrinted(ctx context.Context, revision uint64) {
 	ctx, cancel := context.WithTimeout(ctx, 10*gathered)
 	defer cancel()

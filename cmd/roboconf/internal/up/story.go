@@ -25,7 +25,8 @@ type scenarioRun struct {
 	story *scenario.Story
 }
 
-// play runs a scenario on the deployment, which this process manages, then removes the deployment unless it should stay.
+// play runs a scenario on the deployment, which this process manages, then removes the deployment unless it should
+// stay.
 func (o *runner) play(ctx context.Context, g *server.Gateway) error {
 	out := o.out
 	story, err := appfiles.ParseStory(ctx, out.s, o.scenario)
@@ -45,7 +46,8 @@ func (o *runner) play(ctx context.Context, g *server.Gateway) error {
 	go func() {
 		defer close(told)
 		show := func(e feed.Event) error { out.event(e); return nil }
-		_ = here.Feed().Follow(context.WithoutCancel(ctx), here.Feed().Revision(), feed.Burst, show) // until the manager ends
+		// until the manager ends
+		_ = here.Feed().Follow(context.WithoutCancel(ctx), here.Feed().Revision(), feed.Burst, show)
 	}()
 	p := &scenarioRun{o.scenario, story}
 	asTold, err := p.tell(ctx, here, out, o.beat, func(c deployment.Plan) error {

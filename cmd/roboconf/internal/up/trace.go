@@ -45,7 +45,12 @@ func (r *recorder) found(st api.Status) {
 	for _, i := range st.Instances {
 		if i.State != lifecycle.NotDeployed {
 			r.write(trace.Entry{
-				Kind: trace.State, Path: i.Path, From: i.State.String(), To: i.State.String(), Text: before.String(), Words: before,
+				Kind:  trace.State,
+				Path:  i.Path,
+				From:  i.State.String(),
+				To:    i.State.String(),
+				Text:  before.String(),
+				Words: before,
 			})
 		}
 	}

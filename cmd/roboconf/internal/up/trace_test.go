@@ -21,7 +21,10 @@ func TestEntryOf(t *testing.T) {
 			"state starting -> started start succeeded",
 		},
 		{feed.Event{Path: "/a", What: feed.Changed, From: started, To: started, Cause: "MySQL appeared"}, ""},
-		{feed.Event{Path: "/a", What: feed.Changed, From: started, To: lifecycle.Problem, Cause: "silent"}, "state started -> problem silent!"},
+		{
+			feed.Event{Path: "/a", What: feed.Changed, From: started, To: lifecycle.Problem, Cause: "silent"},
+			"state started -> problem silent!",
+		},
 		{
 			feed.Event{Path: "/a", What: feed.Changed, From: starting, To: lifecycle.Unresolved, Failure: failure},
 			"state starting -> unresolved start: no license!",
@@ -30,7 +33,10 @@ func TestEntryOf(t *testing.T) {
 		{feed.Event{Path: "/a", What: feed.Created}, "state  -> not deployed "},
 		{feed.Event{Path: "/a", What: feed.Deleted}, "state not deployed ->  "},
 		{feed.Event{Path: "/a", What: feed.Finished, Cause: "done"}, ""},
-		{feed.Event{Path: "/a", What: feed.Finished, Cause: "rejected", Text: "it is a machine"}, "operation  ->  refused: it is a machine!"},
+		{
+			feed.Event{Path: "/a", What: feed.Finished, Cause: "rejected", Text: "it is a machine"},
+			"operation  ->  refused: it is a machine!",
+		},
 		{feed.Event{What: feed.Said, Text: "hello"}, "note  ->  hello"},
 		{feed.Event{What: feed.Created, App: "lamp"}, ""},
 	} {

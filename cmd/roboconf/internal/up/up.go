@@ -76,10 +76,13 @@ func Command(s cli.Streams, h *reach.Host) *cobra.Command {
 		Long: "Runs the application on this host, with a broker, a manager, and one agent per machine. Shows the plan first.\n" +
 			"Machines are containers. If there is no container engine, they are processes of this host, and recipes are only simulated.\n" +
 			"\n" +
-			"The command stays in the foreground and prints each change. Ctrl-C undeploys everything (with --keep, the machines keep running);\n" +
-			"a second Ctrl-C exits at once. If the application is already deployed, only the differences are applied. If another terminal\n" +
+			"The command stays in the foreground and prints each change. Ctrl-C undeploys everything (with --keep, " +
+			"the machines keep running);\n" +
+			"a second Ctrl-C exits at once. If the application is already deployed, only the differences are " +
+			"applied. If another terminal\n" +
 			"runs roboconf up for it, this command ends after that.\n" +
-			"The manager of the deployment runs in the background, so nothing changes when the terminal is closed. It ends with the deployment.\n" +
+			"The manager of the deployment runs in the background, so nothing changes when the terminal is closed. " +
+			"It ends with the deployment.\n" +
 			"roboconf status, logs and down work from other terminals, and after a crash.\n" +
 			"\n" +
 			"With --watch, a saved file of the project is copied into its containers, and their programs restart; a changed\n" +
@@ -87,7 +90,8 @@ func Command(s cli.Streams, h *reach.Host) *cobra.Command {
 			"upgraded (live reload). With --restart=false, only the model is watched, and only services are upgraded, or all\n" +
 			"components if there is a rollout file.\n" +
 			"\n" +
-			"With --plan, the command only shows the plan and its digest. --apply DIGEST then applies exactly this plan: if the files or the\n" +
+			"With --plan, the command only shows the plan and its digest. --apply DIGEST then applies exactly this " +
+			"plan: if the files or the\n" +
 			"deployment changed since, it refuses.\n" +
 			"\n" +
 			"--broker takes one of:\n" +
@@ -126,27 +130,34 @@ func Command(s cli.Streams, h *reach.Host) *cobra.Command {
 }
 
 func (o *options) flags(cmd *cobra.Command) {
-	cmd.Flags().StringVar(&o.broker, "broker", "", "embedded, beside, rabbitmq, container or an address (default: as last time, or embedded)")
-	cmd.Flags().StringVar(&o.domain, "domain", "", "join the deployment with this name, or begin it; its applications can be bound to each other (default: its own)")
+	cmd.Flags().StringVar(&o.broker, "broker",
+		"", "embedded, beside, rabbitmq, container or an address (default: as last time, or embedded)")
+	cmd.Flags().StringVar(&o.domain, "domain", "", "join the deployment with this name, or begin it; "+
+		"its applications can be bound to each other (default: its own)")
 	cmd.Flags().StringVar((*string)(&o.machines), "machines", "",
 		"containers or processes (default: as last time, or containers if there is a container engine)")
-	cmd.Flags().StringVar(&o.recipes, "recipes", "", "run, or pretend to simulate them (default: as last time, or run in containers, pretend in processes)")
-	cmd.Flags().StringVar(&o.until, "until", "", "started: exit when everything is started; the machines keep running until roboconf down")
+	cmd.Flags().StringVar(&o.recipes, "recipes",
+		"", "run, or pretend to simulate them (default: as last time, or run in containers, pretend in processes)")
+	cmd.Flags().StringVar(&o.until, "until",
+		"", "started: exit when everything is started; the machines keep running until roboconf down")
 	cmd.Flags().BoolVar(&o.plan, "plan", false, "show what would be done and its digest, and change nothing")
 	cmd.Flags().StringVar(&o.apply, "apply", "", "apply only the plan with this digest, from --plan")
 	cmd.Flags().StringVar(&o.format, "format", "text", "text or json (one object per line)")
-	cmd.Flags().StringVar(&o.reports, "reports", "", "folder with templates (*.tpl) for reports about the deployment, kept up to date")
+	cmd.Flags().StringVar(&o.reports, "reports",
+		"", "folder with templates (*.tpl) for reports about the deployment, kept up to date")
 	cmd.Flags().StringVar(&o.reportsTo, "reports-to", "", "output folder of the reports")
 	cmd.Flags().BoolVar(&o.watch, "watch", false, "apply files when they are saved, with live reload")
 	cmd.Flags().BoolVar(&o.restart, "restart", false, restartHelp+" (default with --watch)")
 	cmd.Flags().BoolVar(&o.atOnce, "at-once", false, cli.AtOnceHelp)
 	cmd.Flags().BoolVar(&o.freePorts, "free-ports", false, freePortsHelp)
 	cmd.Flags().BoolVar(&o.copyVolumes, "copy-volumes", false, copyVolumesHelp)
-	cmd.Flags().StringVar(&o.scenario, "scenario", "", "play a scenario, as in roboconf sim, instead of starting everything, then undeploy")
+	cmd.Flags().StringVar(&o.scenario, "scenario", "",
+		"play a scenario, as in roboconf sim, instead of starting everything, then undeploy")
 	cmd.Flags().StringVar(&o.trace, "trace", "", "also save a trace to this file; roboconf --trace FILE DIR shows it")
 	cmd.Flags().BoolVar(&o.keep, "keep", false, "keep the machines running when this command ends")
 	cmd.Flags().BoolVar(&o.trust, "trust", false, trustHelp)
-	cmd.Flags().BoolVar(&o.logs, "logs", false, "also show the output of recipes; without it, only the last lines of failed recipes")
+	cmd.Flags().BoolVar(&o.logs, "logs", false,
+		"also show the output of recipes; without it, only the last lines of failed recipes")
 	cmd.Flags().BoolVar(&o.attached, "attached", false, "manage the deployment in this process, not in the background")
 	cmd.Flags().BoolVarP(&o.verbose, "verbose", "v", false, "print a debug log (implies --attached)")
 	cli.DurationFlag(cmd, &o.beat, "beat", time.Second, "interval between two heartbeats of an agent")

@@ -168,7 +168,8 @@ func (w *writer) event(e feed.Event) {
 		w.say(e.Text)
 	case e.What == feed.Said && e.Machine != "" && e.Op == "":
 		w.probe(at, e)
-	case e.Path == "" && (e.What == feed.Said || e.What == feed.Ruled || e.What == feed.Executed || e.What == feed.Alarm):
+	case e.Path == "" &&
+		(e.What == feed.Said || e.What == feed.Ruled || e.What == feed.Executed || e.What == feed.Alarm):
 		w.advise(i18n.Textf("%s %s", at, e.Text))
 	case e.Path == "" || e.What == feed.Created || e.What == feed.Finished && e.Outcome() != message.Rejected:
 	case e.What == feed.Deleted:
@@ -209,7 +210,8 @@ func (w *writer) change(at string, e feed.Event) {
 		}
 	}
 	to := w.s.Styles().Paint(display.StateRole(e.To), w.s.Text(e.To.Words()))
-	if f := e.Failure; fresh && e.To == lifecycle.Unresolved && f.Most == 0 && !f.Next.IsZero() { // a service between its tries
+	// a service between its tries
+	if f := e.Failure; fresh && e.To == lifecycle.Unresolved && f.Most == 0 && !f.Next.IsZero() {
 		to = w.s.Styles().Paint(theme.StateProblem, w.s.Text("failed"))
 	}
 	text := w.s.Text("%s %s %s -> %s  %s", at, e.Path, e.From, to, e.Cause)
@@ -324,7 +326,9 @@ func (w *writer) stuck(st api.Status) {
 	}
 	w.lock()
 	defer w.mu.Unlock()
-	list := slices.DeleteFunc(slices.Clone(st.Instances), func(i api.Instance) bool { return i.Started() && !i.UpdateFailed })
+	list := slices.DeleteFunc(slices.Clone(st.Instances), func(i api.Instance) bool {
+		return i.Started() && !i.UpdateFailed
+	})
 	var texts, last []i18n.Text
 	rest := list
 	if st.Environment != "" {

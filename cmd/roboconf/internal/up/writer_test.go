@@ -26,17 +26,24 @@ func TestUpTellsTriesBriefly(t *testing.T) {
 			printed = "no such file"
 		}
 		w.event(feed.Event{
-			App: "shop", Path: "/db/db", What: feed.Changed, From: lifecycle.Starting, To: lifecycle.DeployedStopped, Cause: "start failed",
+			App:     "shop",
+			Path:    "/db/db",
+			What:    feed.Changed,
+			From:    lifecycle.Starting,
+			To:      lifecycle.DeployedStopped,
+			Cause:   "start failed",
 			Failure: &lifecycle.Failure{Operation: "start", Message: "exit code 1", Time: time.Unix(int64(try), 0)},
 		})
 	}
 	text := out.String()
-	if strings.Count(text, "start failed") != 3 || strings.Count(text, "no such program") != 1 || strings.Count(text, "no such file") != 1 {
+	if strings.Count(text, "start failed") != 3 || strings.Count(text, "no such program") != 1 ||
+		strings.Count(text, "no such file") != 1 {
 		t.Error(text)
 	}
 }
 
-// That a machine stays unreachable is news when its exports are withdrawn, although its state and its failure are the same.
+// That a machine stays unreachable is news when its exports are withdrawn, although its state and its failure are the
+// same.
 func TestUpTellsWithdrawal(t *testing.T) {
 	var out bytes.Buffer
 	w := newWriter(cli.Streams{Out: &out, Err: &out}, appdir.Selector{}, "text")
@@ -48,7 +55,8 @@ func TestUpTellsWithdrawal(t *testing.T) {
 		e.Path, e.What, e.To, e.Failure = "/app1", feed.Changed, lifecycle.Problem, lost
 		w.event(e)
 	}
-	if text := out.String(); strings.Count(text, "3 heartbeats") != 1 || !strings.Contains(text, "/app1 is still problem  its exports are withdrawn\n") {
+	if text := out.String(); strings.Count(text, "3 heartbeats") != 1 ||
+		!strings.Contains(text, "/app1 is still problem  its exports are withdrawn\n") {
 		t.Error(out.String())
 	}
 }
@@ -114,13 +122,18 @@ func TestAlarmIsShown(t *testing.T) {
 
 func TestRepeatedReasonsAreFoundWithoutTheirWording(t *testing.T) {
 	i := api.Instance{
-		Waits:        []i18n.Text{"a", "b", "c", "d"},
-		WaitsOutline: []api.ReasonPlace{{Path: "/api"}, {Depth: 1, Path: "/db"}, {Depth: 2, Path: "/db"}, {Path: "/api"}},
+		Waits: []i18n.Text{"a", "b", "c", "d"},
+		WaitsOutline: []api.ReasonPlace{
+			{Path: "/api"}, {Depth: 1, Path: "/db"}, {Depth: 2, Path: "/db"}, {Path: "/api"},
+		},
 	}
 	if got := i18n.Join("", briefly(i, []api.Instance{{Path: "/api"}, {Path: "/db"}})...).String(); got != "abd" {
 		t.Errorf("the reasons are %q", got)
 	}
-	for _, failure := range []i18n.Text{i18n.Join("", i18n.Aside("again: "), "full"), i18n.Raw("gave up after 2 tries: full")} {
+	for _, failure := range []i18n.Text{
+		i18n.Join("", i18n.Aside("again: "), "full"),
+		i18n.Raw("gave up after 2 tries: full"),
+	} {
 		if got := withoutPath(failure, "/vm"); got != "full" {
 			t.Errorf("the reason is %q", got)
 		}

@@ -41,7 +41,8 @@ func TestSettingsAndSessionsAreKept(t *testing.T) {
 	env := func(name string) string { return map[string]string{"HOME": home}[name] }
 	root := filepath.Join(home, "sites")
 	p := New(env, root)
-	if s := p.Settings(); s.File != filepath.Join(home, ".config", "roboconf", "settings") || s.Text != "" || s.Err != nil {
+	if s := p.Settings(); s.File != filepath.Join(home, ".config", "roboconf", "settings") ||
+		s.Text != "" || s.Err != nil {
 		t.Fatalf("a user without settings has %+v", s)
 	}
 	dots := filepath.Join(home, "dots")

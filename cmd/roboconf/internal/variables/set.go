@@ -145,7 +145,8 @@ func (sc *scope) check(list []assignment) error {
 	for _, a := range list {
 		switch {
 		case !config.IsVariableName(a.name):
-			return i18n.Errorf("%q cannot be the name of a variable; use letters, digits and _, without ROBOCONF_ first", a.name)
+			return i18n.Errorf("%q cannot be the name of a variable; use letters, digits and _, without ROBOCONF_ first",
+				a.name)
 		case !utf8.ValidString(a.value) || strings.ContainsRune(a.value, 0):
 			return i18n.Errorf("the value of %s is not text in UTF-8; encode it, as with base64", a.name)
 		case !a.secret && !config.CanStore(a.value):
@@ -188,7 +189,8 @@ func (sc *scope) set(list []assignment) error {
 			sc.s.Print("%s is set for %s", a.name, users)
 		}
 		if !a.secret && !model.HasSecretRef(a.value) && secret.IsLikely(a.name, a.value) {
-			sc.s.Say("warning: %s looks like a secret, and the file has it in clear; set it again with --secret", a.name)
+			sc.s.Say("warning: %s looks like a secret, and the file has it in clear; set it again with --secret",
+				a.name)
 		}
 	}
 	sc.sayHowToApply()

@@ -104,7 +104,10 @@ func (l *labs) unprepared(ctx context.Context, reference string) error {
 		return err
 	}
 	return &live.Unprepared{Plan: p.Lines, Open: func(ctx context.Context, progress func(i18n.Text)) (live.Lab, error) {
-		return l.connect(ctx, reference, api.ManagerRequest{Keep: true, Approval: api.Approval{Shown: p.Digest}}, progress)
+		return l.connect(ctx, reference, api.ManagerRequest{
+			Keep:     true,
+			Approval: api.Approval{Shown: p.Digest},
+		}, progress)
 	}}
 }
 

@@ -72,7 +72,13 @@ func withSavedWork(c *course.Course, lang diag.Language) *tui.Course {
 			return do(e)
 		}
 	}
-	own := &tui.Course{Course: c, Open: on(desk.Open), Reset: on(desk.Reset), Back: on(desk.Back), Solved: map[string]bool{}}
+	own := &tui.Course{
+		Course: c,
+		Open:   on(desk.Open),
+		Reset:  on(desk.Reset),
+		Back:   on(desk.Back),
+		Solved: map[string]bool{},
+	}
 	if none == nil {
 		own.Solve, own.Note, own.WasReset, own.Notes = desk.Solve, desk.Note, desk.WasReset, map[string]course.Notes{}
 		for _, e := range c.Exercises {
@@ -210,7 +216,8 @@ func proven(s cli.Streams, path string) (*course.Course, error) {
 	for _, e := range c.Exercises {
 		err = errors.Join(err, e.Prove(s.Language()))
 		if lines := e.Untried(); lines != nil {
-			s.Say("%s: not tried, because that needs containers; play the exercise: %s", e.Name, strings.Join(lines, "; "))
+			s.Say("%s: not tried, because that needs containers; play the exercise: %s",
+				e.Name, strings.Join(lines, "; "))
 		}
 	}
 	return c, err
@@ -239,14 +246,16 @@ func learnPack(s cli.Streams) *cobra.Command {
 			if out == "" {
 				out = c.Name + course.Extension
 			}
-			if err := cli.WriteWhole(out, func(w io.Writer) error { return course.Pack(w, os.DirFS(args[0])) }); err != nil {
+			if err := cli.WriteWhole(out,
+				func(w io.Writer) error { return course.Pack(w, os.DirFS(args[0])) }); err != nil {
 				return i18n.Errorf("pack %s: %w", args[0], err)
 			}
 			s.Say("created %s with %s; open it with: roboconf learn %[1]s", out, howMany(c))
 			return nil
 		},
 	}
-	cmd.Flags().StringVarP(&out, "output", "o", "", "output file (default DIR"+course.Extension+" in the current folder)")
+	cmd.Flags().StringVarP(&out, "output", "o", "",
+		"output file (default DIR"+course.Extension+" in the current folder)")
 	return cmd
 }
 

@@ -108,7 +108,8 @@ func addEngine(ctx context.Context, h *reach.Host, cfg *tui.Config) (sayKept fun
 	return func(s cli.Streams) {
 		if c := opened.Load(); c != nil {
 			for _, e := range c.Engine.Deployed(c.Exercises) {
-				s.Say("Exercise %d still has containers. To remove them, open it and quit.", slices.Index(c.Exercises, e)+1)
+				s.Say("Exercise %d still has containers. To remove them, open it and quit.",
+					slices.Index(c.Exercises, e)+1)
 			}
 		}
 	}

@@ -14,7 +14,8 @@ import (
 	"github.com/roboconf/workbench/samples"
 )
 
-// The steps that are foreseen are those that a lab proposes then: what was seen need not be asked again. Nothing is made by looking.
+// The steps that are foreseen are those that a lab proposes then: what was seen need not be asked again. Nothing is
+// made by looking.
 func TestOutlook(t *testing.T) {
 	state := t.TempDir()
 	t.Setenv("XDG_STATE_HOME", state)
@@ -62,7 +63,9 @@ func TestEnvironmentsInPreflight(t *testing.T) {
 	}
 	own := filepath.Join(dir, ".roboconf")
 	for name, text := range map[string]string{
-		"environments/away": "target = away", "environments/wrong": "target = none", "targets/away": "handler = embedded\nembedded.ip = 127.0.0.1:9\nscp.disable.host.validation = true",
+		"environments/away":  "target = away",
+		"environments/wrong": "target = none",
+		"targets/away":       "handler = embedded\nembedded.ip = 127.0.0.1:9\nscp.disable.host.validation = true",
 	} {
 		file := filepath.Join(own, name+".properties")
 		if err := os.MkdirAll(filepath.Dir(file), 0o755); err != nil {
@@ -77,7 +80,8 @@ func TestEnvironmentsInPreflight(t *testing.T) {
 		t.Fatal(err)
 	}
 	places := out.Destinations[len(out.Destinations)-2:]
-	if away := places[0]; away.Environment != "away" || away.Ready() || len(away.Steps) > 0 || len(away.Needs) != 1 || away.Needs[0].Problem == "" {
+	if away := places[0]; away.Environment != "away" || away.Ready() ||
+		len(away.Steps) > 0 || len(away.Needs) != 1 || away.Needs[0].Problem == "" {
 		t.Errorf("hosts that do not answer: %+v", away)
 	}
 	if wrong := places[1]; wrong.Environment != "wrong" || !strings.Contains(wrong.Off.String(), "there are away") {
@@ -100,7 +104,8 @@ func TestSwarmOfAnotherHostIsNotCheckedHere(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if last := out.Destinations[len(out.Destinations)-1]; last.Environment != "prod" || last.Needs != nil || last.Off != "" {
+	if last := out.Destinations[len(out.Destinations)-1]; last.Environment != "prod" ||
+		last.Needs != nil || last.Off != "" {
 		t.Errorf("the last destination is %+v", last)
 	}
 }

@@ -152,5 +152,6 @@ func offered(lang diag.Language) []tui.Sample {
 
 // AddPlain adds the flag --plain.
 func AddPlain(cmd *cobra.Command, plain *bool) {
-	cmd.Flags().BoolVar(plain, "plain", false, "read commands and print plain lines: no colours, no borders, no animation")
+	cmd.Flags().BoolVar(plain, "plain", false,
+		"read commands and print plain lines: no colours, no borders, no animation")
 }

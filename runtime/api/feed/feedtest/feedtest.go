@@ -66,7 +66,10 @@ func (l *Log) unexpected(e Event) error {
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if slices.ContainsFunc(l.expected, func(p string) bool { return p == "/" || strings.HasPrefix(e.Path+"/", p+"/") }) {
+	if slices.ContainsFunc(l.expected, func(p string) bool {
+		return p == "/" ||
+			strings.HasPrefix(e.Path+"/", p+"/")
+	}) {
 		return nil
 	}
 	return fmt.Errorf("unexpected failure: %s", e)

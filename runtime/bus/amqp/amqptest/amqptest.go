@@ -71,7 +71,8 @@ func (s *Server) account(t *testing.T, a bus.Account) bus.Settings {
 func Dial(t *testing.T, s bus.Settings) *amqp091.Connection {
 	t.Helper()
 	conn, err := amqp091.DialConfig("amqp://"+s.Addresses[0]+"/", amqp091.Config{
-		SASL: []amqp091.Authentication{&amqp091.PlainAuth{Username: s.User, Password: s.Password}}, Heartbeat: 10 * time.Second,
+		SASL:      []amqp091.Authentication{&amqp091.PlainAuth{Username: s.User, Password: s.Password}},
+		Heartbeat: 10 * time.Second,
 	})
 	if err != nil {
 		t.Fatal(err)

@@ -58,15 +58,21 @@ func badOnes(good string) []bad {
 		{what: "no UUID", reason: "schema", body: change(`"id":"`, `"id":"../../`)},
 		{what: "a type that is none", reason: "schema|type", body: change(`"type":"ping"`, `"type":"os.Exit(1)"`)},
 		{what: "from nobody", reason: "schema", body: change(`"kind":"manager"`, `"kind":"root"`)},
-		{what: "bad, with every property that could do harm", reason: "syntax", body: "x", props: func(p *amqp091.Publishing) {
-			p.MessageId, p.Type, p.CorrelationId = strings.Repeat("m", 255), strings.Repeat("\x1b[2J", 50), "\x00\xff"
-			p.Headers = amqp091.Table{
-				"x-death":      []any{amqp091.Table{"reason": "expired", "queue": "elsewhere", "count": int64(99)}},
-				headerReason:   "forged",
-				headerExchange: "amq.topic",
-				"deep":         amqp091.Table{"a": amqp091.Table{"b": []any{amqp091.Table{}, []byte("x")}}},
-			}
-		}},
+		{
+			what:   "bad, with every property that could do harm",
+			reason: "syntax",
+			body:   "x",
+			props: func(p *amqp091.Publishing) {
+				p.MessageId, p.Type, p.CorrelationId = strings.Repeat("m", 255),
+					strings.Repeat("\x1b[2J", 50), "\x00\xff"
+				p.Headers = amqp091.Table{
+					"x-death":      []any{amqp091.Table{"reason": "expired", "queue": "elsewhere", "count": int64(99)}},
+					headerReason:   "forged",
+					headerExchange: "amq.topic",
+					"deep":         amqp091.Table{"a": amqp091.Table{"b": []any{amqp091.Table{}, []byte("x")}}},
+				}
+			},
+		},
 		{what: "an unknown type", body: change(`"type":"ping"`, `"type":"odd.type"`)},
 		{what: "another domain", body: change(`"domain":"`, `"domain":"not-`)},
 		{what: "expired in the envelope", body: change(`"body":`, `"expires":"`+past+`","body":`)},
@@ -93,8 +99,11 @@ func badInto(t *testing.T, s *Server, agent bool) {
 	ids := message.NewIDs(rand.Text(), 1)
 	text := func(say string) string {
 		e := &message.Envelope{
-			ID: ids.Next(), Time: time.Now(), Domain: domain, From: message.From{Kind: message.FromManager, Epoch: "e", Seq: 1},
-			Body: &message.Ping{Text: say, Nonce: "n"},
+			ID:     ids.Next(),
+			Time:   time.Now(),
+			Domain: domain,
+			From:   message.From{Kind: message.FromManager, Epoch: "e", Seq: 1},
+			Body:   &message.Ping{Text: say, Nonce: "n"},
 		}
 		body, err := message.Encode(e)
 		if err != nil {
@@ -166,7 +175,10 @@ func replayAndPurge(t *testing.T, letters *amqp.DeadLetters, died []bad, id bus.
 	if n, err := letters.Replay(t.Context()); err != nil || n != len(died) {
 		t.Errorf("replayed %d of %d: %v", n, len(died), err)
 	}
-	wait.True(t, "all of them again", func() bool { list, err := letters.List(t.Context(), 100); return err == nil && len(list) == len(died) })
+	wait.True(t, "all of them again", func() bool {
+		list, err := letters.List(t.Context(), 100)
+		return err == nil && len(list) == len(died)
+	})
 	theyAreLetters(t, letters, died, id)
 	if n, err := letters.Purge(t.Context()); err != nil || n != len(died) {
 		t.Errorf("purged %d of %d: %v", n, len(died), err)
@@ -191,9 +203,11 @@ func theyAreLetters(t *testing.T, letters *amqp.DeadLetters, died []bad, id bus.
 	for i, l := range list {
 		b := died[i]
 		if !slices.Contains(strings.Split(b.reason, "|"), l.Reason) || l.Detail == "" || l.Size != len(b.body) {
-			t.Errorf("%s: the letter has the reason %q (%.80q), %d bytes; want %q, %d", b.what, l.Reason, l.Detail, l.Size, b.reason, len(b.body))
+			t.Errorf("%s: the letter has the reason %q (%.80q), %d bytes; want %q, %d",
+				b.what, l.Reason, l.Detail, l.Size, b.reason, len(b.body))
 		}
-		if l.Queue != id.Own().Queue(id.Domain) || l.Exchange != id.Own().Exchange(id.Domain) || l.Key != id.Own().Key() {
+		if l.Queue != id.Own().Queue(id.Domain) ||
+			l.Exchange != id.Own().Exchange(id.Domain) || l.Key != id.Own().Key() {
 			t.Errorf("%s: it came from %s %s, died in %s", b.what, l.Exchange, l.Key, l.Queue)
 		}
 		if i%6 > 0 { // each call reads all dead letters
@@ -223,7 +237,10 @@ func ForgedLettersStayInTheirDomain(t *testing.T, s *Server) {
 		if err := ch.Publish(message.DeadExchange(domain), letterKey, false, false, amqp091.Publishing{
 			Body: []byte("forged " + exchange),
 			Headers: amqp091.Table{
-				headerReason: "syntax", headerExchange: exchange, headerKey: victim.Key(), headerQueue: victim.Queue(domain + "2"),
+				headerReason:   "syntax",
+				headerExchange: exchange,
+				headerKey:      victim.Key(),
+				headerQueue:    victim.Queue(domain + "2"),
 			},
 		}); err != nil {
 			t.Fatal(err)
@@ -233,7 +250,10 @@ func ForgedLettersStayInTheirDomain(t *testing.T, s *Server) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	wait.True(t, "the letters", func() bool { list, err := letters.List(t.Context(), 9); return err == nil && len(list) == 3 })
+	wait.True(t, "the letters", func() bool {
+		list, err := letters.List(t.Context(), 9)
+		return err == nil && len(list) == 3
+	})
 	if n, err := letters.Replay(t.Context()); n != 0 || err == nil {
 		t.Errorf("%d were played again: %v", n, err)
 	}

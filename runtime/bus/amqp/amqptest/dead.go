@@ -48,10 +48,12 @@ func DeadLetters(t *testing.T, p *Server) {
 	})
 	for i, l := range list {
 		shown, err := letters.Show(t.Context(), l.Ref)
-		if err != nil || string(shown.Body) != []string{"one", "two", "three"}[i] || l.Body != nil || l.Size != len(shown.Body) {
+		if err != nil || string(shown.Body) != []string{"one", "two", "three"}[i] ||
+			l.Body != nil || l.Size != len(shown.Body) {
 			t.Errorf("letter %d: %+v, %v", i, shown, err)
 		}
-		if l.Reason != "syntax" || l.Detail == "" || l.Queue != agent.Own().Queue(domain) || l.Key != agent.Own().Key() || time.Since(l.At) > time.Hour {
+		if l.Reason != "syntax" || l.Detail == "" || l.Queue != agent.Own().Queue(domain) ||
+			l.Key != agent.Own().Key() || time.Since(l.At) > time.Hour {
 			t.Errorf("letter %d says %+v", i, l)
 		}
 	}
@@ -109,7 +111,11 @@ func ReplayOfLettersWhoseQueueIsGone(t *testing.T, p *Server) {
 	}
 	m := open(bus.Identity{Domain: domain})
 	defer shut(t, m)
-	gone, there := bus.Identity{Domain: domain, App: "shop", Scope: "/gone"}, bus.Identity{Domain: domain, App: "shop", Scope: "/there"}
+	gone, there := bus.Identity{
+		Domain: domain,
+		App:    "shop",
+		Scope:  "/gone",
+	}, bus.Identity{Domain: domain, App: "shop", Scope: "/there"}
 	leaves := open(gone)
 	defer shut(t, open(there))
 	cfg := f.config()
@@ -138,7 +144,8 @@ func ReplayOfLettersWhoseQueueIsGone(t *testing.T, p *Server) {
 	if err := m.DeleteAgent(t.Context(), gone.App, gone.Scope); err != nil {
 		t.Fatal(err)
 	}
-	if n, err := letters.Replay(t.Context()); n != 1 || err == nil || !strings.Contains(err.Error(), "no queue receives") {
+	if n, err := letters.Replay(t.Context()); n != 1 || err == nil ||
+		!strings.Contains(err.Error(), "no queue receives") {
 		t.Errorf("%d were replayed: %v", n, err)
 	}
 	dead(lost + 1) // the last one is still invalid
@@ -159,13 +166,18 @@ func ExpiredMessagesAreDeadLetters(t *testing.T, p *Server) {
 	l := expired(t, f, domain, func(n int, life time.Duration) {
 		now := time.Now()
 		if err := m.Publish(agent.Own(), &message.Envelope{
-			ID: fmt.Sprintf("0197a1f0-6f3e-7c21-9a57-2f1d0c9be0%02d", n), Time: now, Expires: now.Add(life), Domain: domain,
-			From: message.From{Kind: message.FromManager, Epoch: "e", Seq: uint64(n)}, Body: &message.Ping{Nonce: "n"},
+			ID:      fmt.Sprintf("0197a1f0-6f3e-7c21-9a57-2f1d0c9be0%02d", n),
+			Time:    now,
+			Expires: now.Add(life),
+			Domain:  domain,
+			From:    message.From{Kind: message.FromManager, Epoch: "e", Seq: uint64(n)},
+			Body:    &message.Ping{Nonce: "n"},
 		}); err != nil {
 			t.Fatal(err)
 		}
 	})[0]
-	if l.Reason != "expired" || l.Type != "ping" || l.Queue != agent.Own().Queue(domain) || l.Exchange != agent.Own().Exchange(domain) {
+	if l.Reason != "expired" || l.Type != "ping" ||
+		l.Queue != agent.Own().Queue(domain) || l.Exchange != agent.Own().Exchange(domain) {
 		t.Errorf("the letter says %+v", l)
 	}
 }
@@ -207,8 +219,12 @@ func ExpiredHeartbeatsAreNoLetters(t *testing.T, p *Server) {
 	say := func(n int, life time.Duration, body message.Body) {
 		now := time.Now()
 		if err := a.Publish(message.Manager("shop"), &message.Envelope{
-			ID: fmt.Sprintf("0197a1f0-6f3e-7c21-9a57-2f1d0c9be0%02d", n), Time: now, Expires: now.Add(life), Domain: domain,
-			From: message.From{Kind: message.FromAgent, App: "shop", Scope: "/a", Epoch: "e", Seq: uint64(n)}, Body: body,
+			ID:      fmt.Sprintf("0197a1f0-6f3e-7c21-9a57-2f1d0c9be0%02d", n),
+			Time:    now,
+			Expires: now.Add(life),
+			Domain:  domain,
+			From:    message.From{Kind: message.FromAgent, App: "shop", Scope: "/a", Epoch: "e", Seq: uint64(n)},
+			Body:    body,
 		}); err != nil {
 			t.Fatal(err)
 		}

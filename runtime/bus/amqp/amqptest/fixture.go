@@ -18,7 +18,11 @@ import (
 )
 
 // quick shortens the pauses between attempts to connect, so that tests are fast.
-var quick = reconnect.Backoff{First: 20 * time.Millisecond, Longest: 100 * time.Millisecond, Failing: 100 * time.Millisecond}
+var quick = reconnect.Backoff{
+	First:   20 * time.Millisecond,
+	Longest: 100 * time.Millisecond,
+	Failing: 100 * time.Millisecond,
+}
 
 // Fixture returns the fixture for the contract of the bus on a broker.
 func Fixture(s bus.Settings) bustest.Fixture { return newFixture(s).fixture() }
@@ -68,7 +72,8 @@ func (f *brokerFixture) publish(t *testing.T, domain string, to message.Target, 
 	if err != nil {
 		t.Fatal(err)
 	}
-	confirm, err := ch.PublishWithDeferredConfirm(to.Exchange(domain), to.Key(), true, false, amqp091.Publishing{Body: body})
+	confirm, err := ch.PublishWithDeferredConfirm(to.Exchange(domain),
+		to.Key(), true, false, amqp091.Publishing{Body: body})
 	if err != nil {
 		t.Fatal(err)
 	}

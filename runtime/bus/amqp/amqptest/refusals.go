@@ -70,7 +70,8 @@ func RefusedLogins(t *testing.T, p *Server) {
 	invalid := p.Settings
 	invalid.Password = "hidden"
 	text := failure(t, amqp.Config{Settings: invalid}, agent)
-	holds(t, text, "log in at the broker "+invalid.Addresses[0], "user "+invalid.User, "check the name and the password")
+	holds(t, text, "log in at the broker "+invalid.Addresses[0],
+		"user "+invalid.User, "check the name and the password")
 	if strings.Contains(text, "hidden") {
 		t.Errorf("%q tells the password", text)
 	}
@@ -97,7 +98,8 @@ func RefusedObjects(t *testing.T, p *Server) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	holds(t, failure(t, amqp.Config{Settings: p.Settings}, agent), "declare queue "+queue, "exists with settings that differ", "PRECONDITION_FAILED")
+	holds(t, failure(t, amqp.Config{Settings: p.Settings}, agent), "declare queue "+queue,
+		"exists with settings that differ", "PRECONDITION_FAILED")
 	if _, err := ch.QueueDeclarePassive(queue, true, false, false, false, nil); err != nil {
 		t.Errorf("the queue of somebody else is gone: %v", err)
 	}
@@ -125,11 +127,14 @@ func WordsOfRefusedMessages(t *testing.T, p *Server) {
 			return "", nil
 		}
 	}
-	if _, err := refused("too large", amqp091.Publishing{Body: make([]byte, 17<<20)}); !errors.As(err, new(*reconnect.RejectedError)) {
+	if _, err := refused("too large", amqp091.Publishing{
+		Body: make([]byte, 17<<20),
+	}); !errors.As(err, new(*reconnect.RejectedError)) {
 		t.Errorf("%v", err)
 	}
 	user, err := refused("another name", amqp091.Publishing{UserId: "somebody"})
-	if errors.As(err, new(*reconnect.RejectedError)) || errors.As(err, new(*reconnect.PermanentError)) || user != p.Settings.User {
+	if errors.As(err, new(*reconnect.RejectedError)) ||
+		errors.As(err, new(*reconnect.PermanentError)) || user != p.Settings.User {
 		t.Errorf("it takes %q for its name: %v", user, err)
 	}
 }
@@ -155,8 +160,11 @@ func NameOfTheTokenIsLearned(t *testing.T, p *Server) {
 	defer shut(t, c)
 	ids := message.NewIDs(rand.Text(), 1)
 	msg := &message.Envelope{
-		ID: ids.Next(), Time: time.Now(), Domain: id.Domain, From: message.From{Kind: message.FromAgent, App: "shop", Scope: "/a", Epoch: "e", Seq: 1},
-		Body: &message.Ping{Text: "x", Nonce: "n"},
+		ID:     ids.Next(),
+		Time:   time.Now(),
+		Domain: id.Domain,
+		From:   message.From{Kind: message.FromAgent, App: "shop", Scope: "/a", Epoch: "e", Seq: 1},
+		Body:   &message.Ping{Text: "x", Nonce: "n"},
 	}
 	if err := c.Publish(id.Own(), msg); err != nil {
 		t.Fatal(err)
@@ -193,8 +201,11 @@ func TooLargeForTheBroker(t *testing.T, s *Server) {
 	for i, size := range []int{1, 2, 300_000, 3, 4, 500_000, 5} {
 		text := strings.Repeat(strconv.Itoa(i), size)
 		msg := &message.Envelope{
-			ID: ids.Next(), Time: time.Now(), Domain: "default", From: message.From{Kind: message.FromAgent, App: "shop", Scope: "/a", Epoch: "e", Seq: uint64(i + 1)},
-			Body: &message.Ping{Text: text, Nonce: "n"},
+			ID:     ids.Next(),
+			Time:   time.Now(),
+			Domain: "default",
+			From:   message.From{Kind: message.FromAgent, App: "shop", Scope: "/a", Epoch: "e", Seq: uint64(i + 1)},
+			Body:   &message.Ping{Text: text, Nonce: "n"},
 		}
 		if err := c.Publish(id.Own(), msg); err != nil {
 			t.Fatal(err)
@@ -203,7 +214,10 @@ func TooLargeForTheBroker(t *testing.T, s *Server) {
 			want = append(want, text)
 		}
 	}
-	listener.Wait("the others", func(h *bustest.Heard) bool { return len(h.Texts()) == len(want) && len(h.Confirmed) == len(sent) })
+	listener.Wait("the others", func(h *bustest.Heard) bool {
+		return len(h.Texts()) == len(want) &&
+			len(h.Confirmed) == len(sent)
+	})
 	h := listener.Heard()
 	if got := h.Texts(); !slices.Equal(got, want) || len(h.Failed) != 2 {
 		t.Errorf("%q arrived, want %q; told %v", got, want, h.Failed)

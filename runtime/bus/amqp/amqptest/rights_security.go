@@ -46,8 +46,14 @@ func attempts(queue, own, application string, declaredWith amqp091.Table) []atte
 		}},
 		{"get", func(ch *amqp091.Channel) error { _, _, err := ch.Get(queue, false); return err }},
 		{"purge", func(ch *amqp091.Channel) error { _, err := ch.QueuePurge(queue, false); return err }},
-		{"delete", func(ch *amqp091.Channel) error { _, err := ch.QueueDelete(queue, false, false, false); return err }},
-		{"delete if empty", func(ch *amqp091.Channel) error { _, err := ch.QueueDelete(queue, true, true, false); return err }},
+		{
+			"delete",
+			func(ch *amqp091.Channel) error { _, err := ch.QueueDelete(queue, false, false, false); return err },
+		},
+		{
+			"delete if empty",
+			func(ch *amqp091.Channel) error { _, err := ch.QueueDelete(queue, true, true, false); return err },
+		},
 		{"declare alike", func(ch *amqp091.Channel) error {
 			_, err := ch.QueueDeclare(queue, true, false, false, false, declaredWith)
 			return err
@@ -56,11 +62,17 @@ func attempts(queue, own, application string, declaredWith amqp091.Table) []atte
 			_, err := ch.QueueDeclare(queue, false, true, true, false, nil)
 			return err
 		}},
-		{"bind it to the application", func(ch *amqp091.Channel) error { return ch.QueueBind(queue, "import.P", application, false, nil) }},
+		{
+			"bind it to the application",
+			func(ch *amqp091.Channel) error { return ch.QueueBind(queue, "import.P", application, false, nil) },
+		},
 		{"unbind it", func(ch *amqp091.Channel) error { return ch.QueueUnbind(queue, "import.P", application, nil) }},
 		{"publish to it by name", func(ch *amqp091.Channel) error { return published(ch, "", queue) }},
 		{"dead letters of its own into it", func(ch *amqp091.Channel) error {
-			_, err := ch.QueueDeclare(own+".more", true, false, false, false, amqp091.Table{"x-dead-letter-exchange": "", "x-dead-letter-routing-key": queue})
+			_, err := ch.QueueDeclare(own+".more", true, false, false, false, amqp091.Table{
+				"x-dead-letter-exchange":    "",
+				"x-dead-letter-routing-key": queue,
+			})
 			return err
 		}},
 	}
@@ -72,7 +84,8 @@ func published(ch *amqp091.Channel, exchange, key string) error {
 	if err := ch.Confirm(false); err != nil {
 		return err
 	}
-	confirm, err := ch.PublishWithDeferredConfirm(exchange, key, false, false, amqp091.Publishing{Body: []byte("forged")})
+	confirm, err := ch.PublishWithDeferredConfirm(exchange, key,
+		false, false, amqp091.Publishing{Body: []byte("forged")})
 	if err != nil {
 		return err
 	}
@@ -120,7 +133,10 @@ func refusedAll(t *testing.T, conn *amqp091.Connection, whose string, list []att
 func AgentsCannotTouchTheQueuesOfOthers(t *testing.T, s *Server) {
 	domain := "d." + strings.ToLower(rand.Text()[:8])
 	manager, _ := open(t, s.account(t, bus.ManagerAccount(domain)), bus.Identity{Domain: domain})
-	victims := map[string]string{"the manager": message.Manager("").Queue(domain), "the dead letters": message.DeadQueue(domain)}
+	victims := map[string]string{
+		"the manager":      message.Manager("").Queue(domain),
+		"the dead letters": message.DeadQueue(domain),
+	}
 	var conn *amqp091.Connection
 	for _, id := range []bus.Identity{
 		{Domain: domain, App: "shop", Scope: "/own vm"},
@@ -138,8 +154,12 @@ func AgentsCannotTouchTheQueuesOfOthers(t *testing.T, s *Server) {
 	}
 	own, app := message.Agent("shop", "/own vm").Queue(domain), message.Importers("shop", "", false).Exchange(domain)
 	args := amqp091.Table{
-		"x-queue-type": "classic", "x-single-active-consumer": true, "x-dead-letter-exchange": message.DeadExchange(domain),
-		"x-max-length-bytes": int64(queueBytes), "x-overflow": "reject-publish", "x-expires": agentExpires.Milliseconds(),
+		"x-queue-type":             "classic",
+		"x-single-active-consumer": true,
+		"x-dead-letter-exchange":   message.DeadExchange(domain),
+		"x-max-length-bytes":       int64(queueBytes),
+		"x-overflow":               "reject-publish",
+		"x-expires":                agentExpires.Milliseconds(),
 	}
 	for whose, queue := range victims {
 		refusedAll(t, conn, whose, attempts(queue, own, app, args))
@@ -147,21 +167,29 @@ func AgentsCannotTouchTheQueuesOfOthers(t *testing.T, s *Server) {
 	var listening []attempt
 	for _, x := range []string{
 		message.Manager("").Exchange(domain), message.DeadExchange(domain), message.UnroutedExchange(domain),
-		message.Importers("erp", "", false).Exchange(domain), message.Importers("", "", true).Exchange(domain + "2"), "amq.topic",
+		message.Importers("erp", "", false).Exchange(domain),
+		message.Importers("", "", true).Exchange(domain + "2"), "amq.topic",
 	} {
-		listening = append(listening, attempt{"listen to " + x, func(ch *amqp091.Channel) error { return ch.QueueBind(own, "#", x, false, nil) }})
+		listening = append(listening, attempt{
+			"listen to " + x, func(ch *amqp091.Channel) error { return ch.QueueBind(own, "#", x, false, nil) },
+		})
 	}
 	// Copies of messages to other clients, by any key that matches theirs.
 	for _, key := range []string{
-		message.Agent("shop", "/other vm").Key(), message.Agent("shop", "/own vm").Key() + ".nested", "machine.*", "machine.#", "#", "*.*", "#.*", "",
+		message.Agent("shop", "/other vm").Key(), message.Agent("shop", "/own vm").Key() + ".nested",
+		"machine.*", "machine.#", "#", "*.*", "#.*", "",
 	} {
-		listening = append(listening, attempt{"listen to " + key, func(ch *amqp091.Channel) error { return ch.QueueBind(own, key, app, false, nil) }})
+		listening = append(listening, attempt{
+			"listen to " + key, func(ch *amqp091.Channel) error { return ch.QueueBind(own, key, app, false, nil) },
+		})
 		listening = append(listening, attempt{"lead away " + key, func(ch *amqp091.Channel) error {
 			return ch.ExchangeBind(message.Importers("", "", true).Exchange(domain), key, app, false, nil)
 		}})
 	}
 	for _, x := range []string{"", "amq.topic", "amq.fanout", message.Importers("erp", "", false).Exchange(domain)} {
-		listening = append(listening, attempt{"publish to " + x, func(ch *amqp091.Channel) error { return published(ch, x, "import.P") }})
+		listening = append(listening, attempt{
+			"publish to " + x, func(ch *amqp091.Channel) error { return published(ch, x, "import.P") },
+		})
 	}
 	listening = append(listening, attempt{"make a queue of another name", func(ch *amqp091.Channel) error {
 		_, err := ch.QueueDeclare("", false, true, true, false, nil)

@@ -23,14 +23,21 @@ func NobodySpeaksForOthers(t *testing.T, s *Server) {
 	domain := "sender-" + strings.ToLower(rand.Text()[:8])
 	managers := s.account(t, bus.ManagerAccount(domain))
 	mEars, listener := bustest.NewRecorder(t), bustest.NewRecorder(t)
-	manager, err := amqp.Open(amqp.Config{Settings: managers, Pace: quick, VerifySender: true}, bus.Identity{Domain: domain}, mEars)
+	manager, err := amqp.Open(amqp.Config{
+		Settings:     managers,
+		Pace:         quick,
+		VerifySender: true,
+	}, bus.Identity{Domain: domain}, mEars)
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { closeSoon(t, manager) })
 	manager.Bind(message.Manager("shop"))
 	id := bus.Identity{Domain: domain, App: "shop", Scope: "/victim"}
-	victim, err := amqp.Open(amqp.Config{Settings: s.account(t, bus.AgentAccount(domain, "shop", "/victim")), Pace: quick}, id, listener)
+	victim, err := amqp.Open(amqp.Config{
+		Settings: s.account(t, bus.AgentAccount(domain, "shop", "/victim")),
+		Pace:     quick,
+	}, id, listener)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -53,11 +60,13 @@ func NobodySpeaksForOthers(t *testing.T, s *Server) {
 		}
 	}
 	wrongSenders(t, managers, domain, forged+1)
-	if err := victim.Publish(message.Manager("shop"), decoded(t, write(other, &message.Ping{Text: "from the victim", Nonce: "n"}))); err != nil {
+	if err := victim.Publish(message.Manager("shop"),
+		decoded(t, write(other, &message.Ping{Text: "from the victim", Nonce: "n"}))); err != nil {
 		t.Fatal(err)
 	}
 	mEars.Wait("what the victim itself says", func(h *bustest.Heard) bool { return len(h.Texts()) == 2 })
-	if err := manager.Publish(id.Own(), decoded(t, write(fake, &message.Ping{Text: "from the manager", Nonce: "n"}))); err != nil {
+	if err := manager.Publish(id.Own(),
+		decoded(t, write(fake, &message.Ping{Text: "from the manager", Nonce: "n"}))); err != nil {
 		t.Fatal(err)
 	}
 	listener.Wait("what the manager itself says", func(h *bustest.Heard) bool { return len(h.Texts()) == 3 })
@@ -77,7 +86,14 @@ func encoder(t *testing.T, domain string) func(message.From, message.Body) []byt
 	ids := message.NewIDs(rand.Text(), 1)
 	return func(from message.From, body message.Body) []byte {
 		from.Epoch, from.Seq = "e", 1
-		text, err := message.Encode(&message.Envelope{ID: ids.Next(), Type: body.Type(), Time: time.Now(), Domain: domain, From: from, Body: body})
+		text, err := message.Encode(&message.Envelope{
+			ID:     ids.Next(),
+			Type:   body.Type(),
+			Time:   time.Now(),
+			Domain: domain,
+			From:   from,
+			Body:   body,
+		})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -96,7 +112,10 @@ func sendAsOthers(t *testing.T, s *Server, id bus.Identity, others ...message.Fr
 	}
 	self := message.From{Kind: message.FromAgent, App: "shop", Scope: "/attacker"}
 	put := func(to message.Target, from message.From, user string, body message.Body) {
-		if err := ch.Publish(to.Exchange(domain), to.Key(), false, false, amqp091.Publishing{Body: write(from, body), UserId: user}); err != nil {
+		if err := ch.Publish(to.Exchange(domain), to.Key(), false, false, amqp091.Publishing{
+			Body:   write(from, body),
+			UserId: user,
+		}); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -120,7 +139,10 @@ func wrongSenders(t *testing.T, managers bus.Settings, domain string, n int) {
 		t.Fatal(err)
 	}
 	var list []amqp.Letter
-	wait.True(t, "the letters", func() bool { list, err = letters.List(t.Context(), 20); return err == nil && len(list) == n })
+	wait.True(t, "the letters", func() bool {
+		list, err = letters.List(t.Context(), 20)
+		return err == nil && len(list) == n
+	})
 	for _, l := range list {
 		if l.Reason != "sender" || !strings.Contains(l.Detail, "published") {
 			t.Errorf("a letter says %q, %q", l.Reason, l.Detail)

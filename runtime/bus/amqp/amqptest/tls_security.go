@@ -35,8 +35,13 @@ func newAuthority(t *testing.T) *authority {
 	t.Helper()
 	a := &authority{key: newKey(t)}
 	template := &x509.Certificate{
-		SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: "authority of a test"}, NotBefore: time.Now().Add(-48 * time.Hour),
-		NotAfter: time.Now().Add(24 * time.Hour), IsCA: true, BasicConstraintsValid: true, KeyUsage: x509.KeyUsageCertSign,
+		SerialNumber:          big.NewInt(1),
+		Subject:               pkix.Name{CommonName: "authority of a test"},
+		NotBefore:             time.Now().Add(-48 * time.Hour),
+		NotAfter:              time.Now().Add(24 * time.Hour),
+		IsCA:                  true,
+		BasicConstraintsValid: true,
+		KeyUsage:              x509.KeyUsageCertSign,
 	}
 	der, err := x509.CreateCertificate(rand.Reader, template, template, &a.key.PublicKey, a.key)
 	if err != nil {
@@ -67,9 +72,13 @@ func (a *authority) issue(t *testing.T, name string, until time.Time) (cert, key
 		t.Fatal(err)
 	}
 	template := &x509.Certificate{
-		SerialNumber: serial, Subject: pkix.Name{CommonName: name}, NotBefore: time.Now().Add(-24 * time.Hour), NotAfter: until,
-		KeyUsage: x509.KeyUsageDigitalSignature, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth},
-		IPAddresses: []net.IP{net.IPv4(127, 0, 0, 1)},
+		SerialNumber: serial,
+		Subject:      pkix.Name{CommonName: name},
+		NotBefore:    time.Now().Add(-24 * time.Hour),
+		NotAfter:     until,
+		KeyUsage:     x509.KeyUsageDigitalSignature,
+		ExtKeyUsage:  []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth},
+		IPAddresses:  []net.IP{net.IPv4(127, 0, 0, 1)},
 	}
 	der, err := x509.CreateCertificate(rand.Reader, template, a.cert, &own.PublicKey, a.key)
 	if err != nil {
@@ -105,7 +114,9 @@ func outcome(t *testing.T, s bus.Settings, id bus.Identity) (*amqp.Client, error
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { closeSoon(t, c) })
-	listener.Wait("the connection or a failure", func(h *bustest.Heard) bool { return h.Connected > 0 || len(h.Failed) > 0 })
+	listener.Wait("the connection or a failure", func(h *bustest.Heard) bool {
+		return h.Connected > 0 || len(h.Failed) > 0
+	})
 	if h := listener.Heard(); h.Connected == 0 {
 		return c, h.Failed[0]
 	}
@@ -123,8 +134,12 @@ func TLS(t *testing.T, start StartTLS) {
 		c, listener := open(t, s.Settings, id)
 		ids := message.NewIDs("tls", 1)
 		msg := &message.Envelope{
-			ID: ids.Next(), Type: "ping", Time: time.Now(), Domain: domain,
-			From: message.From{Kind: message.FromManager, Epoch: "e", Seq: 1}, Body: &message.Ping{Text: "over TLS", Nonce: "n"},
+			ID:     ids.Next(),
+			Type:   "ping",
+			Time:   time.Now(),
+			Domain: domain,
+			From:   message.From{Kind: message.FromManager, Epoch: "e", Seq: 1},
+			Body:   &message.Ping{Text: "over TLS", Nonce: "n"},
 		}
 		if err := c.Publish(message.Manager(""), msg); err != nil {
 			t.Fatal(err)
@@ -136,10 +151,26 @@ func TLS(t *testing.T, start StartTLS) {
 		set   func(*bus.Settings)
 		wants []string
 	}{
-		{"a wrong authority", func(s *bus.Settings) { s.CA = newAuthority(t).pem }, []string{"verify the certificate of the broker", "unknown authority", "check the certificate authority"}},
-		{"the roots of the system", func(s *bus.Settings) { s.CA = "" }, []string{"verify the certificate of the broker", "unknown authority"}},
-		{"a wrong name", func(s *bus.Settings) { s.ServerName = "broker.example.com" }, []string{"verify the certificate of the broker", "broker.example.com"}},
-		{"a wrong password", func(s *bus.Settings) { s.Password = "wrong" }, []string{"log in", s.Settings.User, "check the name and the password"}},
+		{
+			"a wrong authority",
+			func(s *bus.Settings) { s.CA = newAuthority(t).pem },
+			[]string{"verify the certificate of the broker", "unknown authority", "check the certificate authority"},
+		},
+		{
+			"the roots of the system",
+			func(s *bus.Settings) { s.CA = "" },
+			[]string{"verify the certificate of the broker", "unknown authority"},
+		},
+		{
+			"a wrong name",
+			func(s *bus.Settings) { s.ServerName = "broker.example.com" },
+			[]string{"verify the certificate of the broker", "broker.example.com"},
+		},
+		{
+			"a wrong password",
+			func(s *bus.Settings) { s.Password = "wrong" },
+			[]string{"log in", s.Settings.User, "check the name and the password"},
+		},
 		{"a client's certificate of a stranger", func(x *bus.Settings) {
 			x.User, x.Password = "", ""
 			x.Cert, x.Key = newAuthority(t).issue(t, s.Settings.User, time.Now().Add(time.Hour))
@@ -162,12 +193,16 @@ func TLS(t *testing.T, start StartTLS) {
 					t.Errorf("%q does not speak of %q", err, want)
 				}
 			}
-			if st := client.State(); st.Status == bus.Ready || strings.Contains(err.Error()+st.Reason, s.Settings.Password) {
+			if st := client.State(); st.Status == bus.Ready ||
+				strings.Contains(err.Error()+st.Reason, s.Settings.Password) {
 				t.Errorf("the client is %v: %s", st.Status, st.Reason)
 			}
 		})
 	}
-	t.Run("a client's certificate is a user (EXTERNAL)", func(t *testing.T) { t.Parallel(); external(t, s, ca, domain) })
+	t.Run("a client's certificate is a user (EXTERNAL)", func(t *testing.T) {
+		t.Parallel()
+		external(t, s, ca, domain)
+	})
 	t.Run("TLS 1.1 is refused", func(t *testing.T) { oldVersions(t, s) })
 	t.Run("insecure is warned of", func(t *testing.T) { insecure(t, s, id) })
 }
@@ -213,7 +248,11 @@ func oldVersions(t *testing.T, s *Server) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	l, err := tls.Listen("tcp", "127.0.0.1:0", &tls.Config{Certificates: []tls.Certificate{pair}, MinVersion: tls.VersionTLS10, MaxVersion: tls.VersionTLS11})
+	l, err := tls.Listen("tcp", "127.0.0.1:0", &tls.Config{
+		Certificates: []tls.Certificate{pair},
+		MinVersion:   tls.VersionTLS10,
+		MaxVersion:   tls.VersionTLS11,
+	})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -237,7 +276,8 @@ func oldVersions(t *testing.T, s *Server) {
 
 func bytesOf(cert, key string) ([]byte, []byte) { return []byte(cert), []byte(key) }
 
-// insecure checks that a client that disables the verification gets connected, and that a log entry and the state warn about it.
+// insecure checks that a client that disables the verification gets connected, and that a log entry and the state warn
+// about it.
 func insecure(t *testing.T, s *Server, id bus.Identity) {
 	var log bytes.Buffer
 	settings := s.Settings

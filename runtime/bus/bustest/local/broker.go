@@ -27,7 +27,12 @@ type Broker struct {
 
 // New returns a broker without clients.
 func New() *Broker {
-	return &Broker{queues: map[place]*queue{}, bindings: map[place][]*queue{}, dead: map[string][]Letter{}, connections: map[*connection]bool{}}
+	return &Broker{
+		queues:      map[place]*queue{},
+		bindings:    map[place][]*queue{},
+		dead:        map[string][]Letter{},
+		connections: map[*connection]bool{},
+	}
 }
 
 // place is a target in a domain. The queue of a client belongs to its own target, that of the manager to

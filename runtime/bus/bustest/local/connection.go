@@ -45,8 +45,14 @@ func (b *Broker) Open(cfg Config, id bus.Identity, l bus.Listener) (*Client, err
 		cfg.Conflict = 3 * time.Second
 	}
 	return reconnect.Open(reconnect.Config{
-		Addresses: []string{"this process"}, Codec: message.Codec{MaxBytes: cfg.MaxBytes}, Outbox: cfg.Outbox, OutboxBytes: cfg.OutboxBytes,
-		Retry: cfg.Retry, Backoff: cfg.Pace, Chance: cfg.Chance, Log: cfg.Log,
+		Addresses:   []string{"this process"},
+		Codec:       message.Codec{MaxBytes: cfg.MaxBytes},
+		Outbox:      cfg.Outbox,
+		OutboxBytes: cfg.OutboxBytes,
+		Retry:       cfg.Retry,
+		Backoff:     cfg.Pace,
+		Chance:      cfg.Chance,
+		Log:         cfg.Log,
 	}, id, l, func(_ context.Context, _ string, handler reconnect.ConnHandler) (reconnect.Conn, error) {
 		return b.dial(cfg, id, handler)
 	})

@@ -52,7 +52,11 @@ func (p *pair) say(t *testing.T, text string) {
 	t.Helper()
 	body := &message.Ping{Text: text, Nonce: "n"}
 	if err := p.a.Publish(message.Manager(""), &message.Envelope{
-		ID: p.ids.Next(), Time: time.Now(), Domain: "default", From: message.From{Kind: message.FromAgent, App: "shop", Scope: "/a", Epoch: "e", Seq: 1}, Body: body,
+		ID:     p.ids.Next(),
+		Time:   time.Now(),
+		Domain: "default",
+		From:   message.From{Kind: message.FromAgent, App: "shop", Scope: "/a", Epoch: "e", Seq: 1},
+		Body:   body,
 	}); err != nil {
 		t.Fatal(err)
 	}

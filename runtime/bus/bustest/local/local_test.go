@@ -11,7 +11,11 @@ import (
 )
 
 // quick shortens the pauses between attempts to connect, so that tests are fast.
-var quick = reconnect.Backoff{First: 5 * time.Millisecond, Longest: 20 * time.Millisecond, Failing: 50 * time.Millisecond}
+var quick = reconnect.Backoff{
+	First:   5 * time.Millisecond,
+	Longest: 20 * time.Millisecond,
+	Failing: 50 * time.Millisecond,
+}
 
 func fixture(b *Broker) bustest.Fixture {
 	return bustest.Fixture{

@@ -26,7 +26,11 @@ func TestPackedCertificate(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	about := &x509.Certificate{SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: "client"}, NotAfter: time.Now().Add(time.Hour)}
+	about := &x509.Certificate{
+		SerialNumber: big.NewInt(1),
+		Subject:      pkix.Name{CommonName: "client"},
+		NotAfter:     time.Now().Add(time.Hour),
+	}
 	raw, err := x509.CreateCertificate(rand.Reader, about, about, key.Public(), key)
 	if err != nil {
 		t.Fatal(err)
@@ -56,7 +60,8 @@ func TestPackedCertificate(t *testing.T) {
 		t.Errorf("it is no pair: %v", err)
 	}
 	t.Setenv("ROBOCONF_BROKER_KEY_PASSWORD", "wrong")
-	if _, err := All().Resolve(address, find); err == nil || !strings.Contains(err.Error(), "ROBOCONF_BROKER_KEY_PASSWORD") {
+	if _, err := All().Resolve(address, find); err == nil ||
+		!strings.Contains(err.Error(), "ROBOCONF_BROKER_KEY_PASSWORD") {
 		t.Errorf("with another passphrase: %v", err)
 	}
 }

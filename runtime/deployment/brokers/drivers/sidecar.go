@@ -61,7 +61,9 @@ func (d sidecarBroker) Start(ctx context.Context, s brokers.Spec) (_ *brokers.Pr
 	}
 	return &brokers.Process{
 		Settings: settings(netip.AddrPortFrom(b.Address, sidecar.Port).String(), s.Manager), Users: users,
-		Dial:  func(ctx context.Context, _, _ string) (net.Conn, error) { return start(ctx, sidecar.ClientRelayArgs()) },
+		Dial: func(ctx context.Context, _, _ string) (net.Conn, error) {
+			return start(ctx, sidecar.ClientRelayArgs())
+		},
 		Stop:  func(ctx context.Context) error { return errors.Join(b.Stop(ctx), engine.Close()) },
 		Leave: func(context.Context) error { return engine.Close() },
 	}, nil

@@ -18,7 +18,8 @@ func TestLaterContainerGetsTheValuesOfTheLastUp(t *testing.T) {
 		l.Must(err)
 
 		l.Write(fixture.Files{
-			fixture.Graph: string(graph) + "ToolMachine { extends: Container; children: Tool; }\nTool { installer: script; }\n",
+			fixture.Graph: string(graph) +
+				"ToolMachine { extends: Container; children: Tool; }\nTool { installer: script; }\n",
 			"commands/tool.commands": "create ToolMachine as tool\ncreate Tool as tool under /tool\n" +
 				"deploy and start all /tool\n",
 			"graph/Tool/recipe.properties": "image = busybox\ncommand = sleep 60\nenv.VALUES = ${TOOL}\n",

@@ -109,7 +109,8 @@ func (p *Project) write(name, text string) {
 
 func (p *Project) writeVariables() {
 	v := p.variables
-	p.write(".env", fmt.Sprintf("%s=%d\n%s=%d\n%s=%d\n", sharedVariable, v.shared, webVariable, v.web, jobVariable, v.job))
+	p.write(".env", fmt.Sprintf("%s=%d\n%s=%d\n%s=%d\n",
+		sharedVariable, v.shared, webVariable, v.web, jobVariable, v.job))
 }
 
 func (p *Project) setVariable(name string) {

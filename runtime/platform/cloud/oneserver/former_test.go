@@ -16,7 +16,8 @@ func TestServerIsFoundWithoutItsLine(t *testing.T) {
 		s := a.clone(t, "one-server = false")
 		e, _ := environment.Open(s.Dir, "prod")
 		for _, want := range []string{"", "i-1"} {
-			if id, err := s.IDIn(t.Context(), e.PossibleServers()[0]); id != want || err != nil || a.push(t, "") != nil {
+			if id, err := s.IDIn(t.Context(), e.PossibleServers()[0]); id != want ||
+				err != nil || a.push(t, "") != nil {
 				t.Errorf("%q, %v; want %q", id, err, want)
 			}
 		}

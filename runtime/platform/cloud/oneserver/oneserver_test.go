@@ -87,7 +87,9 @@ func (a *account) clone(t *testing.T, lines string) Server {
 	if err := os.CopyFS(dir, fstest.MapFS{
 		".roboconf/environments/prod.properties": {Data: []byte("target = prod\none-server = true\n" + lines)},
 		".roboconf/targets/prod.properties":      {Data: []byte(keys)},
-		".roboconf/prices/iaas-ec2.properties":   {Data: []byte("date = 2026-12-01\ncurrency = USD\nmachine.small = 1")},
+		".roboconf/prices/iaas-ec2.properties": {
+			Data: []byte("date = 2026-12-01\ncurrency = USD\nmachine.small = 1"),
+		},
 	}); err != nil {
 		t.Fatal(err)
 	}
@@ -130,7 +132,8 @@ func TestEndCountsFromTheCreation(t *testing.T) {
 		began := time.Now().Add(-3 * time.Hour)
 		a.machines[0].Origin.Began = began
 		for lines, want := range map[string]string{
-			"expires = 8h\nexpired = remove":                   fmt.Sprint(began.Add(8*time.Hour + 2*time.Minute).Unix()),
+			"expires = 8h\nexpired = remove": fmt.Sprint(began.Add(8*time.Hour + 2*time.Minute).
+				Unix()),
 			"expires = 8h\nexpired = remove\nprotected = true": "0", "expires = 1h": "0",
 			"expires = 1h\nexpired = remove": "",
 		} {

@@ -65,8 +65,9 @@ const shortestNotice = 10 * time.Minute
 // blockers returns the reasons against a push that need no request.
 func (c *session) blockers(now time.Time) (reasons []i18n.Text) {
 	if len(c.others) > 0 && !c.exists() {
-		reasons = append(reasons, i18n.Textf("%s already has machines of its own, such as %s, whose data would not move; "+
-			"add another environment for one server", c.Environment, c.others[0].Key.Scope))
+		reasons = append(reasons,
+			i18n.Textf("%s already has machines of its own, such as %s, whose data would not move; "+
+				"add another environment for one server", c.Environment, c.others[0].Key.Scope))
 	}
 	if _, err := cloudtarget.FirewallOf(c.spec.Properties); err != nil {
 		reasons = append(reasons, i18n.FromError(err))
@@ -75,8 +76,9 @@ func (c *session) blockers(now time.Time) (reasons []i18n.Text) {
 		reasons = append(reasons, i18n.FromError(err))
 	}
 	if end := c.end(); c.exists() && !end.IsZero() && end.Before(now.Add(shortestNotice)) {
-		reasons = append(reasons, i18n.Textf("the server would power off within ten minutes, because expires counts from "+
-			"its creation, at %s: write a longer time, or use roboconf destroy", formatTime(c.spec.Origin.Began)))
+		reasons = append(reasons,
+			i18n.Textf("the server would power off within ten minutes, because expires counts from "+
+				"its creation, at %s: write a longer time, or use roboconf destroy", formatTime(c.spec.Origin.Began)))
 	}
 	return reasons
 }
@@ -98,7 +100,8 @@ func (r *review) describeNew(ctx context.Context) error {
 	}
 	r.add(planline.Additionf("create the server in %s", i18n.FromKey(strings.TrimSpace(r.cloud.Network(p).Name))))
 	if len(keys) > 0 {
-		r.add(planline.Notef("the server admits your SSH keys: %s", strings.Join(slices.Sorted(maps.Values(keys)), ", ")))
+		r.add(planline.Notef("the server admits your SSH keys: %s",
+			strings.Join(slices.Sorted(maps.Values(keys)), ", ")))
 	} else {
 		r.add(planline.Warningf("you have no SSH key, so only this host can reach the server; ssh-keygen creates one"))
 	}

@@ -85,7 +85,8 @@ func (s Site) Review(ctx context.Context, with ingress.Settings) (refusals []i18
 			return nil, err
 		}
 		public := model.PublishedPort{Address: netip.IPv4Unspecified(), Host: port, Protocol: "tcp"}
-		choices := server.Choose([]hostport.Request{{PublishedPort: public}}, func(hostport.Holder) bool { return false })
+		choices := server.Choose([]hostport.Request{{PublishedPort: public}},
+			func(hostport.Holder) bool { return false })
 		if busy := choices[0].Busy; busy != nil {
 			refusals = append(refusals, i18n.Textf("port %d of the server is in use by %s, and the proxy needs it; "+
 				"stop that, or move it to another port", port, busy.Name))

@@ -57,10 +57,12 @@ func (f siteFile) conflicts(all map[string]siteFile) (list []i18n.Text) {
 			switch {
 			case other.ID == f.ID || other.index(h.Name) < 0:
 			case h.Name == "":
-				list = append(list, i18n.Textf("%s has the address of this server already; give one of the two a domain",
-					other.Owner))
+				list = append(list,
+					i18n.Textf("%s has the address of this server already; give one of the two a domain",
+						other.Owner))
 			default:
-				list = append(list, i18n.Textf("%s has %s on this server already; choose another domain", other.Owner, h.Name))
+				list = append(list,
+					i18n.Textf("%s has %s on this server already; choose another domain", other.Owner, h.Name))
 			}
 		}
 	}

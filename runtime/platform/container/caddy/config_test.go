@@ -37,7 +37,9 @@ func TestNamesHaveOneOwner(t *testing.T) {
 
 func TestFormerNamesStayWithTheirOnlyIssuer(t *testing.T) {
 	text := siteOf("shop", "new.test", "both.test").keeping(siteOf("shop", "both.test", "old.test")).text()
-	for _, part := range []string{"\nhttps://", "issuer ", "\tdir https://ca.test/dir", "test_dir https://ca.test/dir"} {
+	for _, part := range []string{
+		"\nhttps://", "issuer ", "\tdir https://ca.test/dir", "test_dir https://ca.test/dir",
+	} {
 		if strings.Count(text, part) != 3 {
 			t.Errorf("not 3 times %q in\n%s", part, text)
 		}

@@ -98,7 +98,8 @@ func (s Site) awaitCertificates(ctx context.Context, p *docker.Proxy, f siteFile
 			return i18n.Errorf("%s gets no certificate from %s: %s; the server must reach that authority, and the "+
 				"authority port 80 or 443 of the server by this name", name, h.Directory, cause)
 		case time.Since(since) > certificateTimeout:
-			return i18n.Errorf("%s has got no certificate in time; on the server, see docker logs %s", name, docker.ProxyName)
+			return i18n.Errorf("%s has got no certificate in time; on the server, see docker logs %s",
+				name, docker.ProxyName)
 		}
 		if err = cmp.Or(err, target.Pause(ctx, pollPause)); err != nil {
 			return err

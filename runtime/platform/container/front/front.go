@@ -76,7 +76,9 @@ func Main(routes string) {
 	var ports sync.WaitGroup
 	ports.Go(func() { p.keepPort(ctx, httpPort, server.Serve) })
 	ports.Go(func() {
-		p.keepPort(ctx, httpsPort, func(l net.Listener) error { return server.Serve(tls.NewListener(l, p.tlsConfig())) })
+		p.keepPort(ctx, httpsPort, func(l net.Listener) error {
+			return server.Serve(tls.NewListener(l, p.tlsConfig()))
+		})
 	})
 	ports.Wait()
 	_ = server.Shutdown(context.WithoutCancel(ctx)) // the engine limits the time

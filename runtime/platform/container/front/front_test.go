@@ -89,7 +89,8 @@ func TestNameAlwaysHasACertificate(t *testing.T) {
 		{"", "former"}, {pair("first"), "first"}, {pair("renewed")[:99], "first"}, {pair("renewed"), "renewed"},
 	} {
 		files["new"] = step.text
-		if c, _ := p.certificate(&tls.ClientHelloInfo{ServerName: "shop.test"}); c == nil || c.Leaf.DNSNames[0] != step.want {
+		if c, _ := p.certificate(&tls.ClientHelloInfo{ServerName: "shop.test"}); c == nil ||
+			c.Leaf.DNSNames[0] != step.want {
 			t.Errorf("the certificate is not the %s one", step.want)
 		}
 	}

@@ -40,7 +40,12 @@ func (p *proxy) handler() http.HandlerFunc {
 			http.Redirect(w, q, to, http.StatusPermanentRedirect)
 		default:
 			w.Header()["Content-Type"] = nil // otherwise net/http guesses one that the program has left out
-			to := httputil.ReverseProxy{Rewrite: site.rewrite, Transport: transport, ErrorLog: p.log, ErrorHandler: p.fail}
+			to := httputil.ReverseProxy{
+				Rewrite:      site.rewrite,
+				Transport:    transport,
+				ErrorLog:     p.log,
+				ErrorHandler: p.fail,
+			}
 			to.ServeHTTP(w, q)
 		}
 	}

@@ -89,7 +89,8 @@ func TestRunningPhaseIsNotEnough(t *testing.T) {
 	} {
 		var p Pod
 		text := `{"spec": {"nodeName": "n1"}, "status": {"phase": "Running", "podIP": "192.0.2.1", ` + fields + "}}"
-		if err := json.Unmarshal([]byte(text), &p); err != nil || p.Runs() || !strings.Contains(p.Obstacle().Text.String(), words) {
+		if err := json.Unmarshal([]byte(text), &p); err != nil || p.Runs() ||
+			!strings.Contains(p.Obstacle().Text.String(), words) {
 			t.Errorf("want %q, got %q, runs: %t, %v", words, p.Obstacle().Text.String(), p.Runs(), err)
 		}
 	}

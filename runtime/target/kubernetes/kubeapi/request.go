@@ -102,7 +102,12 @@ type Selector struct{ Labels, Fields string }
 // List returns the selected objects of a kind, from all pages.
 func List[T interface{ Resource() Resource }](ctx context.Context, c *Client, s Selector) ([]T, error) {
 	var kind T
-	r := request{method: http.MethodGet, verb: "list", resource: kind.Resource(), query: url.Values{"limit": {pageSize}}}
+	r := request{
+		method:   http.MethodGet,
+		verb:     "list",
+		resource: kind.Resource(),
+		query:    url.Values{"limit": {pageSize}},
+	}
 	if s.Labels != "" {
 		r.query.Set("labelSelector", s.Labels)
 	}

@@ -75,7 +75,8 @@ func (p *Pod) Obstacle() Obstacle {
 	case node == "":
 		message, _, _ := strings.Cut(p.Condition("PodScheduled").Message, " preemption:")
 		message, _, _ = strings.Cut(message, " no new claims to deallocate") // this is about devices
-		if strings.Contains(message, "PersistentVolume's node affinity") || strings.Contains(message, "volume node affinity") {
+		if strings.Contains(message, "PersistentVolume's node affinity") ||
+			strings.Contains(message, "volume node affinity") {
 			return because("waiting for the node that has its volume", message)
 		}
 		return because("waiting for a node", message)
@@ -85,11 +86,13 @@ func (p *Pod) Obstacle() Obstacle {
 		switch {
 		case c.State.Running != nil:
 		case waits != nil && strings.Contains(waits.Reason, "Image"):
-			o := because(i18n.Textf("waiting for the image %s on %s", c.Image, p.Spec.NodeName), cmp.Or(waits.Message, waits.Reason))
+			o := because(i18n.Textf("waiting for the image %s on %s",
+				c.Image, p.Spec.NodeName), cmp.Or(waits.Message, waits.Reason))
 			o.Image = c.Image
 			return o
 		case ended != nil:
-			return because(i18n.Textf("restarting after exit code %d", ended.ExitCode), cmp.Or(ended.Message, ended.Reason))
+			return because(i18n.Textf("restarting after exit code %d", ended.ExitCode),
+				cmp.Or(ended.Message, ended.Reason))
 		case waits != nil && waits.Message != "":
 			return because("starting its pod", waits.Message)
 		}

@@ -75,7 +75,11 @@ func slowLoadBalancer(s *site) {
 	s.change("PATCH", service, `{"metadata": {"finalizers": ["service.kubernetes.io/load-balancer-cleanup"]}}`)
 	s.converge(m, target.Gone)
 	for range 2 {
-		s.must(s.handler().Remove(s.Context(), m.Properties, target.Leftover{Key: m.Key, Kind: "service", ID: nameOf(m)}))
+		s.must(s.handler().Remove(s.Context(), m.Properties, target.Leftover{
+			Key:  m.Key,
+			Kind: "service",
+			ID:   nameOf(m),
+		}))
 		s.says(s.leftovers(), "service "+nameOf(m))
 	}
 	s.change("PATCH", service, `{"metadata": {"finalizers": null}}`)

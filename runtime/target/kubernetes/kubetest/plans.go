@@ -21,7 +21,8 @@ func plan(s *site) {
 	r := s.review(front, back)
 	s.equal(r.Blockers, "[]")
 	s.says(r.Notes, "StatefulSet "+nameOf(front)+", "+nameOf(back), "PersistentVolumeClaim lamp-back-data-",
-		"port-forward service/"+nameOf(front)+" 8080", "not checked, for lack of rights on the cluster: whether the storage")
+		"port-forward service/"+nameOf(front)+" 8080",
+		"not checked, for lack of rights on the cluster: whether the storage")
 	s.equal(s.review(front, back), fmt.Sprint(r))
 	s.equal(s.objects(), "[]")
 	fixed := []string{"machine.ports=30080:80", "kubernetes.service=NodePort", "kubernetes.pull-secret=registry"}
@@ -51,7 +52,8 @@ func planQuota(s *site) {
 		Meta: kubeapi.Meta{Name: "manager"}, Spec: kubeapi.StatefulSetSpec{
 			Replicas: 1, Selector: kubeapi.LabelSelector{MatchLabels: labels},
 			Template: kubeapi.PodTemplate{Meta: kubeapi.Meta{Labels: labels}, Spec: kubeapi.PodSpec{
-				ServiceAccountName: "new", Containers: []kubeapi.Container{{Name: "manager", Image: cluster.StockImage}},
+				ServiceAccountName: "new",
+				Containers:         []kubeapi.Container{{Name: "manager", Image: cluster.StockImage}},
 			}},
 		},
 	})

@@ -84,7 +84,8 @@ func (p *Pod) apply(ctx context.Context, announce func(), warn func(i18n.Text)) 
 		return err
 	}
 	if has := claim.Spec.StorageClassName; claim.UID != "" && cmp.Or(p.claim().Spec.StorageClassName, has) != has {
-		warn(i18n.Textf("warning: the volume of the manager stays in the storage class %q until destroy removes it", has))
+		warn(i18n.Textf("warning: the volume of the manager stays in the storage class %q until destroy removes it",
+			has))
 	}
 	// Machines know the address, so a Service that somebody deleted gets the same one again.
 	next := p.service(cmp.Or(service.Spec.ClusterIP, set.Spec.Template.Meta.Annotations[addressNote]))

@@ -98,7 +98,8 @@ func (p *Pod) Await(ctx context.Context, progress func(i18n.Text)) error {
 	return p.poll(ctx, movePatience, progress, p.obstacle)
 }
 
-// poll asks until there is no obstacle, and tells each one that stays for a moment. It outlasts an API server that is away.
+// poll asks until there is no obstacle, and tells each one that stays for a moment. It outlasts an API server that is
+// away.
 func (p *Pod) poll(
 	ctx context.Context, limit time.Duration, progress func(i18n.Text),
 	obstacle func(context.Context) (why kubeapi.Obstacle, lasts bool, err error),

@@ -155,7 +155,10 @@ func (p *Pod) set(address string) *kubeapi.StatefulSet {
 		Replicas: 1, ServiceName: p.name(), Selector: kubeapi.LabelSelector{MatchLabels: p.selector()},
 		// With OrderedReady, a pod that never ran is not replaced (Kubernetes, "StatefulSets", "Forced rollback").
 		PodManagementPolicy: "Parallel",
-		Template:            kubeapi.PodTemplate{Meta: kubeapi.Meta{Labels: p.meta().Labels, Annotations: notes}, Spec: spec},
+		Template: kubeapi.PodTemplate{
+			Meta: kubeapi.Meta{Labels: p.meta().Labels, Annotations: notes},
+			Spec: spec,
+		},
 	}}
 }
 

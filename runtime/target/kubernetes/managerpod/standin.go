@@ -39,7 +39,9 @@ func (s standIn) Review(ctx context.Context, machines []target.Spec) (cluster.Re
 	return r, err
 }
 
-func (s standIn) Leftovers(ctx context.Context, properties map[string]string, domain string) ([]target.Leftover, error) {
+func (s standIn) Leftovers(
+	ctx context.Context, properties map[string]string, domain string,
+) ([]target.Leftover, error) {
 	p := s.pod
 	list, err := s.Handler.Leftovers(ctx, properties, domain)
 	if err != nil || domain != "" && domain != p.Domain {

@@ -115,7 +115,8 @@ func (c *Cloud) associate(r *http.Request) (int, any) {
 	case !c.read(r, &n) || a == nil:
 		return notFound("Floating IP")
 	case r.Header.Get("If-Match") != fmt.Sprintf("revision_number=%d", a.Revision):
-		return refusal(http.StatusPreconditionFailed, "RevisionNumberConstraintFailed", "Constrained to another revision")
+		return refusal(http.StatusPreconditionFailed,
+			"RevisionNumberConstraintFailed", "Constrained to another revision")
 	case !c.reaches(n.Address.Port, a.Pool):
 		return unreachable(a.Pool)
 	}

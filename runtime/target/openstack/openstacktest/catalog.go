@@ -85,9 +85,11 @@ func (c *Cloud) serveCatalog() {
 		return http.StatusMultipleChoices, map[string]any{"versions": []any{current}}
 	})
 	c.handle("GET /image/v2/images", "get_images get_image", func(*http.Request) (int, any) {
-		return http.StatusOK, map[string]any{"images": slices.DeleteFunc(slices.Clone(images), func(i map[string]any) bool {
-			return i["os_hidden"] == true || i["visibility"] == "community"
-		})}
+		return http.StatusOK, map[string]any{
+			"images": slices.DeleteFunc(slices.Clone(images), func(i map[string]any) bool {
+				return i["os_hidden"] == true || i["visibility"] == "community"
+			}),
+		}
 	}, "status", "limit")
 	c.handle("GET /image/v2/images/{id}", "get_image", func(r *http.Request) (int, any) {
 		if i := imageWith(r.PathValue("id")); i != nil {

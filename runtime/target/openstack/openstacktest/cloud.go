@@ -1,7 +1,8 @@
 // Package openstacktest provides an OpenStack cloud in memory for tests.
 //
-// It has what the handler uses of Keystone, Nova, Neutron, Cinder, Glance and Swift, at one address of this host. It refuses paths,
-// fields and tokens that the real services refuse. Its clock is the number of requests, so that tests need no waiting.
+// It has what the handler uses of Keystone, Nova, Neutron, Cinder, Glance and Swift, at one address of this host. It
+// refuses paths, fields and tokens that the real services refuse. Its clock is the number of requests, so that tests
+// need no waiting.
 package openstacktest
 
 import (
@@ -90,9 +91,19 @@ const (
 // Start starts a cloud, which ends with the test.
 func Start(t testing.TB) *Cloud {
 	c := &Cloud{
-		t: t, mux: http.NewServeMux(), tokens: map[string]int{}, quota: 50, servers: map[string]*Server{}, floating: map[string]*address{},
-		volumes: map[string]*volume{}, stores: map[string]bool{}, limits: map[string]int{}, rights: map[string]bool{},
-		networks: map[string]*Net{}, routers: map[string]*router{}, groups: map[string]*group{},
+		t:        t,
+		mux:      http.NewServeMux(),
+		tokens:   map[string]int{},
+		quota:    50,
+		servers:  map[string]*Server{},
+		floating: map[string]*address{},
+		volumes:  map[string]*volume{},
+		stores:   map[string]bool{},
+		limits:   map[string]int{},
+		rights:   map[string]bool{},
+		networks: map[string]*Net{},
+		routers:  map[string]*router{},
+		groups:   map[string]*group{},
 	}
 	c.identity()
 	c.compute()
@@ -190,7 +201,11 @@ func (c *Cloud) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		c.t.Errorf("no service has %s %s", r.Method, r.URL)
 	}
 	if r.URL.Path != "/identity/v3/auth/tokens" && !c.useToken(r.Header.Get("X-Auth-Token")) {
-		write(w, &Refusal{Status: http.StatusUnauthorized, Kind: "error", Text: "The request you have made requires authentication."})
+		write(w, &Refusal{
+			Status: http.StatusUnauthorized,
+			Kind:   "error",
+			Text:   "The request you have made requires authentication.",
+		})
 		return
 	}
 	c.mux.ServeHTTP(w, r)

@@ -141,12 +141,19 @@ func (c *Cloud) compute() {
 		return http.StatusOK, map[string]any{"keypair": map[string]any{"name": KeyPair}}
 	})
 	c.handle("GET "+at+"os-server-groups", policy+"os-server-groups:index", func(*http.Request) (int, any) {
-		return http.StatusOK, map[string]any{"server_groups": []any{map[string]any{"id": groupID, "name": Group, "policy": "anti-affinity"}}}
+		return http.StatusOK, map[string]any{
+			"server_groups": []any{map[string]any{"id": groupID, "name": Group, "policy": "anti-affinity"}},
+		}
 	})
 	c.handle("GET "+at+"limits", policy+"limits", func(*http.Request) (int, any) {
 		n := len(c.servers)
 		return http.StatusOK, map[string]any{"limits": map[string]any{"rate": []any{}, "absolute": map[string]any{
-			"maxTotalInstances": c.quota, "totalInstancesUsed": n, "maxTotalCores": 2 * c.quota, "totalCoresUsed": 2 * n, "maxTotalRAMSize": -1, "totalRAMUsed": 4096 * n,
+			"maxTotalInstances":  c.quota,
+			"totalInstancesUsed": n,
+			"maxTotalCores":      2 * c.quota,
+			"totalCoresUsed":     2 * n,
+			"maxTotalRAMSize":    -1,
+			"totalRAMUsed":       4096 * n,
 		}}}
 	})
 }
@@ -190,9 +197,18 @@ func (c *Cloud) show(s *Server) map[string]any {
 		}
 	}
 	shown := map[string]any{
-		"id": s.ID, "name": s.Name, "status": s.Status, "created": created, "metadata": s.Metadata, "addresses": map[string]any{"private": addresses},
-		"accessIPv4": "", "OS-EXT-STS:task_state": nil, "key_name": KeyPair, "image": map[string]any{"id": s.Image},
-		"flavor": map[string]any{"original_name": s.Flavor, "vcpus": 2}, "security_groups": groups,
+		"id":                    s.ID,
+		"name":                  s.Name,
+		"status":                s.Status,
+		"created":               created,
+		"metadata":              s.Metadata,
+		"addresses":             map[string]any{"private": addresses},
+		"accessIPv4":            "",
+		"OS-EXT-STS:task_state": nil,
+		"key_name":              KeyPair,
+		"image":                 map[string]any{"id": s.Image},
+		"flavor":                map[string]any{"original_name": s.Flavor, "vcpus": 2},
+		"security_groups":       groups,
 	}
 	if s.Task != "" {
 		shown["OS-EXT-STS:task_state"] = s.Task
@@ -220,7 +236,8 @@ func (c *Cloud) createServer(r *http.Request) (int, any) {
 		c.rights[policy+"servers:create:attach_volume"], c.rights["volume:create_from_image"] = true, true
 	}
 	if len(c.servers) >= c.quota {
-		text := fmt.Sprintf("Quota exceeded for instances: Requested 1, but already used %d of %d instances", len(c.servers), c.quota)
+		text := fmt.Sprintf("Quota exceeded for instances: Requested 1, but already used %d of %d instances",
+			len(c.servers), c.quota)
 		return 0, &Refusal{Status: http.StatusForbidden, Kind: "forbidden", Text: text}
 	}
 	data, _ := base64.StdEncoding.DecodeString(n.Server.UserData) // it was checked
@@ -228,9 +245,18 @@ func (c *Cloud) createServer(r *http.Request) (int, any) {
 		return badRequest("%s", cloudtest.NoHypervisor)
 	}
 	s := &Server{
-		ID: newID(), Name: n.Server.Name, Status: "BUILD", Task: "spawning", Metadata: n.Server.Metadata, Created: time.Now(), UserData: string(data),
-		Port: newID(), IP: fmt.Sprintf("10.0.%d.%d", c.clock/250%250, c.clock%250+2), attached: map[string]bool{},
-		Flavor: flavorWith(n.Server.Flavor).Name, Image: image,
+		ID:       newID(),
+		Name:     n.Server.Name,
+		Status:   "BUILD",
+		Task:     "spawning",
+		Metadata: n.Server.Metadata,
+		Created:  time.Now(),
+		UserData: string(data),
+		Port:     newID(),
+		IP:       fmt.Sprintf("10.0.%d.%d", c.clock/250%250, c.clock%250+2),
+		attached: map[string]bool{},
+		Flavor:   flavorWith(n.Server.Flavor).Name,
+		Image:    image,
 	}
 	if _, no := c.plug(s, n); no != nil {
 		return 0, no
@@ -287,7 +313,8 @@ func (c *Cloud) build(s *Server) {
 // activate ends the build of a server. That fails if its network or a group has been deleted meanwhile.
 func (c *Cloud) activate(s *Server) {
 	s.Status, s.Task = "ACTIVE", ""
-	if c.networks[s.Network] == nil || slices.ContainsFunc(s.Groups, func(id string) bool { return c.groups[id] == nil }) {
+	if c.networks[s.Network] == nil ||
+		slices.ContainsFunc(s.Groups, func(id string) bool { return c.groups[id] == nil }) {
 		s.Status, s.Fault = "ERROR", "Failed to allocate the network(s), not rescheduling."
 	}
 }
@@ -322,7 +349,11 @@ func (c *Cloud) act(r *http.Request) (int, any) {
 		return notFound("Instance " + r.PathValue("id"))
 	}
 	from := map[string][]string{
-		"os-start": {"SHUTOFF"}, "unpause": {"PAUSED"}, "resume": {"SUSPENDED"}, "unshelve": {"SHELVED", "SHELVED_OFFLOADED"}, "forceDelete": {"SOFT_DELETED"},
+		"os-start":    {"SHUTOFF"},
+		"unpause":     {"PAUSED"},
+		"resume":      {"SUSPENDED"},
+		"unshelve":    {"SHELVED", "SHELVED_OFFLOADED"},
+		"forceDelete": {"SOFT_DELETED"},
 	}
 	if !c.read(r, &action) || len(action) != 1 {
 		return badRequest("There is no such action")
@@ -389,11 +420,19 @@ func (c *Cloud) attach(r *http.Request) (int, any) {
 		return notFound("Volume " + n.Attachment.Volume)
 	}
 	if v.Status != "available" {
-		return badRequest("Invalid volume: volume %s status must be available, but the current status is %s", v.ID, v.Status)
+		return badRequest("Invalid volume: volume %s status must be available, but the current status is %s",
+			v.ID, v.Status)
 	}
 	v.Status = "attaching"
 	c.after(2, func() { v.Status, v.Server, s.attached[v.ID] = "in-use", s.ID, n.Attachment.Delete })
-	return http.StatusOK, map[string]any{"volumeAttachment": map[string]any{"id": v.ID, "volumeId": v.ID, "serverId": s.ID, "device": n.Attachment.Device}}
+	return http.StatusOK, map[string]any{
+		"volumeAttachment": map[string]any{
+			"id":       v.ID,
+			"volumeId": v.ID,
+			"serverId": s.ID,
+			"device":   n.Attachment.Device,
+		},
+	}
 }
 
 // Repeat makes the next creation happen twice, as when the request of another process arrives at the same time.

@@ -160,7 +160,8 @@ func (c *Cloud) serveGroups() {
 	c.handle("DELETE "+neutron+"security-group-rules/{id}", "delete_security_group_rule",
 		func(r *http.Request) (int, any) {
 			for _, g := range c.groups {
-				if at := slices.IndexFunc(g.rules, func(o storedRule) bool { return o.id == r.PathValue("id") }); at >= 0 {
+				if at := slices.IndexFunc(g.rules,
+					func(o storedRule) bool { return o.id == r.PathValue("id") }); at >= 0 {
 					g.rules = slices.Delete(g.rules, at, at+1)
 					return http.StatusNoContent, nil
 				}

@@ -44,7 +44,8 @@ func (l login) valid() bool {
 		return false
 	}
 	if l.Auth.Identity.Methods[0] == "application_credential" { // it has its project
-		return l.Auth.Identity.Credential.ID == Credential && l.Auth.Identity.Credential.Secret == Password && l.Auth.Scope == nil
+		return l.Auth.Identity.Credential.ID == Credential &&
+			l.Auth.Identity.Credential.Secret == Password && l.Auth.Scope == nil
 	}
 	u, s := l.Auth.Identity.Password.User, l.Auth.Scope
 	return u.Name == User && u.Password == Password && u.Domain.Name == "Default" && s != nil &&
@@ -52,7 +53,8 @@ func (l login) valid() bool {
 }
 
 // ExpireTokens lets each token expire after some requests. It is for a client that sends one request at a time: the
-// requests of others could use up a new token before the refused one is repeated, which the hour of a real token rules out.
+// requests of others could use up a new token before the refused one is repeated, which the hour of a real token rules
+// out.
 func (c *Cloud) ExpireTokens(uses int) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -73,7 +75,11 @@ func (c *Cloud) identity() {
 	c.mux.HandleFunc("POST /identity/v3/auth/tokens", func(w http.ResponseWriter, r *http.Request) {
 		var l login
 		if !c.read(r, &l) || !l.valid() {
-			write(w, &Refusal{Status: http.StatusUnauthorized, Kind: "error", Text: "The request you have made requires authentication."})
+			write(w, &Refusal{
+				Status: http.StatusUnauthorized,
+				Kind:   "error",
+				Text:   "The request you have made requires authentication.",
+			})
 			return
 		}
 		token := newID()
@@ -87,12 +93,19 @@ func (c *Cloud) identity() {
 				if region != Region {
 					at += "/elsewhere"
 				}
-				ends = append(ends, map[string]any{"id": newID(), "interface": "public", "region": region, "region_id": region, "url": at})
+				ends = append(ends, map[string]any{
+					"id":        newID(),
+					"interface": "public",
+					"region":    region,
+					"region_id": region,
+					"url":       at,
+				})
 			}
 			return map[string]any{"id": newID(), "type": kind, "name": kind, "endpoints": ends}
 		}
 		_ = json.NewEncoder(w).Encode(map[string]any{"token": map[string]any{
-			"methods": l.Auth.Identity.Methods, "expires_at": time.Now().Add(time.Hour).UTC().Format("2006-01-02T15:04:05.000000Z"),
+			"methods":    l.Auth.Identity.Methods,
+			"expires_at": time.Now().Add(time.Hour).UTC().Format("2006-01-02T15:04:05.000000Z"),
 			"project": map[string]any{
 				"id": ProjectID, "name": Project, "domain": map[string]any{"id": "default", "name": "Default"},
 			},

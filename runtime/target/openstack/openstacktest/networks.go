@@ -149,7 +149,8 @@ func (c *Cloud) serveNetworks() {
 	c.handle("PUT "+neutron+"routers/{id}/remove_router_interface", "remove_router_interface", c.removeInterface)
 	c.handle("DELETE "+neutron+"routers/{id}", "delete_router", c.deleteRouter)
 	c.handle("GET "+neutron+"ports", "get_port", c.listPorts, "device_id", "network_id", "project_id")
-	c.handle("GET "+neutron+"quotas/"+ProjectID+"/details.json", "", func(*http.Request) (int, any) { // it has no policy
+	// it has no policy
+	c.handle("GET "+neutron+"quotas/"+ProjectID+"/details.json", "", func(*http.Request) (int, any) {
 		all := map[string]any{}
 		for kind, used := range c.used() {
 			all[kind] = map[string]int{"used": used, "limit": c.limit(kind), "reserved": 0}
@@ -316,7 +317,8 @@ func (c *Cloud) removeInterface(r *http.Request) (int, any) {
 		for network, port := range from.Interfaces {
 			needs := func(a *address) bool { return a.Port != "" && c.serverAt(a.Port).Network == network }
 			if port == in.Port && slices.ContainsFunc(sorted(c.floating), needs) {
-				return refusal(http.StatusConflict, "RouterInterfaceInUseByFloatingIP", "It is required by floating IPs.")
+				return refusal(http.StatusConflict, "RouterInterfaceInUseByFloatingIP",
+					"It is required by floating IPs.")
 			} else if port == in.Port {
 				delete(from.Interfaces, network)
 				return http.StatusOK, map[string]any{"id": from.ID, "port_id": port}

@@ -18,11 +18,20 @@ type volume struct {
 func (v *volume) show() map[string]any {
 	attachments := []any{}
 	if v.Server != "" {
-		attachments = append(attachments, map[string]any{"server_id": v.Server, "volume_id": v.ID, "device": "/dev/vdb"})
+		attachments = append(attachments, map[string]any{
+			"server_id": v.Server,
+			"volume_id": v.ID,
+			"device":    "/dev/vdb",
+		})
 	}
 	return map[string]any{
-		"id": v.ID, "name": v.Name, "status": v.Status, "size": v.Size, "metadata": v.Metadata, "attachments": attachments,
-		"created_at": v.created.UTC().Format("2006-01-02T15:04:05.000000"),
+		"id":          v.ID,
+		"name":        v.Name,
+		"status":      v.Status,
+		"size":        v.Size,
+		"metadata":    v.Metadata,
+		"attachments": attachments,
+		"created_at":  v.created.UTC().Format("2006-01-02T15:04:05.000000"),
 	}
 }
 
@@ -61,7 +70,10 @@ func (c *Cloud) storage() {
 	})
 	c.handle("GET "+at+"limits", "limits_extension:used_limits", func(*http.Request) (int, any) {
 		return http.StatusOK, map[string]any{"limits": map[string]any{"rate": []any{}, "absolute": map[string]any{
-			"maxTotalVolumes": c.quota, "totalVolumesUsed": len(c.volumes), "maxTotalVolumeGigabytes": 1000, "totalGigabytesUsed": 5 * len(c.volumes),
+			"maxTotalVolumes":         c.quota,
+			"totalVolumesUsed":        len(c.volumes),
+			"maxTotalVolumeGigabytes": 1000,
+			"totalGigabytesUsed":      5 * len(c.volumes),
 		}}}
 	})
 	c.handle("GET "+at+"types", "volume_extension:type_get_all", func(*http.Request) (int, any) {
@@ -90,9 +102,21 @@ func (c *Cloud) createVolume(r *http.Request) (int, any) {
 	}
 	if len(c.volumes) >= c.quota {
 		text := "VolumeLimitExceeded: Maximum number of volumes allowed exceeded for quota 'volumes'."
-		return 0, &Refusal{Status: http.StatusRequestEntityTooLarge, Kind: "overLimit", Text: text, Header: map[string]string{"Retry-After": "0"}}
+		return 0, &Refusal{
+			Status: http.StatusRequestEntityTooLarge,
+			Kind:   "overLimit",
+			Text:   text,
+			Header: map[string]string{"Retry-After": "0"},
+		}
 	}
-	v := &volume{ID: newID(), Name: n.Volume.Name, Status: "creating", Metadata: n.Volume.Metadata, Size: n.Volume.Size, created: time.Now()}
+	v := &volume{
+		ID:       newID(),
+		Name:     n.Volume.Name,
+		Status:   "creating",
+		Metadata: n.Volume.Metadata,
+		Size:     n.Volume.Size,
+		created:  time.Now(),
+	}
 	c.volumes[v.ID] = v
 	c.after(2, func() { v.Status = "available" })
 	return http.StatusAccepted, map[string]any{"volume": v.show()}

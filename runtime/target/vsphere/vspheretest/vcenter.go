@@ -122,8 +122,9 @@ func (v *VCenter) inTurn(next http.Handler) http.Handler {
 	})
 }
 
-// awaitDeletions waits until the files of destroyed machines are gone. The simulator deletes them in a task that outlasts
-// Destroy_Task and reads the datastore without a lock, while the next task changes it (VirtualMachine.DestroyTask).
+// awaitDeletions waits until the files of destroyed machines are gone. The simulator deletes them in a task that
+// outlasts Destroy_Task and reads the datastore without a lock, while the next task changes it
+// (VirtualMachine.DestroyTask).
 func (v *VCenter) awaitDeletions() {
 	for _, found := range v.Map().AllReference("Task") {
 		if task := found.(*simulator.Task); task.Info.DescriptionId == "FileManager.deleteDatastoreFile" {

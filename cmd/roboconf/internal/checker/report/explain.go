@@ -65,7 +65,8 @@ func (t Printer) listCodes() error {
 			fmt.Fprintln(t.Out, t.Bold(fmt.Sprintf("%s (%s)", family.Title(lang), family.Prefix())))
 		}
 		level := diag.Lookup(code).Level.Word(lang)
-		if _, err := fmt.Fprintf(t.Out, "  %-*s  %-13s  %s\n", width, code, level, diag.FirstSentence(code, lang)); err != nil {
+		if _, err := fmt.Fprintf(t.Out, "  %-*s  %-13s  %s\n",
+			width, code, level, diag.FirstSentence(code, lang)); err != nil {
 			return err
 		}
 	}
@@ -101,7 +102,8 @@ func (l lesson) example(t Printer, title string, files map[string]string, names 
 	for _, name := range names {
 		fmt.Fprintf(t.Out, "\n  %s\n", name)
 		for line := range strings.Lines(page.Visible(files[name])) {
-			fmt.Fprintln(t.Out, strings.TrimRight("    "+strings.ReplaceAll(strings.TrimSuffix(line, "\n"), "\t", "    "), " "))
+			fmt.Fprintln(t.Out,
+				strings.TrimRight("    "+strings.ReplaceAll(strings.TrimSuffix(line, "\n"), "\t", "    "), " "))
 		}
 	}
 }
@@ -110,7 +112,8 @@ func (l lesson) example(t Printer, title string, files map[string]string, names 
 const column = 80
 
 // bound keeps French punctuation on the line of the word before it.
-var bound = strings.NewReplacer(" :", "\u00a0:", " ;", "\u00a0;", " ?", "\u00a0?", " !", "\u00a0!", " »", "\u00a0»", "« ", "«\u00a0")
+var bound = strings.NewReplacer(" :", "\u00a0:", " ;", "\u00a0;",
+	" ?", "\u00a0?", " !", "\u00a0!", " »", "\u00a0»", "« ", "«\u00a0")
 
 // wrap breaks the lines of paragraphs between words.
 func wrap(text string) string {
@@ -120,7 +123,10 @@ func wrap(text string) string {
 			b.WriteString("\n\n")
 		}
 		at := 0
-		for word := range strings.FieldsFuncSeq(paragraph, func(r rune) bool { return r == ' ' || r == '\n' || r == '\t' }) {
+		for word := range strings.FieldsFuncSeq(paragraph, func(r rune) bool {
+			return r == ' ' ||
+				r == '\n' || r == '\t'
+		}) {
 			width := uniseg.StringWidth(word)
 			switch {
 			case at == 0:

@@ -50,12 +50,14 @@ func (t Printer) GitHub(all []checker.Result) error {
 func annotation(p diag.Problem, file string, lang diag.Language) string {
 	where := ""
 	if !p.Place.IsZero() {
-		where = fmt.Sprintf("file=%s,line=%d,endLine=%d,", githubProperty.Replace(file), p.Range.Start.Line, p.Range.End.Line)
+		where = fmt.Sprintf("file=%s,line=%d,endLine=%d,",
+			githubProperty.Replace(file), p.Range.Start.Line, p.Range.End.Line)
 		if p.Range.Start.Line == p.Range.End.Line {
 			where += fmt.Sprintf("col=%d,endColumn=%d,", p.Range.Start.Column, p.Range.End.Column)
 		}
 	}
-	return fmt.Sprintf("::%s %stitle=%s::%s\n", githubCommands[p.Level()], where, p.Code, githubText.Replace(p.Message(lang)))
+	return fmt.Sprintf("::%s %stitle=%s::%s\n",
+		githubCommands[p.Level()], where, p.Code, githubText.Replace(p.Message(lang)))
 }
 
 // Characters that workflow commands escape.

@@ -87,11 +87,14 @@ func (w *sarifWriter) rules(all []checker.Result) []sarifRule {
 func (w *sarifWriter) rule(code diag.Code) sarifRule {
 	p := pageOf(code)
 	return sarifRule{
-		ID:         string(code),
-		Short:      sarifText{Text: diag.FirstSentence(code, w.lang)},
-		Full:       sarifText{Text: diag.Pattern(code, w.lang)},
-		HelpURI:    pages + strings.ToLower(string(code)),
-		Help:       sarifText{Text: diag.Pattern(code, w.lang) + "\n\n" + p.In(w.lang), Markdown: p.Markdown(w.lang, 1)},
+		ID:      string(code),
+		Short:   sarifText{Text: diag.FirstSentence(code, w.lang)},
+		Full:    sarifText{Text: diag.Pattern(code, w.lang)},
+		HelpURI: pages + strings.ToLower(string(code)),
+		Help: sarifText{
+			Text:     diag.Pattern(code, w.lang) + "\n\n" + p.In(w.lang),
+			Markdown: p.Markdown(w.lang, 1),
+		},
 		Config:     sarifSetting{sarifLevels[diag.Lookup(code).Level]},
 		Properties: sarifProperties{Tags: []string{code.Category().String()}},
 	}
@@ -113,7 +116,8 @@ func (w *sarifWriter) result(c checker.Result, p diag.Problem) sarifResult {
 	}
 	for _, r := range p.Related {
 		if !r.Place.IsZero() {
-			out.Related = append(out.Related, w.location(c, r.Place, r.Range, len(out.Related)+1, w.message(r.Message.In(w.lang))))
+			out.Related = append(out.Related,
+				w.location(c, r.Place, r.Range, len(out.Related)+1, w.message(r.Message.In(w.lang))))
 		}
 	}
 	for _, f := range c.Fixes(p) {
@@ -128,7 +132,8 @@ func (w *sarifWriter) result(c checker.Result, p diag.Problem) sarifResult {
 // are numbered.
 func (w *sarifWriter) fingerprint(c checker.Result, p diag.Problem) string {
 	line := ""
-	if text, lines := c.File(p.Place.File); lines != nil && p.Range.Start.Line >= 1 && p.Range.Start.Line <= lines.Count() {
+	if text, lines := c.File(p.Place.File); lines != nil &&
+		p.Range.Start.Line >= 1 && p.Range.Start.Line <= lines.Count() {
 		line = strings.TrimSpace(lines.Span(p.Range.Start.Line).Of(text))
 	}
 	sum := sha256.Sum256([]byte(w.artifact(c.Dir, "").URI + "\x00" + checker.Identity(p) + "\x00" + line))
@@ -137,7 +142,9 @@ func (w *sarifWriter) fingerprint(c checker.Result, p diag.Problem) string {
 	return fmt.Sprintf("%s:%d", key, w.seen[key])
 }
 
-func (w *sarifWriter) location(c checker.Result, p source.Place, r source.Range, id int, message sarifText) sarifLocation {
+func (w *sarifWriter) location(
+	c checker.Result, p source.Place, r source.Range, id int, message sarifText,
+) sarifLocation {
 	return sarifLocation{
 		ID:       id,
 		Physical: sarifPhysical{Artifact: w.artifact(c.Dir, p.File), Region: region(r)},

@@ -49,7 +49,8 @@ func (t Printer) Text(all []checker.Result) error {
 	}
 	const more i18n.Text = "… and %d more %s %s; show them with --all"
 	for _, f := range folded {
-		if _, err := fmt.Fprintln(t.Out, locale.In(t.Language, more, f.count, f.code, inFiles(len(f.files), t.Language))); err != nil {
+		if _, err := fmt.Fprintln(t.Out,
+			locale.In(t.Language, more, f.count, f.code, inFiles(len(f.files), t.Language))); err != nil {
 			return err
 		}
 	}
