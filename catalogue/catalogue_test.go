@@ -89,7 +89,8 @@ func TestReadRefusesWhatLeavesThePackage(t *testing.T) {
 		{".git/config", "", ""},
 	} {
 		fsys := fstest.MapFS{"package.properties": {Data: []byte("name = a\nversion = 1\n")}}
-		if fsys[c.file] = (&fstest.MapFile{Data: []byte(c.text)}); strings.HasSuffix(c.file, "link") {
+		fsys[c.file] = (&fstest.MapFile{Data: []byte(c.text)})
+		if strings.HasSuffix(c.file, "link") {
 			fsys[c.file].Mode = fs.ModeSymlink
 		}
 		if _, err := Read(fsys); (err == nil) != (c.want == "") ||

@@ -65,7 +65,8 @@ func (p *Package) checkExample() error {
 	}
 	for path, i := range model.Walk(e.App.Instances) {
 		for _, key := range slices.Sorted(maps.Keys(i.Data)) {
-			name, value := model.DockerName(key), i.Data[key]
+			name := model.DockerName(key)
+			value := i.Data[key]
 			if key == "application.name" || path == e.Machine && name == model.DockerPorts {
 				continue
 			}

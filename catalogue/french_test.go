@@ -13,14 +13,17 @@ import (
 
 // The same code in both pages shows that a new variable or default is not forgotten.
 func TestEachPackageHasItsFrenchPage(t *testing.T) {
-	block, span := regexp.MustCompile("(?s)```.*?```"), regexp.MustCompile("`[^`]+`")
+	block := regexp.MustCompile("(?s)```.*?```")
+	span := regexp.MustCompile("`[^`]+`")
 	code := func(page string) []string {
 		return slices.Compact(slices.Sorted(slices.Values(span.FindAllString(block.ReplaceAllString(page, ""), -1))))
 	}
 	for _, p := range Builtin() {
 		french := locale.In(diag.French, p.Page())
 		english.Check(t, locale.In(diag.French, p.Summary())+"\n"+block.ReplaceAllString(french, ""))
-		if got, want := code(french), code(p.Page().String()); !slices.Equal(got, want) {
+		got := code(french)
+		want := code(p.Page().String())
+		if !slices.Equal(got, want) {
 			t.Errorf("french/%s.md has %s, want %s", p.Name, got, want)
 		}
 	}
@@ -28,7 +31,8 @@ func TestEachPackageHasItsFrenchPage(t *testing.T) {
 
 func TestAnotherPackageHasOnlyItsOwnFrench(t *testing.T) {
 	p := &Package{Files: fstest.MapFS{}}
-	p.Name, p.Description = "redis", "Mine"
+	p.Name = "redis"
+	p.Description = "Mine"
 	if got := locale.In(diag.French, "%s %s", p.Summary(), p.Page()); got != "Mine Mine\n" {
 		t.Errorf("without a French page: %q", got)
 	}

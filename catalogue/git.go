@@ -34,7 +34,10 @@ func (g git) run(ctx context.Context, input string, args ...string) ([]byte, err
 		cmd.Env = append(cmd.Env, "GIT_DIR="+g.repository)
 	}
 	var stderr bytes.Buffer
-	cmd.Dir, cmd.Stdin, cmd.Stderr, cmd.WaitDelay = g.dir, strings.NewReader(input), &stderr, time.Second
+	cmd.Dir = g.dir
+	cmd.Stdin = strings.NewReader(input)
+	cmd.Stderr = &stderr
+	cmd.WaitDelay = time.Second
 	out, err := cmd.Output()
 	switch {
 	case errors.Is(err, exec.ErrNotFound):
@@ -125,7 +128,8 @@ func parseTree(tree string) (list []blob, err error) {
 			b.mode = 0o755
 		}
 		b.size, err = strconv.Atoi(words[3])
-		if total += b.size; err != nil || b.size < 0 || b.size > recipe.MaxBytes || total > recipe.MaxBytes ||
+		total += b.size
+		if err != nil || b.size < 0 || b.size > recipe.MaxBytes || total > recipe.MaxBytes ||
 			len(list) == recipe.MaxFiles {
 			return nil, errTooLarge
 		}
@@ -150,10 +154,12 @@ func (g git) files(ctx context.Context, tree string) (fstest.MapFS, error) {
 	}
 	files := fstest.MapFS{}
 	for _, b := range list {
-		if _, out, _ = bytes.Cut(out, []byte("\n")); len(out) <= b.size {
+		_, out, _ = bytes.Cut(out, []byte("\n"))
+		if len(out) <= b.size {
 			return nil, i18n.Errorf("git has no content for %s", b.name)
 		}
-		files[b.name], out = &fstest.MapFile{Data: out[:b.size], Mode: b.mode}, out[b.size+1:]
+		files[b.name] = &fstest.MapFile{Data: out[:b.size], Mode: b.mode}
+		out = out[b.size+1:]
 	}
 	return files, nil
 }

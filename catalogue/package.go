@@ -65,7 +65,8 @@ func Read(fsys fs.FS) (*Package, error) {
 }
 
 func readFiles(fsys fs.FS) (fstest.MapFS, error) {
-	files, left := fstest.MapFS{}, int64(recipe.MaxBytes)
+	files := fstest.MapFS{}
+	left := int64(recipe.MaxBytes)
 	err := fs.WalkDir(fsys, ".", func(name string, d fs.DirEntry, err error) error {
 		if err != nil || name == "." {
 			return err
@@ -89,7 +90,8 @@ func readFiles(fsys fs.FS) (fstest.MapFS, error) {
 		if err != nil {
 			return err
 		}
-		if left -= info.Size(); left < 0 || len(files) == recipe.MaxFiles {
+		left -= info.Size()
+		if left < 0 || len(files) == recipe.MaxFiles {
 			return errTooLarge
 		}
 		f := &fstest.MapFile{Mode: 0o644}
@@ -171,7 +173,8 @@ func (p *Package) Provides() (facets []string) {
 		return nil
 	}
 	own := p.graph().App.Graph
-	components, all := own.Components(), own.Facets()
+	components := own.Components()
+	all := own.Facets()
 	if base := Find("base"); base != nil {
 		all = slices.Concat(all, base.graph().App.Graph.Facets())
 	}

@@ -64,7 +64,8 @@ func parseGit(text string, head int) (Ref, error) {
 				"let a credential helper of git provide it", packages.LockFile)
 		}
 	}
-	r, start := Ref{Kind: FromGit}, head
+	r := Ref{Kind: FromGit}
+	start := head
 	if strings.HasSuffix(text[:head], "://") { // an @ before the path follows the name of a user
 		start += max(strings.IndexByte(text[head:], '/'), 0)
 	}
@@ -74,7 +75,8 @@ func parseGit(text string, head int) (Ref, error) {
 	}
 	r.Tag = text[start+at+1:]
 	path, dir, _ := strings.Cut(text[start:start+at], "//")
-	r.Location, r.Dir = text[:start]+path, strings.TrimSuffix(dir, "/")
+	r.Location = text[:start] + path
+	r.Dir = strings.TrimSuffix(dir, "/")
 	switch {
 	case !tagName.MatchString(r.Tag) || strings.Contains(r.Tag, ".."):
 		return Ref{}, i18n.Errorf("%q is not the name of a tag, such as v1.2.0", r.Tag)

@@ -194,7 +194,8 @@ func (f form) match(words []string) (args []string, err error) {
 		if !isHole(p) {
 			continue
 		}
-		if args = append(args, words[i]); err == nil {
+		args = append(args, words[i])
+		if err == nil {
 			err = fits(p, words[i])
 		}
 	}
@@ -233,7 +234,8 @@ func stateOf(word string) (lifecycle.State, error) {
 	var words []string
 	for _, s := range lifecycle.States() {
 		w := strings.ReplaceAll(s.Word(), " ", "-")
-		if words = append(words, w); strings.EqualFold(w, word) {
+		words = append(words, w)
+		if strings.EqualFold(w, word) {
 			return s, nil
 		}
 	}

@@ -53,11 +53,13 @@ func played(t *testing.T, files fs.FS, story string) Now {
 
 // Each check holds for a matching application, and not for a similar one.
 func TestChecks(t *testing.T) {
-	still, started := lamp(t, ""), lamp(t, "deploy all\nsettle\n")
+	still := lamp(t, "")
+	started := lamp(t, "deploy all\nsettle\n")
 	broken := lamp(t, "deploy all\nsettle\ncrash /back\nrun 40s\n")
 	healed := lamp(t, "deploy all\nsettle\ncrash /back\nrun 40s\nheal /back\nsettle\n")
 	busy := "deploy all\nsettle\nload /front/haproxy sessions 300\nrun 1m\n"
-	observed, grown := lamp(t, busy), lamp(t, "accept rules\n"+busy)
+	observed := lamp(t, busy)
+	grown := lamp(t, "accept rules\n"+busy)
 	for _, tt := range []struct {
 		now  Now
 		line string

@@ -42,7 +42,8 @@ func TestSolutionsHaveNoFinding(t *testing.T) {
 // Task, hints and conclusion exist in both languages, and differ.
 func TestExercisesSpeakBothLanguages(t *testing.T) {
 	each(t, func(t *testing.T, e *Exercise) {
-		en, fr := e.In(diag.English), e.In(diag.French)
+		en := e.In(diag.English)
+		fr := e.In(diag.French)
 		if en.Title == "" || fr.Title == "" || en.Body == fr.Body ||
 			en.After == fr.After || en.After == "" || fr.After == "" {
 			t.Errorf("a text is missing, or not translated: %q, %q", en.Title, fr.Title)

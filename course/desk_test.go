@@ -8,7 +8,8 @@ import (
 
 // The work is kept until the user resets the exercise. Back swaps the two versions.
 func TestDesk(t *testing.T) {
-	d, e := Desk{Root: filepath.Join(t.TempDir(), "exercises")}, Own().Exercises[0]
+	d := Desk{Root: filepath.Join(t.TempDir(), "exercises")}
+	e := Own().Exercises[0]
 	graph := filepath.Join(d.Root, e.Name, "graph", "main.graph")
 	sees := func(step, want string, dir string, err error) {
 		t.Helper()

@@ -42,14 +42,17 @@ func isFacet(n Now, a []string) bool     { return n.Model.App.Graph.Facet(a[0]) 
 // is reports whether a component is of a type, extends it, or has it as a facet.
 func (n Now) is(name, kind string) bool {
 	g := n.Model.App.Graph
-	c, super, facet := g.Component(name), g.Component(kind), g.Facet(kind)
+	c := g.Component(name)
+	super := g.Component(kind)
+	facet := g.Facet(kind)
 	return c != nil && (super != nil && g.Extends(c, super) || facet != nil && g.HasFacet(c, facet))
 }
 
 func isKind(n Now, a []string) bool { return a[0] != a[1] && n.is(a[0], a[1]) }
 
 func mayHold(n Now, a []string) bool {
-	parent, child := n.component(a[0]), n.component(a[1])
+	parent := n.component(a[0])
+	child := n.component(a[1])
 	return parent != nil && child != nil && n.Model.App.Graph.MayContain(parent, child)
 }
 
@@ -113,7 +116,8 @@ func (n Now) of(kind string) (paths []string) {
 }
 
 func below(n Now, a []string) bool {
-	upper, lower := n.of(a[1]), n.of(a[0])
+	upper := n.of(a[1])
+	lower := n.of(a[0])
 	return len(lower) > 0 && !slices.ContainsFunc(lower, func(p string) bool {
 		return !slices.ContainsFunc(upper, func(above string) bool { return strings.HasPrefix(p, above+"/") })
 	})
@@ -208,7 +212,8 @@ func happened(n Now, a []string) bool {
 
 // survived requires that the instance was started during a fault, and never left this state since.
 func survived(n Now, a []string) bool {
-	started, broken := false, false
+	started := false
+	broken := false
 	for e := range n.Run.entries {
 		switch {
 		case e.Kind == trace.Fault:
@@ -225,7 +230,8 @@ func survived(n Now, a []string) bool {
 
 // recovered requires that the instance was started, then not started, then started again.
 func recovered(n Now, a []string) bool {
-	started, lost := false, false
+	started := false
+	lost := false
 	for e := range n.Run.entries {
 		if e.Kind == trace.State && e.Path == a[0] {
 			now := e.To == lifecycle.DeployedStarted.String()
@@ -284,7 +290,8 @@ func started(n Now, a []string) bool {
 
 // replaced requires that a machine did not answer, was created again without having come back, and is started.
 func replaced(n Now, _ []string) bool {
-	silent, created := map[string]bool{}, map[string]bool{}
+	silent := map[string]bool{}
+	created := map[string]bool{}
 	for e := range n.Run.entries {
 		switch {
 		case e.Kind != trace.State:

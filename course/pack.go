@@ -95,7 +95,8 @@ func Unpack(packed []byte) (Project, error) {
 		return nil, i18n.Errorf("the format of the exercises is %q, this version reads %s: use a newer roboconf",
 			number, version)
 	}
-	files, left := Project{}, int64(mostBytes)
+	files := Project{}
+	left := int64(mostBytes)
 	for _, f := range z.File {
 		name := strings.TrimSuffix(f.Name, "/")
 		switch {

@@ -35,7 +35,8 @@ func translated(p Project, lang diag.Language) Project {
 		`(descriptor|instances|commands|rules.autonomic|probes|scenarios|\.roboconf)/[^/]+)$`)
 	out := Project{}
 	for name, text := range p {
-		if out[name] = text; edited.MatchString(name) {
+		out[name] = text
+		if edited.MatchString(name) {
 			out[name] = locale.File(lang, text)
 		}
 	}
@@ -45,7 +46,8 @@ func translated(p Project, lang diag.Language) Project {
 // addPractice adds the settings of roboconf env add --on docker, except for files that the project has.
 func addPractice(p Project) {
 	add := func(name, text string) {
-		if name = inModel(p, name); p[name] == "" {
+		name = inModel(p, name)
+		if p[name] == "" {
 			p[name] = text
 		}
 	}

@@ -109,7 +109,9 @@ const (
 
 // words splits a text at its headings.
 func (r *reader) words(file, text string) (t Text) {
-	into, hints, after := &t.Body, 0, false
+	into := &t.Body
+	hints := 0
+	after := false
 	for i, line := range strings.Split(text, "\n") {
 		switch {
 		case i == 0 && strings.HasPrefix(line, "# "):
@@ -122,7 +124,8 @@ func (r *reader) words(file, text string) (t Text) {
 		case line == hintHeading:
 			r.add(r.place+file, i+1, "too many hints: write %d, each with more help than the one before", Hints)
 		case line == afterHeading:
-			into, after = &t.After, true
+			into = &t.After
+			after = true
 		case strings.HasPrefix(line, "## "):
 			r.add(r.place+file, i+1, "the only headings are %q and %q, in every language", hintHeading, afterHeading)
 		default:
@@ -137,7 +140,8 @@ func (r *reader) words(file, text string) (t Text) {
 		r.add(r.place+file, 0, "add a last part with the heading %q: it is shown when the exercise is solved",
 			afterHeading)
 	}
-	t.Body, t.After = strings.TrimSpace(t.Body), strings.TrimSpace(t.After)
+	t.Body = strings.TrimSpace(t.Body)
+	t.After = strings.TrimSpace(t.After)
 	for i := range t.Hints {
 		t.Hints[i] = strings.TrimSpace(t.Hints[i])
 	}
@@ -186,7 +190,8 @@ func (r *reader) line(line string) (err error) {
 	case line == needsEngine:
 		r.Engine = true
 	case line == "has a practice destination":
-		r.Engine, r.practice = true, true
+		r.Engine = true
+		r.practice = true
 	case begins("page at"):
 		if _, err := url.ParseRequestURI(rest); err != nil || !strings.HasPrefix(rest, "/") {
 			return i18n.Errorf("%q is not the path of a page: write one such as /menu", rest)
@@ -281,7 +286,8 @@ const (
 
 // gather reads all files of a folder; place is the prefix of their names in errors.
 func gather(place string, folder fs.FS) (Project, error) {
-	files, bytes := Project{}, 0
+	files := Project{}
+	bytes := 0
 	err := fs.WalkDir(folder, ".", func(name string, d fs.DirEntry, err error) error {
 		if err != nil || d.IsDir() {
 			return err
@@ -294,7 +300,8 @@ func gather(place string, folder fs.FS) (Project, error) {
 			return err
 		}
 		files[name] = string(text)
-		if bytes += len(text); bytes > mostBytes || len(files) > mostFiles {
+		bytes += len(text)
+		if bytes > mostBytes || len(files) > mostFiles {
 			return &Error{
 				place + name, 0, i18n.Textf("an exercise has at most %d files and %d MiB", mostFiles, mostBytes>>20),
 			}

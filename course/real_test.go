@@ -23,7 +23,8 @@ func parsed(t *testing.T, line string) Check {
 }
 
 func TestChecksOfRealRuns(t *testing.T) {
-	now, web := lamp(t, ""), []string{"web"}
+	now := lamp(t, "")
+	web := []string{"web"}
 	after := func(list ...Release) Real {
 		return Real{Settled: true, Releases: append([]Release{{1, 0, true}}, list...)}
 	}
@@ -57,10 +58,12 @@ func TestChecksOfRealRuns(t *testing.T) {
 		{"rolled back", after(Release{2, 0, true}, Release{3, 0, true}), false},
 	} {
 		c := parsed(t, tt.line)
-		if now.Run = (&Run{Real: &tt.seen}); c.Holds(now) != tt.want {
+		now.Run = (&Run{Real: &tt.seen})
+		if c.Holds(now) != tt.want {
 			t.Errorf("%s is not %v of %+v", tt.line, tt.want, tt.seen)
 		}
-		if now.Run.Real = nil; c.Holds(now) {
+		now.Run.Real = nil
+		if c.Holds(now) {
 			t.Errorf("%s holds of a simulation", tt.line)
 		}
 	}
@@ -68,7 +71,8 @@ func TestChecksOfRealRuns(t *testing.T) {
 
 func TestRepairAndSecondCopy(t *testing.T) {
 	c := Own()
-	repair, weak := c.Exercises[c.Find("repair")], c.Exercises[c.Find("weak-point")]
+	repair := c.Exercises[c.Find("repair")]
+	weak := c.Exercises[c.Find("weak-point")]
 	if now, _ := repair.try(repair.Solution, repair.Story, 1); !parsed(t, "machine replaced").Holds(now) {
 		t.Error("no machine was replaced")
 	}
@@ -81,7 +85,8 @@ func TestRepairAndSecondCopy(t *testing.T) {
 }
 
 func TestOnceLastsUntilAReset(t *testing.T) {
-	d, e := Desk{Root: t.TempDir()}, &Exercise{Name: "e", Checks: []Check{parsed(t, "once all started")}}
+	d := Desk{Root: t.TempDir()}
+	e := &Exercise{Name: "e", Checks: []Check{parsed(t, "once all started")}}
 	solved := func() bool {
 		n, _ := d.Notes(e)
 		return e.Open(Now{Reached: n.Reached}) == nil
@@ -135,7 +140,8 @@ func TestStormCountsTheStepsBeforeTheRepair(t *testing.T) {
 			t.Errorf("wrong steps if accepted is %v", accepted)
 		}
 	}
-	if crash, wait := e.ProgressAfter(4).Step, e.ProgressAfter(5).Step; crash != 5 || wait != 6 {
+	crash, wait := e.ProgressAfter(4).Step, e.ProgressAfter(5).Step
+	if crash != 5 || wait != 6 {
 		t.Errorf("the class sees the steps %d and %d", crash, wait)
 	}
 }

@@ -40,8 +40,10 @@ func promoted(n Now, _ []string) bool {
 	if n.Run.Rollout.State != manager.RolloutDone {
 		return false
 	}
-	begin, promote := operation.Text(manager.Rollout{}), operation.Text(manager.PromoteRollout{})
-	done, asked := manager.RolloutChanged{Rollout: n.Run.Rollout}.Words(), false
+	begin := operation.Text(manager.Rollout{})
+	promote := operation.Text(manager.PromoteRollout{})
+	done := manager.RolloutChanged{Rollout: n.Run.Rollout}.Words()
+	asked := false
 	for e := range n.Run.entries {
 		switch {
 		case e.Kind != trace.Operation:

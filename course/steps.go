@@ -82,7 +82,8 @@ func (r *reader) shows(text string) error {
 	if err != nil {
 		return err
 	}
-	if pane = strings.TrimSpace(pane); !slices.Contains(Panes(), pane) {
+	pane = strings.TrimSpace(pane)
+	if !slices.Contains(Panes(), pane) {
 		return i18n.Errorf("%q is not a pane: use one of %s", pane, strings.Join(Panes(), ", "))
 	}
 	r.Cues = append(r.Cues, Cue{item, pane})

@@ -90,7 +90,8 @@ func BenchmarkLayout(b *testing.B) {
 		for _, n := range []int{50, 500, 5000, 20000} {
 			for z, zoom := range []string{Machines: "machines", Names: "names"} {
 				b.Run(fmt.Sprintf("%s/%d/%s", shape.name, n, zoom), func(b *testing.B) {
-					g, count := shape.graph(n), 0
+					g := shape.graph(n)
+					count := 0
 					for b.Loop() {
 						count = segments(Layout(g, Options{Width: 160, Height: 45, Zoom: Zoom(z)}, nil))
 					}
@@ -104,7 +105,8 @@ func BenchmarkLayout(b *testing.B) {
 // BenchmarkPan paints different parts of a large picture.
 func BenchmarkPan(b *testing.B) {
 	p := Layout(estate(500), Options{Width: 160, Height: 45, Zoom: Names}, nil)
-	n, x := 0, 0
+	n := 0
+	x := 0
 	for b.Loop() {
 		x = (x + 3) % max(1, p.W-160)
 		p.Cells(cell.Rect{X: x, Y: p.H / 3, W: 160, H: 45}, func(Cell) { n++ })

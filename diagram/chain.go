@@ -80,7 +80,8 @@ func (s *search) walk(starts []int, optional bool) {
 	seen := make([]bool, len(s.g.Nodes))
 	first := s.g.Nodes[starts[0]].ID
 	for k, i := range starts {
-		if seen[i] = true; k > 0 {
+		seen[i] = true
+		if k > 0 {
 			came[i] = Step{From: first, To: s.g.Nodes[i].ID, Link: Holds}
 		}
 	}
@@ -89,7 +90,8 @@ func (s *search) walk(starts []int, optional bool) {
 		if seen[i] {
 			return
 		}
-		seen[i], came[i] = true, step
+		seen[i] = true
+		came[i] = step
 		todo = append(todo, i)
 		if s.chains[step.To] == nil {
 			s.chains[step.To] = s.back(came, i)

@@ -104,7 +104,8 @@ func closure(g Graph) map[[2]string]bool {
 		join := func(from, to string) {
 			for _, n := range g.Nodes {
 				if reach[[2]string{n.ID, from}] && !reach[[2]string{n.ID, to}] {
-					reach[[2]string{n.ID, to}], more = true, true
+					reach[[2]string{n.ID, to}] = true
+					more = true
 				}
 			}
 		}

@@ -106,7 +106,8 @@ func (p *Picture) Add(b Box) {
 	if p.byID == nil {
 		p.byID = map[string]int{}
 	}
-	p.byID[b.ID], p.Boxes = len(p.Boxes), append(p.Boxes, b)
+	p.byID[b.ID] = len(p.Boxes)
+	p.Boxes = append(p.Boxes, b)
 }
 
 // Box is a node with its position.
@@ -196,7 +197,8 @@ func Layout(g Graph, o Options, prev *Picture) *Picture {
 	if follows(prev, o) {
 		better = turned
 	}
-	levels, labels := t.levels(), make([]label, len(t.nodes))
+	levels := t.levels()
+	labels := make([]label, len(t.nodes))
 	t.arrange(levels, t.remember(prev, o.Zoom))
 	for i := range t.nodes {
 		labels[i] = labelOf(&t.nodes[i], o.Zoom, o.Width)

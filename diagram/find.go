@@ -24,7 +24,8 @@ func (p *Picture) Path(from, to string) (cells []Point, ok bool) {
 			for _, b := range p.Wires[k].Ends {
 				if a.Box == i && b.Box == j && a.Imports && b.Exports {
 					path := p.Wires[k].Trace(a, b)
-					cells, ok = append(cells, path...), ok || len(path) > 0
+					cells = append(cells, path...)
+					ok = ok || len(path) > 0
 				}
 			}
 		}
@@ -38,13 +39,15 @@ func (p *Picture) Next(from int, side Side) int {
 	if from < 0 || from >= len(p.Boxes) {
 		return -1
 	}
-	best, cost := -1, 0
+	best := -1
+	cost := 0
 	for i := range p.Boxes {
 		if i == from {
 			continue
 		}
 		if c, ok := p.step(from, i, side); ok && (best < 0 || c < cost) {
-			best, cost = i, c
+			best = i
+			cost = c
 		}
 	}
 	return best
@@ -52,7 +55,8 @@ func (p *Picture) Next(from int, side Side) int {
 
 // step returns the cost of moving from one box to another, and whether the other one is in that direction.
 func (p *Picture) step(from, to int, side Side) (cost int, ok bool) {
-	a, b := &p.Boxes[from], &p.Boxes[to]
+	a := &p.Boxes[from]
+	b := &p.Boxes[to]
 	depth := max(a.Depth-b.Depth, b.Depth-a.Depth)
 	switch side {
 	case North, South:

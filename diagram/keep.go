@@ -48,7 +48,8 @@ func (g Graph) Around(id string) Graph {
 		from, ok1 := byID[e.From]
 		to, ok2 := byID[e.To]
 		if ok1 && ok2 && (within(from) || within(to)) {
-			near[e.From], near[e.To] = true, true
+			near[e.From] = true
+			near[e.To] = true
 		}
 	}
 	return g.Keep(func(n Node) bool { return near[n.ID] || within(byID[n.ID]) })

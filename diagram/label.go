@@ -103,13 +103,15 @@ func (b label) write(box *Box, title, rest Point) {
 			at = title
 		}
 		if l.dots > 0 {
-			box.Dots, box.DotCount = at, l.dots
+			box.Dots = at
+			box.DotCount = l.dots
 			at.X += l.dots + 1
 		}
 		box.Texts = append(box.Texts, Text{at, l.kind, l.text})
 		at.X += cell.Width(l.text)
 		if l.mark {
-			box.Mark, box.HasMark = Point{at.X + 1, at.Y}, true
+			box.Mark = Point{at.X + 1, at.Y}
+			box.HasMark = true
 			at.X += 2
 		}
 		if l.tag != "" {

@@ -20,7 +20,9 @@ func (l *level) divert() {
 		return
 	}
 	l.lanes = make([]lane, len(l.nets))
-	starting, ending := make([][]int, len(l.rows)+1), make([][]int, len(l.rows)+1) // nets and lanes, by channel
+	// nets and lanes, by channel
+	starting := make([][]int, len(l.rows)+1)
+	ending := make([][]int, len(l.rows)+1)
 	for i, s := range l.spans {
 		if s.last-s.first > short {
 			starting[s.first] = append(starting[s.first], i)
@@ -34,7 +36,9 @@ func (l *level) divert() {
 				unused = append(unused, l.laneCount)
 			}
 			n := lane{l.spans[i], unused[len(unused)-1]}
-			l.lanes[i], l.spans[i], unused = n, span{}, unused[:len(unused)-1]
+			l.lanes[i] = n
+			l.spans[i] = span{}
+			unused = unused[:len(unused)-1]
 			ending[n.last] = append(ending[n.last], n.number)
 		}
 		unused = append(unused, ending[k]...)

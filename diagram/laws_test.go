@@ -39,7 +39,8 @@ func random(rnd *rand.Rand, nodes, prefixes int) Graph {
 	for p := range prefixes {
 		var from, to []string
 		for range 1 + rnd.IntN(3) {
-			from, to = append(from, any()), append(to, any())
+			from = append(from, any())
+			to = append(to, any())
 		}
 		for _, f := range from {
 			for _, t := range to {

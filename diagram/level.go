@@ -93,7 +93,9 @@ func (r *registrar) register(net int) {
 	for _, m := range terms {
 		for v := m.node; v >= 0; v = r.t.nodes[v].parent {
 			if r.stamp[v] != net+1 {
-				r.stamp[v], r.count[v], r.own[v] = net+1, 0, 0
+				r.stamp[v] = net + 1
+				r.count[v] = 0
+				r.own[v] = 0
 			}
 			r.count[v]++
 		}
@@ -124,7 +126,8 @@ func (r *registrar) part(p, net, total int) *lnet {
 func (r *registrar) join(net, v int, ro role, total int) {
 	ln := r.part(r.t.nodes[v].parent, net, total)
 	if r.seen[v] != net+1 {
-		r.seen[v], r.at[v] = net+1, len(ln.members)
+		r.seen[v] = net + 1
+		r.at[v] = len(ln.members)
 		ln.members = append(ln.members, member{kid: r.t.nodes[v].at})
 	}
 	ln.members[r.at[v]].role |= ro
@@ -222,7 +225,8 @@ func (l *level) choose() {
 // The cost only changes at the layers of members.
 func (l *level) home(n *lnet, byLayer []member) int {
 	length := func(h int) int {
-		first, last := l.layer[byLayer[0].kid], l.layer[byLayer[len(byLayer)-1].kid]
+		first := l.layer[byLayer[0].kid]
+		last := l.layer[byLayer[len(byLayer)-1].kid]
 		if first <= h {
 			first++
 		}
@@ -237,7 +241,10 @@ func (l *level) home(n *lnet, byLayer []member) int {
 		}
 		return last - first
 	}
-	home, least, mistakes := -1, 2*length(-1), 0 // mistakes are compared with those before the first layer
+	// mistakes are compared with those before the first layer
+	home := -1
+	least := 2 * length(-1)
+	mistakes := 0
 	for i, m := range byLayer {
 		if m.role&imports != 0 {
 			mistakes--
@@ -250,7 +257,8 @@ func (l *level) home(n *lnet, byLayer []member) int {
 			continue
 		}
 		if cost := mistakes + 2*length(h); cost < least {
-			home, least = h, cost
+			home = h
+			least = cost
 		}
 	}
 	return home

@@ -140,18 +140,21 @@ const widest = 10
 
 // even gives leaves that differ little in width the same width, and makes room for their wires.
 func (d *drawer) even(l *level) {
-	wide, narrow := 0, math.MaxInt
+	wide := 0
+	narrow := math.MaxInt
 	for _, v := range l.kids {
 		if d.levels[v] == nil {
 			w := d.labels[v].width + 4
-			wide, narrow = max(wide, w), min(narrow, w)
+			wide = max(wide, w)
+			narrow = min(narrow, w)
 		}
 	}
 	for k, v := range l.kids {
 		if d.levels[v] != nil {
 			continue
 		}
-		w, h := d.labels[v].width+4, len(d.labels[v].lines)+2
+		w := d.labels[v].width + 4
+		h := len(d.labels[v].lines) + 2
 		if wide-narrow <= widest {
 			w = wide
 		}
@@ -178,7 +181,8 @@ func (d *drawer) margins(v int, l *level) (head, shift int) {
 	if d.flow == Right {
 		return 1, 1 + more
 	}
-	head, shift = 1+more, 1+d.gap.pad
+	head = 1 + more
+	shift = 1 + d.gap.pad
 	if more == 0 {
 		return head, shift
 	}
@@ -194,15 +198,18 @@ func (d *drawer) margins(v int, l *level) (head, shift int) {
 // them costs more.
 func (d *drawer) limits(v int, l *level) (wired, loose int) {
 	aspect := min(max(float64(d.o.Width)/float64(d.o.Height), 1.2), 5)
-	area, longest := 0.0, 0
+	area := 0.0
+	longest := 0
 	for _, k := range l.kids {
 		s := d.size[k]
 		area += float64(s.along+1) * float64(s.across+1)
 		longest = max(longest, s.across)
 	}
-	window, want := d.o.Width, math.Sqrt(area*aspect)
+	window := d.o.Width
+	want := math.Sqrt(area * aspect)
 	if d.flow == Right {
-		window, want = d.o.Height, math.Sqrt(area/aspect)
+		window = d.o.Height
+		want = math.Sqrt(area / aspect)
 	}
 	if v == 0 {
 		n := max(window, int(want*1.1), longest)
@@ -349,7 +356,8 @@ func (l *level) reach() {
 			for side := range l.items[k].ports {
 				for _, p := range l.items[k].ports[side] {
 					s := &l.spans[p.net]
-					s.first, s.last = min(s.first, r+side), max(s.last, r+side)
+					s.first = min(s.first, r+side)
+					s.last = max(s.last, r+side)
 				}
 			}
 		}
@@ -388,7 +396,8 @@ func (d *drawer) pass(l *level) {
 	if count == 0 {
 		return
 	}
-	middle, through := l.middles(), make([][]port, len(l.rows))
+	middle := l.middles()
+	through := make([][]port, len(l.rows))
 	for i, s := range l.spans {
 		for r := s.first; r < s.last; r++ {
 			through[r] = append(through[r], port{net: i})
@@ -401,7 +410,8 @@ func (d *drawer) pass(l *level) {
 		for p := range slices.Chunk(through[r], 1) {
 			items = append(items, item{kid: -1, size: 1, at: middle[p[0].net], ports: [2][]port{p, p}})
 		}
-		l.rows[r].first, l.rows[r].last = first, len(items)
+		l.rows[r].first = first
+		l.rows[r].last = len(items)
 		slices.SortStableFunc(items[first:], func(a, b item) int { return a.at + a.size/2 - b.at - b.size/2 })
 	}
 	l.items = items
@@ -417,7 +427,8 @@ func (l *level) passages() (count int) {
 
 // middles returns the mean position of each net's ports, across the flow.
 func (l *level) middles() []int {
-	sum, n := make([]int, len(l.nets)), make([]int, len(l.nets))
+	sum := make([]int, len(l.nets))
+	n := make([]int, len(l.nets))
 	for i := range l.items {
 		for side := range l.items[i].ports {
 			for _, p := range l.items[i].ports[side] {

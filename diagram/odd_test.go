@@ -161,14 +161,16 @@ func TestSmallChangesMoveLittle(t *testing.T) {
 		}
 		for i := range before.Boxes {
 			for j := range i {
-				a, b := &before.Boxes[i], &before.Boxes[j]
+				a := &before.Boxes[i]
+				b := &before.Boxes[j]
 				if a.Parent != b.Parent {
 					continue
 				}
 				ka, _ := after.Find(a.ID)
 				kb, _ := after.Find(b.ID)
-				if was, is := sooner(before.Flow, a.Rect, b.Rect),
-					sooner(before.Flow, after.Boxes[ka].Rect, after.Boxes[kb].Rect); was != is {
+				was := sooner(before.Flow, a.Rect, b.Rect)
+				is := sooner(before.Flow, after.Boxes[ka].Rect, after.Boxes[kb].Rect)
+				if was != is {
 					t.Errorf("%d columns: %s and %s changed places\n%s\n%s",
 						w, a.ID, b.ID, before.Text(Unicode()), after.Text(Unicode()))
 				}
@@ -191,7 +193,10 @@ func sooner(f Flow, a, b cell.Rect) bool {
 
 func TestNextGoesAndComesBack(t *testing.T) {
 	p := Layout(shop(2), Options{Width: 80, Height: 20, Zoom: Names}, nil)
-	at := func(id string) int { i, _ := p.Find(id); return i }
+	at := func(id string) int {
+		i, _ := p.Find(id)
+		return i
+	}
 	for _, tt := range []struct {
 		from string
 		side Side

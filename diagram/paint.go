@@ -140,11 +140,15 @@ func ends(at, first, last int, back, forth Arms) Arms {
 }
 
 func (c *painter) border(i int, r cell.Rect) {
-	x, y := r.X+r.W-1, r.Y+r.H-1
+	x := r.X + r.W - 1
+	y := r.Y + r.H - 1
 	for _, l := range [...]Line{{
 		r.X, r.Y, x, r.Y, false,
 	}, {r.X, y, x, y, false}, {r.X, r.Y, r.X, y, false}, {x, r.Y, x, y, false}} {
-		c.line(l, func(x *dot, a Arms) { x.box, x.arms = int32(i+1), x.arms|a })
+		c.line(l, func(x *dot, a Arms) {
+			x.box = int32(i + 1)
+			x.arms = x.arms | a
+		})
 	}
 }
 
@@ -160,19 +164,26 @@ func (x *dot) cross(wire int32, a Arms, dashed bool) {
 			return
 		}
 		if x.arms == flat && a == upright {
-			x.wire, x.arms, x.dashed = wire, upright, dashed
+			x.wire = wire
+			x.arms = upright
+			x.dashed = dashed
 			return
 		}
 	}
 	if x.wire == wire && x.arms&^a != 0 || x.box > 0 {
 		dashed = dashed && x.dashed && x.box == 0 // joints are solid unless both lines are dashed
 	}
-	x.wire, x.arms, x.dashed = wire, x.arms|a, dashed
+	x.wire = wire
+	x.arms = x.arms | a
+	x.dashed = dashed
 }
 
 func (c *painter) head(wire int, e End) {
 	if x := c.at(e.X, e.Y); x != nil {
-		x.head, x.both, x.wire, x.side = true, e.Imports, int32(wire+1), e.Pointing()
+		x.head = true
+		x.both = e.Imports
+		x.wire = int32(wire + 1)
+		x.side = e.Pointing()
 	}
 }
 

@@ -28,7 +28,8 @@ func (d *drawer) enclose(v int, l *level) {
 	}
 	e.across += l.shift
 	if v != 0 {
-		e.along, e.across = e.along+1, e.across+d.gap.pad+1
+		e.along++
+		e.across = e.across + d.gap.pad + 1
 		d.widen(v, l, &e)
 	}
 	for i := range l.exits {
@@ -90,9 +91,11 @@ func (d *drawer) place() *Picture {
 	}
 	all := d.size[0]
 	d.inside(0, Point{}, all)
-	d.pic.W, d.pic.H = all.across, all.along
+	d.pic.W = all.across
+	d.pic.H = all.along
 	if d.flow == Right {
-		d.pic.W, d.pic.H = all.along, all.across
+		d.pic.W = all.along
+		d.pic.H = all.across
 	}
 	for i := range d.pic.Wires {
 		slices.SortStableFunc(d.pic.Wires[i].Ends, func(a, b End) int { return a.Box - b.Box })
@@ -208,7 +211,8 @@ func (w *wirer) across(k int, r *run) {
 	if r.track < 0 {
 		return
 	}
-	from, x := w.at.Y+w.l.shift, w.trackOf(k, r)
+	from := w.at.Y + w.l.shift
+	x := w.trackOf(k, r)
 	w.line(r.net, x, from+r.lo, x, from+r.hi, false)
 	if r.detour > 0 {
 		w.line(r.net, w.trackOf(k, &w.l.channels[k].runs[r.detour-1]), from+r.ups[0], x, from+r.ups[0], false)
@@ -220,7 +224,8 @@ func (w *wirer) row(r int) {
 	for i := w.l.rows[r].first; i < w.l.rows[r].last; i++ {
 		it := &w.l.items[i]
 		if it.kid < 0 {
-			net, y := it.ports[0][0].net, w.at.Y+w.l.shift+it.at
+			net := it.ports[0][0].net
+			y := w.at.Y + w.l.shift + it.at
 			w.line(net, w.track(r, net, it.at, true), y, w.track(r+1, net, it.at, false), y, false)
 			continue
 		}
@@ -253,9 +258,11 @@ func (w *wirer) member(net, kid int) member {
 func (w *wirer) exit(i int) {
 	n := &w.l.nets[i]
 	y := w.at.Y + w.l.exits[i]
-	x, k := w.at.X, 0
+	x := w.at.X
+	k := 0
 	if n.side == end {
-		x, k = w.at.X+w.e.along-1, len(w.l.rows)
+		x = w.at.X + w.e.along - 1
+		k = len(w.l.rows)
 	}
 	if len(n.members) > 0 {
 		t := w.track(k, i, w.l.exits[i]-w.l.shift, n.side == end)
@@ -308,7 +315,8 @@ func (w *wirer) line(net, x1, y1, x2, y2 int, dashed bool) {
 		x1, x2 = x2, x1
 	}
 	i := w.l.nets[net].net
-	a, b := w.d.point(x1, y1), w.d.point(x2, y2)
+	a := w.d.point(x1, y1)
+	b := w.d.point(x2, y2)
 	wire := &w.d.pic.Wires[i]
 	wire.Lines = append(wire.Lines, Line{a.X, a.Y, b.X, b.Y, dashed || w.d.t.nets[i].optional})
 }

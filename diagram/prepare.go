@@ -77,7 +77,8 @@ func prepare(g Graph, z Zoom) *tree {
 		if up >= 0 {
 			p = at[up]
 		}
-		t.nodes[at[i]].parent, t.nodes[at[i]].at = p, len(t.nodes[p].kids)
+		t.nodes[at[i]].parent = p
+		t.nodes[at[i]].at = len(t.nodes[p].kids)
 		t.nodes[p].kids = append(t.nodes[p].kids, at[i])
 	}
 	t.deepen(0)
@@ -198,7 +199,9 @@ func (b *bundle) add(from, to int, optional bool) {
 // nets returns one net if each importer imports from each exporter, otherwise one net for each exporter.
 func (b *bundle) nets() []net {
 	whole := b.net(b.order)
-	from, to, both := 0, 0, 0
+	from := 0
+	to := 0
+	both := 0
 	for _, m := range whole.terms {
 		if m.role&imports != 0 {
 			from++

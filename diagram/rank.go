@@ -92,7 +92,8 @@ func newRanker(l *level) *ranker {
 		}
 		for _, k := range lower {
 			r.out[n+i] = append(r.out[n+i], k)
-			r.reached[k], r.bound[k] = true, true
+			r.reached[k] = true
+			r.bound[k] = true
 		}
 	}
 	return r

@@ -57,14 +57,16 @@ func (d *drawer) leave(v int, l *level) {
 // rim returns the mean position at which each net meets the first or the last row. A net that only the box itself
 // belongs to gets a position after the title.
 func (d *drawer) rim(v int, l *level, side Side) []float64 {
-	middle, r := float64(l.width-1)/2, l.rows[0]
+	middle := float64(l.width-1) / 2
+	r := l.rows[0]
 	if side == end {
 		r = l.rows[len(l.rows)-1]
 	} else if d.flow == Down {
 		title := d.labels[v].lines[0].width() + 3
 		middle = max(middle, float64(title-l.shift))
 	}
-	at, count := make([]float64, len(l.nets)), make([]int, len(l.nets))
+	at := make([]float64, len(l.nets))
+	count := make([]int, len(l.nets))
 	for _, it := range l.items[r.first:r.last] {
 		for _, p := range it.ports[side/2] {
 			at[p.net] += float64(it.at + p.off)
@@ -94,7 +96,8 @@ func (d *drawer) route(l *level) {
 				at[net] = len(c.runs)
 			}
 			r := &c.runs[at[net]-1]
-			r.lo, r.hi = min(r.lo, x), max(r.hi, x)
+			r.lo = min(r.lo, x)
+			r.hi = max(r.hi, x)
 			if low {
 				r.lows = append(r.lows, x)
 			} else {
@@ -105,7 +108,8 @@ func (d *drawer) route(l *level) {
 		l.touchLanes(k, touch)
 		c.byNet = make([]int, len(c.runs))
 		for i := range c.runs {
-			c.byNet[i], at[c.runs[i].net] = i, 0
+			c.byNet[i] = i
+			at[c.runs[i].net] = 0
 		}
 		slices.SortFunc(c.byNet, func(a, b int) int { return c.runs[a].net - c.runs[b].net })
 		c.assign(l.onLane)
@@ -178,7 +182,8 @@ func (c *channel) pack(bent []int) {
 	for _, i := range bent {
 		r := &c.runs[i]
 		r.track = 0
-		first, last := after(r.lo-1), after(r.hi+1)
+		first := after(r.lo - 1)
+		last := after(r.hi + 1)
 		for _, s := range skyline[first-1 : last] {
 			r.track = max(r.track, s.tracks)
 		}
@@ -213,7 +218,8 @@ func (c *channel) detours(bent []int, reserved func(int) bool) (more []int) {
 			taken.add(beside)
 			r := &c.runs[i]
 			r.lows[k] = beside
-			r.lo, r.hi = min(r.lo, beside), max(r.hi, beside)
+			r.lo = min(r.lo, beside)
+			r.hi = max(r.hi, beside)
 			more = append(more, len(c.runs))
 			c.runs = append(c.runs, run{
 				net:    r.net,
@@ -278,7 +284,8 @@ func (c *channel) order(bent []int) {
 			score[i] += cost[i*n+j] - cost[j*n+i]
 		}
 	}
-	out, done := make([]int, 0, n), make([]bool, n)
+	out := make([]int, 0, n)
+	done := make([]bool, n)
 	for range n {
 		best := -1
 		for i := range n {

@@ -188,13 +188,15 @@ func (f *fitter) add(want, weight float64, distance int) {
 		b = block{f.blocks[k].w + b.w, f.blocks[k].wy + b.wy, f.blocks[k].n + b.n}
 		f.blocks = f.blocks[:k]
 	}
-	f.blocks, f.offsets = append(f.blocks, b), append(f.offsets, f.length)
+	f.blocks = append(f.blocks, b)
+	f.offsets = append(f.offsets, f.length)
 	f.length += distance
 }
 
 // positions returns the result and empties the fitter. The next add overwrites the result.
 func (f *fitter) positions() []int {
-	out, i := f.offsets, 0
+	out := f.offsets
+	i := 0
 	for _, b := range f.blocks {
 		at := int(math.Floor(b.wy/b.w + 0.5))
 		for range b.n {
@@ -202,7 +204,9 @@ func (f *fitter) positions() []int {
 			i++
 		}
 	}
-	f.blocks, f.offsets, f.length = f.blocks[:0], f.offsets[:0], 0
+	f.blocks = f.blocks[:0]
+	f.offsets = f.offsets[:0]
+	f.length = 0
 	return out
 }
 
@@ -225,9 +229,12 @@ func (s *settler) bendItem(it *item, ps []port, side int) {
 	if room := it.size - 2; (len(ps)-1)*gap+1 > room {
 		gap = 1
 	}
-	low, high := 1, it.size-2
+	low := 1
+	high := it.size - 2
 	if it.size >= 6 && s.d.flow == Down && (len(ps)-1)*gap+1 <= it.size-4 {
-		low, high = 2, it.size-3 // leave the cells next to the corners free
+		// leave the cells next to the corners free
+		low = 2
+		high = it.size - 3
 	}
 	for i := range ps {
 		s.d.fitter.add(min(max(wanted(ps[i]), float64(low)), float64(high)), 1, gap)

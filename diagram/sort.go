@@ -46,10 +46,12 @@ func (l *level) sort(known func(node int) (float64, bool)) {
 // recall sorts known kids in their previous order. New ones stay behind the kid that preceded them.
 func (l *level) recall(layer []int, known func(int) (float64, bool)) bool {
 	keys := make([]keyed, 0, len(layer))
-	last, any := -1.0, false
+	last := -1.0
+	any := false
 	for _, k := range layer {
 		if at, ok := known(l.kids[k]); ok {
-			last, any = at, true
+			last = at
+			any = true
 		}
 		keys = append(keys, keyed{last, len(keys), k})
 	}
@@ -103,7 +105,8 @@ func (l *level) number(layer []int) {
 func (l *level) gather(layer []int) {
 	keys := make([]keyed, 0, len(layer))
 	for _, k := range layer {
-		sum, n := 0.0, 0
+		sum := 0.0
+		n := 0
 		for _, i := range l.of[k] {
 			if mean, ok := l.mean(i, k); ok {
 				sum += mean
@@ -138,7 +141,8 @@ func (l *level) sumWithout(n *lnet, kid int) (sum float64) {
 // mean returns the mean position of the members of a net, except for one.
 func (l *level) mean(net, without int) (float64, bool) {
 	n := &l.nets[net]
-	sum, count := l.sumWithout(n, without), len(n.members)-1
+	sum := l.sumWithout(n, without)
+	count := len(n.members) - 1
 	if n.leaves() && (count == 0 || n.pull != 0) {
 		sum += 0.5 + n.pull
 		count++
@@ -166,10 +170,13 @@ func (l *level) exchange(layer []int, means [][]float64) bool {
 	for again, n := true, 0; again && n < min(rounds, len(layer)); n++ {
 		again = false
 		for i := 0; i+1 < len(layer); i++ {
-			u, v := layer[i], layer[i+1]
+			u := layer[i]
+			v := layer[i+1]
 			if l.crossings(u, v, means) > l.crossings(v, u, means) {
-				layer[i], layer[i+1] = v, u
-				again, changed = true, true
+				layer[i] = v
+				layer[i+1] = u
+				again = true
+				changed = true
 			}
 		}
 	}

@@ -22,7 +22,8 @@ func Unicode() *Charset {
 		Heavy: [16]string{" ", "╹", "╺", "┗", "╻", "┃", "┏", "┣", "╸", "┛", "━", "┻", "┓", "┫", "┳", "╋"},
 		Head:  [4]string{"▴", "▸", "▾", "◂"}, Both: [4]string{"↕", "↔", "↕", "↔"}, Self: "↺",
 	}
-	c.Dashed[upright], c.Dashed[flat] = "┆", "┄"
+	c.Dashed[upright] = "┆"
+	c.Dashed[flat] = "┄"
 	return c
 }
 
@@ -30,11 +31,19 @@ func Unicode() *Charset {
 func ASCII() *Charset {
 	c := &Charset{Head: [4]string{"^", ">", "v", "<"}, Both: [4]string{"X", "X", "X", "X"}, Self: "@"}
 	for a := range c.Light {
-		c.Light[a], c.Heavy[a], c.Dashed[a] = "+", "#", "+"
+		c.Light[a] = "+"
+		c.Heavy[a] = "#"
+		c.Dashed[a] = "+"
 	}
-	c.Light[upright], c.Heavy[upright], c.Dashed[upright] = "|", "#", ":"
-	c.Light[flat], c.Heavy[flat], c.Dashed[flat] = "-", "=", "."
-	c.Light[0], c.Heavy[0], c.Dashed[0] = " ", " ", " "
+	c.Light[upright] = "|"
+	c.Heavy[upright] = "#"
+	c.Dashed[upright] = ":"
+	c.Light[flat] = "-"
+	c.Heavy[flat] = "="
+	c.Dashed[flat] = "."
+	c.Light[0] = " "
+	c.Heavy[0] = " "
+	c.Dashed[0] = " "
 	return c
 }
 

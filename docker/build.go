@@ -53,7 +53,8 @@ func (q Build) files() (*dockerfile.Context, error) {
 	}
 	files, err := dockerfile.Open(q.Context, q.Dockerfile, q.Hidden...)
 	if err == nil && q.Text != "" && q.Text != files.Text {
-		files.Text, files.Extended = q.Text, true
+		files.Text = q.Text
+		files.Extended = true
 	}
 	return files, err
 }
@@ -200,7 +201,8 @@ func (b *Builder) buildWithFrontend(
 	log.progress.say("this engine needs %s for further build contexts", stableFrontend)
 	args := map[string]string{}
 	maps.Copy(args, q.Args)
-	q.Args, args[frontendArg] = args, stableFrontend
+	q.Args = args
+	args[frontendArg] = stableFrontend
 	return b.buildByCommand(ctx, q, files, tag, newBuildLog(files, log.progress, q.Replace...))
 }
 
@@ -236,7 +238,10 @@ func (b *Builder) buildByCommand(
 // runBuilder runs a command with further variables.
 func runBuilder(ctx context.Context, words, env []string, log *buildLog) error {
 	cmd := exec.CommandContext(ctx, words[0], words[1:]...)
-	cmd.Env, cmd.Stdout, cmd.Stderr, cmd.WaitDelay = append(os.Environ(), env...), log, log, interruptGrace
+	cmd.Env = append(os.Environ(), env...)
+	cmd.Stdout = log
+	cmd.Stderr = log
+	cmd.WaitDelay = interruptGrace
 	interruptAll(cmd)
 	err := log.during(cmd.Run)
 	if _, ran := errors.AsType[*exec.ExitError](err); ran {
@@ -285,7 +290,8 @@ func buildCommand(kind builderKind, host string, q Build, tag string) (words, en
 		source := "src=" + q.Secrets[id].File
 		if q.Secrets[id].File == "" { // other users can read the arguments of a process, but not its variables
 			variable := "ROBOCONF_BUILD_SECRET_" + strconv.Itoa(n)
-			source, env = "env="+variable, append(env, variable+"="+q.Secrets[id].Value)
+			source = "env=" + variable
+			env = append(env, variable+"="+q.Secrets[id].Value)
 		}
 		var record strings.Builder
 		_ = csv.NewWriter(&record).WriteAll([][]string{{"id=" + id, source}}) // a Builder takes everything

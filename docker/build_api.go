@@ -30,7 +30,8 @@ func (b *Builder) buildByAPI(ctx context.Context, q Build, files *dockerfile.Con
 	var archive io.Reader
 	sent := func() error { return nil }
 	if files == nil {
-		o.RemoteContext, o.Dockerfile = q.Context, q.Dockerfile
+		o.RemoteContext = q.Context
+		o.Dockerfile = q.Dockerfile
 	} else {
 		o.AuthConfigs = HostDiscovery().baseLogins(ctx, dockerfile.Bases(files.Text, q.Args))
 		archive, sent = archiveOf(files)
@@ -49,7 +50,8 @@ func (b *Builder) buildByAPI(ctx context.Context, q Build, files *dockerfile.Con
 	fmt.Fprintf(log, "\n%v\n", err)
 	failed := log.failure()
 	if line := log.file.NeedsBuildKit(); line != 0 && (failed.Line == 0 || failed.Line == line) {
-		failed.Line, failed.Reason = line, "this instruction needs BuildKit; "+buildxAdvice
+		failed.Line = line
+		failed.Reason = "this instruction needs BuildKit; " + buildxAdvice
 	}
 	return failed
 }

@@ -36,7 +36,8 @@ func (f Fallback) on(base Image) Image {
 	i := base.With(append([]string{"ca-certificates"}, f.Packages...))
 	sum := sha256.Sum256(fmt.Appendf(nil, "%q %q %q %q", base.Tag, i.Packages, f.Script, f.Env))
 	first := strings.ReplaceAll(append(slices.Clip(f.Packages), "debian")[0], "+", "x")
-	i.Tag, i.fallback = fmt.Sprintf("roboconf/fallback:%.60s-%x", first, sum[:4]), &f
+	i.Tag = fmt.Sprintf("roboconf/fallback:%.60s-%x", first, sum[:4])
+	i.fallback = &f
 	return i
 }
 

@@ -104,11 +104,14 @@ func (l *buildLog) report(output bool) {
 	l.mu.Lock()
 	for _, s := range l.begun {
 		if !s.shown {
-			lines, s.shown = append(lines, s.title()), true
+			lines = append(lines, s.title())
+			s.shown = true
 		}
 	}
-	if l.begun = nil; output && l.recent != "" {
-		lines, l.recent = append(lines, i18n.Raw("  "+l.recent)), ""
+	l.begun = nil
+	if output && l.recent != "" {
+		lines = append(lines, i18n.Raw("  "+l.recent))
+		l.recent = ""
 	}
 	l.mu.Unlock()
 	for _, line := range lines {
@@ -147,7 +150,8 @@ func (l *buildLog) line(line string) {
 	if found := vertexLine.FindStringSubmatch(line); found != nil {
 		l.vertex(found[1], found[2])
 	} else if found := classicStep.FindStringSubmatch(line); found != nil && len(l.steps) == 0 {
-		l.failed, l.recent = l.classic(line, found[1], found[2]), ""
+		l.failed = l.classic(line, found[1], found[2])
+		l.recent = ""
 		l.begun = append(l.begun, l.failed)
 	} else if l.failed != nil && len(l.steps) == 0 {
 		l.failed.add(line)
@@ -167,14 +171,16 @@ func (l *buildLog) classic(name, stage, step string) *buildStep {
 	}
 	for n, i := range l.file {
 		if i.Keyword == "FROM" {
-			if stages--; stages == 0 {
+			stages--
+			if stages == 0 {
 				at += n
 			}
 		}
 	}
 	if at >= 1 && at <= len(l.file) {
 		i := l.file[at-1]
-		if s.line = i.Line; i.Keyword == "FROM" && len(i.Args) > 0 {
+		s.line = i.Line
+		if i.Keyword == "FROM" && len(i.Args) > 0 {
 			s.base = i.Args[0]
 		}
 	}
@@ -212,7 +218,8 @@ func (l *buildLog) newVertex(name string) *buildStep {
 		at := slices.IndexFunc(l.file, func(i dockerfile.Instruction) bool {
 			return i.Keyword == "FROM" && len(i.Args) > 0 && FamiliarName(i.Args[0]) == s.base
 		})
-		if s.name = "looking for " + s.base; at >= 0 {
+		s.name = "looking for " + s.base
+		if at >= 0 {
 			s.line = l.file[at].Line
 		}
 	} else {
@@ -234,7 +241,8 @@ func (l *buildLog) failure() *BuildError {
 	defer l.mu.Unlock()
 	e := &BuildError{Reason: "the build failed", Output: l.last}
 	if s := l.failed; s != nil && s.base != "" {
-		e.Line, e.Output = s.line, s.output
+		e.Line = s.line
+		e.Output = s.output
 		e.Reason = i18n.Textf("the base image %s could not be pulled; check its name, the network and docker login",
 			s.base)
 	} else if s != nil {
@@ -248,7 +256,8 @@ func (l *buildLog) failure() *BuildError {
 			e.Line, _ = strconv.Atoi(found[1])
 		} else if found := parseError.FindStringSubmatch(line); found != nil {
 			e.Line, _ = strconv.Atoi(found[1])
-			e.Reason, e.Output = i18n.Raw(found[2]), nil
+			e.Reason = i18n.Raw(found[2])
+			e.Output = nil
 		}
 	}
 	return e

@@ -59,7 +59,8 @@ func TestCachedStepsAreNoProgress(t *testing.T) {
 	log := newBuildLog(nil, func(text i18n.Text) { lines = append(lines, text.String()) })
 	_, _ = io.WriteString(log, "#1 [internal] load .dockerignore\n#5 [2/3] COPY . .\n#5 CACHED\n"+
 		"#6 [3/3] RUN make\n#6 1.0 cc a.c\n")
-	if log.report(true); !slices.Equal(lines, []string{"[3/3] RUN make", "  cc a.c"}) {
+	log.report(true)
+	if !slices.Equal(lines, []string{"[3/3] RUN make", "  cc a.c"}) {
 		t.Errorf("got %q", lines)
 	}
 }

@@ -14,10 +14,12 @@ import (
 // buildByProgram builds with Railpack or pack. Both give the image to the engine of DOCKER_HOST.
 func (b *Builder) buildByProgram(ctx context.Context, q Build, tag string, log *buildLog) error {
 	// See BuildCommand in cli/build.go of Railpack, and "pack build" in the manual of Cloud Native Buildpacks.
-	words, home := []string{q.Program, "build", "--progress=plain", "--name=" + tag}, "https://railpack.com"
+	words := []string{q.Program, "build", "--progress=plain", "--name=" + tag}
+	home := "https://railpack.com"
 	last := q.Context
 	if q.Program == image.BuilderPack {
-		words, home = []string{q.Program, "build", "--no-color", "--path=" + q.Context}, "https://buildpacks.io"
+		words = []string{q.Program, "build", "--no-color", "--path=" + q.Context}
+		home = "https://buildpacks.io"
 		last = tag
 		if q.Network != "" {
 			words = append(words, "--network="+q.Network)
@@ -35,7 +37,8 @@ func (b *Builder) buildByProgram(ctx context.Context, q Build, tag string, log *
 			q.Program, home, image.KeyBuildBuilder)
 	}
 	if failed, is := errors.AsType[*BuildError](err); is {
-		failed.Line, failed.Reason = 0, i18n.Textf("%s failed", q.Program)
+		failed.Reason = i18n.Textf("%s failed", q.Program)
+		failed.Line = 0
 	}
 	return err
 }

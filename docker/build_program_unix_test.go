@@ -32,7 +32,8 @@ func TestAnotherProgramBuilds(t *testing.T) {
 		if err := os.WriteFile(filepath.Join(dir, program), []byte(strictProgram), 0o755); err != nil {
 			t.Fatal(err)
 		}
-		if t.Setenv("WANT", want); build() != nil {
+		t.Setenv("WANT", want)
+		if build() != nil {
 			t.Errorf("%s: %v", program, build())
 		}
 		t.Setenv("WANT", "")

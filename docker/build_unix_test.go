@@ -36,7 +36,8 @@ func TestAnOldEngineGetsAFrontendForFurtherContexts(t *testing.T) {
 		"its own argument": {refusal: noContexts, args: map[string]string{frontendArg: "other"}},
 	} {
 		t.Setenv("REFUSAL", c.refusal)
-		b, files := &Builder{Engine: &Engine{}, kind: buildx}, &dockerfile.Context{Text: c.text + "FROM base\n"}
+		b := &Builder{Engine: &Engine{}, kind: buildx}
+		files := &dockerfile.Context{Text: c.text + "FROM base\n"}
 		q := Build{Context: dir, Args: c.args, Contexts: map[string]string{"base": "docker-image://a"}}
 		err := b.buildWithFrontend(t.Context(), q, files, "t", newBuildLog(files, nil))
 		calls, _ := os.ReadFile(filepath.Join(dir, "docker.calls"))
@@ -63,7 +64,8 @@ func TestPodmanBuildsOnlyInTheStorageOfTheEngine(t *testing.T) {
 		"false there /store": engineAPI,
 		"false here /home":   engineAPI,
 	} {
-		if t.Setenv("INFO", info); b.findBuilder(t.Context()) != want {
+		t.Setenv("INFO", info)
+		if b.findBuilder(t.Context()) != want {
 			t.Errorf("with %s, want the builder %d", info, want)
 		}
 	}

@@ -74,12 +74,14 @@ func (e *Engine) untagAll(ctx context.Context, names []string) {
 
 // Import loads images, and gives them their names once all are complete.
 func (e *Engine) Import(ctx context.Context, images map[string]transfer.Manifest, open transfer.Opener) error {
-	prefix, names := DraftPrefix(), slices.Sorted(maps.Keys(images))
+	prefix := DraftPrefix()
+	names := slices.Sorted(maps.Keys(images))
 	var drafts []string
 	var manifests []transfer.Manifest
 	for n, name := range names {
 		draft, _ := reference.ParseNormalizedNamed(fmt.Sprint(prefix, n)) // it is valid
-		drafts, manifests = append(drafts, draft.String()), append(manifests, images[name])
+		drafts = append(drafts, draft.String())
+		manifests = append(manifests, images[name])
 	}
 	defer e.untagAll(ctx, drafts)
 	// An engine that has the whole archive goes on loading, so an interruption only cuts the archive.

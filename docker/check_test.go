@@ -36,7 +36,10 @@ func systemWith(t *testing.T, programs []string) []byte {
 func TestArchivesAreChecked(t *testing.T) {
 	copied := func(archive []byte) ([]byte, error) {
 		var out bytes.Buffer
-		err := checked(func(to io.Writer) error { _, err := to.Write(archive); return err })(&out)
+		err := checked(func(to io.Writer) error {
+			_, err := to.Write(archive)
+			return err
+		})(&out)
 		return out.Bytes(), err
 	}
 	whole := systemWith(t, hostimage.Essential)

@@ -114,7 +114,8 @@ func (h *Handler) launch(
 // prepare gets what the container of a machine needs, and returns its image.
 func (h *Handler) prepare(ctx context.Context, e *Engine, s target.Spec, with *settings) (tag string, err error) {
 	if with.agent != "" {
-		if with.agent, err = agentPath(with.agent); err != nil {
+		with.agent, err = agentPath(with.agent)
+		if err != nil {
 			return "", err
 		}
 	}
@@ -134,7 +135,8 @@ func (h *Handler) prepare(ctx context.Context, e *Engine, s target.Spec, with *s
 		return "", err
 	}
 	with.alone = with.borrows // the init process of the engine would be hidden by the mounted programs
-	if with.told, err = h.createUserDataFile(ctx, e, s); err != nil {
+	with.told, err = h.createUserDataFile(ctx, e, s)
+	if err != nil {
 		return "", err
 	}
 	with.owner = h.owner(s.Key.App)
@@ -202,12 +204,14 @@ func (s settings) container(m target.Spec, tag string, near bool) client.Contain
 	maps.Copy(o.Config.Labels, s.labels)
 	maps.Copy(o.Config.Labels, s.owner.labels())
 	maps.Copy(o.Config.Labels, m.Labels())
-	o.Config.Labels[LabelRole], o.Config.Labels[LabelDeployment] = "machine", k.Domain
+	o.Config.Labels[LabelRole] = "machine"
+	o.Config.Labels[LabelDeployment] = k.Domain
 	if m.SurgeOf != "" && s.runsImage() {
 		o.Config.Labels[labelSurgeOf] = m.SurgeOf
 	}
 	host := s.options
-	host.NetworkMode, host.PortBindings = container.NetworkMode(s.network), network.PortMap{}
+	host.NetworkMode = container.NetworkMode(s.network)
+	host.PortBindings = network.PortMap{}
 	if host.Init == nil || s.alone {
 		host.Init = new(!s.alone) // an init process is needed for processes that recipes leave behind
 	}
@@ -222,7 +226,8 @@ func (s settings) container(m target.Spec, tag string, near bool) client.Contain
 		host.Mounts = append(slices.Clip(host.Mounts), programMounts()...)
 	}
 	if s.agent != "" {
-		o.Config.Entrypoint, o.Config.Cmd = append([]string{s.inside()}, s.args...), nil
+		o.Config.Entrypoint = append([]string{s.inside()}, s.args...)
+		o.Config.Cmd = nil
 		switch {
 		case s.alone:
 			o.Config.Entrypoint = append([]string{"sh", "-c", parent, "sh"}, o.Config.Entrypoint...)
@@ -251,7 +256,8 @@ func (s settings) container(m target.Spec, tag string, near bool) client.Contain
 			s.network: endpoint(append([]string{alias(k)}, s.aliases...), s.address),
 		}}
 	}
-	if o.HostConfig = &host; s.runsImage() {
+	o.HostConfig = &host
+	if s.runsImage() {
 		s.adaptToImage(&o, k)
 		if host.ReadonlyRootfs && !near {
 			for _, folder := range copiedFolders {

@@ -133,7 +133,8 @@ func (s Discovery) context() string {
 			Name      string
 			Endpoints map[string]struct{ Host string }
 		}
-		if s.read(filepath.Join(dir, "contexts/meta", e.Name(), "meta.json"), &meta); meta.Name == name {
+		s.read(filepath.Join(dir, "contexts/meta", e.Name(), "meta.json"), &meta)
+		if meta.Name == name {
 			return meta.Endpoints["docker"].Host
 		}
 	}
@@ -176,7 +177,8 @@ func Connect(ctx context.Context, s Discovery, host string) (*Engine, error) {
 }
 
 func dial(ctx context.Context, host string) (*Engine, error) {
-	options, wait := []client.Opt{client.WithHost(host), client.WithTLSClientConfigFromEnv()}, connectTimeout
+	options := []client.Opt{client.WithHost(host), client.WithTLSClientConfigFromEnv()}
+	wait := connectTimeout
 	if strings.HasPrefix(host, "ssh://") {
 		command, err := sshCommand(host)
 		if err != nil {

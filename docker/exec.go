@@ -48,7 +48,9 @@ type execSession struct {
 }
 
 func (e *Engine) startExec(ctx context.Context, id string, o client.ExecCreateOptions) (*execSession, error) {
-	o.AttachStdin, o.AttachStdout, o.AttachStderr = true, true, true
+	o.AttachStdin = true
+	o.AttachStdout = true
+	o.AttachStderr = true
 	made, err := e.api.ExecCreate(ctx, id, o)
 	if err != nil {
 		return nil, err

@@ -109,29 +109,37 @@ func Classify(op i18n.Text, s target.Spec, err error) *target.Error {
 	e := &target.Error{Op: i18n.Key(op), Action: op, Target: Name, Scope: s.Key.Scope, Err: shorten(err)}
 	for _, w := range said {
 		if strings.Contains(strings.ToLower(err.Error()), w.words) {
-			e.Class, e.Retry, e.Fix = w.class, w.retry, w.advice
+			e.Class = w.class
+			e.Retry = w.retry
+			e.Fix = w.advice
 			return e
 		}
 	}
 	switch {
 	case errors.Is(err, errNoAgent) && !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, exec.ErrNotFound):
-		e.Class, e.Fix = target.Invalid, "set the property docker.agent to a program that this account may run"
+		e.Class = target.Invalid
+		e.Fix = "set the property docker.agent to a program that this account may run"
 	case errors.Is(err, errNoAgent):
-		e.Class, e.Fix = target.NotFound, "set the property docker.agent to the program roboconf-agent"
+		e.Class = target.NotFound
+		e.Fix = "set the property docker.agent to the program roboconf-agent"
 	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, context.Canceled):
-		e.Class, e.Retry = target.Timeout, true
+		e.Class = target.Timeout
+		e.Retry = true
 	case errors.Is(err, ErrPermission), errdefs.IsPermissionDenied(err), errdefs.IsUnauthorized(err):
 		e.Class = target.Credentials
 	case errors.Is(err, ErrNoEngine), errdefs.IsUnavailable(err), errdefs.IsInternal(err):
-		e.Class, e.Retry = target.Unavailable, true
+		e.Class = target.Unavailable
+		e.Retry = true
 	case absent(err):
 		e.Class = target.NotFound
 	case conflicts(err):
-		e.Class, e.Retry = target.Conflict, true
+		e.Class = target.Conflict
+		e.Retry = true
 	case errdefs.IsInvalidArgument(err):
 		e.Class = target.Invalid
 	default:
-		e.Class, e.Retry = target.Unavailable, true
+		e.Class = target.Unavailable
+		e.Retry = true
 	}
 	return e
 }

@@ -219,7 +219,9 @@ func (h *Handler) read(properties map[string]string) (settings, *target.Reader) 
 }
 
 func readImage(r *target.Reader) Image {
-	name, packages, generate := r.Text(keyImage), r.List(keyPackages), r.Bool(keyGenerate)
+	name := r.Text(keyImage)
+	packages := r.List(keyPackages)
+	generate := r.Bool(keyGenerate)
 	switch base := BaseOf(debian.Numbered(r.Text(debian.Key))); {
 	case name == "":
 		return base.With(packages)

@@ -20,7 +20,8 @@ var (
 // Harm implements target.FaultInjector. The agent is the main process of its container, so both end together.
 func (h *Handler) Harm(ctx context.Context, s target.Spec, what target.FaultKind) error {
 	return failure(i18n.Raw(what.String()), s, h.there(ctx, s, func(c inspected, with settings) error {
-		api, runs := c.engine.api, c.State.Running
+		api := c.engine.api
+		runs := c.State.Running
 		var err error
 		switch what {
 		case target.EndAgent:

@@ -278,7 +278,8 @@ func (e *Engine) pullFor(ctx context.Context, i Image, platform []ocispec.Platfo
 	if err != nil {
 		return i18n.Errorf("pull %s: %w", i.Pull, err)
 	}
-	if e.pulling.Delete(i.Pull); i.Pull == i.Tag { // a name with a digest cannot be a tag
+	e.pulling.Delete(i.Pull)
+	if i.Pull == i.Tag { // a name with a digest cannot be a tag
 		return nil
 	}
 	if _, err := e.api.ImageTag(ctx, client.ImageTagOptions{Source: i.Pull, Target: i.Tag}); err != nil {
@@ -291,7 +292,8 @@ func (e *Engine) pullFor(ctx context.Context, i Image, platform []ocispec.Platfo
 func pulled(
 	messages iter.Seq2[jsonstream.Message, error], heard func(jsonstream.Message), progress func(i18n.Text),
 ) error {
-	have, all := map[string]int64{}, map[string]int64{}
+	have := map[string]int64{}
+	all := map[string]int64{}
 	var before i18n.Text
 	for m, err := range messages {
 		heard(m)
@@ -303,10 +305,12 @@ func pulled(
 		case m.Progress == nil || m.Progress.Total == 0 || m.Status != "Downloading":
 			continue
 		}
-		have[m.ID], all[m.ID] = m.Progress.Current, m.Progress.Total
+		have[m.ID] = m.Progress.Current
+		all[m.ID] = m.Progress.Total
 		var done, total int64
 		for id := range all {
-			done, total = done+have[id], total+all[id]
+			done += have[id]
+			total += all[id]
 		}
 		if now := i18n.Textf("%d of %d MB", done>>20, total>>20); now != before {
 			before = now

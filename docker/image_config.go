@@ -79,10 +79,17 @@ func (e *Engine) ConfigFor(ctx context.Context, name, platform string) (ImageCon
 	}
 	config := ImageConfig{ID: found.ID}
 	if c := found.Config; c != nil {
-		config.Entrypoint, config.Cmd, config.Env, config.Shell = c.Entrypoint, c.Cmd, c.Env, c.Shell
-		config.User, config.Dir, config.StopSignal = c.User, c.WorkingDir, c.StopSignal
-		config.Exposed, config.Volumes = slices.Sorted(maps.Keys(c.ExposedPorts)), slices.Sorted(maps.Keys(c.Volumes))
-		config.OnBuild, config.Fallback = len(c.OnBuild) > 0, c.Labels[labelFallback]
+		config.Entrypoint = c.Entrypoint
+		config.Cmd = c.Cmd
+		config.Env = c.Env
+		config.Shell = c.Shell
+		config.User = c.User
+		config.Dir = c.WorkingDir
+		config.StopSignal = c.StopSignal
+		config.Exposed = slices.Sorted(maps.Keys(c.ExposedPorts))
+		config.Volumes = slices.Sorted(maps.Keys(c.Volumes))
+		config.OnBuild = len(c.OnBuild) > 0
+		config.Fallback = c.Labels[labelFallback]
 		if h := c.Healthcheck; h != nil {
 			config.Health = HealthCheck{h.Test, h.Interval, h.Timeout, h.StartPeriod, h.StartInterval, h.Retries}
 		}
@@ -140,7 +147,8 @@ func (e *Engine) KeepTags(ctx context.Context, prefix string, most int) error {
 			// Podman puts a host before the name.
 			if id, is := strings.CutPrefix(FamiliarName(strings.TrimPrefix(tag, "localhost/")), prefix); is &&
 				strings.HasPrefix(i.ID, "sha256:"+id) {
-				tags, tagged[tag] = append(tags, tag), time.Unix(i.Created, 0)
+				tags = append(tags, tag)
+				tagged[tag] = time.Unix(i.Created, 0)
 			}
 		}
 	}

@@ -58,9 +58,13 @@ func (h *Handler) imageFor(ctx context.Context, e *Engine, domain string, s sett
 // adaptToImage changes the request for a machine so that it needs nothing of its image, and so that what the image says
 // is done by the agent for the program, not by the engine for the agent.
 func (s settings) adaptToImage(o *client.ContainerCreateOptions, k target.Key) {
-	c, host := o.Config, o.HostConfig
-	c.User, c.StopSignal, c.Healthcheck = "0:0", "SIGTERM", &container.HealthConfig{Test: []string{"NONE"}}
-	c.Entrypoint, c.Env = append([]string{s.inside()}, s.args...), append(c.Env, pid1.Variable+"=1")
+	c := o.Config
+	host := o.HostConfig
+	c.User = "0:0"
+	c.StopSignal = "SIGTERM"
+	c.Healthcheck = &container.HealthConfig{Test: []string{"NONE"}}
+	c.Entrypoint = append([]string{s.inside()}, s.args...)
+	c.Env = append(c.Env, pid1.Variable+"=1")
 	c.Hostname = cmp.Or(s.hostname, alias(k)) // programs such as RabbitMQ file their data under it
 	host.Init = new(false)
 	if host.ReadonlyRootfs {
@@ -96,12 +100,14 @@ func (h *Handler) fixedAddress(ctx context.Context, e *Engine, networkName strin
 	subnet := there.Network.IPAM.Config[at].Subnet
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	own, used := h.keptFile(k, ".address"), map[netip.Addr]bool{last(subnet): true}
+	own := h.keptFile(k, ".address")
+	used := map[netip.Addr]bool{last(subnet): true}
 	files, _ := filepath.Glob(filepath.Join(filepath.Dir(own), "*.address")) // the pattern is valid
 	for _, file := range files {
 		text, _ := os.ReadFile(file) // then it is assigned again
 		address, _ := netip.ParseAddr(string(text))
-		if used[address] = true; file == own && subnet.Contains(address) {
+		used[address] = true
+		if file == own && subnet.Contains(address) {
 			return address, nil
 		}
 	}

@@ -59,7 +59,8 @@ func (s *containerdStore) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	defer s.mu.Unlock()
 	w.Header().Set("Content-Type", "application/json")
 
-	path, wanted := strings.TrimPrefix(r.URL.Path, "/v"+s.version), requestedArchitecture(r)
+	path := strings.TrimPrefix(r.URL.Path, "/v"+s.version)
+	wanted := requestedArchitecture(r)
 	chosen := wanted
 	if wanted == "" && len(s.present) > 0 {
 		chosen = slices.Min(s.present) // amd64 is preferred
@@ -102,16 +103,19 @@ func requestedArchitecture(r *http.Request) string {
 }
 
 func (s *containerdStore) inspect(wanted string, manifests bool) jsonObject {
-	answer, shown := jsonObject{"Id": indexID, "Config": jsonObject{}}, "amd64"
+	answer := jsonObject{"Id": indexID, "Config": jsonObject{}}
+	shown := "amd64"
 	if wanted != "" {
-		answer["Id"], shown = digest.FromString("manifest "+wanted), wanted
+		answer["Id"] = digest.FromString("manifest " + wanted)
+		shown = wanted
 	}
 	if !versions.LessThan(s.version, "1.48") {
 		answer["Descriptor"] = jsonObject{"digest": answer["Id"]}
 	}
 
 	if slices.Contains(s.present, shown) {
-		answer["Architecture"], answer["Config"] = shown, jsonObject{"Cmd": []string{shown}}
+		answer["Architecture"] = shown
+		answer["Config"] = jsonObject{"Cmd": []string{shown}}
 		answer["RootFS"] = jsonObject{"Layers": []digest.Digest{digest.FromString(shown)}}
 	}
 
@@ -174,7 +178,8 @@ func TestEachRequestGetsThePlatformOfTheComponent(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			store := &containerdStore{version: "1.52", present: c.present}
-			e, ctx := store.engine(t), t.Context()
+			e := store.engine(t)
+			ctx := t.Context()
 			for range 2 {
 				if err := e.Pull(ctx, pagesImage, c.platform, nil); err != nil {
 					t.Fatal(err)

@@ -12,7 +12,8 @@ import (
 )
 
 func TestEachSystemHasItsOwnTags(t *testing.T) {
-	twelve, thirteen := debian.Bookworm.System(), debian.Trixie.System()
+	twelve := debian.Bookworm.System()
+	thirteen := debian.Trixie.System()
 	old := ImageOf(map[string]string{keyPackages: "jq"})
 	newer := ImageOf(map[string]string{keyPackages: "jq", debian.Key: "13"})
 	own := ImageOf(map[string]string{keyImage: "own:1", keyPackages: "jq", debian.Key: "13"})

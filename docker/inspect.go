@@ -79,7 +79,8 @@ func (e *Engine) memory(ctx context.Context, id string) (int64, error) {
 	if err := json.NewDecoder(got.Body).Decode(&stats); err != nil {
 		return 0, i18n.Errorf("read the memory statistics of the engine: %w", err)
 	}
-	used, spare := stats.MemoryStats.Usage, stats.MemoryStats.Stats["inactive_file"]
+	used := stats.MemoryStats.Usage
+	spare := stats.MemoryStats.Stats["inactive_file"]
 	return int64(used - min(spare, used)), nil
 }
 
@@ -100,7 +101,8 @@ func (h *Handler) FollowLog(ctx context.Context, s target.Spec, since time.Time,
 	o := client.ContainerLogsOptions{ShowStdout: true, ShowStderr: true, Timestamps: true, Follow: true, Tail: "200"}
 	if !since.IsZero() {
 		after := since.Add(1)
-		o.Since, o.Tail = fmt.Sprintf("%d.%09d", after.Unix(), after.Nanosecond()), "all"
+		o.Since = fmt.Sprintf("%d.%09d", after.Unix(), after.Nanosecond())
+		o.Tail = "all"
 	}
 	logs, err := e.api.ContainerLogs(ctx, s.Key.Name(nameLimit), o)
 	if err != nil {
@@ -123,7 +125,8 @@ func ReadLog(logs io.Reader, take func(LogLine)) (err error) {
 	for lines.Scan() {
 		var said LogLine
 		stamp, words, _ := strings.Cut(lines.Text(), " ")
-		if said.Time, err = time.Parse(time.RFC3339Nano, stamp); err != nil {
+		said.Time, err = time.Parse(time.RFC3339Nano, stamp)
+		if err != nil {
 			said.Time = time.Now()
 		}
 		said.Text = words

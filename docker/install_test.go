@@ -9,8 +9,8 @@ import (
 )
 
 func TestTheSamePackagesAreTheSameImage(t *testing.T) {
-	one, same := MachineImage("", []string{"tomcat10", "haproxy", "tomcat10"}),
-		MachineImage("", []string{"haproxy", "tomcat10"})
+	one := MachineImage("", []string{"tomcat10", "haproxy", "tomcat10"})
+	same := MachineImage("", []string{"haproxy", "tomcat10"})
 	if one.Tag != same.Tag || one.Tag != "roboconf/machine:haproxy_tomcat10" {
 		t.Errorf("%s, %s", one.Tag, same.Tag)
 	}

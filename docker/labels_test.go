@@ -13,7 +13,8 @@ import (
 // TG-143: an engine that ignores filters and has things of others under our names loses none of them.
 func TestOnlyOwnThingsAreListedAndRemoved(t *testing.T) {
 	type object = map[string]any
-	containers, volumes := []object{}, []object{{"Name": "of-the-user"}}
+	containers := []object{}
+	volumes := []object{{"Name": "of-the-user"}}
 	for _, domain := range []string{"production", "staging"} {
 		containers = append(containers, object{
 			"Id":     domain,

@@ -49,7 +49,8 @@ func (s Discovery) login(ctx context.Context, image string) (login registry.Auth
 		var file loginFile
 		name, _ = filepath.Abs(name) // "" has no logins
 		s.read(name, &file)
-		if login = file.login(ctx, server); login != (registry.AuthConfig{}) {
+		login = file.login(ctx, server)
+		if login != (registry.AuthConfig{}) {
 			login.ServerAddress = server
 			return login, true
 		}
@@ -87,7 +88,8 @@ func askHelper(ctx context.Context, helper, server string) registry.AuthConfig {
 	ctx, cancel := context.WithTimeout(ctx, helperTimeout)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, "docker-credential-"+helper, "get")
-	cmd.Stdin, cmd.WaitDelay = strings.NewReader(server), time.Second
+	cmd.Stdin = strings.NewReader(server)
+	cmd.WaitDelay = time.Second
 	var answer struct{ Username, Secret string }
 	if text, err := cmd.Output(); err != nil || json.Unmarshal(text, &answer) != nil {
 		return registry.AuthConfig{}

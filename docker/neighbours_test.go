@@ -29,11 +29,13 @@ func TestNetworkGetsAnotherSubnetIfItsOwnIsTaken(t *testing.T) {
 func TestFixedPortMovesAfterThePlanOnlyWithFreePorts(t *testing.T) {
 	e := pretendEngine(t, map[string]string{"/containers/json": "[]"})
 	e.host = "ssh://example.org" // so that no port of this host is probed
-	store, k := hostport.Store{Dir: t.TempDir()}, target.Key{Domain: "d", App: "shop", Scope: "/web"}
+	store := hostport.Store{Dir: t.TempDir()}
+	k := target.Key{Domain: "d", App: "shop", Scope: "/web"}
 	h := NewHandler(Discovery{}, nil).WithPorts(store)
 	for _, free := range []bool{true, false} {
 		p, _ := publish("8000:80")
-		ports, r := []published{p}, hostport.Request{Path: k.Scope, PublishedPort: p.declared}
+		ports := []published{p}
+		r := hostport.Request{Path: k.Scope, PublishedPort: p.declared}
 		err := errors.Join(store.Keep("d", "shop", []hostport.Choice{{Request: r, Port: 8000, Movable: free}}),
 			h.assignPorts(t.Context(), e, k, ports, nil))
 		if busy := movablePort(errors.New(":8000 failed: port is already allocated"), ports); busy != 0 {

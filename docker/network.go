@@ -183,7 +183,8 @@ func (e *Engine) Apart(ctx context.Context, n Network) (i18n.Text, error) {
 	case err == nil:
 		err = l.Close()
 	case ctx.Err() == nil:
-		w.away, err = true, nil
+		w.away = true
+		err = nil
 	}
 	if err != nil {
 		return "", i18n.Errorf("listen on the gateway of the network %s: %w", n.Name, err)
@@ -191,7 +192,8 @@ func (e *Engine) Apart(ctx context.Context, n Network) (i18n.Text, error) {
 	// another interface of this host may have the gateway's address, so the engine is asked for its type, which takes
 	// Podman a second
 	if w.apart() == "" {
-		if w.podman, w.rootless, err = e.kind(ctx); err != nil {
+		w.podman, w.rootless, err = e.kind(ctx)
+		if err != nil {
 			return "", failureOf("ask how containers reach this host", err)
 		}
 	}

@@ -47,7 +47,8 @@ func setField(field, value reflect.Value) {
 		field.Set(reflect.New(field.Type().Elem()))
 		field = field.Elem()
 	}
-	if value = value.Convert(field.Type()); field.Kind() == reflect.Slice {
+	value = value.Convert(field.Type())
+	if field.Kind() == reflect.Slice {
 		value = reflect.AppendSlice(field, value)
 	}
 	field.Set(value)

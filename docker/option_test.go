@@ -99,12 +99,13 @@ func TestVolumes(t *testing.T) {
 			t.Errorf("%s: %+v, %v", text, got, err)
 		}
 	}
-	one, again := target.Key{
+	one := target.Key{
 		Domain: "d",
 		App:    "a",
 		Scope:  "/vm",
 		Gen:    1,
-	}, target.Key{Domain: "d", App: "a", Scope: "/vm", Gen: 2}
+	}
+	again := target.Key{Domain: "d", App: "a", Scope: "/vm", Gen: 2}
 	other := target.Key{Domain: "d", App: "a", Scope: "/vm2", Gen: 1}
 	k := kept{"data", "/x"}
 	if k.volume(one) != k.volume(again) || k.volume(one) == k.volume(other) {

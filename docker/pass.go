@@ -138,7 +138,8 @@ func (c *counter) Write(p []byte) (int, error) {
 func (c *counter) count(n int) {
 	const step = 50 << 20
 	before := c.n
-	if c.n += int64(n); c.n/step != before/step {
+	c.n += int64(n)
+	if c.n/step != before/step {
 		c.progress(c.n >> 20)
 	}
 }

@@ -30,14 +30,16 @@ const labelHeld = "rbc.held"
 func (s settings) publishPorts(c *container.Config, bindings network.PortMap) {
 	var held program.HeldPorts
 	if text := s.env[program.HeldVariable]; text != "" && s.env[program.LabVariable] == "true" {
-		held, c.Labels[labelHeld] = program.ParseHeldPorts(text), text
+		held = program.ParseHeldPorts(text)
+		c.Labels[labelHeld] = text
 	}
 	for _, p := range s.ports {
 		c.Labels[labelPorts] += p.label()
 		if own, is := held[p.port.Num()]; is && p.port.Proto() == network.TCP {
 			p.port, _ = network.PortFrom(own, network.TCP) // it is valid
 		}
-		c.ExposedPorts[p.port], bindings[p.port] = struct{}{}, append(bindings[p.port], p.at)
+		c.ExposedPorts[p.port] = struct{}{}
+		bindings[p.port] = append(bindings[p.port], p.at)
 	}
 }
 
@@ -121,7 +123,8 @@ func (e *Engine) awaitStarts(ctx context.Context) error {
 }
 
 func (h *Handler) hostPorts(ctx context.Context, e *Engine, k target.Key) (hostport.Host, error) {
-	here, me := hostport.OnThisHost(e.host), h.owner(k.App)
+	here := hostport.OnThisHost(e.host)
+	me := h.owner(k.App)
 	host := hostport.Host{
 		Kept: h.ports.Kept(k.Domain, k.App), Reserved: h.ports.Reserved(),
 		Listens: func(p model.PublishedPort) bool { return here && hostport.Listens(p) },
@@ -165,7 +168,8 @@ func holdersOf(c container.Summary, k target.Key, me Owner) (list []hostport.Hol
 	case !isMachine:
 		one.Name = i18n.Textf("the container %s", strings.TrimPrefix(strings.Join(c.Names, ","), "/"))
 	case key.Domain == k.Domain && key.App == k.App:
-		one.Name, one.Path = i18n.Raw(key.Scope), key.Scope
+		one.Name = i18n.Raw(key.Scope)
+		one.Path = key.Scope
 	default:
 		owner := ownerOf(c.Labels)
 		one.Name = owner.describe(key, me)
@@ -225,7 +229,8 @@ func (h *Handler) assignPorts(ctx context.Context, e *Engine, k target.Key, port
 				return err
 			}
 		}
-		ports[i].at.HostPort, ports[i].chosen = strconv.Itoa(int(port)), true
+		ports[i].at.HostPort = strconv.Itoa(int(port))
+		ports[i].chosen = true
 		taken = append(taken, port) // the next item may have the same range
 	}
 	return nil

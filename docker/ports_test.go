@@ -59,7 +59,8 @@ func TestVolumesThatPlansName(t *testing.T) {
 func TestOpenedPortMovesOnlyInPlans(t *testing.T) {
 	e := pretendEngine(t, map[string]string{"/containers/json": "[]"})
 	e.host = "ssh://example.org" // so that no port of this host is probed
-	store, k := hostport.Store{Dir: t.TempDir()}, target.Key{Domain: "d", App: "shop", Scope: "/web"}
+	store := hostport.Store{Dir: t.TempDir()}
+	k := target.Key{Domain: "d", App: "shop", Scope: "/web"}
 	h := NewHandler(Discovery{}, nil).WithPorts(store)
 	p, _ := publish("8000-8099:80")
 	r := hostport.Request{Path: k.Scope, PublishedPort: p.declared}

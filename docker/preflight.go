@@ -80,7 +80,8 @@ func (e *Engine) freeSpaceInMachines(ctx context.Context, domain string) (bytes 
 
 	for _, machine := range running.Items {
 		output, err := e.exec(ctx, machine.ID, "", "df", "-Pk", "/")
-		if bytes, known = parseAvailable(output); err == nil && known {
+		bytes, known = parseAvailable(output)
+		if err == nil && known {
 			return bytes, true
 		}
 	}

@@ -24,7 +24,8 @@ import (
 func handlerWith(t *testing.T, e *Engine) *Handler {
 	h := NewHandler(Discovery{}, nil).WithPorts(hostport.Store{Dir: t.TempDir()})
 	with, _ := h.read(nil)
-	h.engines[""], h.engines[with.endpoint] = e, e
+	h.engines[""] = e
+	h.engines[with.endpoint] = e
 
 	return h
 }

@@ -71,7 +71,8 @@ func probeImage(deployment string) string { return "roboconf/probe:" + strings.T
 func (e *Engine) runProbe(ctx context.Context, deployment string, agent []string, address string) error {
 	e.removeProbe(ctx, deployment) // that of a process that was killed
 	defer e.removeProbe(ctx, deployment)
-	program, tag := "/"+filepath.Base(agent[0]), probeImage(deployment)
+	program := "/" + filepath.Base(agent[0])
+	tag := probeImage(deployment)
 	host := container.HostConfig{NetworkMode: container.NetworkMode(networkName(deployment))}
 	fill := func(to io.Writer) error { return lone(to, agent[0]) }
 	if e.shows(ctx) {

@@ -45,7 +45,8 @@ func (p *Proxy) inspect(ctx context.Context) error {
 	if there.Container.Config.Labels[LabelRole] != proxyRole {
 		return i18n.Errorf("the container %s belongs to something else", ProxyName)
 	}
-	p.id, p.Running = there.Container.ID, there.Container.State.Running
+	p.id = there.Container.ID
+	p.Running = there.Container.State.Running
 	return nil
 }
 
@@ -140,7 +141,8 @@ func (p *Proxy) Log(ctx context.Context, since time.Time, take func(LogLine)) er
 func (p *Proxy) Remove(ctx context.Context) error {
 	err := ignoreAbsent(p.engine.remove(ctx, p.id))
 	if err == nil {
-		p.id, p.Running = "", false
+		p.id = ""
+		p.Running = false
 	}
 	return err
 }

@@ -65,7 +65,8 @@ func (e *Engine) RunRabbit(ctx context.Context, o RabbitOptions) (*Rabbit, error
 	}
 	if o.Bind.Port() == 0 {
 		var err error
-		if o.Bind, err = freePort(ctx, o.Bind.Addr()); err != nil {
+		o.Bind, err = freePort(ctx, o.Bind.Addr())
+		if err != nil {
 			return nil, err
 		}
 	}

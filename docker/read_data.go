@@ -107,7 +107,8 @@ func (e *Engine) plannedMounts(ctx context.Context, k target.Key, with settings)
 func innermostMount(mounts []mount.Mount, file string) (innermost mount.Mount, found bool) {
 	for _, m := range mounts {
 		if strings.HasPrefix(file, m.Target+"/") && len(m.Target) > len(innermost.Target) {
-			innermost, found = m, true
+			innermost = m
+			found = true
 		}
 	}
 
@@ -151,7 +152,8 @@ func (e *Engine) findMounter(ctx context.Context, holder mount.Mount, below stri
 
 // readUnmounted reads a path of some storage through a container of an image, which never starts.
 func (e *Engine) readUnmounted(ctx context.Context, name string, holder mount.Mount, below string) ([]byte, error) {
-	holder.Target, holder.ReadOnly = imageAgentFolder, true
+	holder.Target = imageAgentFolder
+	holder.ReadOnly = true
 	if holder.Type == mount.TypeVolume {
 		holder.VolumeOptions = &mount.VolumeOptions{NoCopy: true}
 	}

@@ -17,7 +17,8 @@ func failedPullOf(t *testing.T, status int, message string, progress ...map[stri
 		}
 
 		w.WriteHeader(status)
-		out, failure := json.NewEncoder(w), map[string]string{"message": message}
+		out := json.NewEncoder(w)
+		failure := map[string]string{"message": message}
 		if status != http.StatusOK {
 			_ = out.Encode(failure)
 			return

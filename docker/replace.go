@@ -68,7 +68,8 @@ func (h *Handler) isReplaced(k target.Key) bool {
 
 // retire removes the container of a machine. Its anonymous volumes stay if it is replaced.
 func (h *Handler) retire(ctx context.Context, c inspected) error {
-	volumes, replaced := map[string]string{}, h.isReplaced(c.key)
+	volumes := map[string]string{}
+	replaced := h.isReplaced(c.key)
 	var unused []string
 	for _, m := range c.Mounts {
 		switch {
@@ -132,7 +133,8 @@ func relocate(to io.Writer, from io.Reader, folder string) (files int, err error
 }
 
 func renameEntries(to io.Writer, from io.Reader, rename func(string) string) (files int, err error) {
-	in, out := tar.NewReader(from), tar.NewWriter(to)
+	in := tar.NewReader(from)
+	out := tar.NewWriter(to)
 	for {
 		head, err := in.Next()
 		if errors.Is(err, io.EOF) {
@@ -140,7 +142,9 @@ func renameEntries(to io.Writer, from io.Reader, rename func(string) string) (fi
 		} else if err != nil {
 			return files, err
 		}
-		if head.Name, head.Format = rename(head.Name), tar.FormatPAX; head.Typeflag == tar.TypeLink {
+		head.Name = rename(head.Name)
+		head.Format = tar.FormatPAX
+		if head.Typeflag == tar.TypeLink {
 			head.Linkname = rename(head.Linkname)
 		}
 		if head.Typeflag != tar.TypeDir {

@@ -78,7 +78,10 @@ func (e *Engine) Shell(ctx context.Context, id string, t Terminal, command []str
 // runAttached runs a program with the streams of a user, and returns its exit code.
 func (e *Engine) runAttached(ctx context.Context, id string, t Terminal, o client.ExecCreateOptions) (int, error) {
 	tty := t.Size != nil
-	o.AttachStdin, o.AttachStdout, o.AttachStderr, o.TTY = true, true, true, tty
+	o.AttachStdin = true
+	o.AttachStdout = true
+	o.AttachStderr = true
+	o.TTY = tty
 	made, err := e.api.ExecCreate(ctx, id, o)
 	if err != nil {
 		return 0, err

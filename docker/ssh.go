@@ -65,7 +65,9 @@ func startCommandConn(_ context.Context, command []string) (net.Conn, error) {
 		return nil, errors.Join(err, in.Close(), theirIn.Close())
 	}
 	c := &commandConn{in: in, out: out, program: exec.Command(command[0], command[1:]...), ended: make(chan struct{})}
-	c.program.Stdin, c.program.Stdout, c.program.Stderr = theirIn, theirOut, &c.invalid
+	c.program.Stdin = theirIn
+	c.program.Stdout = theirOut
+	c.program.Stderr = &c.invalid
 	c.program.WaitDelay = time.Second
 	noprompt.Set(c.program)
 	err = c.program.Start()

@@ -44,8 +44,10 @@ func (h *Handler) OpenStage(ctx context.Context, app target.Key, o target.StageO
 	if err != nil {
 		return nil, err
 	}
-	s, name := &stage{handler: h, app: app}, ""
-	if s.image, err = e.Prepare(ctx, ServerImage(), h.progress); err != nil {
+	s := &stage{handler: h, app: app}
+	name := ""
+	s.image, err = e.Prepare(ctx, ServerImage(), h.progress)
+	if err != nil {
 		return nil, err
 	}
 	host := container.HostConfig{
@@ -59,7 +61,8 @@ func (h *Handler) OpenStage(ctx context.Context, app target.Key, o target.StageO
 		name = app.Name(nameLimit) + ".backup"
 	}
 	for {
-		if s.buildContainer, err = s.start(ctx, e, name, []string{"cat"}, host); err == nil {
+		s.buildContainer, err = s.start(ctx, e, name, []string{"cat"}, host)
+		if err == nil {
 			return s, nil
 		} else if errors.Is(err, errBusy) {
 			err = e.awaitTurn(ctx, name, unstartedMaxAge)
@@ -142,7 +145,8 @@ const maxLastBytes = 4 << 10
 // lines returns the different ones.
 func (b *lastBytes) lines() (list []string) {
 	for line := range strings.Lines(strings.ToValidUTF8(string(*b), "")) {
-		if line = strings.Join(strings.Fields(line), " "); line != "" && !slices.Contains(list, line) {
+		line = strings.Join(strings.Fields(line), " ")
+		if line != "" && !slices.Contains(list, line) {
 			list = append(list, line)
 		}
 	}

@@ -63,7 +63,9 @@ func (c inspected) flush(ctx context.Context, instances []string) (r execwire.Fl
 
 // addFlushed decides how the files of a server get into the backup, or notes why they do not.
 func (c *collection) addFlushed(m inspected, s execwire.Flushed) {
-	switch at, kind := m.key.Scope, m.mountTypeOf(s.Dir); {
+	at := m.key.Scope
+	kind := m.mountTypeOf(s.Dir)
+	switch {
 	case s.Volatile:
 		c.omit(i18n.Textf("the data of %s on %s, which is set to save nothing", s.Program, at))
 	case kind == mount.TypeBind: // see omitHostPaths

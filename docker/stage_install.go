@@ -78,7 +78,8 @@ func (s *stage) place(ctx context.Context, p target.BackupPart) (volume string, 
 			return err
 		})
 	case target.BackupAnonymous:
-		file, volumes := s.handler.keptFile(key, volumesSuffix), map[string]string{}
+		file := s.handler.keptFile(key, volumesSuffix)
+		volumes := map[string]string{}
 		maps.Copy(volumes, readVolumes(file))
 		made, err := s.engine.api.VolumeCreate(ctx, client.VolumeCreateOptions{Name: volumes[p.Folder]})
 		if err != nil {

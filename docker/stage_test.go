@@ -33,7 +33,8 @@ func TestABackupHasFilesBesideDumps(t *testing.T) {
 }
 
 func TestABackupHasDataThatWait(t *testing.T) {
-	h, k := new(Handler).WithSharedDir(t.TempDir()), databaseIn("").key
+	h := new(Handler).WithSharedDir(t.TempDir())
+	k := databaseIn("").key
 	var archive bytes.Buffer
 	w := tar.NewWriter(&archive)
 	err := errors.Join(w.WriteHeader(&tar.Header{Name: dataFolder[1:] + "/file"}), w.Close(),
@@ -78,7 +79,8 @@ func TestDataOfRedisAreCopiedOrNamed(t *testing.T) {
 		{Dir: "/data", Volatile: true}: {omitted: 1},
 	} {
 		var c collection
-		if c.addFlushed(m, s); want != (counts{len(c.layers), len(c.unsaved), len(c.omitted)}) {
+		c.addFlushed(m, s)
+		if want != (counts{len(c.layers), len(c.unsaved), len(c.omitted)}) {
 			t.Errorf("%+v: %+v", s, c)
 		}
 	}

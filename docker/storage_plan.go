@@ -236,7 +236,8 @@ func placeOf(d image.VolumeDefinition) i18n.Text {
 
 // deviation says how the volume that exists differs from the definition; "" if it does not.
 func (s storage) deviation(found volume.Volume) i18n.Text {
-	wanted, has := s.definition, definitionOf(found)
+	wanted := s.definition
+	has := definitionOf(found)
 	isOwn := found.Name == s.ownName()
 
 	// Other options may be sealed, and engines add some of their own.
@@ -362,7 +363,8 @@ func (in inventory) composeProjects() []string {
 		}
 	}
 	for _, name := range []string{in.machine.App, filepath.Base(in.project)} {
-		if name = composeName(name); name != "" {
+		name = composeName(name)
+		if name != "" {
 			names = append(names, name)
 		}
 	}
@@ -382,10 +384,12 @@ func (in inventory) isOfProject(c container.Summary) bool {
 
 // formerFolder returns where the project was when a container of it was created; "" unless it was moved since.
 func (in inventory) formerFolder(c container.Summary) string {
-	folder, name := c.Labels[labelComposeFolder], c.Labels[labelComposeProject]
+	folder := c.Labels[labelComposeFolder]
+	name := c.Labels[labelComposeProject]
 	isSame := name == composeName(in.machine.App) || name == composeName(filepath.Base(in.project))
 	if owner := ownerOf(c.Labels); owner.Source != "" {
-		folder, isSame = projectOf(owner.Source), c.Labels[LabelApp] == in.machine.App && !owner.isForeign(in.owner)
+		folder = projectOf(owner.Source)
+		isSame = c.Labels[LabelApp] == in.machine.App && !owner.isForeign(in.owner)
 	}
 	if !isSame || folder == "" || in.project == "" {
 		return ""

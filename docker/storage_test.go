@@ -184,8 +184,10 @@ func (s shop) mount(spec target.Spec) (string, error) {
 
 func TestANewVolumeNamesItsEarlierData(t *testing.T) {
 	gone := ownerIn("/no/such/folder")
-	staging, neighbour := gone, gone
-	staging.Environment, neighbour.ID = "staging", "bob"
+	staging := gone
+	neighbour := gone
+	staging.Environment = "staging"
+	neighbour.ID = "bob"
 
 	for name, tt := range map[string]struct {
 		has     volume.Volume
@@ -211,7 +213,8 @@ func TestANewVolumeNamesItsEarlierData(t *testing.T) {
 }
 
 func TestThePlanAndTheContainerChooseTheSameVolume(t *testing.T) {
-	own, theirs := rowsOf(shopKey.Domain, Owner{}), volume.Volume{Name: "theirs"}
+	own := rowsOf(shopKey.Domain, Owner{})
+	theirs := volume.Volume{Name: "theirs"}
 
 	for name, tt := range map[string]struct {
 		definition string
@@ -268,7 +271,8 @@ func TestOtherWriters(t *testing.T) {
 		}
 	}
 	stopped := func(id string, c container.Summary) container.Summary {
-		c.ID, c.State = id, container.StateExited
+		c.ID = id
+		c.State = container.StateExited
 		return c
 	}
 	compose := func(folder string) map[string]string {
@@ -277,7 +281,8 @@ func TestOtherWriters(t *testing.T) {
 	machineOf := func(domain string) map[string]string {
 		return target.Key{Domain: domain, App: "shop", Scope: "/db"}.Labels()
 	}
-	pgdata, rows := in("pgdata"), rowsOf(shopKey.Domain, Owner{})
+	pgdata := in("pgdata")
+	rows := rowsOf(shopKey.Domain, Owner{})
 	readOnly := container.MountPoint{Type: mount.TypeBind, Source: pgdata}
 	s.volumes = []volume.Volume{rows, {Name: "alias", Options: map[string]string{"o": "bind", "device": pgdata}}}
 

@@ -36,7 +36,8 @@ func (in inventory) addWriters(plan *target.VolumePlan, with settings, restartsA
 		}
 		for _, c := range in.containers {
 			if writer, found := in.writer(c, at, restartsAlways); found {
-				writer.ID, writer.Source = c.ID, source
+				writer.ID = c.ID
+				writer.Source = source
 				writer.SameProgram = writer.Harmful && in.runsSameProgram(c, with)
 				plan.Writers = append(plan.Writers, writer)
 			}
@@ -280,7 +281,8 @@ func (e *Engine) restartsAlways(ctx context.Context, id string) bool {
 
 func containerName(c container.Summary) string {
 	for _, name := range c.Names {
-		if name = strings.TrimPrefix(name, "/"); !strings.Contains(name, "/") { // the others are those of links
+		name = strings.TrimPrefix(name, "/")
+		if !strings.Contains(name, "/") { // the others are those of links
 			return name
 		}
 	}

@@ -32,7 +32,9 @@ func (c inspected) isTrial() bool {
 // asTemporaryCopy removes what only the original of an image may have: its ports on the host, and the names by which
 // other containers call it. Otherwise those would reach a version that is not known to work.
 func (s settings) asTemporaryCopy() settings {
-	s.ports, s.aliases, s.hostname = nil, nil, ""
+	s.ports = nil
+	s.aliases = nil
+	s.hostname = ""
 
 	private := snapshotFolders(s.labels)
 	s.volumes = slices.DeleteFunc(slices.Clone(s.volumes), func(v kept) bool {
@@ -183,7 +185,8 @@ func (c inspected) original(ctx context.Context) (_ inspected, found bool, err e
 	for _, other := range list.Items {
 		key, ours := target.KeyOf(other.Labels)
 		want := c.heir()
-		if want.Gen = key.Gen; ours && key == want && other.State != container.StateCreated {
+		want.Gen = key.Gen
+		if ours && key == want && other.State != container.StateCreated {
 			there, err := c.engine.machine(ctx, key)
 			return there, err == nil, ignoreAbsent(err)
 		}

@@ -48,7 +48,8 @@ func (c inspected) movesFiles() bool { return c.Config.Labels[image.LabelKeepFil
 func (c inspected) written(ctx context.Context) (files, roots []string, err error) {
 	config, err := c.engine.Config(ctx, c.Image)
 	for _, root := range append(strings.Split(c.Config.Labels[image.LabelWritable], ":"), config.Dir) {
-		if root = strings.TrimRight(root, "/"); root != "" {
+		root = strings.TrimRight(root, "/")
+		if root != "" {
 			roots = append(roots, root)
 		}
 	}
@@ -66,7 +67,8 @@ func (c inspected) written(ctx context.Context) (files, roots []string, err erro
 			files = append(files, root)
 		}
 	}
-	if files = slices.Compact(slices.Sorted(slices.Values(files))); err == nil && len(files) > 0 {
+	files = slices.Compact(slices.Sorted(slices.Values(files)))
+	if err == nil && len(files) > 0 {
 		files, err = c.withoutPatches(ctx, files)
 	}
 	return files, roots, err
@@ -140,7 +142,8 @@ func (c inspected) withWritten(ctx context.Context, do func(*io.SectionReader) e
 	if err != nil || len(files) == 0 {
 		return err
 	}
-	wanted, tops := map[string]bool{}, []string{}
+	wanted := map[string]bool{}
+	tops := []string{}
 	isInside := func(name string) bool {
 		return slices.ContainsFunc(roots, func(root string) bool { return strings.HasPrefix(name, root+"/") })
 	}
@@ -149,7 +152,8 @@ func (c inspected) withWritten(ctx context.Context, do func(*io.SectionReader) e
 			wanted[name] = true
 		}
 		if !wanted[name] {
-			wanted[name], tops = true, append(tops, name)
+			wanted[name] = true
+			tops = append(tops, name)
 		}
 	}
 	return withTemporaryFile(func(out *os.File) error {
@@ -257,7 +261,8 @@ func (c inspected) merge(ctx context.Context, saved io.Reader) error {
 // hasEqual reports whether a container has the file whose header was just read from an archive. In doubt it has not.
 func (c inspected) hasEqual(ctx context.Context, head *tar.Header, archive *io.SectionReader) bool {
 	at, _ := archive.Seek(0, io.SeekCurrent) // cannot fail; a tar.Reader does not read ahead
-	ours, theirs := sha256.New(), sha256.New()
+	ours := sha256.New()
+	theirs := sha256.New()
 	_, err := io.Copy(ours, io.NewSectionReader(archive, at, head.Size))
 	return err == nil && c.readFile(ctx, head.Name, func(_ *tar.Header, in io.Reader) error {
 		_, err := io.Copy(theirs, in)
@@ -271,7 +276,8 @@ func (c inspected) hasEqual(ctx context.Context, head *tar.Header, archive *io.S
 // about the files of a container during a copy, so the choice is first written to a file. own are the written files of
 // the container, sorted. They keep their names while it runs, because its program may have them open.
 func (c inspected) copyNewer(ctx context.Context, saved *io.SectionReader, own []string, chosen *os.File) error {
-	archive, missing := tar.NewWriter(chosen), map[string]bool{}
+	archive := tar.NewWriter(chosen)
+	missing := map[string]bool{}
 	var names []string
 	err := filterArchive(archive, saved, func(head *tar.Header) (bool, error) {
 		ofImage := false
@@ -293,7 +299,8 @@ func (c inspected) copyNewer(ctx context.Context, saved *io.SectionReader, own [
 			head.Name = got.Stat.LinkTarget
 			got, err = c.engine.api.ContainerStatPath(ctx, c.ID, client.ContainerStatPathOptions{Path: head.Name})
 		}
-		if missing[head.Name] = absent(err); err != nil {
+		missing[head.Name] = absent(err)
+		if err != nil {
 			return true, ignoreAbsent(err)
 		}
 		if head.Typeflag == tar.TypeDir && c.isEmptyVolume(ctx, head.Name) { // asking for each file would take minutes

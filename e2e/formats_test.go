@@ -70,7 +70,9 @@ func entriesOf(t *testing.T, page string) (entries []writtenSince) {
 			continue
 		}
 
-		format, current, version := cells[0], cells[2], ""
+		format := cells[0]
+		current := cells[2]
+		version := ""
 		for entry := range strings.SplitSeq(last, "; ") {
 			match := versionAndCommit.FindStringSubmatch(entry)
 			if match == nil {
@@ -78,7 +80,8 @@ func entriesOf(t *testing.T, page string) (entries []writtenSince) {
 				continue
 			}
 
-			if version = match[1]; version == "" {
+			version = match[1]
+			if version == "" {
 				version = current
 			}
 			entries = append(entries, writtenSince{format, version, match[2]})

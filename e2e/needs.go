@@ -118,9 +118,11 @@ func engine() (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("read DOCKER_HOST: %w", err)
 	}
-	network, where := "tcp", u.Host
+	network := "tcp"
+	where := u.Host
 	if u.Scheme == "unix" {
-		network, where = "unix", u.Path
+		network = "unix"
+		where = u.Path
 	}
 	return address, ping(network, where)
 }

@@ -15,7 +15,8 @@ func TestAlike(t *testing.T) {
 	}
 	g := model.NewGraph([]*model.Component{machine}, []*model.Facet{facet})
 	changed := func(change func(*model.Component, *model.Facet)) *model.Graph {
-		c, f := *machine, *facet
+		c := *machine
+		f := *facet
 		change(&c, &f)
 		return g.Update([]*model.Component{&c}, []*model.Facet{&f})
 	}

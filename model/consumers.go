@@ -62,7 +62,8 @@ func (g *Graph) Admits(consumers []string, component string) bool {
 	}
 	c := g.Component(component)
 	return c != nil && slices.ContainsFunc(consumers, func(name string) bool {
-		super, f := g.Component(name), g.Facet(name)
+		super := g.Component(name)
+		f := g.Facet(name)
 		return super != nil && g.Extends(c, super) || f != nil && g.HasFacet(c, f)
 	})
 }

@@ -179,7 +179,8 @@ type call struct{ node, edge int32 }
 
 func (t *tarjan) enter(i int32) {
 	t.count++
-	t.order[i], t.low[i] = t.count, t.count
+	t.order[i] = t.count
+	t.low[i] = t.count
 	t.stack = append(t.stack, i)
 	t.onStack[i] = true
 	t.calls = append(t.calls, call{node: i})

@@ -68,7 +68,8 @@ type starts struct {
 }
 
 func (g *Graph) startAll(counts []int32) *starts {
-	n, types := len(g.sorted), len(g.sorted)+len(g.sortedF)
+	n := len(g.sorted)
+	types := len(g.sorted) + len(g.sortedF)
 	s := &starts{
 		Graph: g, state: make([]uint8, n), missing: make([]int32, n), held: make([]bool, n), needs: make(rows, n),
 		published: make([]bool, types), followed: make(map[*int32]bool),
@@ -120,7 +121,8 @@ func (s *starts) look(r int32, space *arena) {
 
 // release marks one condition of a component as met.
 func (s *starts) release(r int32) {
-	if s.missing[r]--; s.missing[r] == 0 {
+	s.missing[r]--
+	if s.missing[r] == 0 {
 		s.ready = append(s.ready, r)
 	}
 }

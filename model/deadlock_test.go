@@ -57,7 +57,8 @@ func (s *slowly) groups() (out []string) {
 		again = false
 		for _, c := range s.g.Components() {
 			if s.count(c) > 0 && !s.start[c] && s.canStart(c) {
-				s.start[c], again = true, true
+				s.start[c] = true
+				again = true
 			}
 		}
 	}
@@ -92,7 +93,8 @@ func (s *slowly) groups() (out []string) {
 // edges returns the dependencies between components that cannot start: the exporters of each import that no started
 // component satisfies, and the possible parents, if none of them starts.
 func (s *slowly) edges(stuck []*model.Component) (imports, holders map[[2]int]bool) {
-	imports, holders = map[[2]int]bool{}, map[[2]int]bool{}
+	imports = map[[2]int]bool{}
+	holders = map[[2]int]bool{}
 	starts := func(p *model.Component) bool { return s.start[p] }
 	for a, c := range stuck {
 		for _, i := range s.g.Imports(c) {

@@ -99,7 +99,8 @@ func envSecretUses(g *Graph, roots []*Instance) (uses []SecretUse) {
 		return nil
 	}
 	for _, name := range slices.Sorted(maps.Keys(g.policies)) {
-		env, before := g.policies[name].Variables, len(uses)
+		env := g.policies[name].Variables
+		before := len(uses)
 		if !HasSecretRef(string(env)) {
 			continue
 		}

@@ -30,13 +30,15 @@ func TestEnvGetsOnlyItsOwnSecrets(t *testing.T) {
 	if !maps.Equal(got, map[string]string{"A": "db://u:%24%2F@h", "B": "$/", "C": "${random:/db:password}"}) {
 		t.Errorf("values: %q", got)
 	}
-	web, task := &Component{Name: "Web"}, &Component{Name: "Task"}
+	web := &Component{Name: "Web"}
+	task := &Component{Name: "Task"}
 	other := &Component{Name: "Other", Imports: []Import{{Prefix: "Web", Name: "*"}}}
 	g := NewGraph([]*Component{web, task, other}, nil).
 		WithPolicies(map[string]Policy{"Web": {Variables: env}, "Task": {Variables: env}})
 	var paths []string
 	for _, u := range SecretUses(g, []*Instance{{Name: "web", Component: "Web"}}) {
-		if paths = append(paths, u.Path); u.Reaches(g, "/other", "Other") {
+		paths = append(paths, u.Path)
+		if u.Reaches(g, "/other", "Other") {
 			t.Errorf("an importer gets %v", u)
 		}
 	}

@@ -98,13 +98,21 @@ func NewGraph(components []*Component, facets []*Facet) *Graph {
 
 // postpone sets up the values that are computed on first use.
 func (g *Graph) postpone() {
-	g.cycles, g.open, g.asked = later(g.findCycles), later(g.findOpen), later(g.findAsked)
+	g.cycles = later(g.findCycles)
+	g.open = later(g.findOpen)
+	g.asked = later(g.findAsked)
 }
 
 // order stores the types, sorted by name.
 func (g *Graph) order(c ranked[*Component], f ranked[*Facet]) {
-	g.components, g.sorted, g.rank, g.rankAt = c.kept, c.sorted, c.ranks, c.at
-	g.facets, g.sortedF, g.facetRank, g.facetAt = f.kept, f.sorted, f.ranks, f.at
+	g.components = c.kept
+	g.sorted = c.sorted
+	g.rank = c.ranks
+	g.rankAt = c.at
+	g.facets = f.kept
+	g.sortedF = f.sorted
+	g.facetRank = f.ranks
+	g.facetAt = f.at
 }
 
 func componentName(c *Component) string { return c.Name }
@@ -199,7 +207,8 @@ func (g *Graph) IsOrphan(f *Facet) bool {
 
 // MayContain reports whether child may be deployed on parent (MOD-95).
 func (g *Graph) MayContain(parent, child *Component) bool {
-	p, c := g.of(parent), g.of(child)
+	p := g.of(parent)
+	c := g.of(child)
 	if p == none || c == none {
 		return false
 	}
@@ -209,7 +218,8 @@ func (g *Graph) MayContain(parent, child *Component) bool {
 
 // Extends reports whether c is super or extends it, directly or not.
 func (g *Graph) Extends(c, super *Component) bool {
-	i, s := g.of(c), g.of(super)
+	i := g.of(c)
+	s := g.of(super)
 	return i != none && slices.Contains(g.supers[i], s)
 }
 

@@ -21,7 +21,8 @@ func refs(names string) (out []model.Ref) {
 // vars parses "a, b=1, c=": a has no value, c has an empty one.
 func vars(list string) (out []model.Variable) {
 	for v := range strings.SplitSeq(list, ",") {
-		if v = strings.TrimSpace(v); v == "" {
+		v = strings.TrimSpace(v)
+		if v == "" {
 			continue
 		}
 		name, value, set := strings.Cut(v, "=")
@@ -181,7 +182,8 @@ func TestContainment(t *testing.T) {
 
 // MOD-36, MOD-37: the first declaration counts; a child is a component if there is one.
 func TestNames(t *testing.T) {
-	first, second := &model.Component{Name: "a", Children: refs("both lost")}, &model.Component{Name: "a"}
+	first := &model.Component{Name: "a", Children: refs("both lost")}
+	second := &model.Component{Name: "a"}
 	both := &model.Component{Name: "both", Extends: model.Ref{Name: "gone"}, Facets: refs("nowhere")}
 	member := &model.Component{Name: "m", Facets: refs("both")}
 	g := model.NewGraph([]*model.Component{first, second, both, member}, []*model.Facet{

@@ -53,10 +53,13 @@ func (g *Graph) Since(old *Graph) (d Difference, known bool) {
 // touch adds to the changed types all types whose findings may change too. It returns the names of the types from which
 // other variables are now imported.
 func (g *Graph) touch(old *Graph, changed, changedF []int32, done, doneF []bool) (asked map[string]bool) {
-	g.touched, g.touchedF = negated(done), negated(doneF)
-	asked, others := make(map[string]bool), false
+	g.touched = negated(done)
+	g.touchedF = negated(doneF)
+	asked = make(map[string]bool)
+	others := false
 	for _, r := range changed {
-		a, b := old.sorted[r], g.sorted[r]
+		a := old.sorted[r]
+		b := g.sorted[r]
 		if !slices.EqualFunc(a.Imports, b.Imports, sameImport) {
 			addPrefixes(asked, a.Imports)
 			addPrefixes(asked, b.Imports)

@@ -84,7 +84,8 @@ func portNumber(text string) (uint16, error) {
 // Each port of the machine comes once, in ascending order.
 func OpenPorts(list string) (open []PublishedPort, err error) {
 	for item := range strings.SplitSeq(list, ",") {
-		if item = strings.TrimSpace(item); item == "" {
+		item = strings.TrimSpace(item)
+		if item == "" {
 			continue
 		}
 		p, err := ParsePublishedPort(item)

@@ -4,7 +4,8 @@ import "slices"
 
 // HasFacet reports whether a component has a facet, directly, through a super component or through another facet.
 func (g *Graph) HasFacet(c *Component, f *Facet) bool {
-	i, k := g.of(c), g.ofFacet(f)
+	i := g.of(c)
+	k := g.ofFacet(f)
 	if i == none || k == none {
 		return false
 	}
@@ -14,7 +15,8 @@ func (g *Graph) HasFacet(c *Component, f *Facet) bool {
 
 // FacetExtends reports whether f extends super, directly or not.
 func (g *Graph) FacetExtends(f, super *Facet) bool {
-	i, k := g.ofFacet(f), g.ofFacet(super)
+	i := g.ofFacet(f)
+	k := g.ofFacet(super)
 	if i == none || k == none {
 		return false
 	}

@@ -46,7 +46,8 @@ func rankByName[T any](all []T, name func(T) string) ranked[T] {
 		n := name(t)
 		x.ranks.base[n] = int32(len(names))
 		if len(x.ranks.base) > len(names) {
-			x.kept, names = append(x.kept, t), append(names, n)
+			x.kept = append(x.kept, t)
+			names = append(names, n)
 		}
 	}
 	order := make([]int32, len(names))
@@ -63,7 +64,8 @@ func rankByName[T any](all []T, name func(T) string) ranked[T] {
 
 // arrange puts the kept types in an order.
 func (x *ranked[T]) arrange(order []int32) {
-	x.sorted, x.at = make([]T, len(order)), make([]int32, len(order))
+	x.sorted = make([]T, len(order))
+	x.at = make([]int32, len(order))
 	for r, i := range order {
 		x.sorted[r] = x.kept[i]
 		x.at[i] = int32(r)
@@ -90,7 +92,8 @@ func (x ranked[T]) again(all []T, name func(T) string) (y ranked[T], was []int32
 		default:
 			slots[w] = int32(len(had))
 		}
-		y.kept, had = append(y.kept, t), append(had, w)
+		y.kept = append(y.kept, t)
+		had = append(had, w)
 	}
 	if len(fresh)+len(x.ranks.extra) > mostExtra {
 		y = rankByName(all, name)
@@ -134,7 +137,8 @@ func between(slots []int32, fresh map[string]int32, name func(int32) string) (or
 			continue
 		}
 		for len(added) > 0 && name(added[0]) < name(i) {
-			order, added = append(order, added[0]), added[1:]
+			order = append(order, added[0])
+			added = added[1:]
 		}
 		order = append(order, i)
 	}
@@ -158,7 +162,8 @@ func (x *ranks) move(was []int32, before int, fresh map[string]int32, at []int32
 		if x.moved != nil {
 			w = x.moved[b]
 		}
-		if y.moved[b] = none; w != none {
+		y.moved[b] = none
+		if w != none {
 			y.moved[b] = now[w]
 		}
 	}

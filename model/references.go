@@ -54,7 +54,8 @@ func References(value string) iter.Seq[Ref] {
 // Referred returns the position of the export that a name refers to; -1 for none. If several have that local name, it
 // is the one that recipes get: that of the component, else the first with a prefix (PL-36).
 func Referred(component string, exports []Variable, name string) int {
-	found, best := -1, 0
+	found := -1
+	best := 0
 	for k := range exports {
 		prefix, local := SplitName(exports[k].Name)
 		rank := 2
@@ -69,7 +70,8 @@ func Referred(component string, exports []Variable, name string) int {
 			rank = 1
 		}
 		if rank > best {
-			found, best = k, rank
+			found = k
+			best = rank
 		}
 	}
 	return found
@@ -155,7 +157,8 @@ func newResolver(g *Graph, path string, i *Instance, exports []Variable, address
 		address = exports[at].Value.Text
 	}
 	if address == "" {
-		if address = aboveAddress; hasAddress(exports) {
+		address = aboveAddress
+		if hasAddress(exports) {
 			address = ownAddress
 		}
 	}
@@ -185,11 +188,14 @@ func (r *resolver) resolve(k int) bool {
 		}
 		r.unresolved = append(r.unresolved, Unresolved{r.exports[k].Name, cycle})
 	case notResolved:
-		r.states[k], r.open = resolving, append(r.open, k)
+		r.states[k] = resolving
+		r.open = append(r.open, k)
 		text, ok := r.expand(k)
-		r.states[k], r.open = unresolvable, r.open[:len(r.open)-1]
+		r.states[k] = unresolvable
+		r.open = r.open[:len(r.open)-1]
 		if ok {
-			r.states[k], r.exports[k].Value.Text = resolved, text
+			r.states[k] = resolved
+			r.exports[k].Value.Text = text
 		}
 	}
 	return r.states[k] == resolved
@@ -216,7 +222,8 @@ func (r *resolver) expand(k int) (text string, ok bool) {
 		}
 		b.WriteString(text[done : ref.Span.Start-len("$(")])
 		b.WriteString(inURL(text, value))
-		if done = ref.Span.End + len(")"); b.Len() > MaxValueBytes {
+		done = ref.Span.End + len(")")
+		if b.Len() > MaxValueBytes {
 			r.unresolved = append(r.unresolved, Unresolved{Name: r.exports[k].Name})
 			return "", false
 		}
@@ -241,7 +248,8 @@ func (r *resolver) target(name string) (owner *resolver, at int) {
 		return r, at
 	}
 	for owner = r.above(); owner != nil; owner = owner.above() {
-		if at, _ = r.graph.ReferredAbove(owner.component, owner.exports, name); at >= 0 {
+		at, _ = r.graph.ReferredAbove(owner.component, owner.exports, name)
+		if at >= 0 {
 			return owner, at
 		}
 	}
@@ -284,7 +292,9 @@ func (g *Graph) Above(list ...*Component) (above []*Component) {
 		}
 		for _, c := range g.Ancestors(todo[0]) {
 			if !seen[c] {
-				seen[c], above, todo = true, append(above, c), append(todo, c)
+				seen[c] = true
+				above = append(above, c)
+				todo = append(todo, c)
 			}
 		}
 	}

@@ -10,7 +10,8 @@ func (g *Graph) relate() {
 	for i, c := range g.sorted {
 		g.super[i] = none
 		if c.Extends.Name != "" {
-			if g.super[i] = g.rank.get(c.Extends.Name); g.super[i] == none {
+			g.super[i] = g.rank.get(c.Extends.Name)
+			if g.super[i] == none {
 				g.unknown = append(g.unknown, missing{owner: int32(i), wanted: WantComponent})
 			}
 		}
@@ -107,8 +108,10 @@ func (g *Graph) spreadFacets() rows {
 // components that extend it; a listed facet adds its members. Many components list only the same facet, so they share
 // one row.
 func (g *Graph) contain() {
-	n, m := len(g.sorted), len(g.sortedF)
-	ofType, ofFacet := make([]listed, n), make([]listed, m)
+	n := len(g.sorted)
+	m := len(g.sortedF)
+	ofType := make([]listed, n)
+	ofFacet := make([]listed, m)
 	for i, c := range g.sorted {
 		ofType[i] = g.resolveChildren(missing{owner: int32(i), child: true}, c.Children)
 	}
@@ -144,7 +147,8 @@ func (g *Graph) resolveChildren(owner missing, refs []Ref) (l listed) {
 
 // listers inverts the relation "lists".
 func (g *Graph) listers(ofType, ofFacet []listed) (byType, byFacet []listed) {
-	byType, byFacet = make([]listed, len(ofType)), make([]listed, len(ofFacet))
+	byType = make([]listed, len(ofType))
+	byFacet = make([]listed, len(ofFacet))
 	for i, l := range ofType {
 		for _, c := range l.components {
 			byType[c].components = append(byType[c].components, int32(i))
@@ -166,7 +170,8 @@ func (g *Graph) listers(ofType, ofFacet []listed) (byType, byFacet []listed) {
 
 // union collects, for each component, the types related to its super components and facets, expanded to components.
 func (g *Graph) union(ofType, ofFacet []listed) rows {
-	spreadType, spreadFacet := make(rows, len(ofType)), make(rows, len(ofFacet))
+	spreadType := make(rows, len(ofType))
+	spreadFacet := make(rows, len(ofFacet))
 	var space arena
 	seen := newSet(len(g.sorted))
 	for i, l := range ofType {

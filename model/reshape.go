@@ -11,7 +11,8 @@ func (g *Graph) reshape(components []*Component, facets []*Facet) *Graph {
 	oldF := ranked[*Facet]{g.facets, g.sortedF, g.facetRank, g.facetAt}
 	newC, was := oldC.again(components, componentName)
 	newF, wasF := oldF.again(facets, facetName)
-	c.was, c.wasF = was, wasF
+	c.was = was
+	c.wasF = wasF
 	u.order(newC, newF)
 	u.relate()
 	u.contain()
@@ -33,8 +34,10 @@ type comparison struct {
 
 // compare finds the types with the same declaration as before.
 func (c *comparison) compare() {
-	g, old := c.new, c.old
-	c.own, c.ownF = make([]bool, len(g.sorted)), make([]bool, len(g.sortedF))
+	g := c.new
+	old := c.old
+	c.own = make([]bool, len(g.sorted))
+	c.ownF = make([]bool, len(g.sortedF))
 	for f, t := range g.sortedF {
 		if w := c.wasF[f]; w != none {
 			o := old.sortedF[w]
@@ -63,25 +66,35 @@ func alike(row, before, was []int32) bool {
 
 // qualify computes the results that may differ, and copies the rest from the earlier graph.
 func (c *comparison) qualify() {
-	g, old := c.new, c.old
-	n, m := len(g.sorted), len(g.sortedF)
-	g.installer, g.imports, g.exports = make([]string, n), make([][]Import, n), make([][]Variable, n)
+	g := c.new
+	old := c.old
+	n := len(g.sorted)
+	m := len(g.sortedF)
+	g.installer = make([]string, n)
+	g.imports = make([][]Import, n)
+	g.exports = make([][]Variable, n)
 	g.facetExports = make([][]Variable, m)
-	done, doneF := make([]bool, n), make([]bool, m)
+	done := make([]bool, n)
+	doneF := make([]bool, m)
 	kept := func(r int32) bool { return c.own[r] }
 	keptF := func(f int32) bool { return c.ownF[f] }
 	for f := range g.sortedF {
-		if doneF[f] = c.ownF[f] && all(g.superFacets[f], keptF); doneF[f] {
+		doneF[f] = c.ownF[f] && all(g.superFacets[f], keptF)
+		if doneF[f] {
 			g.facetExports[f] = old.facetExports[c.wasF[f]]
 		}
 	}
 	for r := range g.sorted {
-		if done[r] = all(g.supers[r], kept) && all(g.facetsOf[r], keptF); done[r] {
+		done[r] = all(g.supers[r], kept) && all(g.facetsOf[r], keptF)
+		if done[r] {
 			w := c.was[r]
-			g.installer[r], g.imports[r], g.exports[r] = old.installer[w], old.imports[w], old.exports[w]
+			g.installer[r] = old.installer[w]
+			g.imports[r] = old.imports[w]
+			g.exports[r] = old.exports[w]
 		}
 	}
-	g.touched, g.touchedF = negated(done), negated(doneF)
+	g.touched = negated(done)
+	g.touchedF = negated(doneF)
 	asked := c.touch()
 	if before, known := old.cycles.known(); known && len(before) == 0 {
 		g.cycles = later(g.newCycles)
@@ -102,9 +115,11 @@ func all(row []int32, ok func(int32) bool) bool {
 // touch adds the types whose relations changed, the types around changed ones, and those from which other variables are
 // imported. It returns the names of the latter.
 func (c *comparison) touch() map[string]bool {
-	g, old := c.new, c.old
+	g := c.new
+	old := c.old
 	said, asked := c.names()
-	held, holds := rowPair{was: c.was}, rowPair{was: c.was}
+	held := rowPair{was: c.was}
+	holds := rowPair{was: c.was}
 	for r := range g.sorted {
 		w := c.was[r]
 		switch {
@@ -129,7 +144,8 @@ func (c *comparison) touch() map[string]bool {
 // names returns the types whose variables may differ, and the types from which other variables may be imported. Removed
 // types are among them.
 func (c *comparison) names() (said, asked map[string]bool) {
-	said, asked = make(map[string]bool), make(map[string]bool)
+	said = make(map[string]bool)
+	asked = make(map[string]bool)
 	for r, w := range c.was {
 		if c.new.touched[r] {
 			c.new.addTypes(said, int32(r))
@@ -178,7 +194,9 @@ func (p *rowPair) same(row, before []int32) bool {
 		return true
 	}
 	if p.row != &row[0] || p.before != &before[0] {
-		p.row, p.before, p.alike = &row[0], &before[0], alike(row, before, p.was)
+		p.row = &row[0]
+		p.before = &before[0]
+		p.alike = alike(row, before, p.was)
 	}
 	return p.alike
 }

@@ -77,7 +77,8 @@ func replaceSecretRefs(text string, value func(SecretRef) string, escape func(st
 		}
 		b.WriteString(before)
 		blank := strings.LastIndexAny(before, " \t\n")
-		if url = url && blank < 0 || strings.Contains(before[blank+1:], "://"); url {
+		url = url && blank < 0 || strings.Contains(before[blank+1:], "://")
+		if url {
 			b.WriteString(escape(PercentEncode(value(ref))))
 		} else {
 			b.WriteString(escape(value(ref)))

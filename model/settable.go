@@ -43,7 +43,8 @@ func (a *Application) WithValues(values map[string]string) (with *Application, u
 	set = func(above string, list []*Instance) []*Instance {
 		list = slices.Clone(list)
 		for n, i := range list {
-			own, path := *i, above+"/"+i.Name
+			own := *i
+			path := above + "/" + i.Name
 			for _, name := range a.variableNames(i) {
 				if value, given := values[path+"."+name]; given {
 					others := slices.DeleteFunc(slices.Clone(own.Overrides), func(o Override) bool {

@@ -13,7 +13,8 @@ func TestTargetID(t *testing.T) {
 			t.Errorf("%q: got %q, want %q", text, got, want)
 		}
 	}
-	long, seen := strings.Repeat("a", 70), map[string]bool{}
+	long := strings.Repeat("a", 70)
+	seen := map[string]bool{}
 	for _, text := range []string{"", ".", "café-db", "cafè-db", "店-db", "家-db", "é", long + "-db", long + "-web"} {
 		id := model.TargetID(text)
 		if !model.IsTargetID(id+"-12") || !model.IsTargetID(id) || seen[id] {

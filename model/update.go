@@ -15,9 +15,12 @@ func (g *Graph) Update(components []*Component, facets []*Facet) *Graph {
 	}
 	u := *g
 	u.history = history{id: new(identity), from: g.id}
-	u.components, u.facets = components, facets
-	u.sorted, u.sortedF = make([]*Component, len(components)), make([]*Facet, len(facets))
-	done, doneF := make([]bool, len(components)), make([]bool, len(facets))
+	u.components = components
+	u.facets = facets
+	u.sorted = make([]*Component, len(components))
+	u.sortedF = make([]*Facet, len(facets))
+	done := make([]bool, len(components))
+	doneF := make([]bool, len(facets))
 	var changed, changedF []int32
 	for i, c := range components {
 		r := g.rankAt[i]
@@ -38,8 +41,10 @@ func (g *Graph) Update(components []*Component, facets []*Facet) *Graph {
 	if len(changed)+len(changedF) == 0 {
 		return &u
 	}
-	u.installer, u.imports = slices.Clone(g.installer), slices.Clone(g.imports)
-	u.exports, u.facetExports = slices.Clone(g.exports), slices.Clone(g.facetExports)
+	u.installer = slices.Clone(g.installer)
+	u.imports = slices.Clone(g.imports)
+	u.exports = slices.Clone(g.exports)
+	u.facetExports = slices.Clone(g.facetExports)
 	u.spoil(changed, changedF, done, doneF)
 	asked := u.touch(g, changed, changedF, done, doneF)
 	u.requalify(done, doneF)
@@ -58,9 +63,12 @@ func (g *Graph) Update(components []*Component, facets []*Facet) *Graph {
 func (g *Graph) answerAgain(old *Graph, asked map[string]bool, c *comparison) {
 	var was, wasF, now []int32
 	if c != nil {
-		was, wasF, now = c.was, c.wasF, c.now()
+		was = c.was
+		wasF = c.wasF
+		now = c.now()
 	}
-	g.open, g.asked = later(g.findOpen), later(g.findAsked)
+	g.open = later(g.findOpen)
+	g.asked = later(g.findAsked)
 	if before, known := old.open.known(); known {
 		g.open = later(func() []open { return g.reopen(before, now) })
 	}
@@ -75,7 +83,8 @@ func (g *Graph) answerAgain(old *Graph, asked map[string]bool, c *comparison) {
 func (g *Graph) sameAnswers(old *Graph, changed, changedF []int32) bool {
 	names := func(a, b Variable) bool { return a.Name == b.Name }
 	for _, r := range changed {
-		a, b := old.sorted[r], g.sorted[r]
+		a := old.sorted[r]
+		b := g.sorted[r]
 		if !slices.EqualFunc(a.Exports, b.Exports, names) || !slices.EqualFunc(a.Imports, b.Imports, sameImport) {
 			return false
 		}
@@ -89,7 +98,8 @@ func (g *Graph) sameAnswers(old *Graph, changed, changedF []int32) bool {
 }
 
 func sameImport(a, b Import) bool {
-	a.Span, b.Span = source.Span{}, source.Span{}
+	a.Span = source.Span{}
+	b.Span = source.Span{}
 	return a == b
 }
 

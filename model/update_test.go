@@ -60,7 +60,8 @@ func (w *world) facet() *model.Facet {
 
 // step changes, adds, removes or moves a type, or moves all.
 func (w *world) step() {
-	w.components, w.facets = slices.Clone(w.components), slices.Clone(w.facets)
+	w.components = slices.Clone(w.components)
+	w.facets = slices.Clone(w.facets)
 	switch k := w.r.IntN(9); {
 	case k == 0 || len(w.components) == 0:
 		w.components = slices.Insert(w.components, w.r.IntN(len(w.components)+1), w.component())
@@ -78,7 +79,8 @@ func (w *world) step() {
 		}
 	case k == 5:
 		i := w.r.IntN(len(w.facets))
-		f, other := *w.facets[i], w.facet()
+		f := *w.facets[i]
+		other := w.facet()
 		switch w.r.IntN(4) {
 		case 0:
 			f.Name = other.Name
@@ -172,7 +174,9 @@ func TestUpdateIsNew(t *testing.T) {
 				whole(g) // computes all lazy values
 			}
 			next := g.Update(w.components, w.facets)
-			if got, want := whole(next), whole(model.NewGraph(w.components, w.facets)); got != want {
+			got := whole(next)
+			want := whole(model.NewGraph(w.components, w.facets))
+			if got != want {
 				t.Fatalf("seed %d, step %d: got\n%swant\n%s", seed, step, got, want)
 			}
 			differences(t, g, next, fmt.Sprintf("seed %d, step %d", seed, step))

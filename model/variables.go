@@ -7,8 +7,11 @@ import (
 
 // qualify computes installers, exports, imports.
 func (g *Graph) qualify() {
-	n, m := len(g.sorted), len(g.sortedF)
-	g.installer, g.imports, g.exports = make([]string, n), make([][]Import, n), make([][]Variable, n)
+	n := len(g.sorted)
+	m := len(g.sortedF)
+	g.installer = make([]string, n)
+	g.imports = make([][]Import, n)
+	g.exports = make([][]Variable, n)
 	g.facetExports = make([][]Variable, m)
 	g.requalify(make([]bool, n), make([]bool, m))
 }
@@ -187,7 +190,8 @@ func sortVariables(list []Variable) {
 func (v *Variable) assign(from Variable) {
 	v.Value = from.Value
 	if from.Random {
-		v.Random, v.Kind = true, from.Kind
+		v.Random = true
+		v.Kind = from.Kind
 	}
 }
 
@@ -279,7 +283,9 @@ func (g *Graph) replicate(i int32, t *table, inherited int, overridden []bool) {
 	}
 	rank := g.replicaRank(i, t, overridden)
 	slices.SortFunc(order, func(a, b int) int {
-		if ra, rb := rank(a), rank(b); ra != rb {
+		ra := rank(a)
+		rb := rank(b)
+		if ra != rb {
 			return ra - rb
 		}
 		return strings.Compare(t.vars[a].Name, t.vars[b].Name)
@@ -322,7 +328,9 @@ func (g *Graph) replicaRank(i int32, t *table, overridden []bool) func(int) int 
 // types that inherit it (MOD-72). Only the local name sets such a variable for all importers.
 func (g *Graph) OneVariable(exports []Variable, indices []int) bool {
 	inherits := func(heir, owner string) bool {
-		c, super, f := g.Component(heir), g.Component(owner), g.Facet(owner)
+		c := g.Component(heir)
+		super := g.Component(owner)
+		f := g.Facet(owner)
 		if sub := g.Facet(heir); sub != nil && f != nil && g.FacetExtends(sub, f) {
 			return true
 		}

@@ -44,7 +44,8 @@ func ChangedValue(v api.ValueChange) i18n.Text {
 		}
 		return i18n.Raw(value)
 	}
-	old, next := shown(v.Old, api.ChangeAdded), shown(v.New, api.ChangeRemoved)
+	old := shown(v.Old, api.ChangeAdded)
+	next := shown(v.New, api.ChangeRemoved)
 	return i18n.Textf("%s: %s -> %s (%s)", v.Name, old, next, api.Few(v.Of))
 }
 

@@ -11,7 +11,9 @@ import (
 )
 
 func TestDiffSaysWhatItLacks(t *testing.T) {
-	a, b, web := api.Origin{Commit: "aaaaaaaaa"}, api.Origin{Commit: "bbbbbbbbb"}, []string{"Web"}
+	a := api.Origin{Commit: "aaaaaaaaa"}
+	b := api.Origin{Commit: "bbbbbbbbb"}
+	web := []string{"Web"}
 	for want, d := range map[string]api.Diff{
 		"no earlier release":           {},
 		"no file and no value differs": {From: 1},

@@ -25,7 +25,8 @@ func GateTable(g api.Gate, translate func(i18n.Text) string) (lines []string) {
 		rows[0] = append(rows[0], translate(title))
 	}
 	for _, s := range g.Sides {
-		c, age := Figures(s.Figures), rollout.Old
+		c := Figures(s.Figures)
+		age := rollout.Old
 		if t := s.Figures.Traffic; t != nil && t.Errors > 0 {
 			c.Errors += fmt.Sprintf(" (%.1f%%)", 100*errorRate(s))
 		}

@@ -27,11 +27,14 @@ func ParseLogFilter(text string) LogFilter {
 		return f
 	}
 	var err error
-	if f.expression, err = regexp.Compile("(?i)" + rest); err != nil {
+	f.expression, err = regexp.Compile("(?i)" + rest)
+	if err != nil {
 		f.Problem = "not a valid regular expression: searching for the plain text"
 		f.expression, _ = regexp.Compile("(?i)" + regexp.QuoteMeta(rest)) // nil for a text of megabytes
 	}
-	f.not, f.match = not, holding(rest) // ten times as fast
+	// ten times as fast
+	f.not = not
+	f.match = holding(rest)
 	if f.expression != nil && (rest[0] >= 0x80 || err == nil && regexp.QuoteMeta(rest) != rest) {
 		f.match = f.expression.MatchString
 	}

@@ -59,7 +59,10 @@ func TestRollout(t *testing.T) {
 	wantText(t, RolloutAdvice(r, command), "")
 	wantText(t, ReleaseState(api.Release{Rollout: &r, Current: true}), "rolling out 1/4, current")
 
-	r.StageText, r.ReasonText, r.Cause.Kind, r.Upgrades = "stage", "reason", status.CausePromotion, 3
+	r.StageText = "stage"
+	r.ReasonText = "reason"
+	r.Cause.Kind = status.CausePromotion
+	r.Upgrades = 3
 	r = r.Completed()
 	wantText(t, RolloutLabel(r), "rollout at a gate")
 	wantText(t, RolloutWait(r, time.Now()), "waits until you promote it to the next stage")
@@ -69,7 +72,8 @@ func TestRollout(t *testing.T) {
 	wantText(t, RolloutAdvice(r, command),
 		"continue rollout goes on; promote rollout passes the gate; abort rollout returns to the last good release")
 
-	r.Failed, r.Returning = true, true
+	r.Failed = true
+	r.Returning = true
 	wantText(t, Rollout(r), "rollout 2 (the way back) failed, upgraded 0 of 3 (reason)")
 	wantText(t, RolloutTag(status.Status{Surge: true, Age: rollout.New, Weight: new(13)}), "surge new w13")
 }

@@ -59,10 +59,12 @@ func outageLines(r api.Rehearsal) (lines []planline.Line) {
 		longest = "restarts in up to %s, unnoticed by visitors: %s"
 	}
 	for rest := r.Outages; len(rest) > 0; {
-		lasts, format := span(rest[0].Lasts), exact
+		lasts := span(rest[0].Lasts)
+		format := exact
 		n := slices.IndexFunc(rest, func(o api.Outage) bool { return span(o.Lasts) != lasts })
 		if n > 0 && len(lines) == most-1 {
-			n, format = -1, longest
+			n = -1
+			format = longest
 		}
 		if n < 0 {
 			n = len(rest)
@@ -71,7 +73,8 @@ func outageLines(r api.Rehearsal) (lines []planline.Line) {
 		for _, o := range rest[:n] {
 			paths = append(paths, o.Path)
 		}
-		lines, rest = append(lines, planline.Notef(format, lasts, api.Few(paths))), rest[n:]
+		lines = append(lines, planline.Notef(format, lasts, api.Few(paths)))
+		rest = rest[n:]
 	}
 	for _, s := range r.Steps {
 		if r.Outages == nil && s.Lasts > 0 && s.Healthy < s.Kept { // an earlier manager only counts them

@@ -81,7 +81,8 @@ func (s Save) result() i18n.Text {
 		for _, instance := range instances {
 			names = append(names, path.Base(instance))
 		}
-		if slices.Sort(names); len(names) > 0 {
+		slices.Sort(names)
+		if len(names) > 0 {
 			parts = append(parts, i18n.Textf(saveWords[result], api.Few(slices.Compact(names))))
 		}
 	}
@@ -104,7 +105,8 @@ func (s Save) result() i18n.Text {
 
 // Released returns the line for a save whose plan has ended.
 func (s Save) Released(now time.Time, started bool) i18n.Text {
-	if s.Took = now.Sub(s.At); !started {
+	s.Took = now.Sub(s.At)
+	if !started {
 		return s.timed("it does not run")
 	}
 	return s.of(i18n.Textf("released in %.2f s", s.Took.Seconds()))

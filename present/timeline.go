@@ -19,7 +19,8 @@ func Timeline(r api.Rehearsal, width int, translate func(i18n.Text) string) []st
 		return nil
 	}
 	const widestCell = 7
-	margin, cell := len("step")+2, len(strconv.Itoa(len(r.Phases)))+1
+	margin := len("step") + 2
+	cell := len(strconv.Itoa(len(r.Phases))) + 1
 	for _, s := range r.Serving {
 		margin = max(margin, len([]rune(s.Type))+2, len("  old")+2)
 		for _, now := range s.Samples {
@@ -36,7 +37,8 @@ func Timeline(r api.Rehearsal, width int, translate func(i18n.Text) string) []st
 				line = fmt.Sprintf("%-*s%s", c*cell, line, t)
 			}
 		}
-		labels, lines = append(labels, translate(label)), append(lines, line)
+		labels = append(labels, translate(label))
+		lines = append(lines, line)
 	}
 	row("time", func(c int) string { return rollout.Duration(time.Duration(columns[c]).Round(time.Second)) })
 	row("step", func(c int) string {
@@ -79,7 +81,8 @@ func moments(r api.Rehearsal, most int) []api.Span {
 		}
 	}
 	slices.Sort(all)
-	if all = slices.Compact(all); len(all) <= most {
+	all = slices.Compact(all)
+	if len(all) <= most {
 		return all
 	}
 	chosen := make([]api.Span, most)
@@ -101,11 +104,13 @@ func phaseAt(r api.Rehearsal, at api.Span) (number int) {
 
 // worstSamples returns the sample with the fewest serving instances from each time to the next.
 func worstSamples(s api.Series, times []api.Span) []api.Sample {
-	worst, rest := make([]api.Sample, len(times)), s.Samples
+	worst := make([]api.Sample, len(times))
+	rest := s.Samples
 	var now api.Sample
 	for c, from := range times {
 		for worst[c] = now; len(rest) > 0 && (c == len(times)-1 || rest[0].At < times[c+1]); rest = rest[1:] {
-			if now = rest[0]; now.At <= from || now.Serving < worst[c].Serving {
+			now = rest[0]
+			if now.At <= from || now.Serving < worst[c].Serving {
 				worst[c] = now
 			}
 		}

@@ -30,10 +30,12 @@ type FigureCells struct{ CPU, Memory, Requests, Errors string }
 func Figures(f api.Figures) FigureCells {
 	c := FigureCells{NoFigure, NoFigure, NoFigure, NoFigure}
 	if l := f.Load; l != nil {
-		c.CPU, c.Memory = fmt.Sprintf("%d%%", (l.MilliCPU+5)/10), scaled(l.Memory, 1024, "KMGTPE")
+		c.CPU = fmt.Sprintf("%d%%", (l.MilliCPU+5)/10)
+		c.Memory = scaled(l.Memory, 1024, "KMGTPE")
 	}
 	if t := f.Traffic; t != nil {
-		c.Requests, c.Errors = ShortCount(t.Requests), ShortCount(t.Errors)
+		c.Requests = ShortCount(t.Requests)
+		c.Errors = ShortCount(t.Errors)
 	}
 	return c
 }

@@ -39,7 +39,8 @@ func MissingImports(needs []model.Import, s status.Status) (missing []model.Impo
 	}
 	for _, n := range needs {
 		if !slices.Contains(seen, n.Prefix) {
-			seen, missing = append(seen, n.Prefix), append(missing, n)
+			seen = append(seen, n.Prefix)
+			missing = append(missing, n)
 		}
 	}
 	return missing

@@ -60,7 +60,8 @@ func groups(w api.Waiting, text func(api.Progress) string) (groups [][]api.Waiti
 		if at, known := index[key]; known {
 			groups[at] = append(groups[at], m)
 		} else if key != "" {
-			index[key], groups = len(groups), append(groups, []api.WaitingMachine{m})
+			index[key] = len(groups)
+			groups = append(groups, []api.WaitingMachine{m})
 		}
 	}
 	return groups

@@ -149,7 +149,8 @@ func TestRecipesAreStrict(t *testing.T) {
 
 // The commands of recipe.properties count as shell. Comments and empty lines do not.
 func TestLampNeedsLittleShell(t *testing.T) {
-	lamp, lines := All()[0], 0
+	lamp := All()[0]
+	lines := 0
 	for name, text := range texts(t, lamp) {
 		if path.Base(name) == load.RecipeFile {
 			for _, key := range []string{load.KeyRun, load.KeyReady, load.KeyReload} {
@@ -161,7 +162,8 @@ func TestLampNeedsLittleShell(t *testing.T) {
 			lines += len(regexp.MustCompile(`(?m)^[ \t]*[^#\s]`).FindAllString(text, -1))
 		}
 	}
-	if t.Logf("%d lines", lines); lines == 0 || lines > 100 {
+	t.Logf("%d lines", lines)
+	if lines == 0 || lines > 100 {
 		t.Errorf("the recipes of %s have %d lines of shell, want at most 100", lamp.Name, lines)
 	}
 }

@@ -55,7 +55,8 @@ func wantedBy(q api.PlanQuery) release.Wanted {
 func (d managed) wanted(ctx context.Context, q api.PlanQuery) release.Wanted {
 	w := wantedBy(q)
 	_, hasToken := api.GrantOf(ctx)
-	w.Foreign, w.Deployed = q.Files != "" && !d.uploads.copy, q.Files == "" && hasToken
+	w.Foreign = q.Files != "" && !d.uploads.copy
+	w.Deployed = q.Files == "" && hasToken
 	return w
 }
 
@@ -233,7 +234,8 @@ const rehearsalTimeout = 2 * time.Second
 
 // rehearse simulates the steps of a plan, which must have a digest; see package rehearsal.
 func rehearse(ctx context.Context, c deployment.Plan, q api.RehearsalQuery) (api.Rehearsal, error) {
-	t, digest := c.Template(), q.Digest
+	t := c.Template()
+	digest := q.Digest
 	if digest == "" {
 		return api.Rehearsal{}, api.ErrBadRequest.Errorf("simulate a plan: give its digest")
 	}
@@ -252,7 +254,8 @@ func rehearse(ctx context.Context, c deployment.Plan, q api.RehearsalQuery) (api
 	if err != nil {
 		return api.Rehearsal{}, err
 	}
-	scene.Quick, scene.Enough = q.Quick, enough
+	scene.Quick = q.Quick
+	scene.Enough = enough
 	r := rehearsal.Rehearse(scene)
 	if r.Visitor != nil && c.Holds(*r.Visitor) { // the plan says that requests wait
 		r.Visitor = nil
@@ -278,7 +281,8 @@ func checked(c deployment.Plan) api.Plan {
 		return p
 	}
 	scene, _ := sceneOf(c, nil) // without a valid profile, it has the default durations
-	if p.Conflict = rehearsal.Refusal(scene); p.Conflict != nil {
+	p.Conflict = rehearsal.Refusal(scene)
+	if p.Conflict != nil {
 		p.Blockers = []i18n.Text{p.Conflict.Headline}
 	}
 	return p
@@ -287,7 +291,8 @@ func checked(c deployment.Plan) api.Plan {
 // simulatorOptions returns the durations and the limits that the application in a folder has.
 func simulatorOptions(dir string) (o simulator.Options, err error) {
 	o.Seed = 1
-	if o.Profile, err = player.ReadProfile(dir); err != nil {
+	o.Profile, err = player.ReadProfile(dir)
+	if err != nil {
 		return o, err
 	}
 	p, err := preferences.Read(dir)

@@ -51,7 +51,8 @@ func (g *Gateway) restore(ctx context.Context, q api.RestoreRequest, send func(a
 	}
 	o.Source, o.Environment = deployment.SplitReference(g.Reference)
 	var err error
-	if o.Secrets, err = secret.Own(os.Getenv); err != nil {
+	o.Secrets, err = secret.Own(os.Getenv)
+	if err != nil {
 		return err
 	}
 	f, notes, err := g.Options.Host().Restore(ctx, q.Content, o)

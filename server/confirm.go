@@ -45,7 +45,8 @@ func checkOperation(ctx context.Context, f deployment.Record, q api.OperationReq
 
 // confirmOperation is confirm for the operations that stop or destroy something.
 func confirmOperation(ctx context.Context, f deployment.Record, op manager.Op) error {
-	action, harms := operation.Text(op), false
+	action := operation.Text(op)
+	harms := false
 	switch op := op.(type) {
 	case manager.Request:
 		harms = op.State != lifecycle.DeployedStarted
@@ -57,7 +58,8 @@ func confirmOperation(ctx context.Context, f deployment.Record, op manager.Op) e
 	case manager.Delete: // nothing of it is deployed, and scripts on the socket never had to confirm that
 		_, harms = api.GrantOf(ctx)
 	case manager.RunCommand: // it depends on a script of the user, like the next one
-		action, harms = i18n.Textf("run the command %s", op.Command), isProtected(ctx, f)
+		action = i18n.Textf("run the command %s", op.Command)
+		harms = isProtected(ctx, f)
 	case manager.Raise:
 		harms = isProtected(ctx, f)
 	}

@@ -17,7 +17,8 @@ func TestUpgradeAllowsAllButTheLossOfData(t *testing.T) {
 	edit := func(old, text string) func(*served) {
 		return func(d *served) { d.Edit(fixture.Instances, old, text) }
 	}
-	rename, value := edit("name: vm;", "name: main;"), edit("name: server;", "name: server;\nport: 81;")
+	rename := edit("name: vm;", "name: main;")
+	value := edit("name: server;", "name: server;\nport: 81;")
 	for name, tt := range map[string]struct {
 		change           func(*served)
 		disposable, lost string
@@ -40,7 +41,8 @@ func TestUpgradeAllowsAllButTheLossOfData(t *testing.T) {
 				d.serve().ok(upgradeAndWait)
 				d.Edit(".roboconf/environments/production.properties", "\n", "\ndisposable = "+tt.disposable+"\n")
 				tt.change(d)
-				p, before := d.plan(), d.states()
+				p := d.plan()
+				before := d.states()
 				var lost []string
 				for _, s := range p.Steps {
 					if s.Loss != "" {
@@ -72,7 +74,8 @@ func TestUpgradeAllowsAllButTheLossOfData(t *testing.T) {
 func TestJobWithATokenBringsItsDisposableComponents(t *testing.T) {
 	fixture.Run(t, func(t *testing.T) {
 		d := newTeam(t).trustingAuthors()
-		author, dir := d.token(api.Author), d.checkout(fixture.Files{
+		author := d.token(api.Author)
+		dir := d.checkout(fixture.Files{
 			fixture.Instances: "instance of VM { name: vm; }\n",
 		})
 		upgrade := func() string { return `POST /v1/apply {"upgrade": true, "files": "` + d.upload(dir) + `"}` }

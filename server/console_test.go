@@ -34,7 +34,10 @@ func (s script) consoleUpdates(query string, enough func(api.ConsoleUpdate) bool
 
 func (s script) journal(query string) (entries []api.JournalEntry) {
 	s.t.Helper()
-	s.consoleUpdates("journal="+query, func(u api.ConsoleUpdate) bool { entries = u.Entries; return true })
+	s.consoleUpdates("journal="+query, func(u api.ConsoleUpdate) bool {
+		entries = u.Entries
+		return true
+	})
 	return entries
 }
 
@@ -45,7 +48,8 @@ func TestConsoleGetsChangesAndHeartbeats(t *testing.T) {
 		d := started(t, onThisHost)
 		var health, state string
 		var entries []api.JournalEntry
-		began, last := time.Now(), time.Now()
+		began := time.Now()
+		last := time.Now()
 		d.consoleUpdates("journal=timeline&lang=fr", func(u api.ConsoleUpdate) bool {
 			if first := health == ""; u.All != first || u.Model != first || time.Since(last) > 2*time.Second {
 				t.Errorf("after %s: %+v", time.Since(last), u)
@@ -58,7 +62,8 @@ func TestConsoleGetsChangesAndHeartbeats(t *testing.T) {
 			for _, row := range u.Rows {
 				state = fmt.Sprint(len(u.Rows), row.Path, row.State)
 			}
-			entries, last = append(entries, u.Entries...), time.Now()
+			entries = append(entries, u.Entries...)
+			last = time.Now()
 			return time.Since(began) > 10*time.Second
 		})
 		if health != "1 démarrée sur 2" || state != "1/vm/server{off arrêtée}" {
@@ -80,7 +85,8 @@ func TestJournalsContinueWithTheNextManager(t *testing.T) {
 		d.serve().ok(operating("start /vm/server"))
 		pass(5 * time.Second)
 		for name, known := range before {
-			all, rest := d.journal(name), d.journal(fmt.Sprintf("%s&after=%d", name, known[len(known)-1].Seq))
+			all := d.journal(name)
+			rest := d.journal(fmt.Sprintf("%s&after=%d", name, known[len(known)-1].Seq))
 			if diff := cmp.Diff(all, slices.Concat(known, rest)); diff != "" || len(rest) < 2 {
 				t.Errorf("%s continues with %v:\n%s", name, rest, diff)
 			}
@@ -140,8 +146,11 @@ func TestConsoleFollowsTheGrant(t *testing.T) {
 				Handler(d.Running, "test").ServeHTTP(w, req.WithContext(api.WithGrant(req.Context(), g)))
 			}))
 		}
-		reader, operator := as(api.Grant{Role: api.Reader, Application: "shop"}), as(api.Grant{Role: api.Operator})
-		if one, all := reader.cards("applications"), operator.cards("applications"); len(one) != 1 || len(all) != 2 {
+		reader := as(api.Grant{Role: api.Reader, Application: "shop"})
+		operator := as(api.Grant{Role: api.Operator})
+		one := reader.cards("applications")
+		all := operator.cards("applications")
+		if len(one) != 1 || len(all) != 2 {
 			t.Errorf("the reader sees %v, the operator %v", one, all)
 		}
 		const server = "instance&path=/vm/server"

@@ -12,7 +12,8 @@ import (
 func TestDiffOfAPlanAndOfItsRelease(t *testing.T) {
 	fixture.Run(t, func(t *testing.T) {
 		d := newTeam(t)
-		author, reader := d.token(api.Author), d.token(api.Reader)
+		author := d.token(api.Author)
+		reader := d.token(api.Reader)
 		plan := func(flour, password string) api.Plan {
 			d.owner.Write(fixture.Files{
 				"graph/main.graph": "VM {\n installer: target;\n children: Server;\n}\nServer {\n installer: script;\n" +

@@ -132,7 +132,10 @@ var situations = []struct {
 	}, nil},
 	{failure{"GET /v1/plan", 422, "invalid_files", nil}, breakFiles, nil},
 	{failure{"POST /v1/apply", 422, "invalid_files", nil}, breakFiles, nil},
-	{failure{"GET /v1/plan", 422, "invalid_files", nil}, func(d *served) { breakFiles(d); d.Close() }, nil},
+	{failure{"GET /v1/plan", 422, "invalid_files", nil}, func(d *served) {
+		breakFiles(d)
+		d.Close()
+	}, nil},
 	{failure{"GET /v1/plan", 422, "invalid_files", nil}, func(d *served) {
 		d.Write(fixture.Files{".roboconf/environments/staging.properties": "targte = memory\n"})
 	}, nil},
@@ -145,7 +148,8 @@ var situations = []struct {
 		d.listen()
 	}, nil},
 	{failure{"POST /v1/apply", 409, "missing_secrets", map[string]string{"names": "token"}}, func(d *served) {
-		d.secret, d.Options.Secret = "token", func(string) (string, error) { return "", secret.ErrNone }
+		d.secret = "token"
+		d.Options.Secret = func(string) (string, error) { return "", secret.ErrNone }
 		d.listen()
 	}, nil},
 	{failure{"POST /v1/manager", 409, "restart_needed", nil}, func(d *served) {

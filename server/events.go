@@ -18,7 +18,8 @@ import (
 // serveEvents answers api.GetEvents. It does not flush an event if the next one exists already, because a system call
 // for each event and each reader takes the time of the manager.
 func (d managed) serveEvents(w http.ResponseWriter, req *http.Request) {
-	out, r := &batchWriter{ResponseWriter: w}, router{}
+	out := &batchWriter{ResponseWriter: w}
+	r := router{}
 	stream(r, api.GetEvents, func(ctx context.Context, q api.EventQuery, send func(api.Update) error) error {
 		var last uint64 // a state may be older than the events before it
 		return d.events(ctx, q, func(u api.Update) error {

@@ -69,7 +69,8 @@ func TestStateChanges(t *testing.T) {
 		if err := json.Unmarshal(text, &sent); err != nil {
 			t.Fatal(err)
 		}
-		if copied = copied.After(sent); !equalViews(copied, now) || copied.Revision != now.Revision {
+		copied = copied.After(sent)
+		if !equalViews(copied, now) || copied.Revision != now.Revision {
 			t.Fatalf("after %s:\n%+v\nwant\n%+v", text, copied, now)
 		}
 		last = now
@@ -124,7 +125,10 @@ func testWatch(t *testing.T, d *fixture.Deployment, c *client.Client) {
 	views := make(chan api.View)
 	go func() {
 		defer close(views)
-		_ = c.Watch(ctx, func(v api.View) error { views <- v; return nil }) // until ctx ends
+		_ = c.Watch(ctx, func(v api.View) error {
+			views <- v
+			return nil
+		}) // until ctx ends
 	}()
 	awaitCopy := func() {
 		t.Helper()
@@ -165,7 +169,8 @@ func TestStreamHasNoGapAndNoDouble(t *testing.T) {
 }
 
 func testStreamHasNoGapAndNoDouble(t *testing.T, d *fixture.Deployment, c *client.Client) {
-	ctx, chance := deploymenttest.Context(t), seed.Rand(t)
+	ctx := deploymenttest.Context(t)
+	chance := seed.Rand(t)
 	const last = "the last text"
 	var work sync.WaitGroup
 	for range 3 {
@@ -241,7 +246,8 @@ func (r *replay) take(u api.Update) error {
 	if u.What != api.HistoryUpdate && u.Rev != r.revision+1 {
 		return fmt.Errorf("revision %d follows %d", u.Rev, r.revision)
 	}
-	r.revision, r.at[u.Rev] = u.Rev, maps.Clone(r.states)
+	r.revision = u.Rev
+	r.at[u.Rev] = maps.Clone(r.states)
 	return nil
 }
 
@@ -258,7 +264,8 @@ func testSlowReaderKeepsTheState(t *testing.T, d *fixture.Deployment, _ *client.
 			}
 			d.Send(manager.Describe{Description: "later"})
 		}
-		if v = v.After(u); v.App.Description == "later" {
+		v = v.After(u)
+		if v.App.Description == "later" {
 			return io.EOF
 		}
 		return nil
@@ -272,7 +279,8 @@ func testSlowReaderKeepsTheState(t *testing.T, d *fixture.Deployment, _ *client.
 func TestApplyReportsItsRevision(t *testing.T) { withClient(t, "lamp", testApplyReportsItsRevision) }
 
 func testApplyReportsItsRevision(t *testing.T, d *fixture.Deployment, c *client.Client) {
-	ctx, before := deploymenttest.Context(t), d.Feed().Revision()
+	ctx := deploymenttest.Context(t)
+	before := d.Feed().Revision()
 	d.Set("/back/mysql", lifecycle.DeployedStopped)
 	revision, err := c.Apply(ctx, api.ApplyRequest{Revision: true, Started: true}, func(i18n.Text) {})
 	d.Must(err)
@@ -372,7 +380,8 @@ func TestAStoppedClient(t *testing.T) {
 				if e.Rev != next {
 					return fmt.Errorf("revision %d instead of %d", e.Rev, next)
 				}
-				if next++; next > since+events {
+				next++
+				if next > since+events {
 					return io.EOF
 				}
 				return nil

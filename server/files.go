@@ -53,7 +53,8 @@ func (u uploads) folder(digest string) (string, error) {
 	if digest == "" {
 		return "", nil
 	}
-	dir, now := filepath.Join(u.dir, "files-"+digest), time.Now()
+	dir := filepath.Join(u.dir, "files-"+digest)
+	now := time.Now()
 	if !isDigest(digest) || os.Chtimes(dir, now, now) != nil {
 		return "", api.ErrNoFiles.With("digest", digest)
 	}
@@ -155,7 +156,8 @@ func (u uploads) stage(fill, install func(temporary string) error) error {
 func copyFiles(dir string, list api.FileList, contents map[string]string) error {
 	left := int64(template.MaxPushed) // a list can name one content many times
 	for _, f := range list.Files {
-		name, mode := filepath.Join(dir, f.Path), fs.FileMode(0o600)
+		name := filepath.Join(dir, f.Path)
+		mode := fs.FileMode(0o600)
 		if f.SHA256 == "" {
 			if err := os.MkdirAll(name, 0o700); err != nil {
 				return err
@@ -169,7 +171,8 @@ func copyFiles(dir string, list api.FileList, contents map[string]string) error 
 			return err
 		}
 		digest, size, err := copyContent(name, mode, contents[f.SHA256], left)
-		switch left -= size; {
+		left -= size
+		switch {
 		case left < 0:
 			return api.ErrBadRequest.Errorf("they have more than %d MiB", template.MaxPushed>>20)
 		case err != nil:
@@ -264,7 +267,8 @@ func (u uploads) promote(files string) error {
 // replaceSource moves a folder to the place of the source, with the output of commands. After an error, the source is
 // as it was.
 func (u uploads) replaceSource(next string) error {
-	output, movedOutput := filepath.Join(u.source, template.Output), filepath.Join(next, template.Output)
+	output := filepath.Join(u.source, template.Output)
+	movedOutput := filepath.Join(next, template.Output)
 	hasMoved := os.Rename(output, movedOutput) == nil // there may be none
 
 	err := atomicfile.ReplaceDir(u.source, next)

@@ -69,7 +69,10 @@ func TestOnlyMissingContentsAreSent(t *testing.T) {
 	}{
 		{"first", func() {}, 3},
 		{"again", func() {}, 0},
-		{"renamed", func() { files["other"] = files["empty é"]; delete(files, "empty é") }, 0},
+		{"renamed", func() {
+			files["other"] = files["empty é"]
+			delete(files, "empty é")
+		}, 0},
 		{"edited", func() { files["graph/main.graph"] = &fstest.MapFile{Data: []byte("VM { }")} }, 1},
 	} {
 		step.change()
@@ -77,7 +80,9 @@ func TestOnlyMissingContentsAreSent(t *testing.T) {
 		if _, err := c.SendFiles(t.Context(), files); err != nil || len(*sent) != step.sent {
 			t.Errorf("%s: %d contents were sent, want %d: %v", step.name, len(*sent), step.sent, err)
 		}
-		if got, want := listed(t, os.DirFS(dir)), listed(t, files); !reflect.DeepEqual(got, want) {
+		got := listed(t, os.DirFS(dir))
+		want := listed(t, files)
+		if !reflect.DeepEqual(got, want) {
 			t.Errorf("%s: the host has %+v, want %+v", step.name, got, want)
 		}
 	}
@@ -125,7 +130,8 @@ func TestUploadsAreSweptAndLeaveTheFolderOfAUser(t *testing.T) {
 	u := uploads{dir: t.TempDir(), source: t.TempDir()}
 	add := func(name string) (digest, dir string) {
 		upload, err := u.add(api.FileList{Files: []api.File{{Path: name}}})
-		if dir, _ = u.folder(upload.Digest); err != nil || dir == "" {
+		dir, _ = u.folder(upload.Digest)
+		if err != nil || dir == "" {
 			t.Fatal(upload, err)
 		}
 		return upload.Digest, dir

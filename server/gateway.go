@@ -86,11 +86,14 @@ func (g *Gateway) uploads() (uploads, error) {
 func (g *Gateway) added(u uploads, digest string) error {
 	dir, err := u.folder(digest)
 	if _, absent := g.find(); err == nil && errors.Is(absent, api.ErrNoDeployment) {
-		err, digest, dir = u.promote(dir), "", ""
+		err = u.promote(dir)
+		digest = ""
+		dir = ""
 	}
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	g.digest, g.draft = digest, dir
+	g.digest = digest
+	g.draft = dir
 	return err
 }
 
@@ -180,7 +183,10 @@ func ask[Q, V any](
 	var value V
 	var read func() error
 	if stored != nil {
-		read = func() (err error) { value, err = stored(); return err }
+		read = func() (err error) {
+			value, err = stored()
+			return err
+		}
 	}
 	err := f.AskOrRead(ctx, func(c *client.Client) (err error) {
 		value, err = client.Get(ctx, c, route, q)

@@ -30,7 +30,10 @@ func TestGatewayHoldsItsManager(t *testing.T) {
 		manager.ServeHTTP(w, req)
 	}))
 	d.Must(err)
-	defer func() { l.Close(); d.Must(d.Current().RemoveSocket()) }()
+	defer func() {
+		l.Close()
+		d.Must(d.Current().RemoveSocket())
+	}()
 
 	c, disconnect := d.gateway().Connect()
 	_, err = c.Manage(soon(t), api.ManagerRequest{}, func(i18n.Text) {})

@@ -129,7 +129,8 @@ func (g *Gateway) generated(ctx context.Context, _ api.None) ([]api.GeneratedSec
 	f, err := g.find()
 	if errors.Is(err, api.ErrNoDeployment) {
 		if planned, failed := g.planned(ctx); failed == nil && planned.Name != "" {
-			f, err = planned, nil
+			f = planned
+			err = nil
 		}
 	}
 	if err != nil {

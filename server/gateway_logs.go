@@ -43,7 +43,10 @@ func (g *Gateway) logs(ctx context.Context, q api.LogQuery, send func(api.LogLin
 // followLogs outlasts managers. It ends with ctx or with the deployment.
 func followLogs(ctx context.Context, f deployment.Record, q api.LogQuery, send func(api.LogLine) error) error {
 	for noted := false; ; {
-		err := askLogs(ctx, f, &q, func(l api.LogLine) error { noted = false; return send(l) })
+		err := askLogs(ctx, f, &q, func(l api.LogLine) error {
+			noted = false
+			return send(l)
+		})
 		absent := errors.Is(err, api.ErrNoManager)
 		if absent {
 			err = f.NotRunning()
@@ -75,7 +78,8 @@ func followLogs(ctx context.Context, f deployment.Record, q api.LogQuery, send f
 // askLogs gets lines from the manager, and moves the query behind them.
 func askLogs(ctx context.Context, f deployment.Record, q *api.LogQuery, send func(api.LogLine) error) error {
 	return client.Stream(ctx, f.Manager(), api.GetLogs, *q, func(l api.LogLine) error {
-		q.After, q.New = l.Seq, false
+		q.After = l.Seq
+		q.New = false
 		return send(l)
 	})
 }

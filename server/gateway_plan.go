@@ -19,13 +19,17 @@ func (g *Gateway) launchOf(q api.ManagerRequest) (launch, error) {
 	l := launch{ManagerRequest: q, Root: g.Options.Root}
 	l.Source, l.Environment = deployment.SplitReference(g.Reference)
 	if f, err := g.find(); err == nil && (q.Known || q.Keep && l.Environment != "") {
-		l.Source, l.Environment, l.Known = f.Source, f.Environment, true
+		l.Source = f.Source
+		l.Environment = f.Environment
+		l.Known = true
 	}
 	if l.Environment == "" || l.Known {
 		return l, nil
 	}
 	e, p, err := g.environment()
-	l.Machines, l.Target, l.Recipes = p.Kind, e.Target, deployment.Run
+	l.Machines = p.Kind
+	l.Target = e.Target
+	l.Recipes = deployment.Run
 	return l, err
 }
 
@@ -153,13 +157,15 @@ func (g *Gateway) manage(ctx context.Context, q api.ManagerRequest, send func(ap
 // start makes sure that a process manages the deployment: one that does already, this one, or a new one in the
 // background. It reports whether it started one.
 func (g *Gateway) start(ctx context.Context, l launch, progress func(i18n.Text)) (started bool, err error) {
-	host, o := g.Options.Host(), l.options(g.Program, progress)
+	host := g.Options.Host()
+	o := l.options(g.Program, progress)
 	f, st, err := host.FindManager(ctx, l.Domain, l.reference())
 	if errors.Is(err, api.ErrUnresponsive) {
 		return false, err
 	}
 	managed := err == nil // otherwise deployment.Open says what is wrong
-	outdated, retargeted := managed && !l.Keep && isOutdated(st), f.Domain != "" && o.Retargets(f)
+	outdated := managed && !l.Keep && isOutdated(st)
+	retargeted := f.Domain != "" && o.Retargets(f)
 	switch {
 	case managed && !st.Background && (outdated || st.Version == ""):
 		return false,
@@ -239,7 +245,10 @@ func join(ctx context.Context, l launch, f deployment.Record, progress func(i18n
 		return err
 	}
 	q := api.BrokerRequest{Broker: string(choice)}
-	return client.Stream(ctx, f.Manager(), api.PostBroker, q, func(r api.Report) error { progress(r.Text); return nil })
+	return client.Stream(ctx, f.Manager(), api.PostBroker, q, func(r api.Report) error {
+		progress(r.Text)
+		return nil
+	})
 }
 
 func (g *Gateway) spawn(ctx context.Context, l launch, progress func(i18n.Text)) (err error) {

@@ -20,7 +20,8 @@ const mostRestarts = 3
 func (g *Gateway) remove(ctx context.Context, q api.RemovalRequest, send func(api.RemovalPart) error) error {
 	var result api.Removal
 	progress := removalProgress(&result, send)
-	host, silent := g.Options.Host(), slog.New(slog.DiscardHandler)
+	host := g.Options.Host()
+	silent := slog.New(slog.DiscardHandler)
 	if f, err := host.Identify(g.Reference); err == nil {
 		if err := checkRemoval(ctx, f, q.Volumes); err != nil {
 			return err
@@ -60,7 +61,8 @@ func (g *Gateway) remove(ctx context.Context, q api.RemovalRequest, send func(ap
 	if err != nil {
 		return err
 	}
-	result.Application, result.Environment = api.Application{Name: f.Name, Source: f.Source}, f.Environment
+	result.Application = api.Application{Name: f.Name, Source: f.Source}
+	result.Environment = f.Environment
 	result.KeptVolumes, err = f.Volumes().Saying(progress.Say).Leave(ctx, q.Volumes)
 	if q.Volumes {
 		err = errors.Join(err, f.ForgetPorts())

@@ -45,7 +45,8 @@ func TestABrowserComesThroughATunnel(t *testing.T) {
 	if l, err := client.Get(ctx, c, api.GetListen, api.None{}); err != nil || l.Address != "" {
 		t.Errorf("the manager listens: %+v, %v", l, err)
 	}
-	if cancel(); !errors.Is(tunnel.Wait(), context.Canceled) {
+	cancel()
+	if !errors.Is(tunnel.Wait(), context.Canceled) {
 		t.Errorf("the tunnel ended with %v", tunnel.Wait())
 	}
 }

@@ -46,10 +46,12 @@ func (g *Gateway) volumes(ctx context.Context) (v volumes, err error) {
 		}
 		v.clouds = append(v.clouds, onHosts...)
 	}
-	if v.engine, v.release = g.Options.Platforms.VolumeStore(e.Target); v.engine != nil {
+	v.engine, v.release = g.Options.Platforms.VolumeStore(e.Target)
+	if v.engine != nil {
 		return v, nil
 	}
-	if v.release = func() {}; !remote {
+	v.release = func() {}
+	if !remote {
 		return v, i18n.Errorf("the environment %s has no containers and no cloud; on a host, a volume is a folder",
 			e.Name)
 	}
@@ -94,7 +96,10 @@ func (g *Gateway) describeVolumes(ctx context.Context, v volumes) (list []api.Vo
 func withOwner(v api.Volume, me platform.User, asked deployment.Record, known []deployment.Record) api.Volume {
 	for _, f := range append(slices.Clip(known), asked) {
 		if v.Owner == "" && !v.Cloud && f.Domain == v.Deployment && f.Name == v.App {
-			v.Owner, v.User, v.Source, v.Environment = me.ID, me.Name, f.Source, f.Environment
+			v.Owner = me.ID
+			v.User = me.Name
+			v.Source = f.Source
+			v.Environment = f.Environment
 		}
 	}
 	inLab := asked.Environment == ""
@@ -122,10 +127,12 @@ func (g *Gateway) removeVolumes(ctx context.Context, q api.VolumeRemovalRequest,
 	if err != nil {
 		return err
 	}
-	ownLeft, ownNamed := false, false
+	ownLeft := false
+	ownNamed := false
 	for _, one := range all {
 		named := slices.Contains(q.Names, one.Name)
-		ownLeft, ownNamed = ownLeft || one.Own && !named, ownNamed || one.Own && named
+		ownLeft = ownLeft || one.Own && !named
+		ownNamed = ownNamed || one.Own && named
 		if named && one.Foreign && !q.Foreign {
 			return api.ErrRefused.Errorf("the volume %s belongs to the user %s (%s)", one.Name, one.User, one.Source)
 		}

@@ -10,7 +10,9 @@ import (
 
 func TestOwnersOfVolumes(t *testing.T) {
 	var lab deployment.Record
-	lab.Domain, lab.Name, lab.Source = "d", "shop", "/shop"
+	lab.Domain = "d"
+	lab.Name = "shop"
+	lab.Source = "/shop"
 	for name, c := range map[string]struct {
 		api.Volume
 		own, foreign bool

@@ -15,7 +15,8 @@ import (
 // have no file of the environment, so they are protected if the oldest application is.
 func Historical(d *deployment.Running, guard *web.Guard) http.Handler {
 	return historical.New(d, guard, func(ctx context.Context, f deployment.Record, op manager.Op) error {
-		caller, oldest := api.CallerOf(ctx), f
+		caller := api.CallerOf(ctx)
+		oldest := f
 		oldest.Application = f.Stored.Application
 		caller.Protected = isProtected(ctx, oldest)
 		return confirmOperation(api.WithCaller(ctx, caller), f, op)

@@ -45,7 +45,8 @@ type script struct {
 
 // newScript serves a handler over pipes, which work in virtual time.
 func newScript(t *testing.T, handler http.Handler) script {
-	listener, server := make(pipes), &http.Server{Handler: handler}
+	listener := make(pipes)
+	server := &http.Server{Handler: handler}
 	go func() { _ = server.Serve(listener) }()
 	t.Cleanup(func() { _ = server.Close() })
 	dial := func(context.Context, string, string) (net.Conn, error) {
@@ -99,7 +100,8 @@ func (s script) sendUntil(enough func(line string) bool, request string, headers
 		} else if err != nil {
 			s.t.Fatalf("%s: %v", a, err)
 		}
-		if a.lines = append(a.lines, line); strings.HasPrefix(line, `{"error":`) {
+		a.lines = append(a.lines, line)
+		if strings.HasPrefix(line, `{"error":`) {
 			a.failure = decode[api.Error](s.t, line)
 		}
 		if enough(line) {
@@ -274,8 +276,10 @@ func prepare(t *testing.T, place string) *served {
 		"commands/rest.commands":                              "stop all /vm\n",
 		".roboconf/targets/memory.properties":                 "handler = local\n",
 	}))
-	if d.Options.Environment = place; place != onThisHost {
-		d.Options.Target, d.Options.Recipes = map[string]string{"handler": "local"}, platform.Run
+	d.Options.Environment = place
+	if place != onThisHost {
+		d.Options.Target = map[string]string{"handler": "local"}
+		d.Options.Recipes = platform.Run
 	}
 	d.Options.Platforms[0].Handlers = []string{"local"} // files can only name the handlers of the program
 	open := d.Options.Platforms[0].Open

@@ -93,7 +93,8 @@ func (s *listener) Move(path string) error {
 		s.unix.SetUnlinkOnClose(false) // its path may be that of the new socket
 		_ = s.unix.Close()
 	}
-	s.unix, s.socket = unix, socket
+	s.unix = unix
+	s.socket = socket
 	s.work.Go(func() { _ = s.http.Serve(released{unix}) }) // until the listener is closed
 	return nil
 }

@@ -85,7 +85,8 @@ func Handler(d *deployment.Running, version string) http.Handler {
 func (m managerServer) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 	name, path := api.SplitPath(req.URL)
 	req = req.Clone(req.Context())
-	req.URL.Path, req.URL.RawPath = path, ""
+	req.URL.Path = path
+	req.URL.RawPath = ""
 	d, err := m.first.Of(cmp.Or(name, m.first.Current().Stored.Name))
 	if g, _ := api.GrantOf(req.Context()); g.Application != "" && errors.Is(err, api.ErrNoApplication) {
 		err = api.ErrNoApplication.With("name", name) // without the names of the others
@@ -178,7 +179,9 @@ func (m managerServer) routes(d managed) router {
 
 func (m managerServer) status(d managed) api.Status {
 	st := d.Status()
-	st.API, st.Version, st.Background = api.Version, m.program.Version, m.background
+	st.API = api.Version
+	st.Version = m.program.Version
+	st.Background = m.background
 	st.Committed, st.Built = Committed(), built()
 	st.Socket, _ = d.Current().Socket() // the manager makes an unreadable one again
 	return st

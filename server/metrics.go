@@ -65,7 +65,8 @@ func (e *exposition) add(name, help string, value float64, labels ...string) {
 		if strings.HasSuffix(name, "_total") {
 			kind = "counter"
 		}
-		at, e.names = len(e.names), append(e.names, name)
+		at = len(e.names)
+		e.names = append(e.names, name)
 		e.texts = append(e.texts,
 			fmt.Appendf(nil, "# HELP roboconf_%s %s\n# TYPE roboconf_%[1]s %[3]s\n", name, help, kind))
 	}
@@ -130,7 +131,8 @@ func (e *exposition) addInstances(app api.App) {
 }
 
 func (e *exposition) addActivity(app api.App) {
-	r, of := app.Rollout, []string{"application", app.Name}
+	r := app.Rollout
+	of := []string{"application", app.Name}
 	for _, state := range []manager.RolloutState{
 		manager.RolloutRunning, manager.RolloutStalled, manager.RolloutPaused,
 		manager.RolloutDone, manager.RolloutAborted,
@@ -156,7 +158,8 @@ func (e *exposition) addCosts(app string, b price.Bill) {
 }
 
 func (e *exposition) addManager(m managerServer) {
-	running, events := m.first.Manager(), m.first.Feed()
+	running := m.first.Manager()
+	events := m.first.Feed()
 	broker := running.Bus().State()
 	e.add("build_info", "Always 1, with the version of the manager.", 1, "version", m.program.Version)
 	e.add("broker_up", "1 while the broker accepts the messages of the manager.", oneIf(brokerWorks(broker)))

@@ -83,7 +83,8 @@ func TestATokenChangesNoSettings(t *testing.T) {
 func TestOnlyAnAdministratorTrusts(t *testing.T) {
 	fixture.Run(t, func(t *testing.T) {
 		d := newTeam(t)
-		author, adding := d.token(api.Author), withFiles("POST /v1/applications", d.upload(fixture.App(t, "blog", nil)))
+		author := d.token(api.Author)
+		adding := withFiles("POST /v1/applications", d.upload(fixture.App(t, "blog", nil)))
 		d.refused(403, "untrusted", adding, author)
 		d.trustingAuthors().ok(adding, author)
 		d.owner.uses = []trust.Use{{What: "run on this host: date", Line: "day = ${exec:date}"}}
@@ -98,7 +99,8 @@ func TestOnlyAnAdministratorTrusts(t *testing.T) {
 func TestAPlanWithoutFilesKnowsWhatWasUploaded(t *testing.T) {
 	fixture.Run(t, func(t *testing.T) {
 		d := newTeam(t).trustingAuthors()
-		author, dir := d.token(api.Author), d.checkout(nil)
+		author := d.token(api.Author)
+		dir := d.checkout(nil)
 		deploymenttest.Edit(t, filepath.Join(dir, "instances/main.instances"), serverInstance, "")
 		files := d.upload(dir)
 		d.ok(withFiles("POST /v1/apply", files), author, "Roboconf-Confirm: staging")
@@ -119,7 +121,8 @@ func TestAnAuthorAddsAndRemovesAnApplication(t *testing.T) {
 		d := newTeam(t).trustingAuthors()
 		fixture.Write(t, d.owner.Source, fixture.Files{stagingFile: "target = memory\nprotected = true\n"})
 		d.owner.ok(applyAndWait)
-		author, dir := d.token(api.Author), fixture.App(t, "blog", nil)
+		author := d.token(api.Author)
+		dir := fixture.App(t, "blog", nil)
 		d.refused(400, "bad_request", "POST /v1/applications", author)
 		d.refused(403, "forbidden", fmt.Sprintf(`POST /v1/applications {"source": %q}`, dir), author)
 		d.refused(422, "invalid_files", withFiles("POST /v1/applications", d.upload(t.TempDir())), author)

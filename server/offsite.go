@@ -88,7 +88,9 @@ func (g *Gateway) restoreData(ctx context.Context, q api.DataRestoreRequest, sen
 		return err
 	}
 	o := deployment.DataRestore{Host: g.Options.Host()}
-	o.ID, o.Progress = q.ID, func(text i18n.Text) { _ = send(api.Report{Text: text}) } // the client may have ended
+	// the client may have ended
+	o.ID = q.ID
+	o.Progress = func(text i18n.Text) { _ = send(api.Report{Text: text}) }
 	if deployed, absent := g.find(); absent == nil {
 		o.Undeploy = func(ctx context.Context) error { return g.undeployForRestore(ctx, deployed, o.Progress) }
 	}
@@ -100,7 +102,8 @@ func (g *Gateway) restoreData(ctx context.Context, q api.DataRestoreRequest, sen
 		o.Archive = q.Content
 	} else {
 		key, unread := io.ReadAll(io.LimitReader(q.Content, 4<<10))
-		o.Key, err = string(key), cmp.Or(err, unread)
+		o.Key = string(key)
+		err = cmp.Or(err, unread)
 	}
 	if err != nil {
 		return err

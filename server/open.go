@@ -72,7 +72,10 @@ func (p Program) Serve(ctx context.Context, o deployment.Options) (f deployment.
 		cancel()
 		return f, nil, errors.Join(err, <-ended)
 	}
-	return f, sync.OnceValue(func() error { cancel(); return <-ended }), nil
+	return f, sync.OnceValue(func() error {
+		cancel()
+		return <-ended
+	}), nil
 }
 
 // socket is the deployment.Listener of a manager.

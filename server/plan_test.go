@@ -87,11 +87,13 @@ func TestTwoUsersApplyOnePlan(t *testing.T) {
 	t.Parallel()
 	d := running(t)
 	addMachine(t, d.Source, "one")
-	seen, results := d.gatewayPlan(api.PlanQuery{}), make(chan error)
+	seen := d.gatewayPlan(api.PlanQuery{})
+	results := make(chan error)
 	for range 2 {
 		go func() { results <- d.applyDigest(seen.Digest) }()
 	}
-	first, second := <-results, <-results
+	first := <-results
+	second := <-results
 	refused := errors.Is(errors.Join(first, second), api.ErrOtherPlan)
 	if (first == nil) == (second == nil) || !refused || len(d.Statuses()) != 3 {
 		t.Errorf("%v and %v; there are %v", first, second, d.Statuses())

@@ -51,7 +51,9 @@ func (e failingEngine) PrepareImage(context.Context, target.Spec) error {
 
 // onFailingEngine returns a started deployment whose files replace its machine by another one.
 func onFailingEngine(t *testing.T) (d *served, full, offline *atomic.Bool) {
-	d, full, offline = prepare(t, onThisHost), new(atomic.Bool), new(atomic.Bool)
+	d = prepare(t, onThisHost)
+	full = new(atomic.Bool)
+	offline = new(atomic.Bool)
 
 	open := d.Options.Platforms[0].Open
 	d.Options.Platforms[0].Open = func(p platform.Deployment) platform.Provider {

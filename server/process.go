@@ -39,9 +39,18 @@ func (l launch) reference() string { return deployment.In(l.Source, l.Environmen
 // options returns those of a program, with the deployment.
 func (l launch) options(p Program, progress func(i18n.Text)) deployment.Options {
 	o := p.Options
-	o.Root, o.Source, o.Environment, o.Target, o.Known = l.Root, l.Source, l.Environment, l.Target, l.Known
-	o.Domain, o.Machines, o.Recipes, o.Broker = l.Domain, l.Machines, l.Recipes, brokers.Choice(l.Broker)
-	o.Beat, o.Grace, o.Progress = l.Beat, l.Grace, progress
+	o.Root = l.Root
+	o.Source = l.Source
+	o.Environment = l.Environment
+	o.Target = l.Target
+	o.Known = l.Known
+	o.Domain = l.Domain
+	o.Machines = l.Machines
+	o.Recipes = l.Recipes
+	o.Broker = brokers.Choice(l.Broker)
+	o.Beat = l.Beat
+	o.Grace = l.Grace
+	o.Progress = progress
 	o.Trust = deployment.TrustIn(l.Root)
 	o.Trust.Environment = l.Environment
 	o.Reports = managerd.Reports{Templates: l.Reports, Output: l.ReportsTo}
@@ -102,7 +111,8 @@ func (l *launch) leaveWorkingDir() (err error) {
 	if _, err := os.Stat(l.Source); err != nil && !filepath.IsAbs(l.Source) {
 		return nil // deployment.Open refuses the folder, as the user wrote it
 	}
-	if l.Source, err = filepath.Abs(l.Source); err != nil {
+	l.Source, err = filepath.Abs(l.Source)
+	if err != nil {
 		return err
 	}
 	return daemon.LeaveWorkingDir()
@@ -123,10 +133,12 @@ func (p Program) StartProcess() (process *Process, err error) {
 	process = &Process{cmd: exec.Command(p.Manage[0], p.Manage[1:]...)} // no context: it outlives this command
 	process.cmd.SysProcAttr = background
 	process.cmd.Env = append(os.Environ(), api.TokenVariable+"=") // it is that of another manager
-	if process.in, err = process.cmd.StdinPipe(); err != nil {
+	process.in, err = process.cmd.StdinPipe()
+	if err != nil {
 		return nil, err
 	}
-	if process.out, err = process.cmd.StdoutPipe(); err != nil {
+	process.out, err = process.cmd.StdoutPipe()
+	if err != nil {
 		return nil, err
 	}
 	return process, process.cmd.Start()

@@ -25,7 +25,9 @@ func markFailedRepairs(history []store.Record) {
 		}
 		if why := failureAfter(history[first], history[:first]); why != "" {
 			ended := manager.CommandEnded{Command: r.Run.Command, Origin: r.Run.Origin, By: r.Run.By, Error: why}
-			history[n].Text, history[n].Failed, history[n].Run.Failed = ended.Words(), true, true
+			history[n].Text = ended.Words()
+			history[n].Failed = true
+			history[n].Run.Failed = true
 		}
 	}
 }
@@ -34,7 +36,8 @@ func markFailedRepairs(history []store.Record) {
 // no step has failed, or if a retry has helped.
 func failureAfter(request store.Record, later []store.Record) i18n.Text {
 	var failures []store.Record
-	top, started := request.Action.Path, map[string]bool{}
+	top := request.Action.Path
+	started := map[string]bool{}
 	for _, r := range slices.Backward(later) {
 		if r.App != request.App {
 			continue

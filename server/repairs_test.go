@@ -16,7 +16,9 @@ func TestHistoryOfRepairs(t *testing.T) {
 		return store.Record{Instance: path, From: from.String(), To: to.String(), Failed: failed, Text: "why"}
 	}
 	request := func(id string) (r store.Record) {
-		r.Kind, r.Operation, r.Action.Path = "operation", id, "/vm"
+		r.Kind = "operation"
+		r.Operation = id
+		r.Action.Path = "/vm"
 		return r
 	}
 	fails := change("/vm/db", lifecycle.Starting, lifecycle.DeployedStopped)

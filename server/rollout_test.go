@@ -82,7 +82,8 @@ func TestPromotionNeedsTheName(t *testing.T) {
 		pass(time.Minute)
 		d.refused(http.StatusPreconditionRequired, api.ErrConfirm.Code, operating("promote rollout"))
 		d.ok(operating("promote rollout"), confirming(protected))
-		if pass(time.Second); d.Status().Rollout.Open() {
+		pass(time.Second)
+		if d.Status().Rollout.Open() {
 			t.Errorf("%+v", d.Status().Rollout)
 		}
 	})

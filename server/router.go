@@ -38,7 +38,8 @@ func stream[Q, V any](
 ) {
 	r[route.String()] = func(w http.ResponseWriter, req *http.Request) {
 		out := newResponse(w, req)
-		out.media, out.lines = route.Media, route.Traits&api.Stream != 0
+		out.media = route.Media
+		out.lines = route.Traits&api.Stream != 0
 		defer out.end()
 		var q Q
 		if err := readParameters(w, req, &q); err != nil {

@@ -104,7 +104,10 @@ func serve(t testing.TB) string {
 func TestCall(t *testing.T) {
 	path := serve(t)
 	var got []string
-	take := func(part json.RawMessage) error { got = append(got, string(part)); return nil }
+	take := func(part json.RawMessage) error {
+		got = append(got, string(part))
+		return nil
+	}
 	err := call(t.Context(), path, "GET /v1/count", query{N: 3}, take)
 	if err != nil || strings.Join(got, " ") != "0 1 2" {
 		t.Errorf("count: %v, %v", got, err)
@@ -184,7 +187,10 @@ func TestStatus(t *testing.T) {
 func TestAClientThatGoesEndsTheResponse(t *testing.T) {
 	path := serve(t)
 	ctx, cancel := context.WithCancel(t.Context())
-	err := call(ctx, path, "POST /v1/wait", nil, func(json.RawMessage) error { cancel(); return nil })
+	err := call(ctx, path, "POST /v1/wait", nil, func(json.RawMessage) error {
+		cancel()
+		return nil
+	})
 	if !errors.Is(err, context.Canceled) {
 		t.Errorf("ended with %v", err)
 	} // Close, in the cleanup, would wait for ever for a response that goes on
@@ -295,7 +301,8 @@ func TestValuesFromOtherGoroutines(t *testing.T) {
 
 func TestDocumentsArriveAsTheyAreOrFail(t *testing.T) {
 	const text = "{\"error\":\x00\xff"
-	route, routes := testRoute[query, api.Bytes]("GET /v1/document"), router{}
+	route := testRoute[query, api.Bytes]("GET /v1/document")
+	routes := router{}
 	route.Media = "text/plain"
 	stream(routes, route, func(_ context.Context, q query, send func(api.Bytes) error) (err error) {
 		for range q.N {

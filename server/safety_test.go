@@ -143,7 +143,8 @@ func TestActsThatNeedTheName(t *testing.T) {
 				d := started(t, c.place)
 				d.Expect("/vm")
 				for i, act := range acts {
-					if d.restore(); i == len(acts)-1 {
+					d.restore()
+					if i == len(acts)-1 {
 						d.manage()
 					}
 					headers := c.headers
@@ -228,7 +229,8 @@ func TestUsesOfTheHostNeedTrust(t *testing.T) {
 		return fmt.Sprintf(`POST /v1/apply {"started": true, "trust": %s}`, list)
 	}
 	fixture.Run(t, func(t *testing.T) {
-		d, later := prepare(t, ordinary), trust.Use{
+		d := prepare(t, ordinary)
+		later := trust.Use{
 			What:  "read the variable HOME",
 			Line:  "home = ${env:HOME}",
 			Where: "/vm",

@@ -42,7 +42,11 @@ func terminalOf(q api.ShellRequest) (t platform.Terminal, closeInput func() erro
 	size.Store(&q.TerminalSize)
 	resized := make(chan struct{}, 1)
 	if q.Width > 0 {
-		t.Resized, t.Size = resized, func() (int, int) { now := size.Load(); return now.Width, now.Height }
+		t.Resized = resized
+		t.Size = func() (int, int) {
+			now := size.Load()
+			return now.Width, now.Height
+		}
 	}
 	in, w := io.Pipe()
 	t.In = in

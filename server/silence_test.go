@@ -27,13 +27,17 @@ func (p pipes) Accept() (net.Conn, error) {
 	return nil, net.ErrClosed
 }
 
-func (p pipes) Close() error   { close(p); return nil }
+func (p pipes) Close() error {
+	close(p)
+	return nil
+}
 func (p pipes) Addr() net.Addr { return &net.UnixAddr{} }
 
 // request returns the body of a response that arrives through a pipe.
 func request(t *testing.T, routes router, method string) io.Reader {
 	t.Helper()
-	listener, server := make(pipes, 1), &http.Server{Handler: routes}
+	listener := make(pipes, 1)
+	server := &http.Server{Handler: routes}
 	go func() { _ = server.Serve(listener) }()
 	t.Cleanup(func() { _ = server.Close() })
 	near, far := net.Pipe()
@@ -111,7 +115,10 @@ func TestAbandonedRequestIsNotExecuted(t *testing.T) {
 		defer conn.Close()
 		routes := router{}
 		executed := false
-		accept(routes, api.PostLeave, func(context.Context, api.None) error { executed = true; return nil })
+		accept(routes, api.PostLeave, func(context.Context, api.None) error {
+			executed = true
+			return nil
+		})
 		ctx := context.WithValue(t.Context(), connKey{}, conn)
 		routes.ServeHTTP(httptest.NewRecorder(),
 			httptest.NewRequestWithContext(ctx, http.MethodPost, api.PostLeave.Path, nil))

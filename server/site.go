@@ -24,7 +24,8 @@ func (m managerServer) handlers(guard *web.Guard) web.Handlers {
 
 // withSite returns the server with its site, which does not listen yet.
 func (m managerServer) withSite(log *slog.Logger) managerServer {
-	m.site, m.shared = &lazySite{}, &shared{}
+	m.site = &lazySite{}
+	m.shared = &shared{}
 	m.site.open = func() (*web.Site, error) {
 		return web.Open(filepath.Join(m.first.Current().Dir, "web"), log, m.handlers)
 	}

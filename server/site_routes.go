@@ -25,7 +25,8 @@ type siteRequest struct {
 // siteRoutes adds the routes for tokens, links, sessions and the port.
 func (m managerServer) siteRoutes(r router, d managed) {
 	site, err := m.site.get()
-	s, own := siteRequest{site, d}, router{}
+	s := siteRequest{site, d}
+	own := router{}
 	reply(own, api.PostSession, func(ctx context.Context, q api.LoginRequest) (api.Credential, error) {
 		return s.Login(ctx, q.Secret)
 	})
@@ -45,7 +46,8 @@ func (m managerServer) siteRoutes(r router, d managed) {
 	stream(own, api.GetAudit, s.audit)
 	stream(own, api.PostTunnel, s.tunnel)
 	for route, handler := range own {
-		if r[route] = handler; err != nil {
+		r[route] = handler
+		if err != nil {
 			r[route] = failWith(err)
 		}
 	}
@@ -71,7 +73,8 @@ func (s siteRequest) addLink(ctx context.Context, q api.LinkRequest) (api.Creden
 	if g.Role == api.Admin { // a browser needs no shell and no tokens
 		g.Role = api.Author
 	}
-	if g.Role = cmp.Or(q.Role, g.Role); q.Role == api.Reader {
+	g.Role = cmp.Or(q.Role, g.Role)
+	if q.Role == api.Reader {
 		g.Application = s.app.Name
 	}
 	c, err := s.Tokens.AddLink(g)
@@ -107,7 +110,8 @@ func (s siteRequest) addToken(ctx context.Context, q api.TokenRequest) (c api.Cr
 
 func (s siteRequest) withAddress(c api.Credential) (api.Credential, error) {
 	l, err := s.EnsureListening()
-	c.Address, c.Fingerprint = l.Address, l.Fingerprint
+	c.Address = l.Address
+	c.Fingerprint = l.Fingerprint
 	return c, err
 }
 
@@ -134,9 +138,15 @@ func (s siteRequest) tunnel(ctx context.Context, q api.TunnelRequest, send func(
 	}
 	near, far := net.Pipe()
 	defer context.AfterFunc(ctx, func() { _ = near.Close() })()
-	go func() { _, _ = io.Copy(near, q.Content); _ = near.Close() }() // until the request ends
+	go func() {
+		_, _ = io.Copy(near, q.Content)
+		_ = near.Close()
+	}() // until the request ends
 	served := make(chan struct{})
-	go func() { serveConn(s.NewServer(ctx), far); close(served) }()
+	go func() {
+		serveConn(s.NewServer(ctx), far)
+		close(served)
+	}()
 	// until one side ends
 	_, _ = io.Copy(writerFunc(func(p []byte) error { return send(api.TunnelPart{Data: p}) }), near)
 	_ = near.Close()

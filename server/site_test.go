@@ -55,9 +55,11 @@ func TestEachRouteWithEachRoleAndWithNone(t *testing.T) {
 		d := newTeam(t)
 		order := []api.Role{"anyone", "reader", "operator", "author", "admin"}
 		for rank, role := range order {
-			header, refusal := "Accept: */*", api.ErrUnauthorized
+			header := "Accept: */*"
+			refusal := api.ErrUnauthorized
 			if role != api.Anyone {
-				header, refusal = d.token(role), api.ErrForbidden
+				header = d.token(role)
+				refusal = api.ErrForbidden
 			}
 			for _, e := range api.Routes() {
 				for _, application := range []string{"", "shop"} {

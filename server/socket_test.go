@@ -50,7 +50,8 @@ func (d *served) replaceManager() net.Listener {
 }
 
 func TestStateFoldersAreApart(t *testing.T) { // one application, two users or XDG_STATE_HOME
-	first, second := prepare(t, onThisHost).deep(), prepare(t, onThisHost)
+	first := prepare(t, onThisHost).deep()
+	second := prepare(t, onThisHost)
 	second.Options.Source = first.Options.Source
 	second.Options.Root = filepath.Join(filepath.Dir(first.Options.Root), "others")
 	if first.listen().Domain == second.listen().Domain {

@@ -27,7 +27,8 @@ func TestTheManagerThatWaits(t *testing.T) {
 	if line, err := bufio.NewReader(taken.out).ReadString('\n'); line != "go on\n" {
 		t.Errorf("the manager of a lab answers %q, %v", line, err)
 	}
-	replaced, idle := start(), start()
+	replaced := start()
+	idle := start()
 	if _, err := io.WriteString(replaced.in, "x"); err == nil {
 		t.Error("a manager that was replaced still waits")
 	}

@@ -23,7 +23,10 @@ func TestOnlyAPushEndsTheProtection(t *testing.T) {
 	fixture.Run(t, func(t *testing.T) {
 		d := newTeam(t).trustingAuthors()
 		author := d.token(api.Author)
-		isProtected := func() { t.Helper(); d.refused(428, "confirmation_needed", operating("stop all"), author) }
+		isProtected := func() {
+			t.Helper()
+			d.refused(428, "confirmation_needed", operating("stop all"), author)
+		}
 		d.owner.Write(fixture.Files{stagingFile: "target = memory\nprotected = true\n"})
 		isProtected()
 		d.owner.ok(applyAndWait)
@@ -58,7 +61,8 @@ func TestOnlyAPushEndsTheProtection(t *testing.T) {
 func TestAColleagueNeitherAppliesNorMeetsDrafts(t *testing.T) {
 	fixture.Run(t, func(t *testing.T) {
 		d := newTeam(t).trustingAuthors()
-		author, without := d.token(api.Author), d.checkout(fixture.Files{"commands/one.commands": "stop all /vm\n"})
+		author := d.token(api.Author)
+		without := d.checkout(fixture.Files{"commands/one.commands": "stop all /vm\n"})
 		d.owner.Write(fixture.Files{preferencesFile: "autonomic.maximum.vm.number = 5\n"})
 		d.owner.ok(applyAndWait)
 		unchanged := d.checkout(nil)
@@ -92,17 +96,23 @@ func TestAStaleCloneIsWarned(t *testing.T) {
 					}
 					return d.upload(d.checkout(files))
 				}
-				one, two, both := clone("one"), clone("two"), clone("one", "two")
+				one := clone("one")
+				two := clone("two")
+				both := clone("one", "two")
 				author := d.token(api.Author)
-				a, b := []string{author, "Roboconf-Folder: a"}, []string{author, "Roboconf-Folder: b"}
+				a := []string{author, "Roboconf-Folder: a"}
+				b := []string{author, "Roboconf-Folder: b"}
 				switch way {
 				case "two tokens":
-					a, b = a[:1], []string{d.token(api.Admin)}
+					a = a[:1]
+					b = []string{d.token(api.Admin)}
 				case "ssh": // the folder of the manager is a copy
 					d.owner.Must(os.Rename(filepath.Join(d.owner.Dir, "uploads"), d.owner.Source+"%draft"))
 					m := Handler(d.owner.Running, "test").(managerServer)
 					m.program.Copies = filepath.Dir(d.owner.Source)
-					d.script, a, b = newScript(t, m), a[1:], b[1:]
+					d.script = newScript(t, m)
+					a = a[1:]
+					b = b[1:]
 				}
 				d.ok(withFiles("POST /v1/apply", one), a...)
 				const warning = "has sent release 2 from another folder"
@@ -122,7 +132,8 @@ func TestAStaleCloneIsWarned(t *testing.T) {
 func TestAPushAddsAnApplicationOnlyOnPurpose(t *testing.T) {
 	fixture.Run(t, func(t *testing.T) {
 		d := newTeam(t).trustingAuthors()
-		author, adding := d.token(api.Author), withFiles("POST /v1/applications", d.upload(fixture.App(t, "blog", nil)))
+		author := d.token(api.Author)
+		adding := withFiles("POST /v1/applications", d.upload(fixture.App(t, "blog", nil)))
 		d.ok(adding, author)
 		p := decode[api.Plan](t, d.ok("GET /v1/applications/blog/plan", author).lines[0])
 		if !strings.Contains(fmt.Sprint(p.English), "! this adds the application blog beside shop") {

@@ -63,7 +63,8 @@ func TestReportWithAndWithoutTexts(t *testing.T) {
 		true:  sent,
 		false: {Text: i18n.Raw(sent.Text.String()), Unclean: sent.Unclean},
 	} {
-		w, req := httptest.NewRecorder(), httptest.NewRequest(http.MethodPost, api.PostDown.Path, nil)
+		w := httptest.NewRecorder()
+		req := httptest.NewRequest(http.MethodPost, api.PostDown.Path, nil)
 		req.Header = api.Caller{Texts: texts}.Header()
 		r.ServeHTTP(w, req)
 		var got api.Report

@@ -34,5 +34,8 @@ func (d managed) sendWaiting(ctx context.Context, send func(api.ApplyPart)) (sha
 			waited = len(w.Machines) > 0
 		}
 	})
-	return shared, func() { cancel(); work.Wait() }
+	return shared, func() {
+		cancel()
+		work.Wait()
+	}
 }

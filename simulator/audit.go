@@ -88,7 +88,8 @@ func Rules(scripts []model.Script) (list []rule.Rule) {
 func Standing(l rollout.Line) bool { return l.Kind.Invariant() && !l.Aged() && !l.Amount.Percent }
 
 func (a *audit) read(scripts []model.Script) {
-	a.rules, a.quantities = Rules(scripts), nil
+	a.rules = Rules(scripts)
+	a.quantities = nil
 	for _, r := range a.rules {
 		if r.Scale != nil {
 			a.quantities = append(a.quantities, r.Scale.Quantity.Text)
@@ -118,12 +119,15 @@ func (w *World) ruleRan(e manager.RuleRan) {
 // commandBegan begins the action of a job, or continues that of a rule.
 func (w *World) commandBegan(e manager.CommandBegan) {
 	if e.Origin == manager.FromSchedule {
-		w.audit.runs[e.ID], w.audit.jobs = &action{name: e.By, at: w.now}, true
+		w.audit.runs[e.ID] = &action{name: e.By, at: w.now}
+		w.audit.jobs = true
 	}
 	if a := w.audit.runs[e.ID]; a != nil {
-		a.running, a.builtIn = true, a.builtIn || e.Command == rule.Repair
+		a.running = true
+		a.builtIn = a.builtIn || e.Command == rule.Repair
 		a.repair = a.repair || a.builtIn
-		if a.commands = append(a.commands, e.Command); len(a.commands) == 1 {
+		a.commands = append(a.commands, e.Command)
+		if len(a.commands) == 1 {
 			w.audit.begun = append(w.audit.begun, a)
 		}
 	}
@@ -132,7 +136,8 @@ func (w *World) commandBegan(e manager.CommandBegan) {
 func (w *World) commandEnded(e manager.CommandEnded) {
 	w.recordResult(e)
 	if a := w.audit.runs[e.ID]; a != nil && e.Origin != manager.FromCommand {
-		a.running, a.failed = false, e.Error != "" && !e.Skipped
+		a.running = false
+		a.failed = e.Error != "" && !e.Skipped
 	}
 }
 
@@ -170,7 +175,8 @@ func (w *World) record(e manager.Requested) {
 		w.recordRemoval(a, op.Path)
 	}
 	if !a.recorded && len(a.changes)+len(a.retried) > 0 {
-		a.recorded, w.audit.actions = true, append(w.audit.actions, a)
+		a.recorded = true
+		w.audit.actions = append(w.audit.actions, a)
 	}
 }
 
@@ -193,8 +199,11 @@ func (w *World) recordRemoval(a *action, path string) {
 	if c := w.audit.last[path]; list == nil && c.up { // it was not deployed, so it is gone already
 		for _, c := range c.by.changes {
 			if c.up && model.Within(c.path, path) {
-				c.by, c.at, c.up = a, w.now, false
-				a.changes, w.audit.last[c.path] = append(a.changes, c), c
+				c.by = a
+				c.at = w.now
+				c.up = false
+				a.changes = append(a.changes, c)
+				w.audit.last[c.path] = c
 			}
 		}
 	}
@@ -223,7 +232,8 @@ func (w *World) recordChange(a *action, i *property.Instance, up bool) {
 		return
 	}
 	c := change{a, w.now, i.Path, i.Declared.Component, up, i.Machine && len(i.Children) > 0}
-	a.changes, w.audit.last[i.Path] = append(a.changes, c), c
+	a.changes = append(a.changes, c)
+	w.audit.last[i.Path] = c
 }
 
 // balance returns how many more instances of a component an action has started than stopped.

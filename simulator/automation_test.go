@@ -103,7 +103,8 @@ func TestRulesKeepTheirLimits(t *testing.T) {
 	if len(periods) != 2 {
 		t.Fatalf("the rules have the sleep periods %v", periods)
 	}
-	runs, seeds := 0, seed.Sample([]uint64{0, 1, 2, 3}, 4)
+	runs := 0
+	seeds := seed.Sample([]uint64{0, 1, 2, 3}, 4)
 	for _, seed := range seeds {
 		w := New(app, Options{Seed: seed})
 		u := &undying{deaths: 0.04}
@@ -321,7 +322,9 @@ func TestDefaultsOfGrowthAndShrinking(t *testing.T) {
 		expect /app3 gone
 		expect /app2/tomcat started
 	`)
-	if added, removed := told(w, "rule add-app runs"), told(w, "rule remove-app runs"); len(added) != 3 ||
+	added := told(w, "rule add-app runs")
+	removed := told(w, "rule remove-app runs")
+	if len(added) != 3 ||
 		len(removed) != 3 {
 		t.Errorf("%q, %q", added, removed)
 	}

@@ -58,7 +58,9 @@ func BenchmarkFleet(b *testing.B) {
 		b.Run(fmt.Sprintf("%dx10", machines), func(b *testing.B) {
 			app := fleet(b, machines)
 			b.ReportAllocs()
-			events, seconds, used := 0, 0.0, uint64(0)
+			events := 0
+			seconds := 0.0
+			used := uint64(0)
 			for b.Loop() {
 				w := New(app, Options{Seed: 1})
 				w.Do(manager.DeployAndStart{})
@@ -84,7 +86,8 @@ func BenchmarkFleet(b *testing.B) {
 
 // BenchmarkLampStory measures complete scenarios with faults.
 func BenchmarkLampStory(b *testing.B) {
-	app, story := sampleApp(b, "lamp"), rough(b)
+	app := sampleApp(b, "lamp")
+	story := rough(b)
 	seed := uint64(0)
 	for b.Loop() {
 		seed = seed%100 + 1 // with a few others, the crash interrupts a recipe, which is not repeated (LC-104)

@@ -263,7 +263,8 @@ func TestRepairsTakeTurns(t *testing.T) {
 		w := workerFarm(t, 5, "", "sick", "@repair")
 		playRuns(t, w, "run 6m; slow /w1/worker "+factor+"; w1 errors 1; run 1s; w2 errors 1; run 65s", 1)
 		wantHold(t, w, "the repair of /w1/worker is not finished")
-		from, waited := w.Trace().Len(), time.Duration(0)
+		from := w.Trace().Len()
+		waited := time.Duration(0)
 		for ; len(told(w, "rule r runs")) < 2 && waited < time.Hour; waited += 20 * time.Second {
 			play(t, w, "run 20s")
 		}

@@ -22,7 +22,8 @@ type latest[T any] struct {
 func (l *latest[T]) add(now time.Duration, one T) {
 	if l.at != now {
 		clear(l.list) // otherwise the messages of the busiest moment stay in memory
-		l.at, l.list = now, l.list[:0]
+		l.at = now
+		l.list = l.list[:0]
 	}
 	l.list = append(l.list, one)
 }
@@ -88,7 +89,8 @@ func (w *World) orphan(c *client) {
 
 // lost ends the session between a client and the broker while messages may be in transit.
 func (w *World) lost(c *client, why string) {
-	c.link.connected, c.link.stale = false, false
+	c.link.connected = false
+	c.link.stale = false
 	w.reopen(c)
 	w.unanswered(c)
 	w.step(c, fsm.Lost{Reason: why})
@@ -99,12 +101,14 @@ func (w *World) lost(c *client, why string) {
 func (w *World) unanswered(c *client) {
 	l := &c.link
 	if sent := l.sent; len(sent.list) > 0 && sent.at+w.latency(l) > w.now {
-		l.out, l.head = append(append([]posted(nil), sent.list...), l.out[l.head:]...), 0
+		l.out = append(append([]posted(nil), sent.list...), l.out[l.head:]...)
+		l.head = 0
 	}
 	if heard := l.heard; len(heard.list) > 0 && heard.at+w.latency(l) > w.now {
 		w.broker.Return(c.queue, heard.list)
 	}
-	l.sent.list, l.heard.list = nil, nil
+	l.sent.list = nil
+	l.heard.list = nil
 }
 
 // confirmed records what the broker took from a client.

@@ -76,7 +76,8 @@ func TestABrokerIsStoppedOnce(t *testing.T) {
 			t.Errorf("%s: %v, want %q", c.f.Fault(), err, c.problem)
 		}
 	}
-	if w.Run(w.Now() + 2*time.Minute); !w.stopped {
+	w.Run(w.Now() + 2*time.Minute)
+	if !w.stopped {
 		t.Error("the end of an earlier restart starts a broker that was stopped later")
 	}
 }

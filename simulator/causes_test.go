@@ -54,7 +54,8 @@ func (x *witness) Step(now time.Time, ev fsm.Event) []fsm.Effect {
 		case manager.RuleRan:
 			x.fired[e.ID] = e
 		case manager.Changed:
-			if x.states[e.Path] = e; e.From != e.To {
+			x.states[e.Path] = e
+			if e.From != e.To {
 				x.since[e.Path] = now
 			}
 		case manager.CommandBegan:
@@ -100,7 +101,8 @@ func (x *witness) text(name string) string {
 func (x *witness) began(e manager.CommandBegan, now time.Time) {
 	c := property.Command{Name: e.Command, By: e.By}
 	ran := x.fired[e.ID]
-	state, repair := x.states[ran.Instance].To, e.Command == "@repair"
+	state := x.states[ran.Instance].To
+	repair := e.Command == "@repair"
 	switch {
 	case e.Origin == manager.FromSchedule:
 		c.Suspended = !strings.Contains(x.text("scheduler/job.properties"),
@@ -109,14 +111,16 @@ func (x *witness) began(e manager.CommandBegan, now time.Time) {
 		return // a run that has changed instances is finished
 	default:
 		text := x.text("rules.autonomic/" + e.By + ".drl")
-		c.Event, c.Path = ran.Event, ran.Instance
+		c.Event = ran.Event
+		c.Path = ran.Instance
 		c.Suspended = x.frozen || !x.accepted[e.By] || !strings.Contains(text, ran.Event) ||
 			!strings.Contains(text, e.Command)
 		c.Held = x.held && now.Sub(Epoch) < 30*time.Minute &&
 			(strings.Contains(text, "@repair") || strings.Contains(text, "grow"))
 		c.Over = x.over(ran.Event, ran.Instance, now) && (repair || !strings.Contains(text, "defer"))
 		c.Replaces = repair && state == lifecycle.Problem
-		c.Silent, c.Delay = now.Sub(x.since[ran.Instance]), 5*time.Minute
+		c.Silent = now.Sub(x.since[ran.Instance])
+		c.Delay = 5 * time.Minute
 		if ran.Event == "@machine-dead-for(20s)" {
 			c.Delay = 20 * time.Second
 		}

@@ -158,9 +158,11 @@ func (w *World) publish(c *client, p fsm.Publish) {
 	}
 	msg := p.Msg
 	if b, is := msg.Body.(*message.AgentHeartbeat); is && w.options.EarlierAgents {
-		envelope, body := *msg, *b
+		envelope := *msg
+		body := *b
 		body.Protocol = message.SyncProtocol - 1
-		envelope.Body, msg = &body, &envelope
+		msg = &envelope
+		envelope.Body = &body
 	}
 	if w.options.Wire {
 		msg = w.rewire(msg)

@@ -40,7 +40,8 @@ func (o Options) StorageOf(machine *model.Instance) (s Storage) {
 		for _, name := range targetkeys.Items(list) {
 			deleted := keys[cloud+".ebs-delete-on-termination."+name] +
 				keys[cloud+".delete-volume-on-termination."+name]
-			if s = max(s, DeletedVolume); !strings.EqualFold(deleted, "true") {
+			s = max(s, DeletedVolume)
+			if !strings.EqualFold(deleted, "true") {
 				s = KeptVolume
 			}
 		}
@@ -50,16 +51,20 @@ func (o Options) StorageOf(machine *model.Instance) (s Storage) {
 
 // Stateful guesses which components keep data: by their name, their command line, a backup on them, or volumes.
 func (o Options) Stateful(app *model.Application) (components []string) {
-	g, hinted, bare := app.Graph, map[string]bool{}, map[string]bool{}
+	g := app.Graph
+	hinted := map[string]bool{}
+	bare := map[string]bool{}
 	backup := func(i *model.Instance) bool { return strings.Contains(strings.ToLower(i.Component), "backup") }
 	storage := map[string]Storage{} // by path
 	for path, i := range model.Walk(app.Instances) {
-		c, policy := g.Component(i.Component), g.Policy(i.Component)
+		c := g.Component(i.Component)
+		policy := g.Policy(i.Component)
 		if g.IsMachine(c) {
 			storage[path] = o.StorageOf(i)
 			continue
 		}
-		if storage[path] = storage[model.Parent(path)]; policy.Job || model.IsStandIn(i) {
+		storage[path] = storage[model.Parent(path)]
+		if policy.Job || model.IsStandIn(i) {
 			continue
 		}
 		if !slices.Contains(components, c.Name) {

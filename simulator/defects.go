@@ -93,7 +93,8 @@ func (w *World) firstRepair() Defect {
 
 // wrongEnd lets time pass while the rollout advances by itself.
 func (w *World) wrongEnd(s scenario.ExpectRollout) Defect {
-	end, r := cmp.Or(w.options.Until, w.now+scenario.Longest), w.Rollout()
+	end := cmp.Or(w.options.Until, w.now+scenario.Longest)
+	r := w.Rollout()
 	for ; r.State == manager.RolloutRunning && w.now < end && !w.abandoned; r = w.Rollout() {
 		if r.Until.IsZero() && w.quiet() > time.Hour {
 			break
@@ -238,7 +239,8 @@ func (w *World) ActiveFiles() []string { return w.filesOf(callers(w.audit.action
 func (w *World) filesOf(actions ...*action) (files []string) {
 	scripts := w.files.Scripts
 	for _, a := range actions {
-		if files = append(files, commandFiles(scripts, a.commands)...); a.rule != nil {
+		files = append(files, commandFiles(scripts, a.commands)...)
+		if a.rule != nil {
 			files = append(files, RuleFiles(scripts, a.name)...)
 			continue
 		}

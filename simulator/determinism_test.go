@@ -72,7 +72,8 @@ func TestWireChangesNothing(t *testing.T) {
 	for seed := range uint64(10) {
 		o := Options{Seed: seed, Scenario: rough(t), Messages: true}
 		handed := Run(app, o)
-		o.Wire, o.Strict = true, true
+		o.Wire = true
+		o.Strict = true
 		if wired := Run(app, o); wired.Summary() != handed.Summary() || !wired.OK() {
 			t.Errorf("seed %d: handed over %s, by wire %s %v", seed, handed.Summary(), wired.Summary(), wired.Broken)
 		}

@@ -80,7 +80,8 @@ func (w *World) keepsRunning(i *property.Instance) bool {
 
 // neverServed finds a component of which the runs add or start instances, and none of them ever starts.
 func (w *World) neverServed(runs []*action) Defect {
-	started, served := map[string]time.Duration{}, map[string]bool{}
+	started := map[string]time.Duration{}
+	served := map[string]bool{}
 	for e := range w.trace.Since(0) {
 		if e.Kind == trace.State && e.To == lifecycle.DeployedStarted.String() {
 			started[e.Path] = e.At
@@ -99,7 +100,9 @@ func (w *World) neverServed(runs []*action) Defect {
 			continue
 		}
 		text := i18n.Textf("no %s of %s ever serves", c.component, c.by)
-		switch i, last := w.known(c.path), w.audit.last[c.path]; {
+		i := w.known(c.path)
+		last := w.audit.last[c.path]
+		switch {
 		case !last.up && last.by.sameCaller(c.by):
 			return Defect{
 				Text: i18n.Textf("%s: %s is stopped or removed before it has started", text, c.path),
@@ -153,7 +156,8 @@ func (w *World) everCarried(path string) bool {
 // notDeleted finds a deletion that waits for an undeployment which nothing requests (CMD-50).
 func (w *World) notDeleted(runs []*action) Defect {
 	for _, path := range runs[0].deleted {
-		i, last := w.known(path), w.audit.last[path]
+		i := w.known(path)
+		last := w.audit.last[path]
 		if i != nil && i.State != lifecycle.NotDeployed && !last.up && w.now-last.at >= reach && w.queue.busy == 0 {
 			return Defect{
 				Text: i18n.Textf("%s deletes %s, but it stays, because it is still deployed", runs[0], path),

@@ -63,7 +63,8 @@ func (w *World) breakLink(f fault.Fault) error {
 		return w.onMachine(f, f.Machine, func(c *client) { c.link.drop = f.Rate })
 	case fault.Delay:
 		return w.onMachine(f, f.Machine, func(c *client) {
-			c.link.delay, c.link.jitter = max(f.By, 0).Round(grain), max(f.Most-f.By, 0).Round(grain)
+			c.link.delay = max(f.By, 0).Round(grain)
+			c.link.jitter = max(f.Most-f.By, 0).Round(grain)
 		})
 	case fault.Limit:
 		return w.onMachine(f, f.Machine, func(c *client) { c.link.rate = f.Rate })
@@ -92,7 +93,12 @@ func (w *World) breakLink(f fault.Fault) error {
 // mend removes all faults of a link.
 func (w *World) mend(c *client) {
 	l := &c.link
-	l.cut, l.drop, l.dup, l.delay, l.jitter, l.rate = false, 0, 0, 0, 0, 0
+	l.cut = false
+	l.drop = 0
+	l.dup = 0
+	l.delay = 0
+	l.jitter = 0
+	l.rate = 0
 	for i := range l.out { // messages in transit arrive at once
 		l.out[i].at = min(l.out[i].at, w.now)
 	}
@@ -130,8 +136,10 @@ func (w *World) thaw(c *client) {
 
 func (w *World) crash(c *client) {
 	w.kill(c)
-	c.paused, c.frozen = false, nil
-	c.box.power, c.box.services = off, nil
+	c.paused = false
+	c.frozen = nil
+	c.box.power = off
+	c.box.services = nil
 	c.box.life++
 }
 

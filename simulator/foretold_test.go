@@ -15,7 +15,8 @@ import (
 // compares components, of which another instance might be elsewhere.
 func TestWaitingIsForetold(t *testing.T) {
 	t.Parallel()
-	waits, sound := 0, 0
+	waits := 0
+	sound := 0
 	for _, seed := range seeds(t) {
 		c := luck(seed, "story", "")
 		s := draw(&c)
@@ -25,7 +26,8 @@ func TestWaitingIsForetold(t *testing.T) {
 			stuck[u.Path] = true
 		}
 		for _, path := range told {
-			if waits++; !stuck[path] {
+			waits++
+			if !stuck[path] {
 				t.Errorf("seed %d: %s was said to wait, and it started\n%s%s", seed, path, s.graph, s.instances)
 			}
 		}
@@ -59,7 +61,8 @@ func foretell(s *sketch) (app *model.Application, told []string, predicted bool)
 	for _, p := range check.All(r, files) {
 		switch p.Code {
 		case diag.XUnsatisfiedImport:
-			told, predicted = append(told, p.On), true
+			told = append(told, p.On)
+			predicted = true
 		case diag.XImportDeadlock, diag.RMComponentImportsExports,
 			diag.RMUnresolvableVariable, diag.RMUnresolvableFacetVariable:
 			predicted = true

@@ -25,8 +25,11 @@ func (g *growth) add(a *action, path string, now time.Duration) {
 	if slices.ContainsFunc(g.present, func(above string) bool { return model.Within(path, above) }) {
 		return
 	}
-	if g.present = append(g.present, path); len(g.present) > g.peak {
-		g.peak, g.peakAt, g.by = len(g.present), now, a
+	g.present = append(g.present, path)
+	if len(g.present) > g.peak {
+		g.peak = len(g.present)
+		g.peakAt = now
+		g.by = a
 	}
 }
 

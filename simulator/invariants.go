@@ -49,16 +49,19 @@ func (w *World) BrokenInvariantWords() i18n.Text {
 
 func (w *World) checkInvariants() {
 	g := w.audit.guard
-	if g.changes = w.Changes(g.changes[:0]); len(g.changes) == 0 {
+	g.changes = w.Changes(g.changes[:0])
+	if len(g.changes) == 0 {
 		return
 	}
 	for k := range g.lines {
 		l := &g.lines[k]
-		before, cause := l.Excess(l.subject, l.other), ""
+		before := l.Excess(l.subject, l.other)
+		cause := ""
 		for _, p := range g.changes {
 			excess := l.Excess(l.subject, l.other)
 			w.count(l, g.now[p.Path], -1)
-			if w.count(l, p, 1); l.Excess(l.subject, l.other) > excess {
+			w.count(l, p, 1)
+			if l.Excess(l.subject, l.other) > excess {
 				cause = p.Path
 			}
 		}
@@ -78,7 +81,8 @@ func (w *World) checkInvariants() {
 func (w *World) count(l *guarded, p property.Presence, n int) {
 	add := func(c *rollout.Count, typ string) {
 		if p.Running && typ != "" && rollout.Is(w.graph, p.Component, typ) {
-			if c.Running += n; p.Serving {
+			c.Running += n
+			if p.Serving {
 				c.Serving += n
 			}
 		}
@@ -104,7 +108,8 @@ func (w *World) culprit(kind rollout.Kind, path string) *action {
 		return nil
 	}
 	if !direct { // it may have lost an import
-		if c = w.lastStop(); c.by == nil || c.at < since || w.Rollout().Open() {
+		c = w.lastStop()
+		if c.by == nil || c.at < since || w.Rollout().Open() {
 			return nil
 		}
 	}

@@ -88,7 +88,8 @@ func (w *World) send(c *client, p posted) {
 		p.at = max(l.lastAt, w.now+w.latency(l))
 	}
 	p.at += l.weight(p.msg)
-	l.lastAt, l.sentAt = p.at, w.steps
+	l.lastAt = p.at
+	l.sentAt = w.steps
 	l.out = append(l.out, p)
 	w.pumpUp(c)
 }
@@ -127,11 +128,13 @@ func (w *World) up(c *client, gen uint64) {
 // shrink frees the memory of arrived messages.
 func (l *link) shrink() {
 	if l.head == len(l.out) {
-		l.out, l.head = l.out[:0], 0
+		l.out = l.out[:0]
+		l.head = 0
 	} else if l.head > 64 && l.head > len(l.out)/2 {
 		n := copy(l.out, l.out[l.head:])
 		clear(l.out[n:])
-		l.out, l.head = l.out[:n], 0
+		l.out = l.out[:n]
+		l.head = 0
 	}
 }
 
@@ -157,7 +160,8 @@ func (w *World) arrive(c *client, p posted) {
 		w.unroutable(p)
 	}
 	if l := &c.link; !p.again && l.luck.hits(l.dup) {
-		p.again, p.at = true, max(l.lastAt, w.now+retry)
+		p.again = true
+		p.at = max(l.lastAt, w.now+retry)
 		l.lastAt = p.at
 		l.out = append(l.out, p)
 	}
@@ -245,7 +249,8 @@ func (w *World) connect(c *client, gen uint64) {
 	if c.queue == 0 {
 		c.queue = w.declare(c)
 	}
-	l.connected, l.stale = true, false
+	l.connected = true
+	l.stale = false
 	w.reopen(c)
 	w.met(c)
 	if c.box != nil {
@@ -263,7 +268,8 @@ func (w *World) severed(c *client) bool { return c.link.cut || w.away || c.pause
 func (w *World) reopen(c *client) {
 	l := &c.link
 	l.gen++
-	l.upBusy, l.downB = false, false
+	l.upBusy = false
+	l.downB = false
 	w.broker.Requeue(c.queue)
 	l.open = l.connected && !w.isCut(c)
 	w.pumpUp(c)
@@ -284,7 +290,8 @@ func (w *World) lose(c *client, gen uint64) {
 	if uint64(l.gen) != gen || c.mind == nil || !w.isCut(c) {
 		return
 	}
-	l.connected, l.stale = false, false
+	l.connected = false
+	l.stale = false
 	w.reopen(c)
 	w.step(c, fsm.Lost{Reason: "the broker does not answer"})
 }
@@ -346,7 +353,8 @@ func (l *link) survive() {
 			kept = append(kept, p)
 		}
 	}
-	l.out, l.head = kept, 0
+	l.out = kept
+	l.head = 0
 }
 
 func durable(b message.Body) bool {

@@ -54,7 +54,10 @@ func (w *World) Load(s scenario.Load) error {
 	}
 	for _, l := range w.demands {
 		if l.Of == s.Of && l.Name == s.Name {
-			l.from, l.since, l.Load, l.cured = w.total(l), w.now, s, false
+			l.from = w.total(l)
+			l.since = w.now
+			l.Load = s
+			l.cured = false
 			return nil
 		}
 	}
@@ -116,8 +119,10 @@ func (w *World) watch(l *demand) {
 			continue
 		}
 		i := slices.Index(missing, p.check)
-		if p.over = i < 0; !p.over {
-			missing, p.index = slices.Delete(missing, i, i+1), slices.Index(all, p.check)
+		p.over = i < 0
+		if !p.over {
+			missing = slices.Delete(missing, i, i+1)
+			p.index = slices.Index(all, p.check)
 		}
 	}
 	for _, c := range missing {
@@ -193,7 +198,8 @@ func (w *World) measurement(l *demand) checks.Measurement {
 
 // readProbes answers a query with the present loads. A check without a load counts as run, and raises nothing.
 func (w *World) readProbes(e agent.ReadProbes) agent.ProbesRead {
-	path, component := e.Query.Path, ""
+	path := e.Query.Path
+	component := ""
 	if i := w.known(path); i != nil {
 		component = i.Declared.Component
 	}
@@ -205,7 +211,8 @@ func (w *World) readProbes(e agent.ReadProbes) agent.ProbesRead {
 		if p.of.Fails {
 			return agent.ProbesRead{ID: e.ID, Reason: checkFailure}
 		}
-		watch, m := checks.Watch{Check: p.check}, w.measurement(p.of)
+		watch := checks.Watch{Check: p.check}
+		m := w.measurement(p.of)
 		if polled := p.watches[path]; polled != nil {
 			watch = *polled
 		}
@@ -286,7 +293,8 @@ func (w *World) measure(p *poll, i *property.Instance, m checks.Measurement) {
 		return
 	}
 	before := watch.Raised
-	e, raised := checks.Event{}, false
+	e := checks.Event{}
+	raised := false
 	if p.of.Fails {
 		watch.Pause()
 	} else {
@@ -302,7 +310,8 @@ func (w *World) measure(p *poll, i *property.Instance, m checks.Measurement) {
 		Every:    p.check.Every,
 	}
 	if p.of.Fails {
-		report.Value, report.Failure = "", checkFailure
+		report.Value = ""
+		report.Failure = checkFailure
 	}
 	if !p.check.Gauge {
 		report.Event = p.check.Event

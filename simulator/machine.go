@@ -152,7 +152,8 @@ func (w *World) made(c *client, fails bool) {
 		return
 	}
 	c.box.address = w.nextAddress()
-	c.box.power, c.box.boots = booting, 1
+	c.box.power = booting
+	c.box.boots = 1
 	c.box.id = fmt.Sprintf("machine-%d", w.created)
 	c.box.since = w.now
 	if i := w.known(c.path); i != nil {
@@ -239,7 +240,8 @@ func (w *World) exit(c *client) {
 		c.box.journal = nil
 	}
 	w.note(trace.Entry{Kind: trace.Machine, Path: c.path, Words: "agent ended"})
-	if c.end(); c.box.evicted {
+	c.end()
+	if c.box.evicted {
 		w.wipe(c)
 	}
 }
@@ -247,7 +249,9 @@ func (w *World) exit(c *client) {
 // end removes the process of a client.
 func (c *client) end() {
 	c.frozen = nil
-	c.mind, c.agent, c.run = nil, nil, running{}
+	c.mind = nil
+	c.agent = nil
+	c.run = running{}
 	c.box.life++
 	for _, s := range c.box.services {
 		s.watched = false
@@ -277,14 +281,19 @@ func (w *World) raze(c *client) {
 	if c.box.power != gone && c.box.id != "" {
 		w.used = append(w.used, w.usage(c))
 	}
-	c.paused, c.frozen = false, nil
-	c.box.power, c.box.journal, c.box.services = gone, nil, nil
+	c.paused = false
+	c.frozen = nil
+	c.box.power = gone
+	c.box.journal = nil
+	c.box.services = nil
 	c.box.life++
 	if i := w.truth.known[c.path]; i != nil {
 		i.slow = 0
 		resetWeights(&i.Instance)
 	}
-	c.link.out, c.link.head, c.link.connected = nil, 0, false
+	c.link.out = nil
+	c.link.head = 0
+	c.link.connected = false
 	w.reopen(c)
 }
 

@@ -84,8 +84,10 @@ func (w *World) knownTo(c *client, path string) *instance {
 // refresh updates the list of instances from the model of the manager. The state of existing instances stays.
 func (w *World) refresh() {
 	t := &w.truth
-	old, before := t.known, t.order
-	t.stale, t.order = false, make([]*property.Instance, 0, len(before))
+	old := t.known
+	before := t.order
+	t.stale = false
+	t.order = make([]*property.Instance, 0, len(before))
 	t.known = make(map[string]*instance, len(old))
 	for _, c := range w.clients {
 		c.named = c.named[:0]
@@ -128,7 +130,10 @@ func (w *World) enter(old map[string]*instance, parent *property.Instance, above
 			t.show(i)
 		}
 		c := w.graph.Component(declared.Component)
-		i.Declared, i.Machine, i.Parent, i.Children = declared, c != nil && w.graph.IsMachine(c), parent, nil
+		i.Declared = declared
+		i.Machine = c != nil && w.graph.IsMachine(c)
+		i.Parent = parent
+		i.Children = nil
 		if parent != nil {
 			parent.Children = append(parent.Children, &i.Instance)
 		}
@@ -201,7 +206,8 @@ func (w *World) moved(c *client, b *message.InstanceChanged) {
 	}
 	i.Imports = b.Imports
 	i.report(i.State, b)
-	if w.truth.mark(i); i.State != b.Status {
+	w.truth.mark(i)
+	if i.State != b.Status {
 		w.truth.show(i)
 	}
 	c.box.touched = append(c.box.touched, i)
@@ -214,7 +220,8 @@ func (w *World) moved(c *client, b *message.InstanceChanged) {
 	w.checkAdoption(c, i, b)
 	i.noteStop(b)
 	if b.Status == lifecycle.DeployedStarted {
-		i.ranOn, w.truth.ran[i.Declared.Component] = c.box, true
+		i.ranOn = c.box
+		w.truth.ran[i.Declared.Component] = true
 		w.restarted(b.Path)
 		w.recordSurge(c, i)
 	}
@@ -229,16 +236,19 @@ func (w *World) moved(c *client, b *message.InstanceChanged) {
 		b.Why.Kind == message.WhyCrashed || b.Why.Kind == message.WhyUnready
 	switch b.Why.Kind {
 	case message.WhyCrashed:
-		e.Failed, e.Detail = lifecycle.Crashed, b.Why.Symptom()
+		e.Detail = b.Why.Symptom()
+		e.Failed = lifecycle.Crashed
 	case message.WhyUnready:
-		e.Failed, e.Detail = lifecycle.Unready, b.Why.Symptom()
+		e.Detail = b.Why.Symptom()
+		e.Failed = lifecycle.Unready
 	}
 	w.note(e)
 	if b.Why.Kind == message.WhyDoneBefore {
 		i.StartedWith = nil
 	}
 	i.Succeeded = i.Succeeded || b.Status == lifecycle.DeployedStarted && w.graph.Policy(i.Declared.Component).Job
-	if i.State = b.Status; i.State == lifecycle.DeployedStarted || i.State == lifecycle.NotDeployed {
+	i.State = b.Status
+	if i.State == lifecycle.DeployedStarted || i.State == lifecycle.NotDeployed {
 		i.Kept = nil
 	}
 }
@@ -279,7 +289,8 @@ func (w *World) changed(e manager.Changed) {
 
 // bury marks instances on a lost machine as not deployed, including changes that its agent could not send any more.
 func (w *World) bury(i *property.Instance, cause i18n.Text) {
-	i.Imports, i.Kept = nil, nil
+	i.Imports = nil
+	i.Kept = nil
 	for _, child := range i.Children {
 		if child.Machine || w.owned(child) {
 			continue
@@ -302,7 +313,8 @@ func (w *World) appeared(e manager.Changed) {
 	entry := trace.Entry{Kind: trace.State, Path: e.Path, To: e.To.String(), Words: e.Reason()}
 	if e.Removed {
 		w.audit.growth.remove(e.Path)
-		entry.From, entry.To = e.From.String(), ""
+		entry.From = e.From.String()
+		entry.To = ""
 	}
 	w.note(entry)
 }

@@ -63,7 +63,8 @@ func (w *World) presence(i *instance) property.Presence {
 // mark lets the next call of Changes return an instance.
 func (t *truth) mark(i *instance) {
 	if t.followed && i != nil && !i.listed {
-		i.listed, t.changed = true, append(t.changed, i)
+		i.listed = true
+		t.changed = append(t.changed, i)
 	}
 }
 
@@ -93,14 +94,20 @@ func (a *activity) report(was lifecycle.State, b *message.InstanceChanged) {
 		if b.Version != a.files || a.outdated && b.Outdated == "" {
 			a.version++
 		}
-		a.files, a.outdated, a.stopFailed = b.Version, b.Outdated != "", false
+		a.files = b.Version
+		a.outdated = b.Outdated != ""
+		a.stopFailed = false
 		if b.Status == lifecycle.DeployedStarted {
-			a.served, a.wasStarted = a.version, true
+			a.served = a.version
+			a.wasStarted = true
 		} else if a.withdrawn {
-			a.withdrawn, a.wasStarted, a.weightless = false, false, false
+			a.withdrawn = false
+			a.wasStarted = false
+			a.weightless = false
 		}
 	case lifecycle.NotDeployed:
-		a.stopFailed, a.wasStarted = false, false
+		a.stopFailed = false
+		a.wasStarted = false
 	default:
 		a.outdated = a.outdated || b.Outdated != ""
 		a.stopFailed = a.stopFailed || was == lifecycle.Stopping && b.Why.Kind == message.WhyFailed
@@ -108,7 +115,8 @@ func (a *activity) report(was lifecycle.State, b *message.InstanceChanged) {
 }
 
 func (a *activity) publish(b *message.ImportAdd) {
-	if a.withdrawn = false; !slices.Contains(a.prefixes, b.Prefix) {
+	a.withdrawn = false
+	if !slices.Contains(a.prefixes, b.Prefix) {
 		a.prefixes = append(a.prefixes, b.Prefix)
 	}
 	for _, v := range b.Vars {

@@ -160,7 +160,8 @@ func reduce(steps []scenario.Step, fails func([]scenario.Step) bool) []scenario.
 		for from := 0; from+size <= len(steps); {
 			fewer := slices.Concat(steps[:from], steps[from+size:])
 			if fails(fewer) {
-				steps, reduced = fewer, true
+				steps = fewer
+				reduced = true
 			} else {
 				from += size
 			}
@@ -212,7 +213,8 @@ func TestChaos(t *testing.T) {
 	failures := 0
 	for _, seed := range seeds(t) {
 		if !newTrial(t, seed, true, judgeChaos).run(t) {
-			if failures++; failures == 3 {
+			failures++
+			if failures == 3 {
 				t.Fatal("more stories fail: mend these first")
 			}
 		}
@@ -292,7 +294,8 @@ func TestBadLinksOnlyDelay(t *testing.T) {
 		}
 		tr.steps = kept
 		if !tr.run(t) {
-			if failures++; failures == 3 {
+			failures++
+			if failures == 3 {
 				t.Fatal("more stories fail: mend these first")
 			}
 		}

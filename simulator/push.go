@@ -74,7 +74,8 @@ func (w *World) push(s scenario.Push) error {
 	r := p.Rollout()
 	for k, step := range r.Steps {
 		if gate, is := step.Op.(manager.Watch); is && gate.For == 0 {
-			gate.For, gate.Events = promoteAfter, nil
+			gate.For = promoteAfter
+			gate.Events = nil
 			r.Steps[k].Op = gate
 		}
 	}
@@ -87,17 +88,21 @@ func (w *World) replacements(component string, have plan.Have) (map[string]plan.
 	if !have.Graph.Policy(component).Image {
 		return nil, nil
 	}
-	all, overlap := map[string]plan.Replacement{}, map[string]plan.Overlap{}
+	all := map[string]plan.Replacement{}
+	overlap := map[string]plan.Overlap{}
 	followed := plan.CallersOf(have.Graph, component, have.Statuses) == plan.CallersFollow
 	for _, root := range have.Instances {
-		st, data := w.Status("/"+root.Name), model.WithDockerNames(root.Data)
+		st := w.Status("/" + root.Name)
+		data := model.WithDockerNames(root.Data)
 		if st.Surge || st.State == lifecycle.NotDeployed || st.State == lifecycle.Undeploying {
 			continue
 		}
-		holds, stateless := false, data[model.DockerPorts]+data[model.DockerVolumes] == ""
+		holds := false
+		stateless := data[model.DockerPorts]+data[model.DockerVolumes] == ""
 		for _, i := range model.Walk([]*model.Instance{root}) {
 			t := w.files.Traits[i.Component]
-			holds, stateless = holds || i.Component == component, stateless && t.Ports == "" && !t.Volumes
+			holds = holds || i.Component == component
+			stateless = stateless && t.Ports == "" && !t.Volumes
 		}
 		if holds {
 			all[st.Path] = plan.Replacement{Reason: "its image changed"}

@@ -53,18 +53,22 @@ func (w *World) begin(c *client, r agent.Run) {
 		return
 	}
 	run, took := w.drawRun(c, i, r)
-	text, s := about(r), c.box.service(run.path)
+	text := about(r)
+	s := c.box.service(run.path)
 	switch {
 	case r.Op != lifecycle.Update || run.fails || !s.alive() || !i.needsRestart(r):
 	case r.NoRestart:
-		run.needsRestart, took = true, 0
+		run.needsRestart = true
+		took = 0
 	default:
-		took, text = w.restart(c, i, r.View), i18n.Join("; ", text, "its process restarts")
+		took = w.restart(c, i, r.View)
+		text = i18n.Join("; ", text, "its process restarts")
 	}
 	w.noteBegin(run, took, text)
 	if r.Op == lifecycle.Start && i.Service {
 		w.spawn(c, run, took)
-		run.fails, took = false, 0
+		run.fails = false
+		took = 0
 	}
 	c.run = run
 	w.endIn(c, took)
@@ -124,7 +128,8 @@ func (w *World) endIn(c *client, took time.Duration) {
 func (w *World) checkValues(i *instance, r agent.Run) {
 	switch r.Op {
 	case lifecycle.Start:
-		i.StartedWith, i.Service = r.View.Exports, r.View.Policy.Service()
+		i.StartedWith = r.View.Exports
+		i.Service = r.View.Policy.Service()
 	case lifecycle.Update, lifecycle.Stop:
 		if b, broken := property.Recipe(&i.Instance, r.View.Exports); broken {
 			w.failed(b)
@@ -212,9 +217,11 @@ func (w *World) noteEnd(r running, exit int, reason i18n.Text) {
 	e := trace.Entry{Kind: trace.Recipe, Path: r.path, From: r.op.String(), To: trace.Ended}
 	switch {
 	case exit != 0:
-		e.To, e.Problem = trace.Failed, true
+		e.To = trace.Failed
+		e.Problem = true
 		e.Words = i18n.Textf("exit code %d after %s: %s", exit, took, reason)
-		e.Failed, e.Detail = e.From, reason
+		e.Failed = e.From
+		e.Detail = reason
 		w.note(e)
 	case took > 0:
 		e.Words = i18n.Textf("after %s", took.String())
@@ -229,7 +236,8 @@ func (w *World) cancel(c *client, e agent.Cancel) {
 			c.box.removeService(c.run.path)
 		}
 		c.run.fails = true
-		c.run.rule.Message, c.run.rule.Exit = "killed", 137
+		c.run.rule.Message = "killed"
+		c.run.rule.Exit = 137
 		w.endIn(c, 0)
 	}
 }

@@ -23,7 +23,9 @@ func (w *World) RecoveryWords(during time.Duration, stop func() bool) i18n.Text 
 	for _, i := range model.Walk(w.files.Instances) {
 		declared[i.Component]++
 	}
-	worked, missed, reasons := map[string]bool{}, map[string]int{}, map[string]i18n.Text{}
+	worked := map[string]bool{}
+	missed := map[string]int{}
+	reasons := map[string]i18n.Text{}
 	looks := 0
 	for end := w.now + during; looks == 0 || w.now < end && !stop(); looks++ {
 		w.Run(min(end, w.now+lookEvery))
@@ -35,7 +37,8 @@ func (w *World) RecoveryWords(during time.Duration, stop func() bool) i18n.Text 
 			}
 		}
 		for _, i := range w.truth.order {
-			c, long := i.Declared.Component, during >= day
+			c := i.Declared.Component
+			long := during >= day
 			if !worked[i.Path] && (working[c] < declared[c] && w.owed(i, long) || long && w.stranded(i)) {
 				missed[i.Path]++
 				reasons[i.Path] = w.trouble(i)
@@ -120,7 +123,9 @@ func (a *action) meant() bool {
 
 // trouble says why an instance does not work.
 func (w *World) trouble(i *property.Instance) i18n.Text {
-	switch c, last := w.agentOf(i), w.audit.last[i.Path]; {
+	c := w.agentOf(i)
+	last := w.audit.last[i.Path]
+	switch {
 	case w.wanted[i.Path] != lifecycle.DeployedStarted && last.by.failed:
 		return i18n.Textf("%s stopped it, then failed", last.by)
 	case w.wanted[i.Path] != lifecycle.DeployedStarted:

@@ -66,7 +66,8 @@ func TestAlarmAboutSilentMachines(t *testing.T) {
 			t.Errorf("outage %d: told %q, shown %q", outages, got, w.Automation().Alarms)
 		}
 		play(t, w, "freeze rules\nheal\nsettle\nthaw rules")
-		if alarms, ran := w.Automation().Alarms, told(w, "rule heal"); len(alarms)+len(ran) > 0 {
+		alarms, ran := w.Automation().Alarms, told(w, "rule heal")
+		if len(alarms)+len(ran) > 0 {
 			t.Errorf("afterwards: %q, %q", alarms, ran)
 		}
 	}
@@ -76,7 +77,8 @@ func TestAlarmAboutSilentMachines(t *testing.T) {
 func TestTwoReplacementsAnHour(t *testing.T) {
 	w := lampWith(t, "rules.autonomic/heal.drl", drl("heal", "@machine-dead", "@repair"))
 	play(t, w, strings.Repeat("crash /app1\nrun 10m\nexpect /app1/tomcat/guestbook started\n", 2)+"crash /app1\nrun 3h")
-	runs, alarms := told(w, "rule heal runs"), told(w, "alarm: rule heal does not repair /app1 any more")
+	runs := told(w, "rule heal runs")
+	alarms := told(w, "alarm: rule heal does not repair /app1 any more")
 	if len(runs) != 2 || len(alarms) != 1 || len(w.Automation().Alarms) != 1 {
 		t.Errorf("%q, told %q, shown %q", runs, alarms, w.Automation().Alarms)
 	}
@@ -122,7 +124,8 @@ func TestEventsOfThePlatform(t *testing.T) {
 		t.Run(tt.event, func(t *testing.T) {
 			w := lampWith(t, "rules.autonomic/note.drl", drl("note", tt.event, "note"),
 				"commands/note.commands", "append $(EVENT_NAME) $(EVENT_INSTANCE) into output/log\n")
-			if play(t, w, tt.before); len(told(w, "append")) > 0 {
+			play(t, w, tt.before)
+			if len(told(w, "append")) > 0 {
 				t.Fatalf("too early: %q", told(w, "append"))
 			}
 			play(t, w, tt.cause)
@@ -185,7 +188,8 @@ func TestNightShutdown(t *testing.T) {
 	w := New(app, Options{Seed: 1, Heartbeat: 2 * time.Minute})
 	for at := 30 * time.Minute; at < 7*24*time.Hour; at += time.Hour {
 		w.Run(at)
-		now, want := Epoch.Add(at), lifecycle.NotDeployed
+		now := Epoch.Add(at)
+		want := lifecycle.NotDeployed
 		if day := now.Weekday(); day != time.Saturday && day != time.Sunday && now.Hour() >= 7 && now.Hour() < 20 {
 			want = lifecycle.DeployedStarted
 		}

@@ -34,7 +34,8 @@ func (w *World) Deeds() []Deed { return slices.Clone(w.deeds) }
 
 // did records an operation or a fault.
 func (w *World) did(d Deed) {
-	d.After, d.At = w.handled, w.now
+	d.After = w.handled
+	d.At = w.now
 	w.deeds = append(w.deeds, d)
 }
 

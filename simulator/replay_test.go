@@ -63,7 +63,8 @@ func TestReplayLeavesOutWhatCameLater(t *testing.T) {
 	if done := again.Replay(first.Deeds(), rested); done != 1 {
 		t.Errorf("%d deeds are done again", done)
 	}
-	if again.Settle(settleTimeout); len(again.unmet()) != 0 || again.Trace().Len() != rested+1 {
+	again.Settle(settleTimeout)
+	if len(again.unmet()) != 0 || again.Trace().Len() != rested+1 {
 		t.Errorf("%d entries, %d instances are not started", again.Trace().Len(), len(again.unmet()))
 	}
 }

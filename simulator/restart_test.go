@@ -29,7 +29,8 @@ type undying struct {
 }
 
 func (u *undying) install(w *World) {
-	u.w, u.luck = w, luck(w.options.Seed, "undying", "")
+	u.w = w
+	u.luck = luck(w.options.Seed, "undying", "")
 	u.shot = u.bytes(w.manager)
 	w.clients[0].mind = u
 }
@@ -53,9 +54,12 @@ func (u *undying) Step(now time.Time, ev fsm.Event) []fsm.Effect {
 	}
 	u.record(now, manager.JournalEvent(ev, effects))
 	if u.luck.hits(0.01) {
-		u.shot, u.log, u.times = u.bytes(u.w.manager), nil, nil
+		u.shot = u.bytes(u.w.manager)
+		u.log = nil
+		u.times = nil
 	}
-	if u.diesIn--; !u.luck.hits(u.deaths) && u.diesIn != 0 {
+	u.diesIn--
+	if !u.luck.hits(u.deaths) && u.diesIn != 0 {
 		return effects
 	}
 	return u.rise(now, effects)
@@ -66,7 +70,8 @@ func (u *undying) record(now time.Time, ev fsm.Event) {
 	if err != nil {
 		panic(err)
 	}
-	u.log, u.times = append(u.log, data), append(u.times, now)
+	u.log = append(u.log, data)
+	u.times = append(u.times, now)
 }
 
 // replay creates a state machine from the record.
@@ -128,7 +133,8 @@ func TestManagerDiesInChaos(t *testing.T) {
 		})
 		tr.begin = func(w *World) { (&undying{deaths: 0.06}).install(w) }
 		if !tr.run(t) {
-			if failures++; failures == 3 {
+			failures++
+			if failures == 3 {
 				t.Fatal("more stories fail: mend these first")
 			}
 		}
@@ -143,7 +149,8 @@ func TestRestartManager(t *testing.T) {
 			w := New(app, Options{Seed: 1, Strict: true})
 			play(t, w, fmt.Sprintf("deploy all\nrun %s\n%s\nrun 1ms", at+time.Millisecond, away))
 			old := w.manager
-			if w.RestartManager(); w.manager == old {
+			w.RestartManager()
+			if w.manager == old {
 				t.Fatal("it is the same process")
 			}
 			play(t, w, "heal\nsettle\nexpect /app2/tomcat/guestbook started\nexpect /front/haproxy started")

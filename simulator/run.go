@@ -179,7 +179,8 @@ func (w *World) Apply(s scenario.Step) error {
 func (t *scenarioRun) act(a scenario.Act) {
 	switch s := a.Step.(type) {
 	case scenario.Do, scenario.Break, scenario.Load, scenario.Push:
-		t.mark, t.judged = t.marked(), false
+		t.mark = t.marked()
+		t.judged = false
 		if err := t.Apply(s); err != nil {
 			t.fails(a, i18n.FromError(err))
 		}

@@ -212,7 +212,8 @@ func TestTruthIsNotWhatTheManagerKnows(t *testing.T) {
 // With the option Messages, the trace contains the sender and the receiver of each message.
 func TestMessagesAreKeptOnRequest(t *testing.T) {
 	r := Run(sampleApp(t, "hello"), Options{Messages: true})
-	sent, received := 0, 0
+	sent := 0
+	received := 0
 	for e := range r.Trace.Since(0) {
 		if e.Kind == trace.Message {
 			sent += strings.Count(e.Text, "sends ")

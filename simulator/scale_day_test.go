@@ -24,7 +24,8 @@ const (
 func dayLoad(seed uint64) []float64 {
 	c := luck(seed, "day", "")
 	loads := make([]float64, 24*3600)
-	spike, noise := 3600+c.below(22*3600), 0.0
+	spike := 3600 + c.below(22*3600)
+	noise := 0.0
 	for s := range loads {
 		if s%10 == 0 {
 			noise = 0.9 + float64(c.below(2001))/10000
@@ -45,7 +46,8 @@ type autoscaler struct {
 
 // step takes the sum of the last values, and the number of instances that had one.
 func (k *autoscaler) step(w *World, sum float64, ready int) {
-	replicas, want := float64(k.replicas), k.replicas
+	replicas := float64(k.replicas)
+	want := k.replicas
 	up := sum/float64(ready) > dayTarget
 	if !up {
 		sum += dayTarget * float64(max(k.replicas-ready, 0))
@@ -88,8 +90,10 @@ type dayResult struct {
 // play adds a day. All ways get the same values, those of a probe with the default period.
 func (r *dayResult) play(t testing.TB, way string, seed uint64) {
 	w := webFarm(t, "VM create 3s\nVM boot 40s\nWeb deploy 10s\nWeb start 7s", dayFiles[way]...)
-	begin, k := w.Now(), autoscaler{replicas: dayMin}
-	sum, ready := 0.0, dayMin
+	begin := w.Now()
+	k := autoscaler{replicas: dayMin}
+	sum := 0.0
+	ready := dayMin
 	for s, total := range dayLoad(seed) {
 		second := time.Duration(s) * time.Second
 		if second%measure.DefaultEvery == 0 {
@@ -101,9 +105,11 @@ func (r *dayResult) play(t testing.TB, way string, seed uint64) {
 			}); err != nil {
 				t.Fatal(err)
 			}
-			sum, ready = total, w.started("Web")
+			sum = total
+			ready = w.started("Web")
 		}
-		if w.Run(begin + second); way == "kubernetes" && s%15 == 0 {
+		w.Run(begin + second)
+		if way == "kubernetes" && s%15 == 0 {
 			k.step(w, sum, ready)
 		}
 		if total > dayOverload*float64(w.started("Web")) {
@@ -112,10 +118,12 @@ func (r *dayResult) play(t testing.TB, way string, seed uint64) {
 	}
 	for _, u := range w.Usages() {
 		if u.Path != "/front" {
-			r.machines, r.changes = r.machines+u.For, r.changes+2
+			r.machines += u.For
+			r.changes += 2
 		}
 	}
-	r.machines, r.changes = r.machines-dayMin*begin, r.changes-dayMin-w.started("Web")
+	r.machines -= dayMin * begin
+	r.changes = r.changes - dayMin - w.started("Web")
 }
 
 func TestScaleIsNoWorseThanKubernetes(t *testing.T) {

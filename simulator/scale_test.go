@@ -37,7 +37,8 @@ func webFarm(t testing.TB, durations string, files ...string) *World {
 		"commands/grow.commands", "define m = w$(SMART_INDEX)\nreplicate /w1 as $(m)\ndeploy and start all /$(m)\n",
 		gateFile, gauge, scaleFile, scaleLine,
 	}, files...), 2) {
-		if dir[pair[0]] = (&fstest.MapFile{Data: []byte(pair[1])}); pair[1] == "" {
+		dir[pair[0]] = (&fstest.MapFile{Data: []byte(pair[1])})
+		if pair[1] == "" {
 			delete(dir, pair[0])
 		}
 	}
@@ -73,7 +74,8 @@ func (c scalingCase) run(t *testing.T) {
 			for _, i := range w.Instances()[1:] {
 				names = append(names, i.Name)
 			}
-			if slices.Sort(names); !slices.Equal(names, words[1:]) {
+			slices.Sort(names)
+			if !slices.Equal(names, words[1:]) {
 				t.Fatalf("at %s: %v, want %v; %q %+v", w.Now(), names, words[1:], told(w, "rule"), w.Automation().Rules)
 			}
 		default:
@@ -255,7 +257,8 @@ func TestTimerOffTheGrain(t *testing.T) {
 	w.Run(w.Now() + 900*time.Microsecond)
 	w.Do(manager.SetRule{Do: manager.Thaw})
 	for steps := 0; w.Now() < 12*time.Minute; steps++ {
-		if w.Step(); steps > 10_000 {
+		w.Step()
+		if steps > 10_000 {
 			t.Fatalf("the time stays at %s", w.Now())
 		}
 	}
@@ -267,7 +270,8 @@ func TestScaleStopsForCrashingCopies(t *testing.T) {
 	w := webFarm(t, "", "graph/Web/recipe.properties", "run = serve\n")
 	play(t, w, "load /front/gate sessions 450 shared by Web")
 	for range 300 {
-		if w.Run(w.Now() + 5*time.Second); w.started("Web") > 2 {
+		w.Run(w.Now() + 5*time.Second)
+		if w.started("Web") > 2 {
 			w.Tell(story(t, "crash /"+w.Instances()[3].Name+"/web\nrun 10ms"))
 		}
 	}

@@ -47,7 +47,8 @@ func (b *box) removeService(path string) {
 func (w *World) addService(c *client, s *service) {
 	c.box.removeService(s.start.path)
 	c.box.spawned++
-	s.serial, s.watched = c.box.spawned, true
+	s.serial = c.box.spawned
+	s.watched = true
 	c.box.services = append(c.box.services, s)
 }
 
@@ -88,10 +89,12 @@ func (w *World) serviceDue(c *client, serial uint64) {
 	w.active = w.now
 	w.truth.markBelow(s.start.path)
 	if s.restarting { // the trace has the end of its update
-		s.state, s.restarting = cmp.Or(s.state, agent.ServiceReady), false
+		s.state = cmp.Or(s.state, agent.ServiceReady)
+		s.restarting = false
 	} else if s.state == 0 {
 		s.state = agent.ServiceReady
-		if s.exit, s.reason = s.start.result(); s.exit != 0 {
+		s.exit, s.reason = s.start.result()
+		if s.exit != 0 {
 			s.state = agent.ServiceExited
 		}
 		w.noteEnd(s.start, s.exit, s.reason)
@@ -110,7 +113,10 @@ func (w *World) serviceDue(c *client, serial uint64) {
 func (w *World) crashService(f fault.Crash, i *instance) error {
 	if c := w.agentOf(&i.Instance); c != nil {
 		if s := c.box.service(i.Path); s.alive() {
-			s.state, s.exit, s.reason, s.due = agent.ServiceExited, 137, i18n.Textf("killed by %s", "SIGKILL"), w.now
+			s.reason = i18n.Textf("killed by %s", "SIGKILL")
+			s.state = agent.ServiceExited
+			s.exit = 137
+			s.due = w.now
 			w.at(c, onService, 0, s.serial)
 			return nil
 		}

@@ -108,13 +108,16 @@ func New(app *model.Application, o Options) *World {
 		agents: map[string]*client{}, wanted: map[string]lifecycle.State{}, kinds: map[string][]string{},
 		answers: map[string][]error{},
 	}
-	w.truth.known, w.truth.ran = map[string]*instance{}, map[string]bool{}
-	w.audit.runs, w.audit.last = map[string]*action{}, map[string]change{}
+	w.truth.known = map[string]*instance{}
+	w.truth.ran = map[string]bool{}
+	w.audit.runs = map[string]*action{}
+	w.audit.last = map[string]change{}
 	w.audit.read(app.Scripts)
 	w.manager = manager.New(o.manager(fmt.Sprintf("manager/%d", o.Seed)))
 	c := w.client("", w.manager)
 	w.apply(c, w.manager.Start(w.clock()))
-	c.link.connected, c.link.open = true, true
+	c.link.connected = true
+	c.link.open = true
 	c.queue = w.declare(c)
 	w.step(c, fsm.Connected{})
 	w.ask(manager.Create{Template: app, Recipes: o.Recipes})
@@ -136,7 +139,8 @@ func (w *World) RestartManager() {
 	c.silence()
 	w.manager = manager.Restore(w.options.manager(fmt.Sprintf("manager/%d@%d", w.options.Seed, w.steps)),
 		w.manager.Journal())
-	c.mind, w.active = w.manager, w.now
+	c.mind = w.manager
+	w.active = w.now
 	w.apply(c, w.manager.Start(w.clock()))
 	w.step(c, w.manager.Restored())
 	if c.link.connected {
@@ -190,7 +194,8 @@ func (w *World) Refused(id string) []error { return w.answers[id] }
 // Step handles the next event. It returns false if there is none.
 func (w *World) Step() bool {
 	if w.abandoned || w.options.Abandon != nil && w.handled%64 == 63 && w.options.Abandon() {
-		w.abandoned, w.queue = true, queue{}
+		w.abandoned = true
+		w.queue = queue{}
 		return false
 	}
 	busy := w.queue.busy

@@ -48,7 +48,8 @@ func (w *World) Unrest(from time.Duration) Unrest {
 	last := w.deeds[len(w.deeds)-1]
 	earlier := w.unrest(last.At + last.Load.Over)
 	took := func(name string) bool { return slices.Contains(earlier.By, name) }
-	if earlier.Braked = earlier.Turns >= Lasting && slices.ContainsFunc(w.braked(), took); earlier.Braked {
+	earlier.Braked = earlier.Turns >= Lasting && slices.ContainsFunc(w.braked(), took)
+	if earlier.Braked {
 		earlier.During = w.audit.actions[len(w.audit.actions)-1].at - last.At
 		return earlier
 	}
@@ -57,7 +58,9 @@ func (w *World) Unrest(from time.Duration) Unrest {
 
 func (w *World) unrest(from time.Duration) Unrest {
 	u := Unrest{During: w.now - from}
-	previous, turns, repaired := map[string]*action{}, map[string]int{}, map[string]bool{}
+	previous := map[string]*action{}
+	turns := map[string]int{}
+	repaired := map[string]bool{}
 	for _, a := range w.audit.actions {
 		if a.at < from || a.running { // it may still start what it has stopped
 			continue
@@ -65,19 +68,22 @@ func (w *World) unrest(from time.Duration) Unrest {
 		again := slices.Clone(a.retried)
 		for _, c := range a.changes {
 			u.count(c)
-			before, balance := previous[c.component], a.balance(c.component)
+			before := previous[c.component]
+			balance := a.balance(c.component)
 			if balance == 0 {
 				again = append(again, c.path)
 				continue
 			}
 			if before != nil && before.balance(c.component)*balance < 0 && undoes(a, before) {
 				turns[c.component]++
-				u.Turns, u.By = max(u.Turns, turns[c.component]), append(u.By, a.name, before.name)
+				u.Turns = max(u.Turns, turns[c.component])
+				u.By = append(u.By, a.name, before.name)
 			}
 			previous[c.component] = a
 		}
 		if a.repair && !a.builtIn && len(again) > 0 { // rule.Repair gives up by itself
-			u.Repairs, u.By = u.Repairs+1, append(u.By, a.name)
+			u.Repairs++
+			u.By = append(u.By, a.name)
 			for _, path := range again {
 				repaired[path] = true
 			}

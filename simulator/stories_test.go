@@ -125,7 +125,8 @@ func readArchive(t testing.TB, archive *txtar.Archive) (*model.Application, *pro
 	t.Helper()
 	files := fstest.MapFS{"descriptor/application.properties": {Data: []byte(
 		"application-name = test\ngraph-entry-point = main.graph\ninstance-entry-point = main.instances\n")}}
-	prof, story := &profile.Profile{}, (*scenario.Story)(nil)
+	prof := &profile.Profile{}
+	story := (*scenario.Story)(nil)
 	var err error
 	for _, f := range archive.Files {
 		switch f.Name {

@@ -85,7 +85,8 @@ func (w *World) restart(c *client, i *instance, v agent.View) (took time.Duratio
 	took = w.slowed(c, i, took)
 	reported := c.box.service(v.Path).reported
 	s := w.spawn(c, running{path: v.Path}, took)
-	s.reported, s.restarting = reported, true
+	s.reported = reported
+	s.restarting = true
 	i.applied = v.Imports
 	i.restarts++
 	w.truth.markBelow(v.Path)

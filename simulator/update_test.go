@@ -41,11 +41,13 @@ func TestUpdateRestartsOnlyWhatCannotApplyIt(t *testing.T) {
 		w.Do(manager.DeployAndStart{})
 		w.Settle(time.Hour)
 		w.Do(manager.Request{Path: "/d1/it", State: lifecycle.DeployedStopped})
-		away, serves := false, false
+		away := false
+		serves := false
 		for !w.AtRest() && w.Step() {
 			for _, p := range w.Changes(nil) {
 				if strings.HasPrefix(p.Path, "/w/") {
-					away, serves = away || !p.Serving, p.Serving
+					away = away || !p.Serving
+					serves = p.Serving
 				}
 			}
 		}

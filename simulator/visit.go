@@ -30,9 +30,11 @@ type route struct {
 
 // Visit returns a new visitor, which sends its requests after each event from now on. It replaces an earlier one.
 func (w *World) Visit() *visitor.Visitor {
-	v, all := &visiting{routes: map[string][]route{}, skipped: map[string]bool{}}, w.System().Instances
+	v := &visiting{routes: map[string][]route{}, skipped: map[string]bool{}}
+	all := w.System().Instances
 	entries := w.entries()
-	if w.truth.visit = nil; entries == nil {
+	w.truth.visit = nil
+	if entries == nil {
 		return &v.Visitor
 	}
 	w.truth.visit = v
@@ -59,14 +61,16 @@ func (w *World) checkVisit() {
 	if v == nil || len(v.changed) == 0 {
 		return
 	}
-	if w.showChanges(); v.LockedOut() {
+	w.showChanges()
+	if v.LockedOut() {
 		v.Enter(w.entries())
 	}
 	v.Check(w.now)
 }
 
 func (w *World) showChanges() {
-	v, removed := w.truth.visit, false
+	v := w.truth.visit
+	removed := false
 	for _, i := range v.changed {
 		if w.known(i.Path) == i {
 			v.skipped[i.Path] = !services.Callable(w.graph, i.Declared)
@@ -77,7 +81,8 @@ func (w *World) showChanges() {
 	for _, i := range v.changed {
 		v.Set(w.process(i))
 	}
-	if v.changed = v.changed[:0]; !removed {
+	v.changed = v.changed[:0]
+	if !removed {
 		return
 	}
 	for _, i := range w.truth.order { // a route may end with its last endpoint
@@ -91,8 +96,10 @@ func (w *World) showChanges() {
 func (w *World) process(i *instance) visitor.Process {
 	v := w.truth.visit
 	p := visitor.Process{Component: i.Declared.Component, Gone: w.known(i.Path) != i, Because: i.stoppedFor}
-	p.Path, p.Exports = i.Path, i.StartedWith
-	if p.Up = !p.Gone && !v.skipped[i.Path] && w.listens(i); !p.Up {
+	p.Path = i.Path
+	p.Exports = i.StartedWith
+	p.Up = !p.Gone && !v.skipped[i.Path] && w.listens(i)
+	if !p.Up {
 		return p
 	}
 	if i.Parent != nil && !v.skipped[i.Parent.Path] {
@@ -130,7 +137,8 @@ func (w *World) routesOf(i *instance, list agent.Imports) (routes []route) {
 	v := w.truth.visit
 	for _, r := range v.routes[i.Path] {
 		moved := func(from agent.Import) bool { return from.Path == r.Last && hostOf(from) != r.host }
-		if r.To = nil; r.prefix == list.Prefix && !slices.ContainsFunc(list.From, moved) {
+		r.To = nil
+		if r.prefix == list.Prefix && !slices.ContainsFunc(list.From, moved) {
 			routes = append(routes, r)
 		}
 	}
@@ -139,13 +147,17 @@ func (w *World) routesOf(i *instance, list agent.Imports) (routes []route) {
 			routes = slices.DeleteFunc(routes, func(r route) bool { return r.To == nil }) // a stand-in has taken over
 			continue
 		}
-		host, weight := hostOf(from), valueIn(from.Vars, rollout.WeightVariable)
+		host := hostOf(from)
+		weight := valueIn(from.Vars, rollout.WeightVariable)
 		at := slices.IndexFunc(routes, func(r route) bool { return r.host == host })
 		if at < 0 {
-			at, routes = len(routes), append(routes, route{prefix: list.Prefix, host: host})
+			at = len(routes)
+			routes = append(routes, route{prefix: list.Prefix, host: host})
 		}
 		r := &routes[at]
-		if r.Last, r.weighted = from.Path, weight != ""; weight != "0" {
+		r.Last = from.Path
+		r.weighted = weight != ""
+		if weight != "0" {
 			r.To = append(r.To, w.endpoint(from))
 		}
 	}
@@ -211,7 +223,8 @@ func (i *instance) noteStop(b *message.InstanceChanged) {
 	if i.State != lifecycle.DeployedStarted {
 		return
 	}
-	if i.stoppedFor = ""; b.Why.Kind == message.WhyImportLost || b.Why.Kind == message.WhyAncestor {
+	i.stoppedFor = ""
+	if b.Why.Kind == message.WhyImportLost || b.Why.Kind == message.WhyAncestor {
 		i.stoppedFor = b.Why.Path
 	}
 }

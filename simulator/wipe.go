@@ -24,23 +24,31 @@ func (w *World) evict(c *client) {
 		w.wipe(c)
 		return
 	}
-	c.box.evicted, c.box.touched = true, nil
+	c.box.evicted = true
+	c.box.touched = nil
 	w.step(c, agent.Stopping{Reason: message.Ended})
 }
 
 // wipe starts a machine anew, with an empty disk and another address. The machines in it are lost.
 func (w *World) wipe(c *client) {
-	b, l := c.box, &c.link
+	b := c.box
+	l := &c.link
 	w.withInner(c, func(inner *client) {
 		if inner != c {
 			w.raze(inner)
 		}
 	})
-	if w.crash(c); !b.evicted || !l.open {
-		l.out, l.head = nil, 0
+	w.crash(c)
+	if !b.evicted || !l.open {
+		l.out = nil
+		l.head = 0
 		w.reopen(c)
 	}
-	b.journal, b.epoch, b.evicted, b.touched, b.address = nil, "", false, nil, w.nextAddress()
+	b.journal = nil
+	b.epoch = ""
+	b.evicted = false
+	b.touched = nil
+	b.address = w.nextAddress()
 	b.boots++
 	w.note(trace.Entry{
 		Kind:  trace.Machine,
@@ -59,8 +67,13 @@ func (w *World) wipe(c *client) {
 func (w *World) split(c *client) {
 	if c.former == nil && !c.box.evicted && w.registered(c) && !c.agent.Journal().Empty() {
 		f := w.client(c.path, nil)
-		f.successor, f.agent, f.queue, f.box = c, c.agent, c.queue, &box{power: gone}
-		f.run.id, f.link.out, f.link.head = c.run.id, c.link.out, c.link.head
+		f.successor = c
+		f.agent = c.agent
+		f.queue = c.queue
+		f.box = &box{power: gone}
+		f.run.id = c.run.id
+		f.link.out = c.link.out
+		f.link.head = c.link.head
 		f.link.survive()
 		c.former = f
 	}
@@ -82,10 +95,12 @@ func (w *World) rejoin(c *client) {
 		return
 	}
 	w.note(trace.Entry{Kind: trace.Machine, Path: c.path, Words: "the replaced agent is back"})
-	if c.displaced = true; c.mind != nil && c.link.connected {
+	c.displaced = true
+	if c.mind != nil && c.link.connected {
 		w.lost(c, "another agent has the queue")
 	}
-	f.mind, w.owners[c.queue-1] = f.agent, f.index
+	f.mind = f.agent
+	w.owners[c.queue-1] = f.index
 	w.apply(f, f.agent.Start(w.clock()))
 	if f.run.id != 0 {
 		f.run.began = w.now
@@ -98,7 +113,9 @@ func (w *World) rejoin(c *client) {
 func (w *World) dropFormer(c *client) {
 	if f := c.former; f != nil {
 		f.end()
-		c.former, c.displaced, w.owners[c.queue-1] = nil, false, c.index
+		c.former = nil
+		c.displaced = false
+		w.owners[c.queue-1] = c.index
 		w.heal(c)
 	}
 }

@@ -21,7 +21,10 @@ func (m *Model) everywhere() []pane.Action {
 
 // act returns an action that calls do.
 func act(id, key string, title, off i18n.Text, do func()) pane.Action {
-	return pane.Action{ID: id, Key: key, Title: title, Off: off, Do: func() []pane.Intent { do(); return nil }}
+	return pane.Action{ID: id, Key: key, Title: title, Off: off, Do: func() []pane.Intent {
+		do()
+		return nil
+	}}
 }
 
 // wish returns an action with a single intent.
@@ -104,7 +107,8 @@ func (m *Model) workActions() []pane.Action {
 	if len(m.snap.Problems) == 0 {
 		sound = "there is no problem"
 	}
-	current, cure := m.language.currentProblem(), i18n.Text("there is no problem here")
+	current := m.language.currentProblem()
+	cure := i18n.Text("there is no problem here")
 	if current != nil {
 		cure = ""
 		if len(m.language.cures.Titles(m.snap, *current, m.cfg.Language)) == 0 {
@@ -126,7 +130,10 @@ func (m *Model) workActions() []pane.Action {
 		wish("app.folder", "", "Open a folder", m.apps.dirtyOff(), pane.Ask{
 			Title: "Open a folder",
 			Hint:  "its path",
-			Then:  func(dir string) []pane.Intent { m.apps.openFolder(dir); return nil },
+			Then: func(dir string) []pane.Intent {
+				m.apps.openFolder(dir)
+				return nil
+			},
 		}),
 		act("app.switch", "", "Show another open application", m.apps.switchOff(), func() {
 			m.push(overlay.NewChoiceOf("Applications side by side", m.apps.others()))

@@ -45,7 +45,8 @@ func (ap *applications) adviseAdding() {
 
 // addComponent lets the user choose a package. The change is computed from the saved files, so it first asks to save.
 func (ap *applications) addComponent() {
-	r, create := ap.snap.Result, ap.cfg.CreateEmpty
+	r := ap.snap.Result
+	create := ap.cfg.CreateEmpty
 	switch {
 	case len(ap.unsaved()) > 0:
 		ap.whenSaved("Save these files, then add a component?", ap.addComponent)
@@ -80,7 +81,8 @@ func (ap *applications) writeFiles(what i18n.Text, write func(context.Context) e
 
 // listPackages reads the packages of the application outside of the loop, and lists them with those of the program.
 func (ap *applications) listPackages() {
-	ws, project := ap.ws, ap.projectDir()
+	ws := ap.ws
+	project := ap.projectDir()
 	ap.later(func() tea.Msg {
 		var forms []*addForm
 		d, err := edit.Open(ws.Dir())
@@ -104,7 +106,10 @@ func (ap *applications) offer(title i18n.Text, forms []*addForm) {
 	for _, f := range forms {
 		items = append(items, overlay.Item{
 			Title: f.title, Detail: f.detail.MapRaw(oneLine),
-			Do: func() []pane.Intent { f.open(ap); return nil },
+			Do: func() []pane.Intent {
+				f.open(ap)
+				return nil
+			},
 		})
 	}
 	ap.push(overlay.NewChoiceOf(title, items))
@@ -138,7 +143,8 @@ func (m missingAnswer) Error() string    { return m.text.String() }
 func (m missingAnswer) Words() i18n.Text { return m.text }
 
 func (f *addForm) open(ap *applications) {
-	f.ap, f.answers = ap, map[string]string{}
+	f.ap = ap
+	f.answers = map[string]string{}
 	for _, field := range f.fields {
 		f.answers[field.ID] = field.Value
 	}
@@ -148,20 +154,24 @@ func (f *addForm) open(ap *applications) {
 	} else if f.name == "" {
 		title = "Add a service"
 	}
-	button, accept := i18n.Text("Show the change"), f.preview
+	button := i18n.Text("Show the change")
+	accept := f.preview
 	if f.atOnce {
-		button, accept = "Add", f.write
+		button = "Add"
+		accept = f.write
 	}
 	f.form = overlay.NewForm(title, button, "Computing the change...", overlay.FormActions{
 		Retry: func() { f.compute(f.wrong) }, Accept: accept,
 		Change: func(id, value string) {
-			if f.answers[id] = value; id == sourceField && value != "" {
+			f.answers[id] = value
+			if id == sourceField && value != "" {
 				f.answers[id] = ap.expand(value)
 			}
 			f.compute(id)
 		},
 	})
-	if ap.push(f.form); f.atOnce {
+	ap.push(f.form)
+	if f.atOnce {
 		ap.adding = f.form
 	}
 	f.compute("")
@@ -170,7 +180,9 @@ func (f *addForm) open(ap *applications) {
 // compute computes the change outside of the loop, after a field has changed.
 func (f *addForm) compute(changed string) {
 	f.asked++
-	asked, dir, lang := f.asked, f.ap.ws.Dir(), f.ap.cfg.Language
+	asked := f.asked
+	dir := f.ap.ws.Dir()
+	lang := f.ap.cfg.Language
 	do, args, err := f.request(maps.Clone(f.answers))
 	if _, missing := errors.AsType[missingAnswer](err); missing && changed == "" { // at once, for the next key
 		f.form.Show(f.content(err))
@@ -185,12 +197,15 @@ func (f *addForm) compute(changed string) {
 			if asked != f.asked {
 				return
 			}
-			if f.change, f.args = c, args; err == nil {
+			f.change = c
+			f.args = args
+			if err == nil {
 				f.wrong = ""
 			} else {
 				f.wrong = cmp.Or(f.wrong, changed)
 			}
-			if f.form.Show(f.content(err)); err != nil || len(c.Cautions) > 0 {
+			f.form.Show(f.content(err))
+			if err != nil || len(c.Cautions) > 0 {
 				f.ap.typedAhead = nil
 			}
 		})
@@ -220,7 +235,8 @@ func (f *addForm) content(err error) overlay.FormContent {
 		c.Fields = append(c.Fields, field)
 	}
 	if m, is := errors.AsType[missingAnswer](err); is {
-		c.Wrong, c.Empty = m.field, true
+		c.Wrong = m.field
+		c.Empty = true
 	}
 	if err != nil {
 		c.Lines = []i18n.Text{i18n.FromError(err).MapRaw(sanitize.Plain)}
@@ -246,7 +262,10 @@ func (f *addForm) preview() {
 		Options: []pane.Action{act("add.back", "b", "Back", "", func() { f.ap.push(f.form) })},
 	}
 	for i := range p.Sights {
-		p.Sights[i].Take = func() []pane.Intent { f.write(); return nil }
+		p.Sights[i].Take = func() []pane.Intent {
+			f.write()
+			return nil
+		}
 	}
 	f.ap.do(p)
 }
@@ -286,7 +305,8 @@ func sightsOf(c *edit.Change) []pane.Sight {
 
 // write writes the change as one step that can be undone.
 func (f *addForm) write() {
-	ap, c := f.ap, f.change
+	ap := f.ap
+	c := f.change
 	if off := ap.writeOff(); off != "" {
 		ap.message = pane.Tell{Text: off, Problem: true}
 		ap.push(f.form)
@@ -310,10 +330,11 @@ func (ap *applications) undoAdding(step *undoStep, c *edit.Change) {
 	base := ap.snap.Result.Base
 	for _, file := range c.Files {
 		if name := path.Join(base, file.Name); ap.snap.Dirty[name] {
-			step.off, ap.message = false, pane.Tell{
+			ap.message = pane.Tell{
 				Text:    i18n.Textf("not undone: %s has unsaved text", name),
 				Problem: true,
 			}
+			step.off = false
 			return
 		}
 	}

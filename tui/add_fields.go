@@ -84,7 +84,8 @@ func appForm(d *edit.Draft, snap *workspace.Snapshot) *addForm {
 	dirs := slices.Concat(sourceFolders(snap), slices.Sorted(maps.Values(added)), strings.Fields(d.UsualSource()))
 	for _, dir := range dirs {
 		if choice := (overlay.Choice{Value: dir}); !slices.Contains(source.Choices, choice) {
-			source.Choices, source.Value = append(source.Choices, choice), cmp.Or(source.Value, dir)
+			source.Choices = append(source.Choices, choice)
+			source.Value = cmp.Or(source.Value, dir)
 		}
 	}
 	name := overlay.Field{ID: nameField, Label: "Component name", Hint: "by default that of the application"}
@@ -108,7 +109,8 @@ func appForm(d *edit.Draft, snap *workspace.Snapshot) *addForm {
 			field.Choices = append(field.Choices, overlay.Choice{Value: p.Name, Detail: p.Summary()})
 		}
 		if field.Choices != nil {
-			field.Choices, field.Closed = append(field.Choices, overlay.Choice{Value: noService}), true
+			field.Choices = append(field.Choices, overlay.Choice{Value: noService})
+			field.Closed = true
 			f.fields = append(f.fields, field)
 		}
 	}
@@ -136,20 +138,23 @@ func appRequest(answers map[string]string) (func(context.Context, *edit.Draft) e
 		return nil, nil, missingAnswer{sourceField, "Type the path of the folder of your program."}
 	}
 	if typed := strings.TrimSpace(answers[countField]); typed != "" {
-		if a.Count, _ = strconv.Atoi(typed); a.Count < 1 {
+		a.Count, _ = strconv.Atoi(typed)
+		if a.Count < 1 {
 			return nil, nil, i18n.Errorf("the number of web processes is 1 or more")
 		}
 	}
 	var needs []string
 	for _, field := range serviceFields {
 		if name := strings.TrimSpace(answers[field.ID]); name != "" && name != noService {
-			needs, a.Needs = append(needs, name),
-				append(a.Needs, catalogue.Ref{Kind: catalogue.FromProgram, Location: name})
+			needs = append(needs, name)
+			a.Needs = append(a.Needs, catalogue.Ref{Kind: catalogue.FromProgram, Location: name})
 		}
 	}
 	answered := func(f overlay.Field) bool { return strings.TrimSpace(answers[f.ID]) != "" }
 	if needs == nil && slices.ContainsFunc(serviceFields, answered) {
-		needs, a.Needs = []string{noService}, []catalogue.Ref{} // so that none is proposed
+		// so that none is proposed
+		needs = []string{noService}
+		a.Needs = []catalogue.Ref{}
 	}
 	args := slices.Concat([]string{edit.AppPackage}, strings.Fields(a.Name), flagWith(sourceField, a.Source),
 		flagWith(formField, string(a.Form)), flagWith("needs", needs...),

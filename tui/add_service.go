@@ -58,13 +58,17 @@ func (ap *applications) renameService(i topology.RenameService) {
 	case i.To == i.Service:
 	case err != nil:
 		ap.do(i.Ask())
-		ap.message, ap.typedAhead = problem(err), nil
+		ap.message = problem(err)
+		ap.typedAhead = nil
 	default:
 		ap.redesign(func(_ context.Context, d *edit.Draft) error { return d.Rename(i.Service, i.To) })
 	}
 }
 
-func (ap *applications) forget() { ap.designs, ap.typedAhead = nil, nil }
+func (ap *applications) forget() {
+	ap.designs = nil
+	ap.typedAhead = nil
+}
 
 func (ap *applications) projectDir() string {
 	return cmp.Or(workspace.RootOf(ap.ws.Dir()), ap.ws.Dir())
@@ -86,7 +90,8 @@ var purposes = map[string]i18n.Text{
 
 // pictureForms returns the forms for a new service. It reads no file, so that the list is there for the next key.
 func pictureForms(r *load.Result, project, selected string) []*addForm {
-	forms, all := ownForms(r, project), services.Of(r.App)
+	forms := ownForms(r, project)
+	all := services.Of(r.App)
 	for _, p := range catalogue.Builtin() {
 		if p.Example().Machine != "" {
 			forms = append(forms, packageForm(r, all, p, selected))

@@ -38,7 +38,8 @@ func sitAtSource(t testing.TB, w, h int, lang diag.Language) *driver {
 	t.Helper()
 	p := &driver{t: t, dir: sourceTree(t)}
 	var err error
-	if p.ws, err = workspace.Open(p.dir); err != nil {
+	p.ws, err = workspace.Open(p.dir)
+	if err != nil {
 		t.Fatal(err)
 	}
 	p.Driver = drive(t, w, h, tui.Config{

@@ -86,7 +86,10 @@ func (ap *applications) openFolder(typed string) {
 			ap.do(pane.Confirm{
 				Title: "New application", Yes: true,
 				Lines: []i18n.Text{i18n.Textf("%s does not exist.", dir), "Create an application there?"},
-				Then:  func() []pane.Intent { ap.create(typed); return nil },
+				Then: func() []pane.Intent {
+					ap.create(typed)
+					return nil
+				},
 			})
 		})
 	})
@@ -94,7 +97,8 @@ func (ap *applications) openFolder(typed string) {
 
 // expand returns the folder that the user typed, with the home folder in place of a leading ~.
 func (ap *applications) expand(typed string) string {
-	dir, home := strings.TrimSpace(typed), ap.cfg.Getenv("HOME")
+	dir := strings.TrimSpace(typed)
+	home := ap.cfg.Getenv("HOME")
 	if home != "" && (dir == "~" || strings.HasPrefix(dir, "~/")) {
 		dir = home + dir[1:]
 	}
@@ -113,7 +117,10 @@ func (ap *applications) createOff() i18n.Text {
 func (ap *applications) askNew() pane.Ask {
 	return pane.Ask{
 		Title: "New application", Hint: "its name, or the path of its new folder",
-		Then: func(dir string) []pane.Intent { ap.create(dir); return nil },
+		Then: func(dir string) []pane.Intent {
+			ap.create(dir)
+			return nil
+		},
 	}
 }
 
@@ -129,7 +136,8 @@ func (ap *applications) create(typed string) {
 			if err == nil {
 				ap.message = pane.Tell{Text: i18n.Textf("created %s", ws.Dir())}
 			}
-			if ap.opened(ws, err); err == nil && ap.ws == ws && !pane.HasSoftware(ap.snap.Result.App) {
+			ap.opened(ws, err)
+			if err == nil && ap.ws == ws && !pane.HasSoftware(ap.snap.Result.App) {
 				ap.focus("topology")
 			}
 		})

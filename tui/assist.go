@@ -36,7 +36,10 @@ func (lang *language) carryOut(intent pane.Intent) bool {
 	return mine
 }
 
-func (lang *language) forget() { lang.trail, lang.search = nil, nil }
+func (lang *language) forget() {
+	lang.trail = nil
+	lang.search = nil
+}
 
 // languageActions returns the actions for the name at the cursor.
 func (lang *language) languageActions() []pane.Action {
@@ -48,7 +51,8 @@ func (lang *language) languageActions() []pane.Action {
 	if none == "" && assist.Of(lang.editor.Place().File) == nil {
 		foreign = "this file is not part of the model"
 	}
-	code, unknown := lang.codeHere(), i18n.Text("")
+	code := lang.codeHere()
+	unknown := i18n.Text("")
 	if code == "" {
 		unknown = "there is no problem here"
 	}
@@ -56,7 +60,8 @@ func (lang *language) languageActions() []pane.Action {
 	if lang.layout.focus == "files" {
 		for _, a := range lang.panes["files"].Actions() {
 			if a.ID == "files.rename" {
-				rename.Off, rename.Do = a.Off, a.Do
+				rename.Off = a.Off
+				rename.Do = a.Do
 			}
 		}
 	}
@@ -136,7 +141,10 @@ func (lang *language) goTo(title i18n.Text, spots []assist.Spot, none i18n.Text)
 }
 
 func (lang *language) spotItem(s assist.Spot) overlay.Item {
-	item := overlay.Item{Title: i18n.Raw(s.File), Do: func() []pane.Intent { lang.jump(s); return nil }}
+	item := overlay.Item{Title: i18n.Raw(s.File), Do: func() []pane.Intent {
+		lang.jump(s)
+		return nil
+	}}
 	text, ok := lang.querySnapshot().Text(s.File)
 	if s.Dir != "" || !ok {
 		item.Detail = i18n.Raw(s.Dir)
@@ -197,7 +205,8 @@ func (lang *language) renameAt(at source.Place, then func(to string)) {
 	lang.do(pane.Ask{
 		Title: i18n.Textf("Rename %s", word), Hint: "the new name, everywhere in the application",
 		Text: word, Then: func(to string) []pane.Intent {
-			if to = strings.TrimSpace(to); to != "" && to != word {
+			to = strings.TrimSpace(to)
+			if to != "" && to != word {
 				lang.renameTo(source.Place{File: at.File, Span: span}, word, to, func() { then(to) })
 			}
 			return nil
@@ -258,7 +267,10 @@ func (lang *language) changes() {
 	var items []overlay.Item
 	for _, a := range refactor.Actions(lang.querySnapshot(), at.File, at.Span) {
 		title := i18n.Raw(a.Title.In(lang.cfg.Language))
-		do := func() []pane.Intent { lang.edits.change(title, a.Change); return nil }
+		do := func() []pane.Intent {
+			lang.edits.change(title, a.Change)
+			return nil
+		}
 		items = append(items, overlay.Item{Title: title, Detail: kinds[a.Kind], Do: do})
 	}
 	if items == nil {

@@ -45,7 +45,9 @@ func (ss *sessions) scheduleAutosave() {
 
 // autosave stores unsaved text, outside of the loop.
 func (ss *sessions) autosave() {
-	ws, snap, taken := ss.ws, ss.snap, ss.drafts.taken
+	ws := ss.ws
+	snap := ss.snap
+	taken := ss.drafts.taken
 	ss.drafts.taken = nil
 	ss.later(func() tea.Msg {
 		err := ss.cfg.Autosave.Keep(ws)
@@ -55,7 +57,8 @@ func (ss *sessions) autosave() {
 			}
 		}
 		return outcome(func() {
-			ss.drafts.set, ss.drafts.kept = false, snap
+			ss.drafts.set = false
+			ss.drafts.kept = snap
 			if err != nil && !ss.drafts.mute {
 				ss.drafts.mute = true
 				ss.message = problem(err)
@@ -67,11 +70,13 @@ func (ss *sessions) autosave() {
 // switchDrafts stores the unsaved text of the previous application, then looks for unsaved text of the next one from
 // earlier processes.
 func (ss *sessions) switchDrafts(next *workspace.Workspace) {
-	shelf, before := ss.cfg.Autosave, ss.ws
+	shelf := ss.cfg.Autosave
+	before := ss.ws
 	if shelf == nil {
 		return
 	}
-	ss.drafts.kept, ss.drafts.lost = next.Snapshot(), nil
+	ss.drafts.kept = next.Snapshot()
+	ss.drafts.lost = nil
 	ss.later(func() tea.Msg {
 		var err error
 		if before != nil {

@@ -63,14 +63,16 @@ func (b *Bench) rest() {
 
 // Do requests an operation and waits until the simulation is idle.
 func (b *Bench) Do(op manager.Op) {
-	b.Done, b.Names = append(b.Done, scenario.Words(op)), append(b.Names, b.typed)
+	b.Done = append(b.Done, scenario.Words(op))
+	b.Names = append(b.Names, b.typed)
 	b.Session.Do(op)
 	b.rest()
 }
 
 // Break injects a fault and waits until the simulation is idle.
 func (b *Bench) Break(f fault.Fault) error {
-	b.Done, b.Names = append(b.Done, f.Fault()), append(b.Names, b.typed)
+	b.Done = append(b.Done, f.Fault())
+	b.Names = append(b.Names, b.typed)
 	err := b.Session.Break(f)
 	b.rest()
 	return err
@@ -79,8 +81,13 @@ func (b *Bench) Break(f fault.Fault) error {
 // View returns a view that looks like that of a lab.
 func (b *Bench) View() *live.View {
 	v := *b.Session.View()
-	v.Place, v.Pace, v.Real, v.Log, v.Printed = "LAB", "", true, &b.Log, b.Log.End()
-	v.Silent, v.Question = b.Silent, b.Question
+	v.Place = "LAB"
+	v.Pace = ""
+	v.Real = true
+	v.Log = &b.Log
+	v.Printed = b.Log.End()
+	v.Silent = b.Silent
+	v.Question = b.Question
 	if b.Alter != nil {
 		v.Statuses = slices.Clone(v.Statuses)
 		b.Alter(&v)
@@ -100,17 +107,20 @@ func (b *Bench) Propose(want *model.Application) func(context.Context) (live.Pla
 		}
 		p, _ := find(ctx)
 		if len(b.View().Reasons) == 0 {
-			p.Steps, p.Doable = append(p.Steps, PlanLines(strings.Split(cmp.Or(b.First, firstFakeStep),
-				"\n")...)...), p.Doable+1
+			p.Steps = append(p.Steps, PlanLines(strings.Split(cmp.Or(b.First, firstFakeStep),
+				"\n")...)...)
+			p.Doable++
 		}
-		if p.Untrusted = b.Uses != "" && len(p.Steps) > 0; p.Untrusted {
+		p.Untrusted = b.Uses != "" && len(p.Steps) > 0
+		if p.Untrusted {
 			p.Steps = append(PlanLines(b.Uses), p.Steps...)
 		}
 		p.Restart = b.Restart
 		if b.First == BusyPort {
 			free := p
 			free.Steps = PlanLines("+ create everything  new", "/front gets port 8081")
-			p.Doable, p.WithFreePorts = 0, func(context.Context) (live.Plan, error) { return free, nil }
+			p.Doable = 0
+			p.WithFreePorts = func(context.Context) (live.Plan, error) { return free, nil }
 		}
 		return b.withName(p), b.Refuses
 	}
@@ -128,7 +138,8 @@ func (b *Bench) ProposeReload(ctx context.Context) (live.Plan, error) {
 	p, err := b.Propose(b.text)(ctx)
 	p.Same = b.Same
 	for _, path := range b.Outdated {
-		p.Steps, p.Doable = append(p.Steps, planline.Preparationf("restart %s", path)), p.Doable+1
+		p.Steps = append(p.Steps, planline.Preparationf("restart %s", path))
+		p.Doable++
 	}
 	return p, err
 }
@@ -151,7 +162,8 @@ func (b *Bench) ProposeBack(ctx context.Context, release int) (live.Plan, error)
 		return live.Plan{}, i18n.Errorf("there are no other files with which everything was started")
 	}
 	p, err := b.Session.Propose(b.Good)(ctx)
-	p.Back, p.Release = true, release
+	p.Back = true
+	p.Release = release
 	return b.withName(p), err
 }
 
@@ -169,15 +181,18 @@ func (b *Bench) Confirm(typed string) { b.typed = typed }
 // Accept applies the plan, starts everything and adds lines to the log.
 func (b *Bench) Accept(p live.Plan) live.Work {
 	return func(ctx context.Context, progress func(i18n.Text)) error {
-		b.Uses, b.Names = "", append(b.Names, api.CallerOf(ctx).Confirmed)
+		b.Names = append(b.Names, api.CallerOf(ctx).Confirmed)
+		b.Uses = ""
 		progress(i18n.Raw("doing it: " + strings.Repeat("a long step, ", 10)))
-		if b.Applying = ctx; b.During != nil {
+		b.Applying = ctx
+		if b.During != nil {
 			b.During()
 		}
 		if b.Fails != nil {
 			return b.Fails
 		}
-		if b.Session.Accept(p); b.Slow {
+		b.Session.Accept(p)
+		if b.Slow {
 			return nil
 		}
 		if _, over, _ := b.Applied(); !over {

@@ -92,7 +92,9 @@ func (rs *runs) addBranch(other *session.Session, name i18n.Text) {
 
 // showSession displays another session.
 func (rs *runs) showSession(s *session.Session) {
-	rs.sim, rs.run, rs.past = s, s, pastView{}
+	rs.sim = s
+	rs.run = s
+	rs.past = pastView{}
 	rs.run.Compare(rs.snap.Result.App)
 	rs.showRun()
 }
@@ -118,7 +120,10 @@ func (rs *runs) changePast(change ...scenario.Step) bool {
 	rs.do(pane.Confirm{
 		Title: i18n.Textf("Go on from %s with a change?", pane.Clock(rs.past.view.Now)), Yes: true,
 		Lines: append(lines, "", rs.prefs.withUserKeys(kept)),
-		Then:  func() []pane.Intent { rs.goOn(change...); return nil },
+		Then: func() []pane.Intent {
+			rs.goOn(change...)
+			return nil
+		},
 	})
 	return true
 }
@@ -164,7 +169,8 @@ func (rs *runs) endBranch() bool {
 		return false
 	}
 	f := rs.branches.rest[last]
-	rs.branches.rest, rs.branches.name = rs.branches.rest[:last], f.name
+	rs.branches.rest = rs.branches.rest[:last]
+	rs.branches.name = f.name
 	rs.showSession(f.sim)
 	rs.message = pane.Tell{Text: i18n.Textf("that run has ended; this is the run %s", f.name)}
 	return true

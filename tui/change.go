@@ -106,7 +106,8 @@ func (ed *edits) recode(title i18n.Text, file string) {
 					snap, err := back()
 					return outcome(func() {
 						ed.refresh(snap)
-						if ed.message = (pane.Tell{Text: i18n.Textf("undone: %s", title)}); err != nil {
+						ed.message = (pane.Tell{Text: i18n.Textf("undone: %s", title)})
+						if err != nil {
 							ed.message = problem(err)
 						}
 					})
@@ -410,7 +411,8 @@ func (ed *edits) toggled(d *undoStep, on bool) (act workspace.Act, then []pane.I
 		if f.made {
 			switch {
 			case on && missing != nil:
-				act.Texts[f.file], act.Programs[f.file] = f.after, f.program
+				act.Texts[f.file] = f.after
+				act.Programs[f.file] = f.program
 			// undo in the editor already emptied the new file
 			case !on && missing == nil && (now == f.after || now == ""):
 				act.Gone = append(act.Gone, f.file)
@@ -419,7 +421,8 @@ func (ed *edits) toggled(d *undoStep, on bool) (act workspace.Act, then []pane.I
 			}
 			continue
 		}
-		from, to := f.after, f.before
+		from := f.after
+		to := f.before
 		if on {
 			from, to = to, from
 		}

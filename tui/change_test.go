@@ -145,7 +145,8 @@ func TestRenameIsGivenUp(t *testing.T) {
 	p.Keys("f2")
 	p.Type("Catalina")
 	p.Keys("enter", "m", "ctrl+q", "d")
-	if p.read("graph/Tomcat/scripts/run.sh"); !p.Ended || !strings.Contains(p.read(mainGraph), "\nTomcat {") {
+	p.read("graph/Tomcat/scripts/run.sh")
+	if !p.Ended || !strings.Contains(p.read(mainGraph), "\nTomcat {") {
 		t.Error("something of the rename is on the disk")
 	}
 }

@@ -108,7 +108,8 @@ func (ls *lessons) askName(code class.Code, name string) pane.Ask {
 
 // joined shows the result on a page, which has no keys that a student who has gone on typing could hit.
 func (ls *lessons) joined(err error) {
-	if ls.message = (pane.Tell{}); ls.ws == nil && ls.top() == nil {
+	ls.message = (pane.Tell{})
+	if ls.ws == nil && ls.top() == nil {
 		ls.exercises()
 	}
 	if err != nil {
@@ -125,7 +126,8 @@ func (ls *lessons) leaveClass() {
 	ls.later(func() tea.Msg {
 		text, err := link.Leave(context.Background())
 		return outcome(func() {
-			if ls.message = (pane.Tell{Text: text}); err != nil {
+			ls.message = (pane.Tell{Text: text})
+			if err != nil {
 				ls.message = problem(err)
 			}
 		})

@@ -19,7 +19,8 @@ type classmate struct {
 func (c *classmate) Membership() (class.Membership, error) { return c.member, nil }
 
 func (c *classmate) Join(_ context.Context, code class.Code, name string) error {
-	c.member.Code, c.member.Name = code, name
+	c.member.Code = code
+	c.member.Name = name
 	return nil
 }
 
@@ -32,7 +33,8 @@ func TestStudentChangesTheName(t *testing.T) {
 	}, new(*tui.Model))
 	p.See("Change my name")
 	p.Type("rAnn\n")
-	if p.See("Promote and roll back"); link.member.Name != "Ann" || link.member.Code != code {
+	p.See("Promote and roll back")
+	if link.member.Name != "Ann" || link.member.Code != code {
 		t.Errorf("%+v", link.member)
 	}
 }

@@ -87,7 +87,8 @@ func (rs *runs) confirmLeave(then func()) {
 	}
 	if !rs.inEnvironment() {
 		down := rs.labOption("leave.down", "t", "Undeploy it", func() { rs.removeLab(then) })
-		c.Lines, c.Options = consent.Losses(rs.run.View(), ""), []pane.Action{stay, down, keep}
+		c.Lines = consent.Losses(rs.run.View(), "")
+		c.Options = []pane.Action{stay, down, keep}
 	}
 	rs.do(c)
 }
@@ -100,7 +101,8 @@ func (rs *runs) closeLab(then func()) {
 	}
 	l := rs.option
 	after := rs.running(l, i18n.Textf("%s keeps running; %s opens it again", l.where(), l.again()))
-	runs, rollout := !rs.lab.View().Empty(), rs.lab.View().Rollout
+	runs := !rs.lab.View().Empty()
+	rollout := rs.lab.View().Rollout
 	if !runs {
 		after = i18n.Textf("%s is closed", l.where())
 	}
@@ -113,7 +115,8 @@ func (rs *runs) closeLab(then func()) {
 
 // removeLab removes everything that the open lab created, then calls then.
 func (rs *runs) removeLab(then func()) {
-	l, deployed := rs.option, rs.deployed()
+	l := rs.option
+	deployed := rs.deployed()
 	after := i18n.Textf("%s is undeployed; %s runs it again", l.where(), l.again())
 	if rs.lostFile(l) {
 		after = i18n.Textf("undeployed %s", l.where())

@@ -17,8 +17,10 @@ import (
 // untouched runs do, and fails if anything reaches the open lab.
 func (p *labour) untouched(do func()) {
 	p.t.Helper()
-	lab, done := p.lab, len(p.lab.Done)
-	if do(); len(lab.Done) > done || lab.Left != "" {
+	lab := p.lab
+	done := len(p.lab.Done)
+	do()
+	if len(lab.Done) > done || lab.Left != "" {
 		p.t.Fatalf("the environment got %q, and was %q\n%s", lab.Done[done:], lab.Left, p.Screen())
 	}
 }
@@ -45,8 +47,14 @@ func TestEditsStayOutOfAnEnvironment(t *testing.T) {
 // Enter in Promote confirms only a plan that is on the screen and was made from the saved files.
 func TestPromoteAsksForAPlanThatWasNotSeen(t *testing.T) {
 	for name, before := range map[string]func(p *labour){
-		"from another lens": func(p *labour) { p.Keys("ctrl+k", "3", "ctrl+k", "1"); p.command(">", "deploy") },
-		"with unsaved text": func(p *labour) { p.Type("# a comment\n"); p.Keys("ctrl+k", "3", "enter", "y") },
+		"from another lens": func(p *labour) {
+			p.Keys("ctrl+k", "3", "ctrl+k", "1")
+			p.command(">", "deploy")
+		},
+		"with unsaved text": func(p *labour) {
+			p.Type("# a comment\n")
+			p.Keys("ctrl+k", "3", "enter", "y")
+		},
 		"another plan, after a simulation": func(p *labour) {
 			p.first = "+ create something else  new"
 			p.Keys("f5", "s", "ctrl+k", "3", "enter")
@@ -68,7 +76,10 @@ func TestPromoteAsksForAPlanThatWasNotSeen(t *testing.T) {
 func TestOperationsInAnEnvironmentAsk(t *testing.T) {
 	const name = "To confirm, type staging"
 	operation := func(line string) func(*labour) {
-		return func(p *labour) { p.command("", "any operation"); p.Type(line + "\n") }
+		return func(p *labour) {
+			p.command("", "any operation")
+			p.Type(line + "\n")
+		}
 	}
 	keys := func(keys ...string) func(*labour) { return func(p *labour) { p.Keys(keys...) } }
 	for _, tt := range []struct {
@@ -88,7 +99,10 @@ func TestOperationsInAnEnvironmentAsk(t *testing.T) {
 		{"execute remove-app", name, operation("execute remove-app")},
 		{"accept rules", name, operation("accept rules")},
 		{"freeze rules", "Yes", operation("freeze rules")},
-		{"bind Lamp", name, func(p *labour) { p.command("", "bind to other"); p.Keys("enter") }},
+		{"bind Lamp", name, func(p *labour) {
+			p.command("", "bind to other")
+			p.Keys("enter")
+		}},
 	} {
 		t.Run(tt.shown, func(t *testing.T) {
 			p := sitInLabAt(t, twoRuleLamp(t), 80, 24).pushes()
@@ -158,7 +172,8 @@ func TestEnvironmentIsClosedNotDestroyed(t *testing.T) {
 			p.See("Destroy staging?", "4 machines will be removed", "type staging")
 			p.Keys("y", "enter", "backspace")
 		})
-		if p.Type("staging\n"); p.lab.Left != "taken down" {
+		p.Type("staging\n")
+		if p.lab.Left != "taken down" {
 			t.Errorf("%v: staging was %q", keys, p.lab.Left)
 		}
 		p.Miss("is deployed")
@@ -221,7 +236,8 @@ func TestWorkbenchAttachesToTheLab(t *testing.T) {
 	p.See("the lab is deployed")
 
 	p = returnTo(t, runningLab(nil))
-	if p.Keys("ctrl+q"); !p.Ended || p.lab.Left != "left" {
+	p.Keys("ctrl+q")
+	if !p.Ended || p.lab.Left != "left" {
 		t.Errorf("the lab was %q\n%s", p.lab.Left, p.Screen())
 	}
 }
@@ -268,7 +284,8 @@ func TestManagerRestartsAfterConfirmation(t *testing.T) {
 	p.countApps("2", "3")
 	p.Keys("f5", "f5")
 	p.See("Do this in staging?")
-	if p.Keys("enter"); p.lab != old || old.Left != "" {
+	p.Keys("enter")
+	if p.lab != old || old.Left != "" {
 		t.Fatal("the manager was restarted without a confirmation")
 	}
 	done := len(old.Done)

@@ -22,7 +22,8 @@ var consoleViews = map[string]api.ConsoleView{
 func (rs *runs) consoleAction() pane.Action {
 	off := rs.kind().Lacks(live.Console)
 	return act("run.console", "", "Open the web console", off, func() {
-		lab, browse := rs.lab, rs.cfg.Browse
+		lab := rs.lab
+		browse := rs.cfg.Browse
 		page := api.ConsolePage{Path: rs.sel.Instance, View: consoleViews[rs.focusedID()]}
 		rs.later(func() tea.Msg {
 			url, err := lab.Console(context.Background(), page) // it ends with the lab

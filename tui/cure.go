@@ -46,7 +46,9 @@ func (rs *runs) findRemedy(page *overlay.Page, path string) {
 	page.Amend([]overlay.Line{{}, heading, {Text: "Searching with simulations; this may take a moment.", Off: true}})
 	s := &remedySearch{page: page}
 	rs.search = s
-	trial, graph, now := rs.trials(), v.App.Graph, rs.cfg.Now
+	trial := rs.trials()
+	graph := v.App.Graph
+	now := rs.cfg.Now
 	rs.later(func() tea.Msg {
 		began := now()
 		c, found := whatif.Shortest(func() whatif.World { return trial() }, graph, path, func() bool {
@@ -150,7 +152,9 @@ func (rs *runs) applyRemedy(c whatif.Cure) {
 // performUndoable executes steps that can be undone. Undo returns a simulation to the state before them, and requests
 // the previous states in a lab.
 func (rs *runs) performUndoable(title i18n.Text, steps []scenario.Step) {
-	before, run, sim := rs.run.View(), rs.run, rs.sim
+	before := rs.run.View()
+	run := rs.run
+	sim := rs.sim
 	back := func() {
 		if rs.run != run {
 			rs.message = pane.Tell{Text: "another run is shown than the one that was asked", Problem: true}

@@ -28,7 +28,8 @@ type Deployment struct {
 // findDeployments looks for the deployments of the application, outside of the loop, and attaches to one. The title
 // names the others. only is the environment to attach to, "" for the lab; nil for any.
 func (rs *runs) findDeployments(only *string) {
-	ws, cfg := rs.ws, rs.cfg
+	ws := rs.ws
+	cfg := rs.cfg
 	if cfg.Deployments == nil {
 		return
 	}
@@ -81,18 +82,21 @@ const rolloutPause = 30 * time.Second
 
 // noteRollout keeps the rollout of an environment for the title, and follows it until its end.
 func (rs *runs) noteRollout(l Lab, r manager.RolloutStatus) {
-	ws, known := rs.ws, rs.rollouts
+	ws := rs.ws
+	known := rs.rollouts
 	_, followed := known[l.Environment]
 	if l.Find == nil || !followed && !r.HasSteps() {
 		return
 	}
-	if known[l.Environment] = r; followed {
+	known[l.Environment] = r
+	if followed {
 		return
 	}
 	look := func() tea.Msg {
 		d, _ := l.Find(context.Background(), ws.Dir())
 		return outcome(func() {
-			if delete(known, l.Environment); rs.ws == ws && !rs.isOpen(l) {
+			delete(known, l.Environment)
+			if rs.ws == ws && !rs.isOpen(l) {
 				rs.noteRollout(l, d.Rollout)
 			}
 		})
@@ -182,7 +186,8 @@ func (rs *runs) labOff(l Lab) i18n.Text {
 // forgetRemovedLab checks outside of the loop that a lab that is not open still exists, because a command may have
 // removed it.
 func (rs *runs) forgetRemovedLab() {
-	ws, find := rs.ws, rs.cfg.Deployments
+	ws := rs.ws
+	find := rs.cfg.Deployments
 	if find == nil || rs.inLocalLab() {
 		return
 	}

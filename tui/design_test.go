@@ -65,7 +65,8 @@ func TestDesignFromNothingByKeys(t *testing.T) {
 	p.Paste("print(1)\n")
 	p.Keys("ctrl+s", "f5")
 	p.WaitRest()
-	if p.See("●12/12"); p.read("app.py") != "print(1)\n" {
+	p.See("●12/12")
+	if p.read("app.py") != "print(1)\n" {
 		t.Error("the code is not saved")
 	}
 }
@@ -101,7 +102,8 @@ func TestDesignWithTheMouse(t *testing.T) {
 		t.Fatalf("no %s in\n%s", text, p.Screen())
 		return tea.Mouse{}
 	}
-	from, to := on("worker", tea.MouseLeft), on("web", tea.MouseLeft)
+	from := on("worker", tea.MouseLeft)
+	to := on("web", tea.MouseLeft)
 	p.Send(tea.MouseClickMsg(from))
 	p.Send(tea.MouseMotionMsg(to))
 	p.See("release to connect worker to web")
@@ -124,7 +126,8 @@ func TestAFormCompletesFoldersAndChoices(t *testing.T) {
 	p.Keys("tab", "enter", "up")
 	p.Type("postg\n")
 	p.Keys("end", "enter")
-	if p.See("added shop2"); !strings.Contains(p.connections(), "shop2web>postgresql") {
+	p.See("added shop2")
+	if !strings.Contains(p.connections(), "shop2web>postgresql") {
 		t.Errorf("the connections are %s", p.connections())
 	}
 }

@@ -53,7 +53,8 @@ func (m *Model) View() tea.View {
 func (m *Model) face() tea.View {
 	if m.dirty || m.grid == nil {
 		m.draw()
-		m.dirty, m.frame = false, ""
+		m.dirty = false
+		m.frame = ""
 	}
 	var v tea.View
 	v.AltScreen = true
@@ -77,7 +78,8 @@ func (m *Model) draw() {
 		m.grid = cell.New(m.layout.w, m.layout.h)
 	}
 	m.grid.Clear()
-	m.clickAreas, m.cursor = m.clickAreas[:0], nil
+	m.clickAreas = m.clickAreas[:0]
+	m.cursor = nil
 	switch {
 	case sizeOf(m.layout.w, m.layout.h) == tiny:
 		m.drawTiny()
@@ -126,7 +128,8 @@ func (m *Model) drawTitle() {
 	if name == "" {
 		name = filepath.Base(m.ws.Dir())
 	}
-	address, room := m.titleAddress(), 0
+	address := m.titleAddress()
+	room := 0
 	if address != "" {
 		room = cell.Width(address) + 2
 	}
@@ -138,7 +141,8 @@ func (m *Model) drawTitle() {
 		titles = m.lensTitles(true)
 	}
 	for i, title := range titles {
-		style, lens := t.Style(theme.Status), Lens(i)
+		style := t.Style(theme.Status)
+		lens := Lens(i)
 		if m.layout.lens == lens {
 			style = t.On(t.Style(theme.TitleFocused), theme.Status)
 		}
@@ -183,7 +187,8 @@ func (m *Model) drawRun(left int) int {
 		}
 		text = run + m.jobs.progress(m.layout.w-left-cell.Width(run+text)-3) + "  " + text
 	} else if v := m.runs.current(); v != nil && v.Past != nil {
-		text, role = t.Say(m.runs.pastTitle(v)), theme.Match
+		text = t.Say(m.runs.pastTitle(v))
+		role = theme.Match
 	} else if v != nil {
 		run := m.runSummary(v, max(m.layout.w/2-left, 16))
 		text = strings.TrimLeft(run+t.Say(m.runHint(v))+"  "+text, " ")
@@ -226,7 +231,8 @@ func (m *Model) runHint(v *live.View) i18n.Text {
 
 // runSummary returns the name of a run, its pace within a number of columns, and the counts of its instances.
 func (m *Model) runSummary(v *live.View, paceWidth int) string {
-	t, g := m.look, m.look.Glyphs()
+	t := m.look
+	g := m.look.Glyphs()
 	run := t.Say(v.Place)
 	if name := m.runs.option.Environment; name != "" {
 		run = cell.Cut(strings.ToUpper(name), m.layout.w/5, g.Ellipsis)
@@ -325,9 +331,11 @@ func (m *Model) drawSlot(s slot) {
 
 // drawStatus draws the last line: the current message or state, then the most useful keys.
 func (m *Model) drawStatus() {
-	t, y := m.look, m.layout.h-1
+	t := m.look
+	y := m.layout.h - 1
 	m.grid.Fill(cell.Rect{Y: y, W: m.layout.w, H: 1}, " ", t.Style(theme.Status))
-	status, role := m.message.Text, theme.Text
+	status := m.message.Text
+	role := theme.Text
 	if m.message.Problem {
 		role = theme.Severe
 	}
@@ -345,7 +353,8 @@ func (m *Model) drawStatus() {
 			room = min(room, max(m.layout.w-4-m.keysWidth(kept), 12))
 		}
 	}
-	text, style := m.prefs.withKeyNames(t.Say(status)), t.On(t.Style(role), theme.Status)
+	text := m.prefs.withKeyNames(t.Say(status))
+	style := t.On(t.Style(role), theme.Status)
 	_, prompts := m.top().(*overlay.Prompt) // it leaves room for the reason why it asks again
 	if m.message.Problem && (m.top() == nil || prompts) && cell.Width(text) > room {
 		text = m.drawAboveStatus(cell.Wrap(text, room), style)
@@ -465,10 +474,12 @@ func (m *Model) paneHints() []pane.Action {
 		case a.Main:
 			main = append(main, a)
 		case a.Brief != "" && m.layout.lens == Run:
-			a.Title, a.Main = a.Brief, true
+			a.Title = a.Brief
+			a.Main = true
 			briefs = append(briefs, a)
 		case a.DesignBrief != "" && m.layout.lens == Design:
-			a.Title, a.Main = a.DesignBrief, true
+			a.Title = a.DesignBrief
+			a.Main = true
 			briefs = append(briefs, a)
 		case len(a.Key) == 1:
 			letters = append(letters, a)

@@ -96,7 +96,8 @@ func sitWith(t testing.TB, dir string, w, h int, shelf *autosave.Store, env ...s
 // drive starts the program with a driver.
 func drive(t testing.TB, w, h int, cfg tui.Config, m **tui.Model) *tuitest.Driver {
 	return tuitest.New(t, w, h, func(d *tuitest.Driver) tuitest.Terminal {
-		cfg.Now, cfg.After = d.Now, d.After
+		cfg.Now = d.Now
+		cfg.After = d.After
 		cfg.Watch = func(*workspace.Workspace) tea.Cmd { return nil } // write sends the notices about changes
 		*m = tui.New(cfg)
 		if _, measured := t.(*testing.B); measured {

@@ -142,7 +142,8 @@ func TestAnswerAfterTheEnd(t *testing.T) {
 		p := push(t, 80, 24)
 		p.choose("/back/mysql")
 		p.countApps("2", "3")
-		lab, done := p.lab, len(p.lab.Done)
+		lab := p.lab
+		done := len(p.lab.Done)
 		p.Keys(tt.keys...)
 		p.Send(tui.News{Lab: lab, Over: true})
 		p.Type(tt.answer)
@@ -196,13 +197,15 @@ func TestFileOfADeployedEnvironment(t *testing.T) {
 	p.inFiles(p.file)
 	p.Type("rother.properties\n")
 	p.See("staging is deployed.", "A new name is another environment.")
-	if p.Keys("enter"); !p.exists(p.file) {
+	p.Keys("enter")
+	if !p.exists(p.file) {
 		t.Fatal("the default renames")
 	}
 	p.Type("rother.properties\ny")
 	p.Keys("shift+f5", "c")
 	p.See("staging runs without its file; ^K 3 says what to do")
-	if p.Keys("ctrl+k", "u"); !p.exists(p.file) {
+	p.Keys("ctrl+k", "u")
+	if !p.exists(p.file) {
 		t.Errorf("it is not renamed back\n%s", p.Screen())
 	}
 }
@@ -220,7 +223,8 @@ func TestDestinationThatIsNotChecked(t *testing.T) {
 	p.Keys("ctrl+k", "3")
 	p.See("? staging: alpha", "? target: not checked", "Press Enter to check it")
 	p.Keys("enter")
-	if p.See("Do this in staging?"); len(p.lab.Done) > 0 {
+	p.See("Do this in staging?")
+	if len(p.lab.Done) > 0 {
 		t.Errorf("staging got %q", p.lab.Done)
 	}
 }
@@ -244,7 +248,8 @@ func TestServerIsPreparedAfterAQuestion(t *testing.T) {
 	if text := p.m.View().Content; strings.Index(text, "24 USD") > strings.Index(text, "create the server") {
 		t.Errorf("the plan does not begin with its cost:\n%s", text)
 	}
-	if p.Keys("esc"); p.opens == nil {
+	p.Keys("esc")
+	if p.opens == nil {
 		t.Fatal("the server was prepared without consent")
 	}
 	p.Keys("enter", "y", "y")

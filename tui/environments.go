@@ -37,9 +37,14 @@ func (rs *runs) chooseKind() {
 	}
 	list := pane.Pick{Title: "Add a destination"}
 	for _, k := range setup.Kinds() {
-		o, at := pane.Option{Title: k.Title, Do: func() []pane.Intent { rs.fillIn(k); return nil }}, len(list.Options)
+		o := pane.Option{Title: k.Title, Do: func() []pane.Intent {
+			rs.fillIn(k)
+			return nil
+		}}
+		at := len(list.Options)
 		if k.Name == "docker" {
-			o.Title, at = "Docker or Podman: a container engine", 0
+			o.Title = "Docker or Podman: a container engine"
+			at = 0
 		}
 		list.Options = slices.Insert(list.Options, at, o)
 	}
@@ -48,7 +53,8 @@ func (rs *runs) chooseKind() {
 
 // kindMenu has the letters and the order with which scripts of the plain mode answer.
 func (rs *runs) kindMenu() pane.Choose {
-	c, taken := pane.Choose{Title: "Add a destination"}, ""
+	c := pane.Choose{Title: "Add a destination"}
+	taken := ""
 	for _, k := range setup.Kinds() {
 		key := strings.TrimLeft(k.Name, taken)[:1] // its first letter that is free
 		taken += key
@@ -75,7 +81,8 @@ func (rs *runs) fillIn(k setup.Kind) {
 			setup.Answer(f.answers, target.Topic(id), value)
 			f.propose()
 		}})
-	f.answers, f.cancel = target.Answers{}, func() {}
+	f.answers = target.Answers{}
+	f.cancel = func() {}
 	rs.push(f)
 	f.propose()
 }
@@ -84,7 +91,8 @@ func (rs *runs) fillIn(k setup.Kind) {
 func (f *destinationForm) propose() {
 	f.cancel()
 	ctx, cancel := context.WithCancel(context.Background())
-	last, answers := f.draft, maps.Clone(f.answers)
+	last := f.draft
+	answers := maps.Clone(f.answers)
 	f.cancel = cancel
 	f.rs.later(func() tea.Msg {
 		d := f.app.Propose(ctx, last, answers)
@@ -107,7 +115,8 @@ func (f *destinationForm) content() (c overlay.FormContent) {
 			Advised: field.Topic == setup.TopicDomain || field.Topic == setup.TopicBackup,
 		}
 		for _, choice := range field.Choices {
-			value, detail := oneLine(choice.Value), i18n.Raw(oneLine(choice.Detail))
+			value := oneLine(choice.Value)
+			detail := i18n.Raw(oneLine(choice.Detail))
 			row.Choices = append(row.Choices, overlay.Choice{Value: value, Detail: detail})
 		}
 		c.Fields = append(c.Fields, row)
@@ -119,10 +128,12 @@ func (f *destinationForm) content() (c overlay.FormContent) {
 		c.Button = "Add the destination"
 	}
 	if err := f.draft.Err; err != nil {
-		c.Failed, c.Lines = true, []i18n.Text{i18n.FromError(err).MapRaw(sanitize.Plain)}
+		c.Lines = []i18n.Text{i18n.FromError(err).MapRaw(sanitize.Plain)}
+		c.Failed = true
 	}
 	if m, is := errors.AsType[*setup.Mistake](f.draft.Err); is {
-		c.Wrong, c.Empty = string(m.Topic), m.Missing && m.Err == nil
+		c.Wrong = string(m.Topic)
+		c.Empty = m.Missing && m.Err == nil
 	}
 	return c
 }
@@ -131,7 +142,9 @@ func oneLine(text string) string { return strings.ReplaceAll(sanitize.Plain(text
 
 // write writes the files, then shows the plan for the new destination.
 func (f *destinationForm) write() {
-	rs, draft, name := f.rs, f.draft, f.draft.Value(setup.TopicName)
+	rs := f.rs
+	draft := f.draft
+	name := f.draft.Value(setup.TopicName)
 	command := []string{"env", "add", name, rs.ws.Dir(), "--on", draft.Kind.Name}
 	for _, field := range draft.Fields {
 		proposed := field.Topic == setup.TopicManager && field.Value != config.LocalManager // not so in a script
@@ -163,14 +176,16 @@ func (rs *runs) changeFiles(
 		rs.later(func() tea.Msg {
 			_, changed, unread := ws.Rescan()
 			return outcome(func() {
-				if rs.texts.rescanned(ws, changed, unread); rs.ws != ws {
+				rs.texts.rescanned(ws, changed, unread)
+				if rs.ws != ws {
 					return
 				}
 				if err != nil {
 					rs.failed(what, err)
 					return
 				}
-				if then(); c.Notes != nil {
+				then()
+				if c.Notes != nil {
 					rs.do(pane.Read{
 						Title: i18n.Textf("Done: %s", what),
 						Text:  i18n.Join("\n", i18n.RawAll(c.Notes)...),

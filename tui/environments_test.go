@@ -24,7 +24,8 @@ const stagingTarget = ".roboconf/targets/staging.properties"
 // withCloud opens the lamp without any environment. Promote lists the lab, then the environments of the files.
 func withCloud(t *testing.T, w, h int, lang diag.Language) (*labour, *setuptest.Cloud) {
 	t.Helper()
-	dir, cloud := filepath.Join(t.TempDir(), "lamp"), setuptest.New()
+	dir := filepath.Join(t.TempDir(), "lamp")
+	cloud := setuptest.New()
 	copySample(t, "lamp", dir)
 	p := sitInLabAt(t, dir, w, h, func(p *labour) {
 		p.language = lang
@@ -35,8 +36,10 @@ func withCloud(t *testing.T, w, h int, lang diag.Language) (*labour, *setuptest.
 		list := []live.Destination{{Lab: "bench", Title: "Containers of this host", Steps: tui.PlanLines(steps...)}}
 		for _, name := range envfile.List(dir) {
 			d := live.Destination{Lab: name, Environment: name, Title: i18n.Raw(name), Steps: tui.PlanLines(steps...)}
-			if _, d.Invalid = envfile.Read(dir, name); d.Invalid != nil {
-				d.Off, d.Steps = i18n.FromError(d.Invalid), nil
+			_, d.Invalid = envfile.Read(dir, name)
+			if d.Invalid != nil {
+				d.Off = i18n.FromError(d.Invalid)
+				d.Steps = nil
 			}
 			list = append(list, d)
 		}
@@ -52,7 +55,8 @@ func TestAddADestinationAndDeploy(t *testing.T) {
 			golden.Equal(t, fmt.Sprintf("screens/destination-%s-%s.txt", screen, name), []byte(p.Screen()))
 		}
 		p.Keys("f5", "l")
-		lab, reloads := p.lab, p.lab.Reloads
+		lab := p.lab
+		reloads := p.lab.Reloads
 		p.Keys("ctrl+k", "3", "end")
 		keep("row")
 		p.Type("\nec2\n")
@@ -87,7 +91,8 @@ func TestAddADestinationIsFound(t *testing.T) {
 
 func TestMistakesAreCorrectedInTheForm(t *testing.T) {
 	p, cloud := withCloud(t, 80, 24, diag.English)
-	cloud.Refusal, cloud.Password = errors.New("no login: run aws configure"), true
+	cloud.Refusal = errors.New("no login: run aws configure")
+	cloud.Password = true
 	p.Keys("ctrl+k", "3", "a", "2", "enter")
 	p.See("no login: run aws configure", "[ Try again ]")
 	cloud.Refusal = nil
@@ -178,14 +183,16 @@ func TestDestroyCleanAndRemoveADestination(t *testing.T) {
 	p.Keys("D", "y")
 	p.See("staging still has vol-1")
 	p.Keys("esc", "v", "enter")
-	if p.See("vol-1  /back", "type staging"); len(cloud.Left) == 0 {
+	p.See("vol-1  /back", "type staging")
+	if len(cloud.Left) == 0 {
 		t.Fatal("the volume is removed without the name")
 	}
 	p.Type("staging\n")
 	p.See("nothing is left in staging")
 	p.Keys("D", "y")
 	p.See("removed the destination staging")
-	if p.Miss("● staging"); envfile.List(p.dir) != nil || len(cloud.Left) > 0 {
+	p.Miss("● staging")
+	if envfile.List(p.dir) != nil || len(cloud.Left) > 0 {
 		t.Errorf("left: %v, %v", envfile.List(p.dir), cloud.Left)
 	}
 }

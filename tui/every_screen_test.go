@@ -33,9 +33,15 @@ import (
 
 // moreSituations are the states with screens of their own, in addition to situations.
 var moreSituations = map[string]func(d *desk){
-	"first screen": func(d *desk) { d.Keys("end"); d.m.actByID("app.welcome") },
-	"learn":        func(d *desk) { d.m.actByID("app.welcome"); d.Keys("l") },
-	"tour":         func(d *desk) { d.m.lessons.beginTour() },
+	"first screen": func(d *desk) {
+		d.Keys("end")
+		d.m.actByID("app.welcome")
+	},
+	"learn": func(d *desk) {
+		d.m.actByID("app.welcome")
+		d.Keys("l")
+	},
+	"tour": func(d *desk) { d.m.lessons.beginTour() },
 	"mistakes": func(d *desk) {
 		d.Paste("Orphan {\n\tinstaller: scirpt\n\timports: Nothing.port;\n}\n")
 		d.Keys("f8")
@@ -48,7 +54,10 @@ var moreSituations = map[string]func(d *desk){
 		d.WaitRest()
 		d.m.selects(pane.Selected{Instance: "/app1/tomcat/guestbook"})
 	},
-	"past": func(d *desk) { d.start(); d.m.do(pane.Travel{Entry: 30}) },
+	"past": func(d *desk) {
+		d.start()
+		d.m.do(pane.Travel{Entry: 30})
+	},
 	"environment": func(d *desk) {
 		d.m.runs.openLab(d.m.cfg.Environment("staging"))
 		d.Send(nil)
@@ -130,7 +139,8 @@ func (c *crawler) follow(r route) *desk {
 	cfg := c.config(dir)
 	d := &desk{}
 	d.Driver = tuitest.New(c.t, 80, 24, func(driver *tuitest.Driver) tuitest.Terminal {
-		cfg.Now, cfg.After = driver.Now, driver.After
+		cfg.Now = driver.Now
+		cfg.After = driver.After
 		d.m = New(cfg)
 		return Cells{d.m}
 	})
@@ -215,7 +225,11 @@ func (c *crawler) situation(s step) {
 	for _, lens := range lensActs {
 		d.m.actByID(lens)
 		for _, id := range paneOrder {
-			r := start.then(lens+", "+id, func(d *desk) { d.m.actByID(lens); d.Send(nil); d.m.focus(id) })
+			r := start.then(lens+", "+id, func(d *desk) {
+				d.m.actByID(lens)
+				d.Send(nil)
+				d.m.focus(id)
+			})
 			d.m.focus(id)
 			d.Send(nil)
 			c.check(d, r)
@@ -404,7 +418,11 @@ func (c *crawler) texts() {
 	}
 	d := c.follow(nil)
 	for i, e := range c.course.Exercises {
-		r := route{{e.Name, func(d *desk) { d.m.lessons.study(i); d.Send(nil); d.Keys("h", "h", "h", "home") }}}
+		r := route{{e.Name, func(d *desk) {
+			d.m.lessons.study(i)
+			d.Send(nil)
+			d.Keys("h", "h", "h", "home")
+		}}}
 		d.take(r[0])
 		for before := ""; before != d.Screen(); d.Keys("pgdown") {
 			c.check(d, r)
@@ -421,7 +439,10 @@ func (c *crawler) names() {
 			d.m.do(pane.Open{File: "graph/main.graph", Span: source.Span{Start: at, End: at}})
 			d.Keys("f2")
 		}},
-		{"new script", func(d *desk) { d.m.focus("files"); d.Keys("n", "s") }},
+		{"new script", func(d *desk) {
+			d.m.focus("files")
+			d.Keys("n", "s")
+		}},
 	} {
 		r := route{{"start", func(*desk) {}}, s}
 		d := c.follow(r)

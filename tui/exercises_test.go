@@ -27,7 +27,9 @@ func TestExercisesByTheKeysOfTheirTexts(t *testing.T) {
 	for i, e := range own.Exercises {
 		for _, lang := range languagesOf(i, e.Name) {
 			t.Run(e.Name+"/"+map[diag.Language]string{diag.English: "en", diag.French: "fr"}[lang], func(t *testing.T) {
-				p, keys, look := newStudent(t, own, i+1, lang, ""), coursetest.Solution(e, lang), func(string) {}
+				p := newStudent(t, own, i+1, lang, "")
+				keys := coursetest.Solution(e, lang)
+				look := func(string) {}
 				if lang == diag.French {
 					look = coursetest.FrenchOnly(t, e)
 					p.follow(coursetest.Mistakes(e), look)
@@ -77,7 +79,8 @@ func (p *student) Undeploy(_ context.Context, of []*course.Exercise) error {
 }
 
 func newStudent(t *testing.T, own *course.Course, number int, lang diag.Language, missing i18n.Text) *student {
-	desk, group := course.Desk{Root: t.TempDir(), Language: lang}, &workspace.Group{}
+	desk := course.Desk{Root: t.TempDir(), Language: lang}
+	group := &workspace.Group{}
 	p := &student{driver: &driver{t: t, dir: desk.Root}, missing: missing}
 	open := func(context.Context, string, func(i18n.Text)) (live.Lab, error) {
 		app := group.Workspaces()[0].Snapshot().Result.App
@@ -163,7 +166,8 @@ func TestExerciseTakesItsContainersAlong(t *testing.T) {
 	} {
 		p := newStudent(t, own, 18, diag.English, "")
 		p.Keys("f5", "l", "ctrl+k", "j")
-		if p.Keys(tt.keys...); slices.Contains(p.removed, "18-lab") != tt.removes {
+		p.Keys(tt.keys...)
+		if slices.Contains(p.removed, "18-lab") != tt.removes {
 			t.Errorf("%s removed %s\n%s", tt.keys, p.removed, p.Screen())
 		}
 	}
@@ -188,12 +192,14 @@ func TestKeptContainersNeedAQuestion(t *testing.T) {
 		{"n", question},
 	} {
 		p.Keys(step[0])
-		if p.See(step[1]); p.removed != nil {
+		p.See(step[1])
+		if p.removed != nil {
 			t.Fatalf("%s removed %s", step, p.removed)
 		}
 	}
 	p.Keys("t")
-	if p.See("Exercise 22/"); !slices.Equal(p.removed, []string{"21-promote"}) {
+	p.See("Exercise 22/")
+	if !slices.Equal(p.removed, []string{"21-promote"}) {
 		t.Errorf("removed %s", p.removed)
 	}
 }

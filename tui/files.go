@@ -58,7 +58,8 @@ func (ed *edits) createFile(name string) {
 	if ed.refuses(name) {
 		return
 	}
-	f, done := refactor.NewFile(ed.snap.Result, name), i18n.Textf("created %s", name)
+	f := refactor.NewFile(ed.snap.Result, name)
+	done := i18n.Textf("created %s", name)
 	var target source.File
 	if file, is := refactor.TargetOf(name); is && ed.snap.Free(file) == nil {
 		target = refactor.NewFile(ed.snap.Result, file)
@@ -130,7 +131,9 @@ func (ed *edits) moveFile(m source.Move, then func()) {
 // warnOfDeployments calls then with a warning for each environment that has its file at or below a name, and is or may
 // be deployed. It does not ask managers on other hosts.
 func (ed *edits) warnOfDeployments(name string, then func(lines []i18n.Text)) {
-	ws, snap, find := ed.ws, ed.snap, ed.cfg.Deployments
+	ws := ed.ws
+	snap := ed.snap
+	find := ed.cfg.Deployments
 	environments := slices.DeleteFunc(config.Names(snap.FS, config.Environments), func(e string) bool {
 		return !strings.HasPrefix(config.Path(config.Environments, e)+"/", name+"/")
 	})
@@ -181,7 +184,10 @@ func (ed *edits) toggleRename(d *undoStep, on bool) {
 	case ed.snap.Free(m.To) != nil:
 		drop(i18n.Textf("not undone: %s exists again, so %s keeps its name", m.To, m.From))
 	case len(d.files) == 0:
-		ed.moveFile(m, func() { d.off, ed.message = true, pane.Tell{Text: i18n.Textf("undone: %s", d.title)} })
+		ed.moveFile(m, func() {
+			ed.message = pane.Tell{Text: i18n.Textf("undone: %s", d.title)}
+			d.off = true
+		})
 	default:
 		ed.turn(d, on)
 		ed.settle(d, m.To, ed.message)
@@ -191,13 +197,16 @@ func (ed *edits) toggleRename(d *undoStep, on bool) {
 // settle writes a rename that was just made or undone in memory, then shows a message. file is its current name. If it
 // cannot be written, it is taken back.
 func (ed *edits) settle(d *undoStep, file string, done pane.Tell) {
-	ws, files, off := ed.ws, slices.Clone(d.files), d.off
+	ws := ed.ws
+	files := slices.Clone(d.files)
+	off := d.off
 	adapt := func(name, saved string) string {
 		at := slices.IndexFunc(files, func(f changedFile) bool { return f.file == name })
 		if at < 0 {
 			return saved
 		}
-		from, to := files[at].before, files[at].after
+		from := files[at].before
+		to := files[at].after
 		if off {
 			from, to = to, from
 		}
@@ -277,7 +286,8 @@ func (ed *edits) restoreFile(d *undoStep, name string, restore func() (string, e
 		as, err = restore()
 		return err
 	}, pane.Moved{}, func() {
-		d.off, ed.message = true, pane.Tell{Text: i18n.Textf("undone: %s", d.title)}
+		ed.message = pane.Tell{Text: i18n.Textf("undone: %s", d.title)}
+		d.off = true
 		if as == name {
 			return
 		}

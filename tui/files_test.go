@@ -187,7 +187,8 @@ func TestDeleteAsksAndIsUndone(t *testing.T) {
 	p.Type("# unsaved\n")
 	p.Keys("ctrl+k", "f", "left", "delete")
 	p.See("Delete graph/MySQL/scripts?", "unsaved text is deleted too", "deploy.sh")
-	if p.Keys("enter"); !p.exists(script) {
+	p.Keys("enter")
+	if !p.exists(script) {
 		t.Fatal("the default deletes")
 	}
 	p.Keys("d", "y")
@@ -206,7 +207,8 @@ func TestPaletteFindsCommandsWithoutPrefix(t *testing.T) {
 	for _, language := range []string{"LANG=en_GB.UTF-8", inFrench} {
 		p := sit(t, "lamp", 80, 24, language)
 		p.Type("# a comment\n")
-		if p.command("", "save all"); len(p.ws.Snapshot().Dirty) > 0 {
+		p.command("", "save all")
+		if len(p.ws.Snapshot().Dirty) > 0 {
 			t.Errorf("nothing was saved\n%s", p.Screen())
 		}
 		p.command("", "simul")
@@ -268,7 +270,8 @@ func TestUndoSkipsARenameWhoseOldNameIsTaken(t *testing.T) {
 		p.See("created " + from)
 		p.Keys("ctrl+k", "u")
 		p.See("not undone: " + from + " exists again")
-		if p.Keys("ctrl+k", "u"); !p.exists(script) || !p.exists(to) || len(p.ws.Snapshot().Dirty) > 0 {
+		p.Keys("ctrl+k", "u")
+		if !p.exists(script) || !p.exists(to) || len(p.ws.Snapshot().Dirty) > 0 {
 			t.Errorf("the disk is wrong\n%s", p.Screen())
 		}
 	}
@@ -295,7 +298,8 @@ func TestRenameIsOnTheDiskBesideUnsavedText(t *testing.T) {
 	if p.read(mainGraph) != saved || p.text(mainGraph) != unsaved || len(p.ws.Snapshot().Dirty) != 1 {
 		t.Fatalf("the disk is wrong after undo\n%s", p.Screen())
 	}
-	if p.Keys("ctrl+k", "s"); p.read(mainGraph) != unsaved {
+	p.Keys("ctrl+k", "s")
+	if p.read(mainGraph) != unsaved {
 		t.Errorf("it is not saved\n%s", p.Screen())
 	}
 }

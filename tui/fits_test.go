@@ -34,7 +34,8 @@ func (p *driver) seeAllServices() {
 	p.t.Helper()
 	rows := strings.Split(p.Screen(), "\n")
 	header, _, _ := strings.Cut(rows[1], "Topology")
-	left, picture := 0, ""
+	left := 0
+	picture := ""
 	if at := strings.LastIndex(header, "│━"); at >= 0 {
 		left = len([]rune(header[:at]))
 	}
@@ -71,7 +72,8 @@ func (p *driver) fitsAt(name string, sizes ...[2]int) {
 }
 
 func TestAllServicesAreVisible(t *testing.T) {
-	small, large := [2]int{80, 24}, [2]int{160, 50}
+	small := [2]int{80, 24}
+	large := [2]int{160, 50}
 	for _, s := range seed.Sample(samples.All(), 3) {
 		sit(t, s.Name, 80, 24).fitsAt(s.Name, small, large)
 	}
@@ -81,7 +83,8 @@ func TestAllServicesAreVisible(t *testing.T) {
 
 	r := rand.New(rand.NewPCG(1, 0))
 	for k, n := range []int{8, 20} { // a chain with shortcuts needs the most room
-		graph, machines := "VM {\ninstaller: target;\nchildren: S0;\n}\n", ""
+		graph := "VM {\ninstaller: target;\nchildren: S0;\n}\n"
+		machines := ""
 		for i := range n {
 			graph += fmt.Sprintf("Service%02d {\nextends: S0;\nexports: ip, port = 80;\n", i)
 			for j := i + 1; j < n; j++ {

@@ -42,7 +42,8 @@ func planChanges() []func(*plan.Want, *plan.Have) {
 	}
 	files := func(names ...string) func(*plan.Want, *plan.Have) {
 		return func(w *plan.Want, h *plan.Have) {
-			w.Recipes, h.Recipes = planRecipe("1", names...), planRecipe("2", names...)
+			w.Recipes = planRecipe("1", names...)
+			h.Recipes = planRecipe("2", names...)
 		}
 	}
 	return []func(*plan.Want, *plan.Have){
@@ -50,7 +51,10 @@ func planChanges() []func(*plan.Want, *plan.Have) {
 		func(_ *plan.Want, h *plan.Have) { h.Graph = nil },
 		func(w *plan.Want, _ *plan.Have) { w.Restart = true },
 		func(w *plan.Want, _ *plan.Have) { w.App.Descriptor.Description = "autre" },
-		func(w *plan.Want, _ *plan.Have) { w.App.Descriptor.Name, w.App.Descriptor.ExportsPrefix = "autre", "X" },
+		func(w *plan.Want, _ *plan.Have) {
+			w.App.Descriptor.Name = "autre"
+			w.App.Descriptor.ExportsPrefix = "X"
+		},
 		func(w *plan.Want, h *plan.Have) {
 			h.Template = manager.TemplateID{Name: "app", Version: "1"}
 			w.Template = manager.TemplateID{Name: "app", Version: "2"}
@@ -112,7 +116,8 @@ func planStates() (all [][]manager.Status) {
 // Real plans, for each pair of changes in each state, have no English left.
 func TestPlansAreFrench(t *testing.T) {
 	t.Parallel()
-	texts, kinds := map[i18n.Text]bool{}, map[plan.Kind]bool{}
+	texts := map[i18n.Text]bool{}
+	kinds := map[plan.Kind]bool{}
 	changes := planChanges()
 	for _, statuses := range planStates() {
 		for i, first := range changes {

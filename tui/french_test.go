@@ -33,8 +33,14 @@ var frenchScenes = []struct {
 		p.choose("/back/mysql")
 		p.Keys("!")
 	}},
-	{"disabled", func(p *driver) { p.choose("/front"); p.Keys("s") }},
-	{"details", func(p *driver) { p.command(">", "go to the picture"); p.Keys("f4", "+") }},
+	{"disabled", func(p *driver) {
+		p.choose("/front")
+		p.Keys("s")
+	}},
+	{"details", func(p *driver) {
+		p.command(">", "go to the picture")
+		p.Keys("f4", "+")
+	}},
 	{"inspector", func(p *driver) {
 		p.Keys("f5")
 		p.WaitRest()

@@ -83,7 +83,8 @@ func play(t *testing.T, deeds []byte) {
 		was[name] = p.text(name)
 	}
 	for _, b := range deeds {
-		if p.deed(b); p.Ended {
+		p.deed(b)
+		if p.Ended {
 			break
 		}
 	}
@@ -109,7 +110,8 @@ func (p *driver) undone(name, text string) {
 	p.command("", name)
 	p.Keys("esc") // close the search bar
 	for range 200 {
-		if p.Keys("ctrl+z"); p.text(name) == text {
+		p.Keys("ctrl+z")
+		if p.text(name) == text {
 			return
 		}
 	}

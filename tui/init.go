@@ -61,7 +61,10 @@ func (ap *applications) askInit() {
 	}
 	ap.do(pane.Ask{
 		Title: "Init a project", Hint: "the folder of the project", Text: ".",
-		Then: func(dir string) []pane.Intent { ap.offerInit(ap.expand(dir)); return nil },
+		Then: func(dir string) []pane.Intent {
+			ap.offerInit(ap.expand(dir))
+			return nil
+		},
 	})
 }
 
@@ -70,7 +73,10 @@ func (ap *applications) offerInit(dir string) { ap.planInit(dir, InitChoices{}) 
 
 func (ap *applications) planInit(dir string, chosen InitChoices) {
 	plan := ap.cfg.Projects.Plan
-	again := func(chosen InitChoices) []pane.Intent { ap.planInit(dir, chosen); return nil }
+	again := func(chosen InitChoices) []pane.Intent {
+		ap.planInit(dir, chosen)
+		return nil
+	}
 	ap.later(func() tea.Msg {
 		p, err := plan(context.Background(), dir, chosen)
 		lines := make([]i18n.Text, len(p.Report))
@@ -101,7 +107,10 @@ func (ap *applications) planInit(dir string, chosen InitChoices) {
 				ap.do(pick)
 			default:
 				ap.do(pane.Confirm{
-					Title: title, Lines: lines, Yes: true, Then: func() []pane.Intent { ap.applyInit(p); return nil },
+					Title: title, Lines: lines, Yes: true, Then: func() []pane.Intent {
+						ap.applyInit(p)
+						return nil
+					},
 				})
 			}
 		})

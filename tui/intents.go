@@ -65,7 +65,8 @@ func (m *Model) selects(s pane.Selected) {
 	if s == m.sel {
 		return
 	}
-	if m.sel = s; m.layout.focus == "topology" {
+	m.sel = s
+	if m.layout.focus == "topology" {
 		m.tree.ChooseService(s.Instance)
 	}
 	m.notify(s)

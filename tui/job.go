@@ -40,7 +40,8 @@ func (j *job) doing() i18n.Text { return cmp.Or(j.build, j.progress.last(), j.wh
 // followBuild shows the progress of images in place of that of the job.
 func (jb *jobs) followBuild(v *live.View) {
 	if j := jb.job; j != nil {
-		if j.build = ""; v.Building {
+		j.build = ""
+		if v.Building {
 			j.build = v.Pace
 		}
 	}

@@ -82,7 +82,8 @@ func TestFreshKeys(t *testing.T) {
 		fmt.Fprintf(&b, "\n## %s\n\n| Key | After ^K | Does | En français | Name |\n| --- | --- | --- | --- | --- |\n",
 			p.title)
 		for _, a := range p.actions {
-			titles, french := i18n.Strings(p.titles[a.ID]), []string(nil)
+			titles := i18n.Strings(p.titles[a.ID])
+			french := []string(nil)
 			for _, title := range p.titles[a.ID] {
 				french = append(french, locale.In(diag.French, title))
 			}

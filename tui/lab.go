@@ -140,8 +140,12 @@ func (rs *runs) openWith(l Lab, open func(context.Context, func(i18n.Text)) (liv
 // adopt makes an opened lab the run, in place of a simulation or a trace.
 func (rs *runs) adopt(lab live.Lab, l Lab) {
 	rs.clear()
-	rs.run, rs.lab, rs.option, rs.message = lab, lab, l, pane.Tell{}
-	rs.state, rs.lastOpen = deploymentStateOf(lab.View()), &l.Environment
+	rs.run = lab
+	rs.lab = lab
+	rs.option = l
+	rs.message = pane.Tell{}
+	rs.state = deploymentStateOf(lab.View())
+	rs.lastOpen = &l.Environment
 	rs.refresh(rs.snap)
 	rs.later(rs.cfg.WaitForUpdate(lab))
 	rs.showOpen()

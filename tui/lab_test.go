@@ -68,16 +68,25 @@ func sitInLabAt(t testing.TB, dir string, w, h int, options ...func(*labour)) *l
 	}
 	p.Driver = drive(t, w, h, tui.Config{
 		Workspace: ws, Group: group, Seed: 1, Getenv: getenv(), Language: p.language,
-		WaitForUpdate:  func(live.Lab) tea.Cmd { return nil }, // hear sends the notices
-		SavePreference: func(name, value string) error { p.kept[name] = value; return nil },
-		Preflight:      func(ctx context.Context, dir string) (live.Preflight, error) { return p.foresees(ctx, dir) },
-		Browse:         func(url string) error { p.visits = append(p.visits, url); return nil },
-		Deployments:    func(context.Context, string) []tui.Deployment { return p.deployed(p) },
-		Labs:           []tui.Lab{p.bench()},
-		Environment:    p.environment,
-		LoadSession:    func(string) []byte { return p.session },
-		SaveSession:    func(_ string, data []byte) error { p.session = data; return nil },
-		Setup:          p.setup,
+		WaitForUpdate: func(live.Lab) tea.Cmd { return nil }, // hear sends the notices
+		SavePreference: func(name, value string) error {
+			p.kept[name] = value
+			return nil
+		},
+		Preflight: func(ctx context.Context, dir string) (live.Preflight, error) { return p.foresees(ctx, dir) },
+		Browse: func(url string) error {
+			p.visits = append(p.visits, url)
+			return nil
+		},
+		Deployments: func(context.Context, string) []tui.Deployment { return p.deployed(p) },
+		Labs:        []tui.Lab{p.bench()},
+		Environment: p.environment,
+		LoadSession: func(string) []byte { return p.session },
+		SaveSession: func(_ string, data []byte) error {
+			p.session = data
+			return nil
+		},
+		Setup: p.setup,
 	}, &p.m)
 	return p
 }
@@ -304,7 +313,8 @@ func (p *labour) looksInside() {
 	if len(p.visits) != 1 || !strings.HasPrefix(p.visits[0], "http://") || !strings.HasSuffix(p.visits[0], ":80") {
 		p.t.Errorf("opened %v", p.visits)
 	}
-	if p.Keys("ctrl+k", "W"); p.visits[len(p.visits)-1] != "/#link=CODE&app=&path=/front/haproxy&view=instances" {
+	p.Keys("ctrl+k", "W")
+	if p.visits[len(p.visits)-1] != "/#link=CODE&app=&path=/front/haproxy&view=instances" {
 		p.t.Errorf("opened %v", p.visits)
 	}
 	p.Keys("x")
@@ -380,7 +390,11 @@ var labScenes = []struct {
 	play func(p *labour)
 }{
 	{"choose", func(*labour) {}},
-	{"plan", func(p *labour) { p.Keys("l"); p.choose("/app2"); p.Keys("a", "enter") }},
+	{"plan", func(p *labour) {
+		p.Keys("l")
+		p.choose("/app2")
+		p.Keys("a", "enter")
+	}},
 	{"waiting", func(p *labour) {
 		p.Keys("l")
 		p.choose("/back/mysql")
@@ -390,7 +404,11 @@ var labScenes = []struct {
 		p.WaitRest()
 	}},
 	{"logs", func(p *labour) { p.Keys("l", "ctrl+k", "g") }},
-	{"inspector", func(p *labour) { p.Keys("l"); p.choose("/front/haproxy"); p.Keys("ctrl+k", "n") }},
+	{"inspector", func(p *labour) {
+		p.Keys("l")
+		p.choose("/front/haproxy")
+		p.Keys("ctrl+k", "n")
+	}},
 	{"down", func(p *labour) { p.Keys("l", "shift+f5") }},
 }
 

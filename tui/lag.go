@@ -35,7 +35,8 @@ func (rs *runs) lookForLag() {
 			if !behind || rs.lab != lab || rs.lag != lagUnknown {
 				return
 			}
-			if rs.lag = lagging; !rs.message.Problem {
+			rs.lag = lagging
+			if !rs.message.Problem {
 				rs.message = pane.Tell{Text: lagNote}
 			}
 		})

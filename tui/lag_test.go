@@ -17,7 +17,8 @@ func TestReopenedLabSaysThatItIsBehind(t *testing.T) {
 		}}}
 	})
 	p.See("LAB is behind", "Shift+F4 reloads", "the lab is behind your files; Shift+F4 brings it up to date")
-	if p.Miss("live reload"); p.lab.Reloads != 0 {
+	p.Miss("live reload")
+	if p.lab.Reloads != 0 {
 		t.Error("looking has reloaded the lab")
 	}
 	p.Keys("shift+f4")

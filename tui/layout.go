@@ -163,10 +163,12 @@ func (a arrangement) bottomEdge(name string) edge {
 // does not shrink, nor grow over the cursor.
 func (m *Model) yieldRoom() {
 	first := len(m.slots) == 0
-	if m.slots = arrange(m.layout); len(m.slots) < 2 {
+	m.slots = arrange(m.layout)
+	if len(m.slots) < 2 {
 		return
 	}
-	next, last := m.layout, len(m.slots)-1
+	next := m.layout
+	last := len(m.slots) - 1
 	switch m.slots[last].shown {
 	case "problems":
 		next.vacant = m.snap == nil || len(m.snap.Problems) == 0
@@ -180,7 +182,8 @@ func (m *Model) yieldRoom() {
 	}
 	slots := arrange(next)
 	if first || next.focus != "editor" || !next.vacant && (m.cursor == nil || m.cursor.Y < slots[last].area.Y) {
-		m.layout, m.slots = next, slots
+		m.layout = next
+		m.slots = slots
 	}
 }
 
@@ -194,7 +197,8 @@ func designSlots(a arrangement, area cell.Rect, kind size) []slot {
 		slots = append(slots,
 			slot{name: "files", area: upper, panes: []string{"files"}},
 			slot{name: "instances", area: lower, panes: []string{"instances"}, top: edge{"tree", -1}})
-		top, explorer = rest, edge{"explorer", 1}
+		top = rest
+		explorer = edge{"explorer", 1}
 	}
 	if kind == wide {
 		centre, right := column(top, top.W-a.size("picture", clamp(area.W*3/8, 40, 90), 20, top.W-30))

@@ -73,8 +73,10 @@ type learner struct {
 
 // follow reacts to what the last message has changed in the open exercise.
 func (ls *lessons) follow() {
-	e, p := ls.current(), ls.learner.now
-	if ls.layout.cues = nil; e == nil {
+	e := ls.current()
+	p := ls.learner.now
+	ls.layout.cues = nil
+	if e == nil {
 		return
 	}
 	ls.doAll(p.Update(ls.observe(e)))
@@ -98,7 +100,8 @@ func (ls *lessons) note(e *course.Exercise, n course.Notes) {
 	if c.Notes == nil {
 		c.Notes = map[string]course.Notes{}
 	}
-	if c.Notes[e.Name] = n; c.Note != nil {
+	c.Notes[e.Name] = n
+	if c.Note != nil {
 		if err := c.Note(e, n); err != nil {
 			ls.message = problem(err)
 		}
@@ -132,15 +135,21 @@ func (ls *lessons) renewExercisePane() {
 	o := exercise.Options{Language: ls.cfg.Language, More: ls.lessonActions}
 	if is {
 		e := ls.cfg.Course.Exercises[at]
-		o.Exercise, o.Number, o.Of, o.Solved = e, at+1, len(ls.cfg.Course.Exercises), ls.solved(e)
+		o.Exercise = e
+		o.Number = at + 1
+		o.Of = len(ls.cfg.Course.Exercises)
+		o.Solved = ls.solved(e)
 		o.Success = func() { ls.solve(e) }
 		o.Reached = ls.cfg.Course.Notes[e.Name].Reached
 		o.Reach = func(lines []string) { ls.note(e, course.Notes{Reached: lines}) }
-		ls.layout.explorer, ls.layout.weak = false, ls.layout.weak || e.NeedsWeakPoints()
+		ls.layout.explorer = false
+		ls.layout.weak = ls.layout.weak || e.NeedsWeakPoints()
 		clear(ls.layout.shown) // the tabs of the last exercise
 	}
-	ls.learner.leaving, ls.layout.cues = false, nil
-	ls.layout.lesson, ls.learner.now = is, exercise.New(o)
+	ls.learner.leaving = false
+	ls.layout.cues = nil
+	ls.layout.lesson = is
+	ls.learner.now = exercise.New(o)
 	ls.panes["exercise"] = ls.learner.now
 }
 
@@ -178,7 +187,8 @@ func (ls *lessons) lessonActions() []pane.Action {
 	if !ls.learner.now.Solved() {
 		unsolved = "solve the exercise first; h gives hints"
 	}
-	c, e := ls.cfg.Course, ls.cfg.Course.Exercises[at]
+	c := ls.cfg.Course
+	e := ls.cfg.Course.Exercises[at]
 	next := act("exercise.next", "n", "Next exercise", last, func() { ls.study(at + 1) })
 	if e.Engine && c.NoEngine != "" && !ls.solved(e) {
 		next = act("exercise.next", "n", "Skip the exercise", "", func() { ls.skip(at) })
@@ -242,7 +252,10 @@ func (ls *lessons) study(at int) { ls.enter(at, ls.cfg.Course.Open, "") }
 
 // switchTo removes the containers of some exercises, and opens one, after everything else was saved.
 func (ls *lessons) switchTo(to entrance, gone []*course.Exercise) {
-	c, e, group, anew := ls.cfg.Course, ls.cfg.Course.Exercises[to.at], ls.cfg.Group, to.said != ""
+	c := ls.cfg.Course
+	e := ls.cfg.Course.Exercises[to.at]
+	group := ls.cfg.Group
+	anew := to.said != ""
 	open := func(left error) tea.Msg {
 		dir, err := to.prepare(e)
 		if err != nil {
@@ -256,7 +269,8 @@ func (ls *lessons) switchTo(to entrance, gone []*course.Exercise) {
 				delete(c.Notes, e.Name)
 				ls.apps.anew = ws
 			}
-			if ls.entered(ws, err, to); left != nil {
+			ls.entered(ws, err, to)
+			if left != nil {
 				ls.message = problem(left)
 			}
 		})
@@ -276,18 +290,21 @@ func (ls *lessons) switchTo(to entrance, gone []*course.Exercise) {
 
 // entered shows an exercise and closes the previous one.
 func (ls *lessons) entered(ws *workspace.Workspace, err error, to entrance) {
-	before, at := ls.ws, to.at
+	before := ls.ws
+	at := to.at
 	if err == nil {
 		ls.learner.at[ws] = at
 	}
-	if ls.apps.opened(ws, err); ls.ws != ws || err != nil {
+	ls.apps.opened(ws, err)
+	if ls.ws != ws || err != nil {
 		return
 	}
 	if _, exercise := ls.learner.at[before]; exercise && before.Dir() != ws.Dir() {
 		ls.cfg.Group.Remove(before.Dir())
 	}
 	delete(ls.learner.at, before)
-	ls.cfg.Course.Last, ls.learner.resumed = at, to.resumes
+	ls.cfg.Course.Last = at
+	ls.learner.resumed = to.resumes
 	ls.focus("exercise")
 	ls.prepareContainers()
 	ls.ran("opened an exercise", "learn", fmt.Sprint(at+1))

@@ -20,7 +20,8 @@ type entrance struct {
 
 // enter opens an exercise. Only containers that were made since the open one was opened go without a question.
 func (ls *lessons) enter(at int, prepare func(*course.Exercise) (string, error), said i18n.Text) {
-	c, to := ls.cfg.Course, entrance{at: at, prepare: prepare, said: said}
+	c := ls.cfg.Course
+	to := entrance{at: at, prepare: prepare, said: said}
 	if c.Engine == nil {
 		ls.switchTo(to, nil)
 		return
@@ -33,7 +34,8 @@ func (ls *lessons) enter(at int, prepare func(*course.Exercise) (string, error),
 
 // enterBeside is enter, once the exercises with containers are known.
 func (ls *lessons) enterBeside(to entrance, deployed []*course.Exercise) {
-	target, anew := ls.cfg.Course.Exercises[to.at], to.said != ""
+	target := ls.cfg.Course.Exercises[to.at]
+	anew := to.said != ""
 	to.resumes = !anew && slices.Contains(deployed, target)
 	var gone, kept []*course.Exercise
 	for _, e := range ls.cfg.Course.Exercises {
@@ -55,7 +57,8 @@ func (ls *lessons) enterBeside(to entrance, deployed []*course.Exercise) {
 // askAboutKept asks what becomes of kept containers. The first answer removes nothing. They cannot stay beside another
 // exercise with containers, which may need their names and ports.
 func (ls *lessons) askAboutKept(to entrance, gone, kept []*course.Exercise) {
-	all, q := ls.cfg.Course.Exercises, pane.Choose{Title: "Remove the kept containers?"}
+	all := ls.cfg.Course.Exercises
+	q := pane.Choose{Title: "Remove the kept containers?"}
 	for _, e := range kept {
 		q.Lines = append(q.Lines, i18n.Textf("Exercise %d still has containers.", slices.Index(all, e)+1))
 	}

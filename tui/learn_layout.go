@@ -61,7 +61,8 @@ func (a arrangement) cue() string {
 // showCue makes the pane of the step visible without moving the focus. If the focused pane has its slot, it borrows the
 // last other one. The first slot is that of the exercise.
 func showCue(a arrangement, slots []slot) {
-	cue, slots := a.cue(), slots[1:]
+	cue := a.cue()
+	slots = slots[1:]
 	if cue == "" {
 		return
 	}
@@ -72,7 +73,8 @@ func showCue(a arrangement, slots []slot) {
 	}
 	for i, s := range slices.Backward(slots) {
 		if !s.has(a.focus) {
-			slots[i].panes, slots[i].shown = append([]string{cue}, s.panes...), cue
+			slots[i].panes = append([]string{cue}, s.panes...)
+			slots[i].shown = cue
 			return
 		}
 	}

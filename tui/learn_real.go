@@ -50,7 +50,8 @@ func (ls *lessons) prepareContainers() {
 
 // skip leaves out an exercise. The list follows the last one.
 func (ls *lessons) skip(at int) {
-	c, e := ls.cfg.Course, ls.current()
+	c := ls.cfg.Course
+	e := ls.current()
 	ls.note(e, course.Notes{Reached: c.Notes[e.Name].Reached, Skipped: true})
 	if at+1 < len(c.Exercises) {
 		ls.study(at + 1)
@@ -61,20 +62,25 @@ func (ls *lessons) skip(at int) {
 
 // observe returns what the conditions of an exercise look at, and begins to watch a new real run.
 func (ls *lessons) observe(e *course.Exercise) (o exercise.Observed) {
-	rs, c := ls.runs, ls.cfg.Course
+	rs := ls.runs
+	c := ls.cfg.Course
 	if s := ls.weak.state; !s.Stale && ls.weak.environment == "" {
 		o.Weak = s.Report
 	}
-	if o.NoEngine = c.NoEngine; !e.Engine || rs.run == nil {
+	o.NoEngine = c.NoEngine
+	if !e.Engine || rs.run == nil {
 		return o
 	}
 	v := rs.run.View()
-	if o.View = v; rs.lab == nil {
+	o.View = v
+	if rs.lab == nil {
 		return o
 	}
 	counts := v.Real && (rs.option.Containers || rs.inEnvironment())
 	if ls.learner.watched != rs.lab {
-		if ls.learner.watched, ls.learner.leaving = rs.lab, false; counts && c.Engine != nil {
+		ls.learner.watched = rs.lab
+		ls.learner.leaving = false
+		if counts && c.Engine != nil {
 			c.NoEngine = ""
 			ls.watch(rs.lab, cmp.Or(e.Page, "/"))
 		}
@@ -98,13 +104,15 @@ func (ls *lessons) watch(lab live.Lab, path string) {
 	}
 	again := func(time.Time) tea.Msg { return outcome(func() { ls.watch(lab, path) }) }
 	ls.later(func() tea.Msg {
-		releases, page := releasesOf(lab), course.Page{}
+		releases := releasesOf(lab)
+		page := course.Page{}
 		if address != "" {
 			page = engine.Page(context.Background(), address+path)
 		}
 		return outcome(func() {
 			if ls.runs.lab == lab {
-				ls.runs.observed.Releases, ls.runs.observed.Page = releases, page
+				ls.runs.observed.Releases = releases
+				ls.runs.observed.Page = page
 				ls.later(ls.cfg.After(pagePause, again))
 			}
 		})
@@ -141,7 +149,8 @@ func isPractice(l Lab) bool { return l.Environment == "" || l.Environment == cou
 
 // practises reports whether the open exercise has containers, or is about to have some.
 func (ls *lessons) practises() bool {
-	e, rs := ls.current(), ls.runs
+	e := ls.current()
+	rs := ls.runs
 	return e != nil && e.Engine && ls.cfg.Course.Engine != nil &&
 		(rs.lab != nil && isPractice(rs.option) || slices.ContainsFunc(rs.deployedIn, isPractice) || rs.jobs.job != nil)
 }
@@ -189,7 +198,8 @@ const removingContainers i18n.Text = "removing the containers of exercises"
 
 // undeploy removes the containers of those exercises that need an engine.
 func (ls *lessons) undeploy(of []*course.Exercise, then func(error)) {
-	engine, rs := ls.cfg.Course.Engine, ls.runs
+	engine := ls.cfg.Course.Engine
+	rs := ls.runs
 	of = slices.DeleteFunc(of, func(e *course.Exercise) bool { return !e.Engine })
 	switch {
 	case engine == nil || len(of) == 0:
@@ -205,7 +215,8 @@ func (ls *lessons) undeploy(of []*course.Exercise, then func(error)) {
 		remove := func(ctx context.Context, _ func(i18n.Text)) error { return engine.Undeploy(ctx, of) }
 		ls.learner.leaving = false // the user may cancel
 		rs.jobs.work(removingContainers, remove, func(err error) {
-			if ls.learner.leaving = true; err == nil && slices.Contains(of, ls.current()) {
+			ls.learner.leaving = true
+			if err == nil && slices.Contains(of, ls.current()) {
 				rs.deployedIn = slices.DeleteFunc(rs.deployedIn, isPractice)
 			}
 			then(err)

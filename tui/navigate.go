@@ -50,7 +50,8 @@ func (m *Model) both() {
 
 // lens selects a lens. The Run lens also selects an instance if none is selected, so that the inspector is not empty.
 func (m *Model) lens(l Lens, focus string) {
-	m.layout.lens, m.layout.zoomed = l, false
+	m.layout.lens = l
+	m.layout.zoomed = false
 	m.focus(focus)
 	if l == Run && m.sel.Instance == "" {
 		m.doAll(m.tree.Share())

@@ -35,7 +35,8 @@ func TestLongWorkCallsBack(t *testing.T) {
 		d := opened(t)
 		d.m.cfg.Preferences["notify"] = tt.how
 		d.m.layout.lens = tt.lens
-		if d.Send(tea.BlurMsg{}); !tt.away {
+		d.Send(tea.BlurMsg{})
+		if !tt.away {
 			d.Send(tea.FocusMsg{})
 		}
 		d.m.jobs.work("opening the lab", func(context.Context, func(i18n.Text)) error { return tt.err }, func(error) {})

@@ -26,7 +26,10 @@ var paneOrder = []string{
 func (m *Model) renewPanes() {
 	ed := editor.New(editor.Options{Now: m.cfg.Now, Language: m.cfg.Language, Manner: m.prefs.editorPreferences()})
 	found := problems.New(m.cfg.Language)
-	m.editor, m.language.problems, m.picture, m.tree = ed, found, topology.New(), instances.New()
+	m.editor = ed
+	m.language.problems = found
+	m.picture = topology.New()
+	m.tree = instances.New()
 	m.picture.SetClock(m.cfg.Now)
 	m.picture.Still(m.prefs.still())
 	done, some := m.panes["commands"] // its list is kept when another application is opened

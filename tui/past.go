@@ -75,9 +75,11 @@ func (rs *runs) pastOff() i18n.Text {
 func (rs *runs) pastTitle(v *live.View) i18n.Text {
 	n := tallyOf(v)
 	g := rs.look.Glyphs()
-	moment, key := i18n.Text("PAST %s of %s"), i18n.Text("Esc: now")
+	moment := i18n.Text("PAST %s of %s")
+	key := i18n.Text("Esc: now")
 	if v.Record != "" {
-		moment, key = "TRACE %s of %s", "Esc: end"
+		moment = "TRACE %s of %s"
+		key = "Esc: end"
 	}
 	if !rs.past.away() {
 		key = ""
@@ -116,7 +118,8 @@ func (rs *runs) timeActions() []pane.Action {
 	if rs.past.view != nil {
 		at = rs.past.view.Past.Entry
 	}
-	first, last := off, here
+	first := off
+	last := here
 	if first == "" && rs.past.view != nil && at == 0 {
 		first = "nothing happened before"
 	}
@@ -145,7 +148,8 @@ func (rs *runs) stepBack(at int) {
 
 // stepForward shows the next entry, or the present after the last one.
 func (rs *runs) stepForward(at int) {
-	if at++; at >= rs.past.tape.Len() {
+	at++
+	if at >= rs.past.tape.Len() {
 		at = -1
 	}
 	rs.goToMoment(at)
@@ -222,7 +226,8 @@ func (rs *runs) comparison(a, b *live.View, now bool) (i18n.Text, []overlay.Line
 
 // difference describes the change of an instance and its reason in one line.
 func (rs *runs) difference(d history.Difference) i18n.Text {
-	from, to := pane.LookOf(rs.look, d.From), pane.LookOf(rs.look, d.To)
+	from := pane.LookOf(rs.look, d.From)
+	to := pane.LookOf(rs.look, d.To)
 	switch {
 	case d.Went:
 		return i18n.Textf("%s %s, then removed", from.Glyph, from.Word)

@@ -67,14 +67,16 @@ func (d *pasteDetector) step(msg tea.Msg, idle time.Duration, use keyUse) (out [
 }
 
 func (d *pasteDetector) key(msg tea.KeyPressMsg, use keyUse) (out []tea.Msg, wait time.Duration) {
-	idle, text := d.idle, pastedText(msg)
+	idle := d.idle
+	text := pastedText(msg)
 	d.idle = 0
 	d.keys++
 	if text == "" {
 		return append(d.flush(), msg), 0
 	}
 	if d.held == nil {
-		d.use, d.burst = use, d.burst[:0]
+		d.use = use
+		d.burst = d.burst[:0]
 	}
 	if len(d.burst) < burstKeys && !slices.Contains(d.burst, text) {
 		d.burst = append(d.burst, text)

@@ -47,7 +47,10 @@ type program struct {
 // NewPlain returns a terminal without a screen. The functions of the configuration are used as for one with a screen.
 func NewPlain(cfg Config) *Plain {
 	p := &Plain{look: theme.Quiet().Speaking(cfg.Language)}
-	cfg.Exec = func(cmd *exec.Cmd, then func(error) tea.Msg) tea.Cmd { p.program = &program{cmd, then}; return nil }
+	cfg.Exec = func(cmd *exec.Cmd, then func(error) tea.Msg) tea.Cmd {
+		p.program = &program{cmd, then}
+		return nil
+	}
 	if find := cfg.Deployments; find != nil { // the same lines must do the same, whether a lab runs or not
 		cfg.Deployments = func(ctx context.Context, dir string) []Deployment {
 			found := find(ctx, dir)
@@ -59,8 +62,12 @@ func NewPlain(cfg Config) *Plain {
 	}
 	p.m = New(cfg)
 	p.m.plain = true
-	p.m.look, p.m.clip = p.look, p.print // copied text is printed on its own line
-	p.m.layout.w, p.m.layout.h = 120, 40 // nothing is drawn, but only panes that fit on the screen can get the focus
+	// copied text is printed on its own line
+	p.m.look = p.look
+	p.m.clip = p.print
+	// nothing is drawn, but only panes that fit on the screen can get the focus
+	p.m.layout.w = 120
+	p.m.layout.h = 40
 	return p
 }
 
@@ -210,7 +217,8 @@ func (p *Plain) ask() {
 	if top == p.asked {
 		return
 	}
-	if p.asked = top; top == nil {
+	p.asked = top
+	if top == nil {
 		return
 	}
 	heard := overlay.Hear(top, p.look)
@@ -269,7 +277,9 @@ func (p *Plain) happened() {
 	}
 	v := p.m.runs.run.View()
 	if v.Trace != p.trace {
-		p.trace, p.read, p.still = v.Trace, 0, false
+		p.trace = v.Trace
+		p.read = 0
+		p.still = false
 		if p.hurry && p.m.runs.sim != nil {
 			p.m.runs.sim.SetSpeed(0)
 		}
@@ -293,7 +303,9 @@ func (p *Plain) rested(v *live.View) {
 	rest := p.m.runs.sim != nil && !p.m.runs.sim.Awake() && !p.m.runs.sim.Paused()
 	if rest && !p.still {
 		n := tallyOf(v)
-		started, waiting, failed := n.started, n.waiting, n.failed
+		started := n.started
+		waiting := n.waiting
+		failed := n.failed
 		p.say("At rest after %s: %d of %d started, %d waiting, %d failed.",
 			pane.Clock(v.Now), started, len(v.Statuses), waiting, failed)
 	}

@@ -56,7 +56,8 @@ func Speak(ctx context.Context, cfg Config, in io.Reader, out io.Writer, talks b
 	if cfg.Getenv == nil {
 		cfg.Getenv = os.Getenv
 	}
-	watch, hear := cfg.Watch, cfg.WaitForUpdate
+	watch := cfg.Watch
+	hear := cfg.WaitForUpdate
 	if watch == nil {
 		watch = Watcher(ctx)
 	}
@@ -76,10 +77,12 @@ func Speak(ctx context.Context, cfg Config, in io.Reader, out io.Writer, talks b
 
 // run is the event loop. It handles lines and results one at a time.
 func (s *speech) run(talks bool) {
-	wanted, lines := make(chan struct{}), make(chan string)
+	wanted := make(chan struct{})
+	lines := make(chan string)
 	defer close(wanted)
 	go read(s.ctx, s.in, wanted, lines)
-	asked, over := false, false
+	asked := false
+	over := false
 	for !s.p.Ended && s.failure == nil {
 		idle := s.pending == 0 && !s.p.Busy()
 		if over && idle {
@@ -94,8 +97,10 @@ func (s *speech) run(talks bool) {
 		case ask <- struct{}{}:
 			asked = true
 		case line, open := <-lines:
-			if asked = false; !open {
-				over, lines = true, nil
+			asked = false
+			if !open {
+				over = true
+				lines = nil
 				continue
 			}
 			s.do(s.p.Type(line))
@@ -132,7 +137,9 @@ func (s *speech) do(cmd tea.Cmd) {
 	}
 	if program := s.p.program; program != nil {
 		s.p.program = nil
-		program.cmd.Stdin, program.cmd.Stdout, program.cmd.Stderr = s.in, s.out, s.out
+		program.cmd.Stdin = s.in
+		program.cmd.Stdout = s.out
+		program.cmd.Stderr = s.out
 		s.do(s.p.Update(program.then(program.cmd.Run())))
 	}
 }

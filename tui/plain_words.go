@@ -209,10 +209,12 @@ func (p *Plain) act(a pane.Action, rest string) {
 		if !p.selects(first) {
 			return
 		}
-		rest, a = strings.TrimSpace(more), p.action(a.ID)
+		rest = strings.TrimSpace(more)
+		a = p.action(a.ID)
 	} else if first != "" && strings.HasPrefix(a.ID, "topology.") {
 		var known bool
-		if rest, known = p.selectsService(a.ID, rest); !known {
+		rest, known = p.selectsService(a.ID, rest)
+		if !known {
 			return
 		}
 		a = p.action(a.ID)
@@ -344,7 +346,8 @@ func (p *Plain) open(rest string) {
 // line replaces a line of the open file. editor.undo reverts this.
 func (p *Plain) line(rest string) {
 	number, text, _ := strings.Cut(rest, " ")
-	file, n := p.m.editor.Place().File, 0
+	file := p.m.editor.Place().File
+	n := 0
 	doc, err := p.m.ws.Read(file)
 	if err != nil {
 		p.say(i18n.FromError(err))

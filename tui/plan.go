@@ -21,7 +21,8 @@ func (rs *runs) propose(q consent.Request) {
 		return
 	}
 	rs.forgetError()
-	run, save := rs.run, rs.texts.savedAll
+	run := rs.run
+	save := rs.texts.savedAll
 	switch {
 	case rs.kind() == live.Simulation:
 		plan, err := rs.planner(q)(context.Background())
@@ -183,10 +184,13 @@ func (rs *runs) accept(a *consent.Approval) {
 		rs.apply(a)
 		return
 	}
-	l, restarted, outdated := rs.option, rs.option, false
+	l := rs.option
+	restarted := rs.option
+	outdated := false
 	restarted.Open = func(ctx context.Context, dir string, progress func(i18n.Text)) (live.Lab, error) {
 		lab, err := a.Restart(ctx, progress)
-		if outdated = errors.Is(err, live.ErrOtherPlan); outdated {
+		outdated = errors.Is(err, live.ErrOtherPlan)
+		if outdated {
 			return l.Open(ctx, dir, progress)
 		}
 		return lab, err
@@ -205,7 +209,8 @@ func (rs *runs) accept(a *consent.Approval) {
 
 // apply is accept once the lab has the manager that the plan needs.
 func (rs *runs) apply(a *consent.Approval) {
-	p, r := a.Plan(), newRequest(rs.run)
+	p := a.Plan()
+	r := newRequest(rs.run)
 	if rs.kind() == live.Deployment {
 		rs.panes["promote"].Update(promote.Doing(p.Steps))
 		rs.panes["promote"].Update(promote.Phased(p.Ordered))
@@ -217,9 +222,10 @@ func (rs *runs) apply(a *consent.Approval) {
 		rs.showRun()
 		switch {
 		case rs.kind() == live.Simulation: // the simulation executes the steps in virtual time
-			rs.request, rs.message = r, pane.Tell{
+			rs.message = pane.Tell{
 				Text: i18n.Textf("applying %s", i18n.Plural(p.Doable, "%d step", "%d steps")),
 			}
+			rs.request = r
 			rs.applied()
 			return
 		case errors.Is(err, live.ErrOtherPlan):
@@ -250,7 +256,8 @@ func (rs *runs) applied() {
 	switch steps, over, err := rs.sim.Applied(); {
 	case !over:
 	case err != nil:
-		rs.request, rs.message = nil, pane.Tell{}
+		rs.request = nil
+		rs.message = pane.Tell{}
 		rs.failed("all of the plan", err)
 	default:
 		rs.planAccepted(steps)

@@ -47,30 +47,55 @@ func TestEnterInTheList(t *testing.T) {
 	}{
 		{
 			"letters, then Enter",
-			func(p *driver) { p.Type(", MySQL.po"); p.Keys("enter") },
+			func(p *driver) {
+				p.Type(", MySQL.po")
+				p.Keys("enter")
+			},
 			"GuestBook.port, MySQL.port;",
 		},
-		{"a sign, then Enter", func(p *driver) { p.Type(", MySQL."); p.Keys("enter") }, "GuestBook.port, MySQL.\n\t;"},
-		{"a sign, then Tab", func(p *driver) { p.Type(", MySQL."); p.Keys("tab") }, "GuestBook.port, MySQL.*;"},
+		{"a sign, then Enter", func(p *driver) {
+			p.Type(", MySQL.")
+			p.Keys("enter")
+		}, "GuestBook.port, MySQL.\n\t;"},
+		{"a sign, then Tab", func(p *driver) {
+			p.Type(", MySQL.")
+			p.Keys("tab")
+		}, "GuestBook.port, MySQL.*;"},
 		{
 			"a sign, moved, then Enter",
-			func(p *driver) { p.Type(", MySQL."); p.Keys("down", "enter") },
+			func(p *driver) {
+				p.Type(", MySQL.")
+				p.Keys("down", "enter")
+			},
 			"GuestBook.port, MySQL.database;",
 		},
-		{"asked for, then Enter", func(p *driver) { p.Type(", "); p.Keys("ctrl+space", "enter") }, "GuestBook.port, "},
+		{"asked for, then Enter", func(p *driver) {
+			p.Type(", ")
+			p.Keys("ctrl+space", "enter")
+		}, "GuestBook.port, "},
 		{
 			"a whole name, then Enter",
-			func(p *driver) { p.Type(", MySQL.port"); p.Keys("enter") },
+			func(p *driver) {
+				p.Type(", MySQL.port")
+				p.Keys("enter")
+			},
 			"GuestBook.port, MySQL.port\n\t;",
 		},
 		{
 			"Esc, then Enter",
-			func(p *driver) { p.Type(", MySQL.po"); p.Keys("esc", "enter") },
+			func(p *driver) {
+				p.Type(", MySQL.po")
+				p.Keys("esc", "enter")
+			},
 			"GuestBook.port, MySQL.po\n\t;",
 		},
 		{
 			"Esc goes no layer back",
-			func(p *driver) { p.Keys("f4"); p.Type(", MySQL.po"); p.Keys("esc", "f4") },
+			func(p *driver) {
+				p.Keys("f4")
+				p.Type(", MySQL.po")
+				p.Keys("esc", "f4")
+			},
 			"MySQL.po;",
 		},
 	} {
@@ -108,7 +133,10 @@ func TestListEnds(t *testing.T) {
 		{"hover, and back", func(p *driver) { p.Keys("f1", "esc") }},
 		{"find", func(p *driver) { p.Keys("ctrl+f", "esc") }},
 		{"a click elsewhere", func(p *driver) { p.ClickOn("installer: script") }},
-		{"the wheel elsewhere", func(p *driver) { p.Wheel(28, 2, 1); p.Wheel(28, 2, -1) }},
+		{"the wheel elsewhere", func(p *driver) {
+			p.Wheel(28, 2, 1)
+			p.Wheel(28, 2, -1)
+		}},
 		{"a change on the disk", func(p *driver) { p.write(mainGraph, "# new\n"+p.read(mainGraph)) }},
 	} {
 		t.Run(c.name, func(t *testing.T) {

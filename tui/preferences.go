@@ -74,7 +74,8 @@ func (pf *preferences) reread(s Settings) {
 	if s.Text == pf.cfg.Settings.Text {
 		return
 	}
-	habits, keys := maps.Clone(pf.cfg.Preferences), pf.configured.Keys
+	habits := maps.Clone(pf.cfg.Preferences)
+	keys := pf.configured.Keys
 	problems := pf.read(s)
 	switch {
 	case len(problems) > 0:
@@ -161,7 +162,8 @@ func (pf *preferences) withKeyNames(text string) string {
 
 // pressed runs the action of the focused pane that has the pressed key; false if there is none.
 func (pf *preferences) pressed(focus pane.Pane, msg tea.KeyPressMsg) bool {
-	key, usual := msg.String(), focus.Actions()
+	key := msg.String()
+	usual := focus.Actions()
 	for i, a := range pf.withKeys(usual) {
 		switch {
 		case a.Key != key:
@@ -224,7 +226,10 @@ func (pf *preferences) showSettings() {
 	for _, p := range pf.problems() {
 		items = append(items, overlay.Item{
 			Title: i18n.FromError(p),
-			Do:    func() []pane.Intent { pf.editSettings(); return nil },
+			Do: func() []pane.Intent {
+				pf.editSettings()
+				return nil
+			},
 		})
 	}
 	for _, s := range settings.All {
@@ -242,7 +247,10 @@ func (pf *preferences) showSettings() {
 			items = append(items, overlay.Item{
 				Title:  i18n.Raw(settings.KeyOf + a.ID + " = " + cmp.Or(now, "none")),
 				Detail: i18n.Textf("usually %s", cmp.Or(overlay.KeyName(a.Key), "none")),
-				Do:     func() []pane.Intent { pf.editSettings(); return nil },
+				Do: func() []pane.Intent {
+					pf.editSettings()
+					return nil
+				},
 			})
 		}
 	}

@@ -34,9 +34,15 @@ func (h *home) sit(t testing.TB, dir string, size [2]int) *tuitest.Driver {
 	}
 	return drive(t, size[0], size[1], tui.Config{
 		Workspace: ws, Group: group, Seed: 1, Getenv: getenv("EDITOR=micro -x"), Settings: h.file(),
-		SavePreference: func(name, value string) error { h.text = settings.Set(h.text, name, value); return nil },
-		LoadSession:    func(dir string) []byte { return []byte(h.desk[dir]) },
-		SaveSession:    func(dir string, desk []byte) error { h.desk[dir] = string(desk); return nil },
+		SavePreference: func(name, value string) error {
+			h.text = settings.Set(h.text, name, value)
+			return nil
+		},
+		LoadSession: func(dir string) []byte { return []byte(h.desk[dir]) },
+		SaveSession: func(dir string, desk []byte) error {
+			h.desk[dir] = string(desk)
+			return nil
+		},
 	}, &h.m)
 }
 
@@ -117,7 +123,8 @@ func TestSettingsAreChosen(t *testing.T) {
 
 // A project is opened with the same files, cursor, selection and sizes as when it was closed.
 func TestSessionComesBack(t *testing.T) {
-	h, dir := &home{}, lamp(t)
+	h := &home{}
+	dir := lamp(t)
 	d := h.sit(t, dir, sizes[1])
 	d.Keys("ctrl+p")
 	d.Type(instances)
@@ -139,7 +146,8 @@ func TestSessionComesBack(t *testing.T) {
 
 // The session of a newer version is neither restored nor replaced.
 func TestSessionOfANewerVersion(t *testing.T) {
-	h, dir := &home{}, lamp(t)
+	h := &home{}
+	dir := lamp(t)
 	h.sit(t, dir, sizes[1])
 	h.m.Abandon()
 	for name, desk := range h.desk {

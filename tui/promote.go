@@ -31,7 +31,9 @@ func (rs *runs) runPreflight() {
 	if rs.jobs.job != nil {
 		return
 	}
-	if ws, look := rs.ws, rs.cfg.Preflight; look != nil {
+	ws := rs.ws
+	look := rs.cfg.Preflight
+	if look != nil {
 		rs.panes["promote"].Update(promote.Look{})
 		rs.looks++
 		last := rs.looks
@@ -81,7 +83,8 @@ func (rs *runs) lookForPlan() {
 			if rs.planLook != look || rs.lab != look.lab {
 				return
 			}
-			if rs.planLook = nil; look.again || state != rs.state {
+			rs.planLook = nil
+			if look.again || state != rs.state {
 				rs.showOpen()
 				rs.lookForPlan()
 				return
@@ -143,7 +146,8 @@ func (rs *runs) askForReleases(tries int) {
 func (rs *runs) followReleases(v *live.View) {
 	if now := deploymentStateOf(v); now != rs.state {
 		rs.state = now
-		if rs.doAll(rs.panes["promote"].Update(promote.Changed{})); rs.layout.lens == Promote {
+		rs.doAll(rs.panes["promote"].Update(promote.Changed{}))
+		if rs.layout.lens == Promote {
 			rs.lookForReleases()
 		}
 	}
@@ -161,7 +165,8 @@ type deploymentState struct {
 func deploymentStateOf(v *live.View) deploymentState {
 	s := deploymentState{v.Rollout.ID, v.Rollout.State, v.Rollout.Stage != "", -1, false}
 	if !v.Rollout.Open() && !v.Moving() {
-		s.started, s.settled = countStarted(v), isSettled(v)
+		s.started = countStarted(v)
+		s.settled = isSettled(v)
 	}
 	return s
 }
@@ -255,8 +260,12 @@ func (rs *runs) showOpen() {
 // showOpenPlan sends the open lab to the Promote pane, with the plan that updates it.
 func (rs *runs) showOpenPlan(p live.Plan, err error) {
 	d := rs.option.destination()
-	d.Steps, d.Remarks = p.Steps, max(len(p.Steps)-p.Doable, 0)
-	d.Rehearsal, d.Faults, d.Timeline, d.Conflict = p.Rehearsal, p.Faults, p.Timeline, p.Conflict
+	d.Steps = p.Steps
+	d.Remarks = max(len(p.Steps)-p.Doable, 0)
+	d.Rehearsal = p.Rehearsal
+	d.Faults = p.Faults
+	d.Timeline = p.Timeline
+	d.Conflict = p.Conflict
 	if err != nil {
 		d.Off = i18n.FromError(err)
 	}

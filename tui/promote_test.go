@@ -180,8 +180,14 @@ func TestEnterAsksForAPlanThatAppeared(t *testing.T) {
 	for name, before := range map[string]func(p *labour){
 		"destroyed": func(p *labour) { p.Type("xstaging\n") },
 		"closed":    func(p *labour) { p.Keys("c") },
-		"declined":  func(p *labour) { grow(p); p.Keys("r", "f5", "e", "esc") },
-		"no return": func(p *labour) { grow(p); p.Keys("r", "b", "enter") },
+		"declined": func(p *labour) {
+			grow(p)
+			p.Keys("r", "f5", "e", "esc")
+		},
+		"no return": func(p *labour) {
+			grow(p)
+			p.Keys("r", "b", "enter")
+		},
 		"failed": func(p *labour) {
 			grow(p)
 			p.lab.Fails = errors.New("exit code 127")
@@ -204,7 +210,8 @@ func TestEnterAsksForAPlanThatAppeared(t *testing.T) {
 				p.Keys("enter")
 			})
 			done := len(p.lab.Done)
-			if p.Keys("r", "enter"); len(p.lab.Done) == done {
+			p.Keys("r", "enter")
+			if len(p.lab.Done) == done {
 				t.Errorf("the plan that was asked for is not applied\n%s", p.Screen())
 			}
 		})
@@ -227,7 +234,8 @@ func TestPlanOfAnEnvironmentAsksBeforeItSaves(t *testing.T) {
 		for _, no := range []string{"esc", "enter"} {
 			p.Keys(keys...)
 			p.See("Save these files, then show the plan?", instances)
-			if p.Keys(no); p.read(instances) != saved {
+			p.Keys(no)
+			if p.read(instances) != saved {
 				t.Fatalf("%v, %s saved the text", keys, no)
 			}
 		}
@@ -324,7 +332,8 @@ func TestMenuRefusesAnotherKindOfLab(t *testing.T) {
 	p.Keys("f5")
 	p.See("another lab exists", "destroy this one first")
 	p.untouched(func() { p.Keys("l") })
-	if p.See("LAB", "●10/10"); p.lab != lab {
+	p.See("LAB", "●10/10")
+	if p.lab != lab {
 		t.Error("another lab was opened")
 	}
 

@@ -50,7 +50,8 @@ func (rs *runs) askWhereToSave() {
 		Hint:  "the file",
 		Text:  "run.jsonl",
 		Then: func(file string) []pane.Intent {
-			if file = strings.TrimSpace(file); file != "" {
+			file = strings.TrimSpace(file)
+			if file != "" {
 				rs.saveTrace(file, false)
 			}
 			return nil
@@ -139,7 +140,9 @@ func (rs *runs) play(r Record) {
 
 // playOn creates a simulation with the states of the displayed entry of a recorded run, and applies a change to it.
 func (rs *runs) playOn(change []scenario.Step) {
-	v, ws, cfg := rs.past.view, rs.ws, rs.cfg
+	v := rs.past.view
+	ws := rs.ws
+	cfg := rs.cfg
 	var o simulator.Options
 	fresh := func() session.World { return cfg.NewWorld(v.App, o) }
 	var w session.World

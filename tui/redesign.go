@@ -25,8 +25,12 @@ func (ap *applications) redesign(do editFunc) {
 	}
 	ap.whenSaved("Save these files, then change the application?", func() {
 		var c *edit.Change
-		dir, lang := ap.ws.Dir(), ap.cfg.Language
-		ap.designStep(func() (err error) { c, err = draft(dir, lang, do); return err }, func() {
+		dir := ap.ws.Dir()
+		lang := ap.cfg.Language
+		ap.designStep(func() (err error) {
+			c, err = draft(dir, lang, do)
+			return err
+		}, func() {
 			if len(c.Cautions) == 0 {
 				ap.writeChange(c, nil)
 				return
@@ -52,7 +56,10 @@ func (ap *applications) whenSaved(question i18n.Text, then func()) {
 	if files := ap.unsaved(); len(files) > 0 {
 		ap.do(pane.Confirm{
 			Title: question, Lines: indented(files), Yes: true,
-			Then: func() []pane.Intent { ap.texts.savedAll(then); return nil },
+			Then: func() []pane.Intent {
+				ap.texts.savedAll(then)
+				return nil
+			},
 		})
 		return
 	}
@@ -66,7 +73,8 @@ func (ap *applications) designStep(work func() error, then func()) {
 	ap.later(func() tea.Msg {
 		err := work()
 		return outcome(func() {
-			if ap.designing = false; ap.ws != ws || err != nil {
+			ap.designing = false
+			if ap.ws != ws || err != nil {
 				ap.designs = nil
 			}
 			switch {
@@ -100,7 +108,8 @@ func (ap *applications) writeChange(c *edit.Change, then func()) {
 		return
 	}
 	if off := ap.writeOff(); off != "" {
-		ap.message, ap.typedAhead = pane.Tell{Text: off, Problem: true}, nil
+		ap.message = pane.Tell{Text: off, Problem: true}
+		ap.typedAhead = nil
 		return
 	}
 	var changed []workspace.Change
@@ -119,13 +128,15 @@ func (ap *applications) writeChange(c *edit.Change, then func()) {
 		if c.Code != "" {
 			ap.message.Text = i18n.Textf("%s; ^O opens it", step.title)
 		}
-		if ap.runs.edits.record(step); c.Subject != "" {
+		ap.runs.edits.record(step)
+		if c.Subject != "" {
 			ap.selects(pane.Selected{Instance: c.Subject})
 		}
 		if then != nil {
 			then()
 		}
-		if ap.followFiles(); unread != nil {
+		ap.followFiles()
+		if unread != nil {
 			ap.message = problem(unread)
 		}
 	})

@@ -20,7 +20,8 @@ var canary = manager.RolloutStatus{ID: 2, State: manager.RolloutRunning, Steps: 
 func withCanary(p *labour) {
 	p.opened = func(b *tui.Bench) {
 		b.Do(manager.DeployAndStart{})
-		b.Done, b.Alter = nil, func(v *live.View) {
+		b.Done = nil
+		b.Alter = func(v *live.View) {
 			v.Rollout, v.Gate.Sides = canary, []api.GateSide{
 				{Component: "Web", Instances: 2, Figures: api.Figures{Traffic: &api.Traffic{Requests: 90}}},
 				{
@@ -54,7 +55,8 @@ func TestEnterOnlyOpensWhatIsDeployed(t *testing.T) {
 	p.See("rollout at a gate", "Press Enter to open")
 	p.Keys("enter")
 	p.See("STAGING", "2 old Web", "5 (50.0%)", "^K X abort", "are being rolled out")
-	if p.Miss("Do this"); len(p.lab.Done) > 0 {
+	p.Miss("Do this")
+	if len(p.lab.Done) > 0 {
 		t.Errorf("staging got %q", p.lab.Done)
 	}
 }
@@ -71,7 +73,10 @@ func TestWorkbenchReturnsToWhatWasOpen(t *testing.T) {
 		}
 		return append(runningLab(nil)(p), prod, p.runningIn("staging", manager.RolloutStatus{}))
 	}
-	p := sitInLabAt(t, before.dir, 120, 24, func(p *labour) { p.session, p.deployed = before.session, deployed })
+	p := sitInLabAt(t, before.dir, 120, 24, func(p *labour) {
+		p.session = before.session
+		p.deployed = deployed
+	})
 	p.See("[3 Promote]", "STAGING", "prod: rollout at a gate")
 	rollout.State = manager.RolloutDone
 	p.Advance(time.Minute)
@@ -87,7 +92,8 @@ func TestPlanIsDroppedWhenTheDeploymentChanges(t *testing.T) {
 	p.lab.Uses = "! an outdated line"
 	p.Keys("r")
 	p.See("an outdated line")
-	p.lab.Uses, p.lab.Alter = "", func(v *live.View) { v.Rollout.ID += 2 }
+	p.lab.Uses = ""
+	p.lab.Alter = func(v *live.View) { v.Rollout.ID += 2 }
 	p.hear()
 	p.Miss("an outdated line")
 	p.untouched(func() { p.Keys("enter") })
@@ -140,8 +146,10 @@ func TestOldErrorGoesWithTheNextAttempt(t *testing.T) {
 	p.See("the build failed")
 	// The look for drift has failed too, and is not tried again.
 	during := "the build failed"
-	p.lab.Refuses, p.lab.Planning = nil, func() { during = p.m.View().Content }
-	if p.Keys("enter"); strings.Count(during, "the build failed") > strings.Count(during, "unknown: the build failed") {
+	p.lab.Refuses = nil
+	p.lab.Planning = func() { during = p.m.View().Content }
+	p.Keys("enter")
+	if strings.Count(during, "the build failed") > strings.Count(during, "unknown: the build failed") {
 		t.Error(during)
 	}
 }

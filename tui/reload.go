@@ -79,7 +79,8 @@ func (rs *runs) followSaves() {
 			continue
 		}
 		rs.noteSave(s)
-		rs.request, rs.message = nil, pane.Tell{Text: s.Line().MapRaw(sanitize.Plain), Problem: len(s.Problems) > 0}
+		rs.message = pane.Tell{Text: s.Line().MapRaw(sanitize.Plain), Problem: len(s.Problems) > 0}
+		rs.request = nil
 	}
 }
 
@@ -87,12 +88,14 @@ func (rs *runs) toggleLiveReload() {
 	defer rs.followSaves()
 	if settings.LiveReload(rs.cfg.Preferences) {
 		rs.prefs.keep(settings.LiveReloadName, "off")
-		rs.reloadDue, rs.message = noReload, pane.Tell{Text: "live reload is off"}
+		rs.reloadDue = noReload
+		rs.message = pane.Tell{Text: "live reload is off"}
 		return
 	}
 	rs.prefs.keep(settings.LiveReloadName, "on")
 	rs.message = pane.Tell{Text: "live reload is on"}
-	if rs.applySaved(); rs.reloadDue == reloadSaved {
+	rs.applySaved()
+	if rs.reloadDue == reloadSaved {
 		rs.reloadDue = reloadWanted
 	}
 }
@@ -133,7 +136,8 @@ func (rs *runs) applySaved() {
 	case rs.jobs.job == nil && !slices.ContainsFunc(lab.View().Statuses, deployed):
 	case rs.liveReload() && rs.yields():
 	case rs.liveReload():
-		if rs.reloadDue = max(rs.reloadDue, reloadSaved); rs.reloadWaits() && !rs.message.Problem {
+		rs.reloadDue = max(rs.reloadDue, reloadSaved)
+		if rs.reloadWaits() && !rs.message.Problem {
 			rs.reloadNote = i18n.Textf("the reload waits for unsaved text; ^K s saves it: %s",
 				strings.Join(rs.unsaved(), ", "))
 			rs.message = pane.Tell{Text: rs.reloadNote}
@@ -186,8 +190,10 @@ func (rs *runs) reloadIfDue() {
 func (rs *runs) reload(cause reloadCause) {
 	var plan live.Plan
 	lab, r, applied := rs.lab, newRequest(rs.run), false
-	r.save, rs.rebuilt = rs.rebuilt, present.Save{}
-	if rs.request = r; rs.message.Problem || rs.message.Text == rs.reloadNote {
+	r.save = rs.rebuilt
+	rs.rebuilt = present.Save{}
+	rs.request = r
+	if rs.message.Problem || rs.message.Text == rs.reloadNote {
 		rs.message = pane.Tell{}
 	}
 	rs.jobs.work("reloading", func(ctx context.Context, progress func(i18n.Text)) (err error) {

@@ -106,15 +106,18 @@ func TestLiveReload(t *testing.T) {
 	good := p.read("graph/main.graph")
 	p.write("graph/main.graph", good+"Db { installer: script;\n}\n")
 	p.See("not reloaded: fix", "main.graph:11", "(Enter")
-	if p.Keys("enter", "right", "left"); len(p.lab.Names) != applied {
+	p.Keys("enter", "right", "left")
+	if len(p.lab.Names) != applied {
 		t.Fatal("a broken save reached the lab")
 	}
 	p.See("Ln 11")
 	p.write("graph/main.graph", good)
 	p.See("applied 1 step")
 
-	p.lab.Same, applied = true, len(p.lab.Names)
-	if p.write(webProgram, "0\n"); len(p.lab.Names) != applied {
+	p.lab.Same = true
+	applied = len(p.lab.Names)
+	p.write(webProgram, "0\n")
+	if len(p.lab.Names) != applied {
 		t.Fatal("files that the lab has were applied again")
 	}
 	p.lab.Same = false
@@ -124,7 +127,8 @@ func TestLiveReload(t *testing.T) {
 	p.See("not reloaded: the disk is full")
 	p.Miss("Not done")
 
-	p.lab.Fails, p.lab.During = nil, func() {
+	p.lab.Fails = nil
+	p.lab.During = func() {
 		p.lab.Alter = func(v *live.View) { crashed(lifecycle.Cause{Output: "oops"})(&v.Statuses[1]) }
 	}
 	p.write(webProgram, "2\n")
@@ -161,7 +165,8 @@ func TestSaveReplacesAReload(t *testing.T) {
 		first := p.lab.Applying
 		p.See("reloading")
 		p.lab.During = nil
-		if p.write(webProgram, "2\n"); first.Err() == nil || p.lab.Reloads != planned+2 {
+		p.write(webProgram, "2\n")
+		if first.Err() == nil || p.lab.Reloads != planned+2 {
 			t.Errorf("the first reload has the error %v, %d were planned", first.Err(), p.lab.Reloads-planned)
 		}
 		p.lab.Fails = errors.New("too late")
@@ -182,7 +187,11 @@ func TestCrashLoopIsSteady(t *testing.T) {
 		Cause:     lifecycle.Cause{Output: "oops"},
 	}
 	for _, state := range []lifecycle.State{lifecycle.Unresolved, lifecycle.Starting} {
-		p.shows(func(s *manager.Status) { s.State, s.Crashes, s.Failure = state, 3, failure })
+		p.shows(func(s *manager.Status) {
+			s.State = state
+			s.Crashes = 3
+			s.Failure = failure
+		})
 		p.See("✗ web", "crashed", "exit 1, oops, 3 crashes", "●1/2 ✗1")
 	}
 	p.Resize(80, 24) // the row is too short
@@ -210,7 +219,8 @@ func TestLiveReloadOff(t *testing.T) {
 	p.lab.Outdated = []string{"/vm/web"}
 	p.Keys("shift+f2")
 	p.See("LAB reload off")
-	applied, planned := len(p.lab.Names), p.lab.Reloads
+	applied := len(p.lab.Names)
+	planned := p.lab.Reloads
 	p.write(webProgram, "1\n")
 	if len(p.lab.Names) != applied || p.lab.Reloads != planned+1 || p.kept["live-reload"] != "off" {
 		t.Fatalf("%d requests, %d plans, settings %v", len(p.lab.Names)-applied, p.lab.Reloads-planned, p.kept)
@@ -237,7 +247,8 @@ func TestEnvironmentIsNeverReloaded(t *testing.T) {
 		p.Keys("shift+f2", "shift+f4")
 	})
 	p.See("an environment is never reloaded")
-	if p.Miss("live reload"); p.lab.Reloads != 0 {
+	p.Miss("live reload")
+	if p.lab.Reloads != 0 {
 		t.Errorf("%d reloads were planned", p.lab.Reloads)
 	}
 }
@@ -252,7 +263,10 @@ func TestOpenRollout(t *testing.T) {
 		Steps:  4,
 		Reason: "waits for /vm/web",
 	}.Completed()
-	p.lab.Alter = func(v *live.View) { v.Rollout, v.Behind = r, true }
+	p.lab.Alter = func(v *live.View) {
+		v.Rollout = r
+		v.Behind = true
+	}
 	p.hear()
 	p.Miss("F5 applies the text")
 	p.See("●2/2  rollout 1/4", "rollout 1/4: waits for /vm/web")
@@ -310,7 +324,8 @@ func TestRolloutInFrench(t *testing.T) {
 		p.See("●2/2  déploiement en pause 1/4", french)
 	}
 	p.shows(func(s *manager.Status) {
-		s.State, s.Failure = lifecycle.Unresolved, &lifecycle.Failure{Operation: "start"}
+		s.State = lifecycle.Unresolved
+		s.Failure = &lifecycle.Failure{Operation: "start"}
 	})
 	p.choose("/vm/web")
 	p.Keys("w")

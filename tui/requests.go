@@ -69,7 +69,8 @@ func failureOf(s manager.Status) (at time.Time, failed bool) {
 
 // failureMessage describes the failure of an instance for the status line.
 func failureMessage(s manager.Status) pane.Tell {
-	f, tell := s.Failure, pane.Tell{Problem: true}
+	f := s.Failure
+	tell := pane.Tell{Problem: true}
 	switch {
 	case f == nil:
 		return pane.Tell{Text: i18n.Textf("%s has a problem.", s.Path), Problem: true}
@@ -124,14 +125,16 @@ func (r *request) abort(v *live.View) (e trace.Entry, found bool) {
 func (r *request) next(v *live.View, shown pane.Tell) (message pane.Tell, over bool) {
 	if !r.failed {
 		if tell, found := r.failure(v); found {
-			r.failed, r.shown = true, tell.Text
+			r.failed = true
+			r.shown = tell.Text
 			return tell, false
 		}
 	}
 	if r.steps == 0 && !r.empty {
 		return shown, false
 	}
-	started, steps := countStarted(v), i18n.Plural(r.steps, "%d step", "%d steps")
+	started := countStarted(v)
+	steps := i18n.Plural(r.steps, "%d step", "%d steps")
 	over = isSettled(v) && !v.Rollout.Open()
 	old := tallyOf(v).outdated
 	switch {
@@ -160,7 +163,8 @@ func (r *request) next(v *live.View, shown pane.Tell) (message pane.Tell, over b
 
 // followRequest updates the status line with what became of the last request.
 func (rs *runs) followRequest() {
-	r, over := rs.request, true
+	r := rs.request
+	over := true
 	if r != nil && r.run == rs.run {
 		if e, aborted := r.abort(rs.run.View()); aborted {
 			rs.message = pane.Tell{Text: e.Words.MapRaw(sanitize.Plain), Problem: true}
@@ -181,7 +185,8 @@ func (rs *runs) planAccepted(steps int) {
 		rs.followProject()
 	}
 	if r := rs.request; r != nil {
-		if r.steps = steps; !r.failed {
+		r.steps = steps
+		if !r.failed {
 			r.shown = rs.message.Text
 		}
 		rs.followRequest()

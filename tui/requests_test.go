@@ -37,7 +37,8 @@ func TestAcceptedPlanIsNotAppliedYet(t *testing.T) {
 			p.Keys("down") // clears the message
 		}
 		p.lab.Do(manager.DeployAndStart{})
-		if p.hear(); fails {
+		p.hear()
+		if fails {
 			p.See("start of /back/mysql failed: ")
 			p.Miss("applied")
 		} else {

@@ -55,7 +55,8 @@ func (rs *runs) atOnceAction(key string) pane.Action {
 
 // editRollout opens the rollout file of the open environment, or else that of the application.
 func (rs *runs) editRollout() {
-	ws, own := rs.ws, ".roboconf/environments/"+rs.option.Environment+".rollout"
+	ws := rs.ws
+	own := ".roboconf/environments/" + rs.option.Environment + ".rollout"
 	file := path.Join(rs.snap.Result.Base, model.RolloutFile)
 	rs.later(func() tea.Msg {
 		if _, err := ws.Read(own); err == nil {
@@ -77,11 +78,13 @@ func (m *Model) rolloutBarHeight() int {
 // gate returns the components of the comparison at a gate that have room below the panes.
 func (m *Model) gate() api.Gate {
 	v := m.runs.current()
-	g, n := v.Gate, min(len(v.Gate.Sides), m.layout.h/10)
+	g := v.Gate
+	n := min(len(v.Gate.Sides), m.layout.h/10)
 	if n > 0 && !g.Sides[n-1].New { // its new side is next
 		n--
 	}
-	if g.Sides = g.Sides[:n]; v.Rollout.Stage == "" || v.Silent {
+	g.Sides = g.Sides[:n]
+	if v.Rollout.Stage == "" || v.Silent {
 		return api.Gate{}
 	}
 	return g
@@ -89,7 +92,9 @@ func (m *Model) gate() api.Gate {
 
 // drawRolloutBar draws an ordered rollout below the panes.
 func (m *Model) drawRolloutBar() {
-	v, t, w := m.runs.current(), m.look, m.layout.w
+	v := m.runs.current()
+	t := m.look
+	w := m.layout.w
 	if !v.InOrderedRollout() {
 		return
 	}
@@ -125,7 +130,8 @@ func (m *Model) drawRolloutKeys(y int) int {
 	}
 	keys := slices.DeleteFunc(m.sheet(), func(a pane.Action) bool { return short[a.ID] == "" || a.Off != "" })
 	for i, a := range keys {
-		if keys[i].Title = short[a.ID]; a.Key != "" {
+		keys[i].Title = short[a.ID]
+		if a.Key != "" {
 			keys[i].Key = m.prefs.withKeyNames("^K") + " " + t.Say(overlay.KeyName(a.Key))
 		}
 	}

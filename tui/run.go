@@ -78,7 +78,8 @@ func (s *stage) size() tea.Msg {
 func (s *stage) View() tea.View {
 	v := s.face()
 	_ = s.on.Show(s.grid, v.Cursor)
-	v.AltScreen, v.Cursor = false, nil
+	v.AltScreen = false
+	v.Cursor = nil
 	s.drawn = time.Now()
 	return v
 }

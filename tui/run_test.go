@@ -15,7 +15,8 @@ import (
 
 // After a panic, unsaved text is kept, and the user is told (product requirement 5.4).
 func TestTypedTextOutlivesAPanic(t *testing.T) {
-	dir, state := filepath.Join(t.TempDir(), "lamp"), t.TempDir()
+	dir := filepath.Join(t.TempDir(), "lamp")
+	state := t.TempDir()
 	copySample(t, "lamp", dir)
 	ws, err := workspace.Open(dir)
 	if err != nil {

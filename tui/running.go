@@ -128,7 +128,9 @@ func (rs *runs) carryOut(intent pane.Intent) bool {
 func (rs *runs) forget() {
 	rs.clear()
 	rs.sources = nil
-	rs.deployedIn, rs.rollouts, rs.lastOpen = nil, map[string]manager.RolloutStatus{}, nil
+	rs.deployedIn = nil
+	rs.rollouts = map[string]manager.RolloutStatus{}
+	rs.lastOpen = nil
 }
 
 // kind returns the kind of the open run.
@@ -136,8 +138,17 @@ func (rs *runs) kind() live.Kind { return live.KindOf(rs.run) }
 
 // clear removes the open run.
 func (rs *runs) clear() {
-	rs.run, rs.sim, rs.lab, rs.option, rs.past, rs.branches = nil, nil, nil, Lab{}, pastView{}, branches{}
-	rs.attached, rs.request, rs.restart, rs.reloadDue, rs.lag = false, nil, nil, noReload, noLag
+	rs.run = nil
+	rs.sim = nil
+	rs.lab = nil
+	rs.option = Lab{}
+	rs.past = pastView{}
+	rs.branches = branches{}
+	rs.attached = false
+	rs.request = nil
+	rs.restart = nil
+	rs.reloadDue = noReload
+	rs.lag = noLag
 	rs.observed = course.Real{}
 	rs.drop(rs.planDialog)
 }
@@ -193,7 +204,10 @@ func (rs *runs) begin() {
 		return
 	}
 	if rs.cfg.PrepareLab != nil && rs.kind() != live.Deployment {
-		rs.later(func() tea.Msg { rs.cfg.PrepareLab(); return nil })
+		rs.later(func() tea.Msg {
+			rs.cfg.PrepareLab()
+			return nil
+		})
 	}
 	c := pane.Choose{
 		Title: i18n.Textf("Run %s", rs.snap.Result.App.Descriptor.Name),
@@ -351,7 +365,8 @@ func (rs *runs) operate(ops ...manager.Op) {
 	var losses []i18n.Text
 	for _, op := range ops {
 		if path, is := consent.Undeployed(op); is {
-			paths, losses = append(paths, cmp.Or(path, "/")), append(losses, consent.Losses(rs.run.View(), path)...)
+			paths = append(paths, cmp.Or(path, "/"))
+			losses = append(losses, consent.Losses(rs.run.View(), path)...)
 		}
 	}
 	if paths != nil && !rs.inEnvironment() {
@@ -404,8 +419,14 @@ func (rs *runs) runActions() []pane.Action {
 		act("run.start", "f5", title, off, rs.start),
 		act("run.simulate", "", "Simulate the application", rs.simulateOff(), rs.chooseSimulation),
 		rs.stopAction(none),
-		act("run.pause", "", rs.pauseTitle(), virtual, func() { rs.sim.Pause(!rs.sim.Paused()); rs.showRun() }),
-		act("run.step", "", "Next event", still, func() { rs.sim.Step(); rs.showRun() }),
+		act("run.pause", "", rs.pauseTitle(), virtual, func() {
+			rs.sim.Pause(!rs.sim.Paused())
+			rs.showRun()
+		}),
+		act("run.step", "", "Next event", still, func() {
+			rs.sim.Step()
+			rs.showRun()
+		}),
 		act("run.faster", "", "Faster", virtual, func() { rs.pace(1) }),
 		act("run.slower", "", "Slower", virtual, func() { rs.pace(-1) }),
 		wish("run.broker", "", "Faults of the broker", none, pane.BreakBroker()),

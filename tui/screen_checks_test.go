@@ -134,7 +134,8 @@ func (d *desk) areas(texts []tuitest.Text) []area {
 }
 
 func (d *desk) overlayAreas(top overlay.Overlay) []area {
-	place, own := top.Place(80, 24), keysOf(top.Actions())
+	place := top.Place(80, 24)
+	own := keysOf(top.Actions())
 	body := area{name: fmt.Sprintf("%T", top), rect: place, keys: append(own, d.globalKeys()...)}
 	last := cell.Rect{X: place.X, Y: place.Y + place.H - 2, W: place.W, H: 1}
 	footer := area{name: "the footer of " + body.name, rect: last, keys: own}
@@ -222,7 +223,8 @@ func (c *crawler) works(shown *desk, r route, a area, key string) bool {
 		if a.pane != "" {
 			d.m.focus(a.pane)
 		}
-		if d.Send(nil); first != "" {
+		d.Send(nil)
+		if first != "" {
 			d.Keys(first)
 		}
 		look := func() string { return d.Screen() + d.Styles() + fmt.Sprint(d.Cursor()) }

@@ -31,12 +31,24 @@ var scenes = []struct {
 		p.Keys("f5")
 		p.WaitRest()
 	}},
-	{"picture", func(p *driver) { p.command(">", "go to the picture"); p.Keys("f4") }},
+	{"picture", func(p *driver) {
+		p.command(">", "go to the picture")
+		p.Keys("f4")
+	}},
 	{"help", func(p *driver) { p.Keys("f1") }},
-	{"palette", func(p *driver) { p.Keys("ctrl+p"); p.Type(">sim") }},
+	{"palette", func(p *driver) {
+		p.Keys("ctrl+p")
+		p.Type(">sim")
+	}},
 	{"leader", func(p *driver) { p.Keys("ctrl+k") }},
-	{"copy", func(p *driver) { p.choose("/app2"); p.Keys("a") }},
-	{"quit", func(p *driver) { p.Type("x"); p.Keys("ctrl+q") }},
+	{"copy", func(p *driver) {
+		p.choose("/app2")
+		p.Keys("a")
+	}},
+	{"quit", func(p *driver) {
+		p.Type("x")
+		p.Keys("ctrl+q")
+	}},
 }
 
 func TestScreens(t *testing.T) {

@@ -104,7 +104,9 @@ func compare(t *testing.T, path string, p *driver) {
 	if err := tuitest.PNG(p.Grid(), tuitest.Dark, fresh); err != nil {
 		t.Fatal(err)
 	}
-	switch had, now := pixels(path), pixels(fresh); {
+	had := pixels(path)
+	now := pixels(fresh)
+	switch {
 	case had != nil && had.Bounds() == now.Bounds() && bytes.Equal(had.Pix, now.Pix):
 	case !golden.Updating():
 		t.Errorf("%s shows another screen; make screenshots paints this one:\n%s",

@@ -54,11 +54,13 @@ func (s *search) query() text.Query { return text.Query{Text: s.what.Text, Case:
 
 // look searches outside of the loop, unless the result is already known.
 func (s *search) look() {
-	q, m := s.query(), s.m
+	q := s.query()
+	m := s.m
 	if s.found.Query == q && s.of == m.snap {
 		return
 	}
-	ws, snap := m.ws, m.snap
+	ws := m.ws
+	snap := m.snap
 	m.later(func() tea.Msg {
 		found := filesearch.In(ws, q, mostHits)
 		return outcome(func() {
@@ -77,7 +79,8 @@ func (s *search) take(found filesearch.Found) {
 		s.without = map[int]bool{}
 	}
 	s.found = found
-	if s.list.Resize(len(found.Hits)); !again {
+	s.list.Resize(len(found.Hits))
+	if !again {
 		s.list.Select(0)
 	}
 }
@@ -151,7 +154,10 @@ func (s *search) Actions() []pane.Action {
 			Key:   "enter",
 			Title: "Go there",
 			Off:   none,
-			Do:    func() []pane.Intent { intents, _ := s.goThere(); return intents },
+			Do: func() []pane.Intent {
+				intents, _ := s.goThere()
+				return intents
+			},
 		},
 		act("search.replace", "ctrl+r", "Replace all", off, func() { s.replace(change, n) }),
 		act("search.without", "ctrl+x", "Exclude or include this match", none, func() {
@@ -237,7 +243,8 @@ func (s *search) Draw(g *cell.Grid, f pane.Frame) {
 
 func (s *search) drawFields(in *cell.Grid, f pane.Frame) {
 	w, _ := in.Size()
-	t, tally := f.Theme, f.Theme.Say(s.tally())
+	t := f.Theme
+	tally := f.Theme.Say(s.tally())
 	cases := t.Say("ignore case")
 	if s.cases {
 		cases = t.Say("match case")
@@ -270,7 +277,8 @@ func (s *search) tally() i18n.Text {
 func (s *search) drawHits(g *cell.Grid, t *theme.Theme) {
 	w, h := g.Size()
 	from, to := s.list.Fit(h)
-	names, widest := make([]string, 0, h), 0
+	names := make([]string, 0, h)
+	widest := 0
 	for i := from; i < to; i++ {
 		name := fmt.Sprintf("%s:%d", s.found.Hits[i].File, s.found.Hits[i].Line)
 		if s.without[i] || s.found.Hits[i].Locked {

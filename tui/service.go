@@ -101,13 +101,15 @@ func (rs *runs) restartInTurn(r pane.RestartInTurn) {
 
 // restartNext restarts a copy. In an environment, the user has typed its name for all of them.
 func (rs *runs) restartNext(r *serviceRestart) {
-	path, all := r.Next(rs.run.View()), len(r.of.Paths)
+	path := r.Next(rs.run.View())
+	all := len(r.of.Paths)
 	rs.restart = nil
 	rs.message = pane.Tell{Text: i18n.Textf("restarting %s: copy %d of %d", r.of.Service, all-len(r.Waiting), all)}
 	rs.run.Confirm(rs.option.Environment)
 	defer rs.run.Confirm("")
 	rs.perform(restartSteps(path))
-	rs.restart, r.request = r, rs.request
+	rs.restart = r
+	r.request = rs.request
 }
 
 // followRestart goes on with the restart of a service.
@@ -139,6 +141,7 @@ func (rs *runs) endRestart(r *serviceRestart) {
 		if rs.message.Problem {
 			text = i18n.Join("; ", rs.message.Text, text)
 		}
-		rs.message.Text, rs.message.Problem = text, true
+		rs.message.Text = text
+		rs.message.Problem = true
 	}
 }

@@ -33,7 +33,8 @@ func TestKeysOfAService(t *testing.T) {
 	p.lab.Log.Add(live.Line{Path: "/app2/tomcat", Text: "SEVERE: no"})
 	p.hear()
 	p.See("shop.example.org", "●10/10", "tomcat 2/2 !1", "Logs !1", "S restart  o logs  x exec  b browser  E editor")
-	if p.Keys("b", "E"); !slices.Equal(p.visits, []string{address}) || len(p.Executed) != 1 ||
+	p.Keys("b", "E")
+	if !slices.Equal(p.visits, []string{address}) || len(p.Executed) != 1 ||
 		!strings.Contains(p.Executed[0], " +") || !strings.HasSuffix(p.Executed[0], "main.instances") {
 		t.Errorf("visited %q, ran %q", p.visits, p.Executed)
 	}
@@ -47,17 +48,20 @@ func TestCopiesRestartInTurn(t *testing.T) {
 		p := onTomcat(t)
 		p.lab.Alter = func(v *live.View) { v.Barrier = barrier.Because(barrier.Updating, "/front/haproxy") }
 		p.Keys("S")
-		if p.hear(); len(p.lab.Done) != 1 {
+		p.hear()
+		if len(p.lab.Done) != 1 {
 			t.Fatalf("before the balancer has the first one again: %q", p.lab.Done)
 		}
 		p.lab.Alter = func(v *live.View) { v.Barrier = barrier.Because(barrier.Working, "/app1") }
-		if p.hear(); len(p.lab.Done) != 1 {
+		p.hear()
+		if len(p.lab.Done) != 1 {
 			t.Fatalf("before the agent has answered: %q", p.lab.Done)
 		}
 		p.lab.Alter = func(v *live.View) {
 			for k := range v.Statuses {
 				if s := &v.Statuses[k]; fails && s.Path == "/app1/tomcat" {
-					s.State, s.Failure = lifecycle.DeployedStopped, &lifecycle.Failure{
+					s.State = lifecycle.DeployedStopped
+					s.Failure = &lifecycle.Failure{
 						Operation: "start",
 						Time:      time.Unix(1, 0),
 					}
@@ -90,7 +94,8 @@ func TestAnotherFailureDoesNotHurryARestart(t *testing.T) {
 		p := onTomcat(t)
 		var waited time.Duration
 		p.lab.Alter = func(v *live.View) {
-			v.Barrier, v.Now = barrier.Because(cause, "/back/mysql"), waited
+			v.Barrier = barrier.Because(cause, "/back/mysql")
+			v.Now = waited
 			for k := range v.Statuses {
 				if s := &v.Statuses[k]; s.Path == "/back/mysql" {
 					s.Failure = &lifecycle.Failure{Operation: "start", Time: time.Unix(1, 0)}
@@ -105,7 +110,8 @@ func TestAnotherFailureDoesNotHurryARestart(t *testing.T) {
 		p.Miss("stopped:")
 		waited = time.Minute
 		p.hear()
-		if p.See(why, "restarted: /app2/tomcat"); len(p.lab.Done) != 1 {
+		p.See(why, "restarted: /app2/tomcat")
+		if len(p.lab.Done) != 1 {
 			t.Errorf("requested %q", p.lab.Done)
 		}
 	}

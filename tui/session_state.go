@@ -50,7 +50,8 @@ func (ss *sessions) sessionState() sessionState {
 		d.Open = last
 	}
 	if d.Lens == Promote && d.Open == nil || ss.runs.kind() != live.Deployment && d.Lens == Run {
-		d.Lens, d.Focus = Design, "editor"
+		d.Lens = Design
+		d.Focus = "editor"
 	}
 	return d
 }
@@ -61,7 +62,8 @@ func (ss *sessions) saveWork() func() error {
 	if ss.cfg.SaveSession == nil || ss.ws == nil {
 		return nil
 	}
-	dir, cfg := ss.ws.Dir(), ss.cfg
+	dir := ss.ws.Dir()
+	cfg := ss.cfg
 	data, err := json.Marshal(ss.sessionState())
 	return func() error {
 		if err != nil {
@@ -138,7 +140,8 @@ func (ss *sessions) restore(d sessionState) {
 	if d.Explorer != nil {
 		ss.layout.explorer = *d.Explorer
 	}
-	ws, then := ss.ws, func() {
+	ws := ss.ws
+	then := func() {
 		if d.Lens == Promote {
 			ss.runs.lens(Promote, "promote")
 			ss.runs.runPreflight()

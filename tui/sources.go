@@ -26,7 +26,8 @@ func (rs *runs) followProject() {
 	if slices.ContainsFunc(rs.editor.Opened(), func(o editor.Opened) bool { return workspace.IsAbove(o.File) }) {
 		rs.texts.rescanQuietly()
 	}
-	ws, files := rs.ws, rs.snap.All
+	ws := rs.ws
+	files := rs.snap.All
 	rs.later(func() tea.Msg {
 		var p pane.Project
 		if ws.Project() != ws.Dir() {
@@ -36,7 +37,8 @@ func (rs *runs) followProject() {
 		p.Files = traceback.NewIndex(files)
 		return outcome(func() {
 			if rs.ws == ws {
-				if rs.project = p; p.Model != "" {
+				rs.project = p
+				if p.Model != "" {
 					rs.sources = files
 				}
 				rs.notify(p)
@@ -64,7 +66,8 @@ func (tx *texts) rescanQuietly() {
 		_, changes, err := ws.Rescan()
 		return outcome(func() {
 			before := tx.message
-			if tx.rescanned(ws, changes, err); err == nil && len(tx.snap.Dirty) == 0 {
+			tx.rescanned(ws, changes, err)
+			if err == nil && len(tx.snap.Dirty) == 0 {
 				tx.message = before
 			}
 		})
@@ -95,7 +98,8 @@ func (tx *texts) readSource(file string, then func(workspace.Doc)) {
 		_, changes, unscanned := ws.Rescan()
 		doc, err := ws.Read(file)
 		return outcome(func() {
-			if tx.rescanned(ws, changes, unscanned); err != nil {
+			tx.rescanned(ws, changes, unscanned)
+			if err != nil {
 				tx.message = problem(err)
 			} else if tx.ws == ws {
 				then(doc)
@@ -133,7 +137,8 @@ func (m *Model) placeInFocus() pane.Open {
 
 // editOutside opens the place in focus in the user's editor. It saves the file first, so that the lines agree.
 func (m *Model) editOutside() {
-	at, tx := m.placeInFocus(), m.texts
+	at := m.placeInFocus()
+	tx := m.texts
 	open := func() {
 		tx.readSource(at.File, func(doc workspace.Doc) {
 			line := cmp.Or(at.Line, 1+strings.Count(doc.Text[:min(at.Span.Start, len(doc.Text))], "\n"))
@@ -147,7 +152,8 @@ func (m *Model) editOutside() {
 		m.message = pane.Tell{Text: m.snap.Packaged(at.File), Problem: true}
 	case m.snap.Dirty[at.File]:
 		m.later(tx.saveOne(at.File, false, func() {
-			if open(); tx.needsPlan(at.File) {
+			open()
+			if tx.needsPlan(at.File) {
 				m.applySaved()
 			}
 		}))
@@ -163,7 +169,8 @@ func (sh *shared) runEditor(file string, line int, then func()) {
 	cmd, name := external.Editor(sh.cfg.Getenv, file, line)
 	sh.later(sh.cfg.Exec(cmd, func(err error) tea.Msg {
 		return outcome(func() {
-			if then(); err != nil {
+			then()
+			if err != nil {
 				text := i18n.Textf("edit %s with %s: %v", file, name, err)
 				sh.message = pane.Tell{
 					Text:    i18n.Textf("%s; $VISUAL or $EDITOR names your editor", text),

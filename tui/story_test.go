@@ -99,7 +99,9 @@ func (p *driver) runsIt() {
 		{"/back/mysql", "/app1/tomcat/guestbook"},
 		{"/back/mysql", "/app2/tomcat/guestbook"},
 	} {
-		if first, then := p.moved(order[0], "DEPLOYED_STARTED"), p.moved(order[1], "STARTING"); first < 0 ||
+		first := p.moved(order[0], "DEPLOYED_STARTED")
+		then := p.moved(order[1], "STARTING")
+		if first < 0 ||
 			then <= first {
 			p.t.Errorf("%s starts before %s is started: entries %d, %d", order[1], order[0], then, first)
 		}

@@ -104,7 +104,8 @@ func (ls *lessons) tourActions() []pane.Action {
 
 // beginTour opens the application of the tour.
 func (ls *lessons) beginTour() {
-	open, group := ls.cfg.Tour.Open, ls.cfg.Group
+	open := ls.cfg.Tour.Open
+	group := ls.cfg.Group
 	ls.later(func() tea.Msg {
 		dir, err := open()
 		var ws *workspace.Workspace
@@ -113,7 +114,8 @@ func (ls *lessons) beginTour() {
 			ws, err = group.Add(dir)
 		}
 		return outcome(func() {
-			if ls.apps.opened(ws, err); err == nil && ls.ws == ws {
+			ls.apps.opened(ws, err)
+			if err == nil && ls.ws == ws {
 				ls.tour = &tourState{}
 			}
 		})
@@ -152,7 +154,8 @@ func (ls *lessons) tourTaken() {
 // checkTourStep checks whether the user has completed the current step.
 func (ls *lessons) checkTourStep() {
 	if ls.tour != nil && !ls.tour.done && tourSteps[ls.tour.at].done(ls) {
-		ls.tour.done, ls.dirty = true, true
+		ls.tour.done = true
+		ls.dirty = true
 	}
 }
 
@@ -161,7 +164,8 @@ func (ls *lessons) drawTour() {
 	if ls.tour == nil {
 		return
 	}
-	t, top := ls.look, ls.layout.h-1-tourHeight
+	t := ls.look
+	top := ls.layout.h - 1 - tourHeight
 	strip := ls.grid.Sub(cell.Rect{Y: top, W: ls.layout.w, H: tourHeight})
 	note := i18n.Text("^N goes on, ^K 0 ends the tour")
 	switch {

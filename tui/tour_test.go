@@ -30,7 +30,10 @@ func TestTour(t *testing.T) {
 			taken := 0
 			tour := &tui.Tour{
 				Open: func() (string, error) { return lamp(t), nil },
-				Take: func() error { taken++; return nil },
+				Take: func() error {
+					taken++
+					return nil
+				},
 			}
 			p, _ := newcomer(t, size[0], size[1], tour)
 			p.See("New here?")

@@ -223,12 +223,17 @@ func New(cfg Config) *Model {
 // open shows another application. It creates all panes and resets all parts.
 func (m *Model) open(ws *workspace.Workspace) {
 	m.sessions.switchDrafts(ws)
-	m.ws, m.layers, m.sel, m.apps.welcome = ws, nil, pane.Selected{}, nil
+	m.ws = ws
+	m.layers = nil
+	m.sel = pane.Selected{}
+	m.apps.welcome = nil
 	for _, p := range m.parts {
 		p.forget()
 	}
 	m.renewPanes()
-	m.layout.lens, m.layout.zoomed, m.layout.focus = Design, false, "editor"
+	m.layout.lens = Design
+	m.layout.zoomed = false
+	m.layout.focus = "editor"
 	m.layout.explorer = sizeOf(m.layout.w, m.layout.h) == wide
 	m.lessons.renewExercisePane()
 	m.ran("opened the application", ws.Dir())

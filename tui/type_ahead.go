@@ -34,11 +34,13 @@ func (m *Model) handleInTurn(msg tea.Msg) {
 		ap.typedAhead = nil
 	}
 	top := m.top()
-	if m.handle(msg); m.top() != top { // they do not answer what the user has not seen
+	m.handle(msg)
+	if m.top() != top { // they do not answer what the user has not seen
 		ap.typedAhead = nil
 	}
 	for len(ap.typedAhead) > 0 && !m.editing() {
-		msg, ap.typedAhead = ap.typedAhead[0], ap.typedAhead[1:]
+		msg = ap.typedAhead[0]
+		ap.typedAhead = ap.typedAhead[1:]
 		m.rearrange()
 		m.handle(msg)
 	}

@@ -53,7 +53,8 @@ func (m *Model) handle(msg tea.Msg) {
 		m.prefs.retheme()
 	case tea.KeyPressMsg:
 		cause := m.message.Cause
-		if m.message = (pane.Tell{}); cause != nil && m.opensCause(msg.String()) {
+		m.message = (pane.Tell{})
+		if cause != nil && m.opensCause(msg.String()) {
 			m.do(cause)
 			return
 		}
@@ -75,9 +76,11 @@ func (m *Model) handle(msg tea.Msg) {
 	case outcome:
 		msg()
 	case tea.FocusMsg:
-		m.prefs.away, m.dirty = false, false
+		m.prefs.away = false
+		m.dirty = false
 	case tea.BlurMsg:
-		m.prefs.away, m.dirty = true, false
+		m.prefs.away = true
+		m.dirty = false
 	default:
 		m.dirty = false
 	}
@@ -94,7 +97,8 @@ func (m *Model) opensCause(key string) bool {
 // request.
 func (m *Model) resize(w, h int) {
 	before := sizeOf(m.layout.w, m.layout.h)
-	m.layout.w, m.layout.h = w, h
+	m.layout.w = w
+	m.layout.h = h
 	if now := sizeOf(w, h); now != before && now != tiny {
 		m.layout.explorer = now == wide && !m.layout.lesson
 	}
@@ -237,7 +241,8 @@ func (m *Model) focus(id string) {
 // cycle moves the focus to the next pane among all visible panes and tabs.
 func (m *Model) cycle(by int) {
 	a := m.layout
-	a.zoomed, a.cues = false, nil
+	a.zoomed = false
+	a.cues = nil
 	var all []string
 	for _, s := range arrange(a) {
 		all = append(all, s.panes...)
@@ -317,7 +322,8 @@ func (m *Model) point(s slot, msg tea.MouseMsg) {
 
 // pointLayer passes a mouse message to a layer; a click outside closes the layer.
 func (m *Model) pointLayer(top overlay.Overlay, msg tea.MouseMsg) {
-	place, at := top.Place(m.layout.w, m.layout.h), msg.Mouse()
+	place := top.Place(m.layout.w, m.layout.h)
+	at := msg.Mouse()
 	if _, click := msg.(tea.MouseClickMsg); click && !place.Contains(at.X, at.Y) {
 		m.drop(top)
 		return
@@ -327,7 +333,8 @@ func (m *Model) pointLayer(top overlay.Overlay, msg tea.MouseMsg) {
 
 func shifted(msg tea.MouseMsg, r cell.Rect) tea.Msg {
 	at := msg.Mouse()
-	at.X, at.Y = at.X-r.X, at.Y-r.Y
+	at.X -= r.X
+	at.Y -= r.Y
 	switch msg.(type) {
 	case tea.MouseClickMsg:
 		return tea.MouseClickMsg(at)

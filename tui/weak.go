@@ -78,7 +78,8 @@ func (wp *weakPoints) carryOut(intent pane.Intent) bool {
 		if len(places) == 1 {
 			wp.message = pane.Tell{Text: "there is no environment; ^K 3 adds one"}
 		}
-		wp.environment, wp.seen = places[(slices.Index(places, wp.environment)+1)%len(places)], nil
+		wp.environment = places[(slices.Index(places, wp.environment)+1)%len(places)]
+		wp.seen = nil
 	default:
 		return false
 	}
@@ -87,21 +88,24 @@ func (wp *weakPoints) carryOut(intent pane.Intent) bool {
 
 // follow starts an analysis if the last message has changed what it depends on. It cancels the former one.
 func (wp *weakPoints) follow() {
-	if wp.layout.weak = wp.layout.weak || wp.cfg.WeakPoints || wp.layout.focus == weakpoints.ID; !wp.layout.weak {
+	wp.layout.weak = wp.layout.weak || wp.cfg.WeakPoints || wp.layout.focus == weakpoints.ID
+	if !wp.layout.weak {
 		return
 	}
 	if wp.watch != nil {
 		wp.watch()
 	}
 	before, accepted := wp.seen, wp.acceptedRules()
-	if wp.seen = wp.snap; wp.snap == nil || sameModel(before, wp.snap) && slices.Equal(accepted, wp.accepted) {
+	wp.seen = wp.snap
+	if wp.snap == nil || sameModel(before, wp.snap) && slices.Equal(accepted, wp.accepted) {
 		return
 	}
 	if wp.cancel != nil {
 		wp.cancel()
 	}
 	ctx, cancel := context.WithCancel(context.Background())
-	wp.cancel, wp.accepted = cancel, accepted
+	wp.cancel = cancel
+	wp.accepted = accepted
 	if stale := wp.state; !stale.Stale {
 		stale.Stale = true
 		wp.show(stale)
@@ -150,14 +154,19 @@ func (wp *weakPoints) acceptedRules() []string {
 }
 
 func (wp *weakPoints) show(s weakpoints.State) {
-	wp.state, wp.dirty = s, true
+	wp.state = s
+	wp.dirty = true
 	wp.panes[weakpoints.ID].Update(s)
 	wp.notify(s.Marks())
 }
 
 // analyze finds the weak points, unless the subject is that of the last report, and then their fixes.
 func (wp *weakPoints) analyze(ctx context.Context) {
-	snap, dir, cfg, former, state := wp.snap, wp.ws.Dir(), wp.cfg, wp.subject, wp.state
+	snap := wp.snap
+	dir := wp.ws.Dir()
+	cfg := wp.cfg
+	former := wp.subject
+	state := wp.state
 	o := weak.Options{Environment: wp.environment, Accepted: wp.accepted, Seed: cfg.Seed, MaxInstances: mostAnalyzed}
 	wp.later(func() tea.Msg {
 		if cfg.ReadLimits != nil {
@@ -169,17 +178,20 @@ func (wp *weakPoints) analyze(ctx context.Context) {
 			state = weakpoints.State{Fixing: true}
 			state.Report, err = s.Analyze(ctx)
 		}
-		if state.Stale = false; err != nil {
+		state.Stale = false
+		if err != nil {
 			state = weakpoints.State{Failure: i18n.FromError(err)}
 		} else if cfg.Prices != nil {
 			state.Report = new(*state.Report)
 			state.Report.Prices = cfg.Prices(dir, s, state.Report)
 		}
 		return unlessOver(ctx, func() {
-			if wp.subject = s; changed {
+			wp.subject = s
+			if changed {
 				wp.panes[weakpoints.ID].Update(weakpoints.Played{})
 			}
-			if wp.show(state); state.Fixing {
+			wp.show(state)
+			if state.Fixing {
 				wp.findFixes(ctx, snap, s, *state.Report)
 			}
 		})

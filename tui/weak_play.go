@@ -57,7 +57,9 @@ func (wp *weakPoints) played(l weak.Loss, seen i18n.Text) {
 
 // playSimulated ends the fault once the simulation is at rest.
 func (wp *weakPoints) playSimulated(l weak.Loss, begin, end []scenario.Step) {
-	rs, sim, subject := wp.runs, wp.runs.sim, wp.subject
+	rs := wp.runs
+	sim := wp.runs.sim
+	subject := wp.subject
 	visitor := subject.Instruct(sim.Visit())
 	rs.perform(begin)
 	wp.played(l, "no result yet")
@@ -116,7 +118,8 @@ func (wp *weakPoints) playReal(l weak.Loss, begin, end []scenario.Step) {
 			seen := poll.During(ctx, playTime, usual, func() error { return poll.Get(ctx, url) })
 			return outcome(func() {
 				wp.playing = false
-				if wp.played(l, ""); rs.run != run {
+				wp.played(l, "")
+				if rs.run != run {
 					return
 				}
 				if now, _ := run.View().Status(l.Path); now.Since.Equal(before.Since) && len(run.View().Faults) == 0 {

@@ -23,13 +23,15 @@ func TestWeakPointIsFixedByOneKey(t *testing.T) {
 	p.See("Weak points 9", "F: run a second copy of web", "machine /web: down until you act -> unnoticed")
 	p.Keys("F")
 	p.See("Weak points 7", "process web, 1 of 2")
-	if p.Keys("ctrl+k", "u"); p.read("instances/main.instances") != before {
+	p.Keys("ctrl+k", "u")
+	if p.read("instances/main.instances") != before {
 		t.Error("the fix is not undone")
 	}
 	p.Keys("esc")
 	p.ClickOn("worker")
 	p.See("F: restart worker when it crashes")
-	if p.Keys("F"); !strings.Contains(p.read("graph/Worker/recipe.properties"), "restart = on-failure") {
+	p.Keys("F")
+	if !strings.Contains(p.read("graph/Worker/recipe.properties"), "restart = on-failure") {
 		t.Error(p.Screen())
 	}
 }
@@ -63,10 +65,12 @@ func TestEmptyVolumeNeedsConsent(t *testing.T) {
 	p := sitAtWeakShop(t)
 	has := func() bool { return strings.Contains(p.read("instances/main.instances"), "machine.volumes") }
 	p.Keys("down", "down", "down", "F")
-	if p.See("Change the application?", "starts empty"); has() {
+	p.See("Change the application?", "starts empty")
+	if has() {
 		t.Error("one key has hidden the data")
 	}
-	if p.Keys("y"); !has() {
+	p.Keys("y")
+	if !has() {
 		t.Error(p.Screen())
 	}
 }

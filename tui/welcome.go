@@ -46,7 +46,8 @@ func (fs *firstScreen) show() {
 			recent := list()
 			return outcome(func() {
 				w.recent = recent
-				if w.list.Resize(len(recent) + len(w.samples)); w.moved {
+				w.list.Resize(len(recent) + len(w.samples))
+				if w.moved {
 					w.list.Move(len(recent))
 				}
 			})
@@ -87,7 +88,10 @@ func (fs *firstScreen) welcomeActions() []pane.Action {
 		wish("welcome.folder", "o", "Open a folder", "", pane.Ask{
 			Title: "Open a folder",
 			Hint:  "its path",
-			Then:  func(dir string) []pane.Intent { fs.apps.openFolder(dir); return nil },
+			Then: func(dir string) []pane.Intent {
+				fs.apps.openFolder(dir)
+				return nil
+			},
 		}),
 		act("welcome.learn", "l", "Learn with exercises", fs.lessons.learnOff(), fs.lessons.exercises),
 		act("welcome.tour", "t", "Take the tour", fs.lessons.tourActions()[0].Off, fs.lessons.beginTour),
@@ -119,7 +123,10 @@ func (fs *firstScreen) openSample(s Sample) {
 			return outcome(func() { fs.apps.opened(nil, i18n.Errorf("open the sample %s: %w", s.Name, err)) })
 		}
 		ws, err := group.Add(dir)
-		return outcome(func() { fs.message = pane.Tell{}; fs.apps.opened(ws, err) })
+		return outcome(func() {
+			fs.message = pane.Tell{}
+			fs.apps.opened(ws, err)
+		})
 	})
 }
 
@@ -145,7 +152,8 @@ func (fs *firstScreen) drawWelcome() {
 		g.Put(1, area.H-1, cell.Cut(t.Say(text), area.W-1, t.Glyphs().Ellipsis), t.Style(role))
 		return
 	}
-	top, bottom := fs.drawIntroduction(g), fs.drawKeys(g)
+	top := fs.drawIntroduction(g)
+	bottom := fs.drawKeys(g)
 	message := cell.Wrap(t.Say(fs.message.Text), area.W-1)
 	message = message[:min(len(message), 3)]
 	bottom -= len(message)
@@ -158,7 +166,8 @@ func (fs *firstScreen) drawWelcome() {
 
 // drawIntroduction draws the title and a note, and returns the first row of the list.
 func (fs *firstScreen) drawIntroduction(g *cell.Grid) int {
-	t, y := fs.look, 1
+	t := fs.look
+	y := 1
 	w, _ := g.Size()
 	x := g.Put(1, 0, "Roboconf Workbench", t.Style(theme.TitleFocused))
 	g.Put(x+2, 0, cell.Cut(fs.cfg.Version, w-x-2, t.Glyphs().Ellipsis), t.Style(theme.Muted))
@@ -191,12 +200,15 @@ func (fs *firstScreen) drawKeys(g *cell.Grid) int {
 		a.Key = t.Say(overlay.KeyName(a.Key))
 		n := cell.Width(a.Key + " " + t.Say(a.Title))
 		if x+n > w {
-			rows, x = append(rows, nil), 1
+			rows = append(rows, nil)
+			x = 1
 		}
-		rows[len(rows)-1], x = append(rows[len(rows)-1], a), x+n+3
+		rows[len(rows)-1] = append(rows[len(rows)-1], a)
+		x = x + n + 3
 	}
 	for i, row := range rows {
-		x, y := 1, h-len(rows)+i
+		x := 1
+		y := h - len(rows) + i
 		for _, a := range row {
 			x = g.Put(x, y, a.Key, t.Style(theme.Link)) + 1
 			x = g.Put(x, y, t.Say(a.Title), t.Style(theme.Text)) + 3
@@ -210,14 +222,19 @@ type welcomeLine struct{ heading, name, state, title, dir string }
 
 // listLines returns the lines of the list, and updates the items of the welcome screen.
 func (fs *firstScreen) listLines() (lines []welcomeLine) {
-	w, t := fs.apps.welcome, fs.look
+	w := fs.apps.welcome
+	t := fs.look
 	w.items = w.items[:0]
-	add := func(item int, l welcomeLine) { w.items, lines = append(w.items, item), append(lines, l) }
+	add := func(item int, l welcomeLine) {
+		w.items = append(w.items, item)
+		lines = append(lines, l)
+	}
 	for i, r := range w.recent {
 		if i == 0 {
 			add(-1, welcomeLine{heading: t.Say("Your applications")})
 		}
-		dir, home := r.Dir, fs.cfg.Getenv("HOME")
+		dir := r.Dir
+		home := fs.cfg.Getenv("HOME")
 		if rest, below := strings.CutPrefix(dir, home+"/"); below && home != "" {
 			dir = "~/" + rest
 		}
@@ -258,7 +275,9 @@ func deployedIn(t *theme.Theme, r Recent) string {
 func (fs *firstScreen) drawList(g *cell.Grid) {
 	w, t, lines := fs.apps.welcome, fs.look, fs.listLines()
 	width, h := g.Size()
-	width, dots := width-1, t.Glyphs().Ellipsis // the last column is for the scroll bar
+	// the last column is for the scroll bar
+	width--
+	dots := t.Glyphs().Ellipsis
 	names := 0
 	for _, l := range lines {
 		names = max(names, min(cell.Width(l.name), width/4))

@@ -13,10 +13,14 @@ import (
 
 // visitor is a driver at the welcome screen, whose new applications are copies of a sample.
 func visitor(t *testing.T, w, h int, recent ...tui.Recent) (p *driver, remembered *[]string) {
-	p, remembered = &driver{t: t, dir: t.TempDir()}, &[]string{}
+	p = &driver{t: t, dir: t.TempDir()}
+	remembered = &[]string{}
 	cfg := tui.Config{
 		Getenv: getenv("HOME=" + p.dir), Recent: func() []tui.Recent { return recent },
-		Remember: func(dir string) error { *remembered = append(*remembered, dir); return nil },
+		Remember: func(dir string) error {
+			*remembered = append(*remembered, dir)
+			return nil
+		},
 		Create: func(dir string) error {
 			if _, err := os.Stat(dir); err == nil {
 				return errors.New("it already exists; choose another name")

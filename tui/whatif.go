@@ -34,7 +34,9 @@ func (rs *runs) trials() func() session.World {
 		}
 		return rs.sim.Again(rs.branches.fresh, entry)
 	}
-	ws, seed, world := rs.ws, rs.cfg.Seed, rs.cfg.NewWorld
+	ws := rs.ws
+	seed := rs.cfg.Seed
+	world := rs.cfg.NewWorld
 	app := *v.App
 	app.Traits = rs.snap.Result.App.Traits // a deployment has none
 	faults := make([]string, len(v.Faults))
@@ -68,10 +70,11 @@ func (rs *runs) experiments(path string) []experiment {
 	if at, _ := v.Status(machine); at.State == lifecycle.NotDeployed {
 		unmade = "its machine is not deployed"
 	}
-	stop, again := manager.Op(manager.Request{Path: path, State: lifecycle.DeployedStopped}),
-		manager.Op(manager.Request{Path: path, State: lifecycle.DeployedStarted})
+	stop := manager.Op(manager.Request{Path: path, State: lifecycle.DeployedStopped})
+	again := manager.Op(manager.Request{Path: path, State: lifecycle.DeployedStarted})
 	if s.Machine {
-		stop, again = manager.StopAll{Path: path}, manager.DeployAndStart{Path: path}
+		stop = manager.StopAll{Path: path}
+		again = manager.DeployAndStart{Path: path}
 	}
 	var stopped i18n.Text
 	if !s.Machine {
@@ -166,7 +169,9 @@ func (rs *runs) whatIf() {
 
 // tryExperiment applies a change in a simulation and shows the effect.
 func (rs *runs) tryExperiment(s experiment) {
-	v, trial, snap := rs.current(), rs.trials(), rs.snap
+	v := rs.current()
+	trial := rs.trials()
+	snap := rs.snap
 	var with session.World
 	var o whatif.Outcome
 	rs.jobs.work("trying it in a simulation", func(ctx context.Context, _ func(i18n.Text)) error {
@@ -219,9 +224,11 @@ func (rs *runs) outcome(v *live.View, o whatif.Outcome) []i18n.Text {
 		return []i18n.Text{"It has no effect."}
 	}
 	started := tallyOf(v).started
-	summary, lasts := i18n.Text("Now %d of %d are started, then %d of %d; it is over after %s."), o.Lasts
+	summary := i18n.Text("Now %d of %d are started, then %d of %d; it is over after %s.")
+	lasts := o.Lasts
 	if !o.Settled {
-		summary, lasts = "Now %d of %d are started, then %d of %d; it still goes on after %s.", whatif.Longest
+		summary = "Now %d of %d are started, then %d of %d; it still goes on after %s."
+		lasts = whatif.Longest
 	}
 	lines := []i18n.Text{i18n.Textf(summary, started, len(v.Statuses), o.Started, o.Of, span(lasts))}
 	lines = append(append(lines, planline.Texts(present.Visitor(o.Visitor))...), "")

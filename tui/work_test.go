@@ -178,7 +178,8 @@ func TestNothingIsLostAtTheEnd(t *testing.T) {
 		}
 	}
 	p := sit(t, "lamp", 80, 24)
-	if p.Keys("ctrl+q"); !p.Ended {
+	p.Keys("ctrl+q")
+	if !p.Ended {
 		t.Error("with everything saved, ^Q asks")
 	}
 	p = sit(t, "lamp", 80, 24)

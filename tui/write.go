@@ -22,7 +22,10 @@ func (tx *texts) write(w pane.Write, over bool) {
 			case errors.Is(err, fs.ErrExist):
 				tx.do(pane.Confirm{
 					Title: i18n.Textf("Replace %s?", file), Lines: []i18n.Text{"Its content will be lost."},
-					Then: func() []pane.Intent { tx.write(w, true); return nil },
+					Then: func() []pane.Intent {
+						tx.write(w, true)
+						return nil
+					},
 				})
 			case err != nil:
 				tx.message = problem(err)

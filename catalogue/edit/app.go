@@ -171,7 +171,8 @@ func (d *Draft) declareApp(p *program) (added []string, err error) {
 		err = d.declare(programText, p.Name, property, value)
 	}
 	for _, line := range p.processes {
-		name, text := p.component(line.name), ""
+		name := p.component(line.name)
+		text := ""
 		if c := d.graph().Component(name); err != nil || c != nil && c.Extends.Name == p.Name {
 			continue
 		}

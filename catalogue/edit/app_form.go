@@ -150,7 +150,8 @@ func (d *Draft) leaveForm(p *program) error {
 	}
 	property, value := p.Form.basis()
 	err := d.apply(refactor.AddEntry(d.Model(), d.graph().Component(p.Name), property, value))
-	if property, value = p.former.basis(); err == nil {
+	property, value = p.former.basis()
+	if err == nil {
 		err = d.apply(refactor.RemoveEntries(d.Model(), d.graph().Component(p.Name), property, []string{value}))
 	}
 	return err

@@ -93,7 +93,8 @@ func (d *Draft) update(app string, now generated) error {
 		return err
 	}
 	now.Bound = d.bound(app, now)
-	before, after := d.texts(app, last), d.texts(app, now)
+	before := d.texts(app, last)
+	after := d.texts(app, now)
 	for process := range now.Recipes { // any order: each has its own name
 		name := recipeOf(d.processComponent(app, process))
 		if d.graph().Component(d.processComponent(app, process)) == nil { // the user has removed or renamed it
@@ -107,7 +108,8 @@ func (d *Draft) update(app string, now generated) error {
 			continue
 		}
 		text, conflicts := merge.File(name, before[name], d.text(name), after[name])
-		if d.setText(name, text); text == "" {
+		d.setText(name, text)
+		if text == "" {
 			d.files.remove(name)
 		}
 		for _, conflict := range conflicts {
@@ -129,7 +131,8 @@ func (d *Draft) update(app string, now generated) error {
 func (d *Draft) bound(app string, g generated) map[string][]string {
 	all := map[string][]string{}
 	for process := range g.Recipes { // any order: each has its own entry
-		c, variables := d.graph().Component(d.processComponent(app, process)), map[string]string{}
+		c := d.graph().Component(d.processComponent(app, process))
+		variables := map[string]string{}
 		if c == nil {
 			continue
 		}

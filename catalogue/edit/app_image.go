@@ -107,7 +107,8 @@ func (p *program) forImage() (*compose.Program, error) {
 	for _, name := range slices.Sorted(maps.Keys(own.Env)) {
 		if strings.HasPrefix(own.Env[name], detect.Secret) {
 			// Each instance gets its own random value, so all take that of the release, which has only one.
-			p.secrets, own.Release = append(p.secrets, name), cmp.Or(own.Release, "true")
+			p.secrets = append(p.secrets, name)
+			own.Release = cmp.Or(own.Release, "true")
 		}
 	}
 	return &compose.Program{Description: &own, Project: p.project, Dockerfile: p.dockerfile}, nil
@@ -212,10 +213,12 @@ func (d *Draft) writeImage(p *program) error {
 	for _, secret := range p.secrets {
 		for _, line := range p.processes {
 			c := d.graph().Component(p.component(line.name))
-			property, entry := "imports", p.component(release)+"."+secret
+			property := "imports"
+			entry := p.component(release) + "." + secret
 			has := slices.ContainsFunc(c.Imports, func(i model.Import) bool { return i.Full() == entry })
 			if line.name == release {
-				property, entry = "exports", "random[secret] "+secret
+				property = "exports"
+				entry = "random[secret] " + secret
 				has = slices.ContainsFunc(c.Exports, named(secret))
 			}
 			if has {
@@ -231,7 +234,8 @@ func (d *Draft) writeImage(p *program) error {
 
 // exportPort gives balancers the port that the recipe of the web process names now.
 func (d *Draft) exportPort(p *program) error {
-	c, spec := d.graph().Component(p.component(web)), d.Model().Images[p.component(web)]
+	c := d.graph().Component(p.component(web))
+	spec := d.Model().Images[p.component(web)]
 	if spec == nil {
 		return nil
 	}

@@ -156,7 +156,8 @@ func (d *Draft) schedule(p *program, process string) error {
 			return err
 		}
 		machine = "/" + d.freeName("", command)
-		created, create = machine, "create "+component+" as "+machine[1:]+"\n"
+		created = machine
+		create = "create " + component + " as " + machine[1:] + "\n"
 	} else {
 		var err error
 		if machine, err = d.appMachine(p, process, 1); err != nil {

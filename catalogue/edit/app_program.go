@@ -86,7 +86,8 @@ func (p *program) place(at detect.Place) string {
 // readProgram reads the source of an application, and chooses its form.
 func (d *Draft) readProgram(ctx context.Context, a App) (p *program, err error) {
 	p = &program{App: a, former: d.formOf(a.Name), debian: d.debian()}
-	p.Cron, p.components = map[string]string{}, map[string]string{}
+	p.Cron = map[string]string{}
+	p.components = map[string]string{}
 	maps.Copy(p.Cron, a.Cron)
 	for name, component := range d.processesOf(p.Name) {
 		p.components[name] = d.processComponent(p.Name, name)
@@ -102,7 +103,8 @@ func (d *Draft) readProgram(ctx context.Context, a App) (p *program, err error) 
 		if err != nil {
 			return nil, err
 		}
-		p.Start, p.Program = cmp.Or(p.Start, last.Start), cmp.Or(p.Program, last.Program)
+		p.Start = cmp.Or(p.Start, last.Start)
+		p.Program = cmp.Or(p.Program, last.Program)
 		p.debian = detect.DebianOf(joined(last.Dockerfile))
 	}
 	if p.hasFile(procfile) {
@@ -188,7 +190,8 @@ func (p *program) checkOptions() error {
 
 // findSource sets the folder of a program: the one that the user named, else the one that it has, else a usual one.
 func (d *Draft) findSource(p *program) (err error) {
-	if p.model, err = resolved(d.dir); err != nil {
+	p.model, err = resolved(d.dir)
+	if err != nil {
 		return err
 	}
 	from := filepath.FromSlash(cmp.Or(p.Source, d.Sources()[p.Name], d.UsualSource()))
@@ -205,14 +208,16 @@ func (d *Draft) findSource(p *program) (err error) {
 	} else if !info.IsDir() { // such as its Procfile
 		from = filepath.Dir(from)
 	}
-	if p.dir, err = resolved(from); err != nil {
+	p.dir, err = resolved(from)
+	if err != nil {
 		return err
 	}
 	inside, err := filepath.Rel(p.model, p.dir)
 	if err != nil {
 		return err
 	}
-	p.Source, p.fsys = filepath.ToSlash(inside), os.DirFS(p.dir)
+	p.Source = filepath.ToSlash(inside)
+	p.fsys = os.DirFS(p.dir)
 	if first, _, _ := strings.Cut(p.Source, "/"); load.OutsideSource(first) {
 		return i18n.Errorf("%s belongs to the model; move the source to a folder of its own, such as src", first)
 	}

@@ -32,7 +32,8 @@ func (d *Draft) writeSettings(p *program) {
 	have := d.declaredPackages(p.Name)
 	all := slices.Concat(have, p.runtimePackages(), p.aptPackages(), p.Packages)
 	slices.Sort(all)
-	if all = slices.Compact(all); len(all) > len(have) {
+	all = slices.Compact(all)
+	if len(all) > len(have) {
 		text = withKey(text, load.KeyPackages, strings.Join(all, ", "))
 	}
 	d.setText(file, text)

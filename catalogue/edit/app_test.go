@@ -125,7 +125,8 @@ func TestAnImageHasAComponentForEachProcess(t *testing.T) {
 	p.has(dockerfile, "requirements.txt")
 
 	before := p.files()
-	if p.change(p.addApp(App{})); !maps.Equal(before, p.files()) {
+	p.change(p.addApp(App{}))
+	if !maps.Equal(before, p.files()) {
 		t.Error("a second run has changed files")
 	}
 	p.write("Procfile", "web: gunicorn app:app\n")

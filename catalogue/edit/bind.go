@@ -43,7 +43,8 @@ func (d *Draft) bindAll(
 	}
 	b.prefixes = append(b.prefixes, c.Name)
 	if len(consumers) == 0 {
-		if consumers = b.waiting(); len(consumers) == 0 {
+		consumers = b.waiting()
+		if len(consumers) == 0 {
 			d.note("to give a component a binding there: roboconf add %s --for COMPONENT", p.Name)
 		}
 	}
@@ -81,11 +82,13 @@ func (b binder) giveURL(component, packageName string) {
 	if at < 0 { // the user has chosen other variables
 		return
 	}
-	prefix, variable := imports[at].Prefix, variableOf(packageName, "URL")
+	prefix := imports[at].Prefix
+	variable := variableOf(packageName, "URL")
 	if kind, err := detect.ServiceNamed(packageName); err == nil {
 		variable = kind.URLVariable()
 	}
-	spec, key := b.Model().Images[component], image.KeyEnv+variable
+	spec := b.Model().Images[component]
+	key := image.KeyEnv + variable
 	if value := spec.Values[key]; value == "" {
 		b.setKey(spec.File, key, tag(prefix, "url"))
 		b.note("%s finds %s in %s", component, packageName, variable)
@@ -114,7 +117,8 @@ func (b binder) importsAny(imports []model.Import) bool {
 
 // providers returns the paths of the instances that give a component the prefixes that it imports, or would import.
 func (b binder) providers(c *model.Component) (paths []string) {
-	g, prefixes := b.graph(), b.prefixes
+	g := b.graph()
+	prefixes := b.prefixes
 	if b.importsAny(g.Imports(c)) {
 		prefixes = slices.DeleteFunc(slices.Clone(prefixes), func(p string) bool {
 			return !slices.ContainsFunc(g.Imports(c), func(i model.Import) bool { return i.Prefix == p })
@@ -140,7 +144,8 @@ func (d *Draft) consumersOf(binding string) []string {
 
 // isA reports whether a component is a type, extends it, or has it as a facet.
 func isA(g *model.Graph, c *model.Component, name string) bool {
-	super, f := g.Component(name), g.Facet(name)
+	super := g.Component(name)
+	f := g.Facet(name)
 	return c == super || super != nil && g.Extends(c, super) || f != nil && g.HasFacet(c, f)
 }
 
@@ -221,7 +226,8 @@ func (b binder) addImport(name string) error {
 
 // unbind takes a consumer from the binding at a path, and deletes that if it was the only one.
 func (b binder) unbind(path string, c *model.Component) error {
-	g, consumers := b.graph(), b.consumersOf(path)
+	g := b.graph()
+	consumers := b.consumersOf(path)
 	provider := g.Component(model.Find(b.Model().App.Instances, path).Component)
 	used := slices.DeleteFunc(bind.Needs(g, c), func(n bind.Need) bool {
 		return !bind.Publishes(g, provider, n.Prefix)

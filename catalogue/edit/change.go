@@ -63,14 +63,16 @@ func (d *Draft) Finish() (*Change, error) {
 	for _, name := range names {
 		f := File{Name: name}
 		var err error
-		if f.Old, err = content(d.files.base, name); err != nil {
+		f.Old, err = content(d.files.base, name)
+		if err != nil {
 			return nil, err
 		}
 		if info, err := fs.Stat(d.files.base, name); err == nil {
 			f.oldMode = info.Mode().Perm()
 		}
 		if w := d.files.written[name]; w != nil {
-			f.New, f.Mode = append([]byte{}, w.Data...), w.Mode
+			f.New = append([]byte{}, w.Data...)
+			f.Mode = w.Mode
 		}
 		if !same(f.Old, f.New) {
 			c.Files = append(c.Files, f)
@@ -119,7 +121,8 @@ func (c *Change) Diff() string {
 func (f File) in(dir string) bool { return strings.HasPrefix(f.Name, dir+"/") }
 
 func (f File) diff(out *strings.Builder, lang diag.Language) {
-	from, to := "a/"+f.Name, "b/"+f.Name
+	from := "a/" + f.Name
+	to := "b/" + f.Name
 	if f.Old == nil {
 		from = "/dev/null"
 	}

@@ -67,7 +67,8 @@ func (p project) publish(folder, name, version, requires string, pairs ...string
 func (p project) files() map[string]string {
 	all := map[string]string{}
 	err := fs.WalkDir(os.DirFS(p.dir), ".", func(name string, d fs.DirEntry, err error) error {
-		if all[name] = ""; err == nil && !d.IsDir() {
+		all[name] = ""
+		if err == nil && !d.IsDir() {
 			data, _ := os.ReadFile(filepath.Join(p.dir, name))
 			all[name] = string(data)
 		}

@@ -67,7 +67,8 @@ func (d *Draft) plainMachine() (string, error) {
 	if err != nil {
 		return "", err
 	}
-	g, target := d.graph(), d.targetOf(name)
+	g := d.graph()
+	target := d.targetOf(name)
 	files, _ := fs.Glob(d.files, path.Join("graph", name, "*.properties")) // names have no patterns
 	if d.isPlain(g.Component(name)) || len(files) > 1 || len(files) == 1 && target["handler"] != "docker" {
 		return name, nil
@@ -152,7 +153,8 @@ func (d *Draft) special(c *model.Component) bool {
 func (d *Draft) allow(parent *model.Component, children []string) error {
 	for _, child := range children {
 		g := d.graph()
-		if parent = g.Component(parent.Name); g.MayContain(parent, g.Component(child)) {
+		parent = g.Component(parent.Name)
+		if g.MayContain(parent, g.Component(child)) {
 			continue
 		}
 		if err := d.apply(refactor.AddEntry(d.Model(), parent, "children", child)); err != nil {
@@ -232,7 +234,8 @@ func (d *Draft) freePorts(list string) string {
 		for host != 0 && used[host] {
 			host++
 		}
-		if used[host] = true; host != 0 && p.HostLast == 0 {
+		used[host] = true
+		if host != 0 && p.HostLast == 0 {
 			ports[k] = withHostPort(item, compose.PortsFrom(host))
 		}
 	}
@@ -242,7 +245,8 @@ func (d *Draft) freePorts(list string) string {
 // items splits a list with commas.
 func items(list string) (all []string) {
 	for item := range strings.SplitSeq(list, ",") {
-		if item = strings.TrimSpace(item); item != "" {
+		item = strings.TrimSpace(item)
+		if item != "" {
 			all = append(all, item)
 		}
 	}

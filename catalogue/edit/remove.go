@@ -15,7 +15,8 @@ import (
 
 // Remove removes a package with the instances of its components, and what Add wrote for them.
 func (d *Draft) Remove(name string) error {
-	p, before := d.Model().Package(name), d.Model().App
+	p := d.Model().Package(name)
+	before := d.Model().App
 	if _, err := d.locked(name); err != nil {
 		return err
 	}
@@ -192,7 +193,8 @@ func madeFor(c *model.Component, own []string) bool {
 func (d *Draft) removeChildren(own []string) error {
 	for _, c := range d.graph().Components() {
 		var err error
-		switch c = d.graph().Component(c.Name); {
+		c = d.graph().Component(c.Name)
+		switch {
 		case d.Model().PackageOf(c.File) != nil:
 		case madeFor(c, own) && len(d.instancesOf(c.Name)) == 0 && !d.files.exists(path.Join("graph", c.Name)):
 			err = d.apply(refactor.DeleteComponent(d.Model(), c))

@@ -28,7 +28,8 @@ type designer struct {
 // Services returns the services of the application with the changes so far.
 func (d *Draft) Services() *services.Map {
 	if app := d.Model().App; d.foldedApp != app {
-		d.foldedApp, d.folded = app, services.Of(app)
+		d.foldedApp = app
+		d.folded = services.Of(app)
 	}
 	return d.folded
 }
@@ -52,7 +53,8 @@ func (d *Draft) service(name string) (*services.Service, error) {
 
 // Entitle says in a few words what was done, and to which instance; at may be "".
 func (d *Draft) Entitle(at string, format i18n.Text, args ...any) {
-	d.subject, d.title = at, i18n.Textf(format, args...)
+	d.title = i18n.Textf(format, args...)
+	d.subject = at
 }
 
 func (x *designer) try(err error) { x.err = cmp.Or(x.err, err) }
@@ -90,7 +92,8 @@ func (x *designer) setProperty(at, name, value string) {
 
 // setKey sets a key of a properties file, or removes it for "".
 func (d *Draft) setKey(file, key, value string) {
-	text, value := d.text(file), strings.ReplaceAll(value, `\`, `\\`)
+	text := d.text(file)
+	value = strings.ReplaceAll(value, `\`, `\\`)
 	switch _, has := properties.Parse(text).Find(key); {
 	case value == "":
 		text = withoutKeys(text, key)
@@ -165,10 +168,13 @@ func owns(s *services.Service, at string) bool {
 
 // SameProgram reports whether two components run the same source.
 func SameProgram(r *load.Result, a, b string) bool {
-	if i, k := r.Images[a], r.Images[b]; i != nil && k != nil {
+	i := r.Images[a]
+	k := r.Images[b]
+	if i != nil && k != nil {
 		return i.SameImage(k)
 	}
-	o, p := r.Overlays[a], r.Overlays[b]
+	o := r.Overlays[a]
+	p := r.Overlays[b]
 	return a == b || o != nil && p != nil && o.Source != "" && o.Source == p.Source
 }
 

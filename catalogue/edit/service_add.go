@@ -71,7 +71,8 @@ func (d *Draft) AddOwn(ctx context.Context, o Own) error {
 	for _, need := range o.Needs {
 		x.need(ctx, added, need)
 	}
-	if d.Entitle(added[0], "added %s", o.Name); d.code != "" {
+	d.Entitle(added[0], "added %s", o.Name)
+	if d.code != "" {
 		d.Entitle(added[0], "added %s, with its code in %s", o.Name, d.code)
 	}
 	return x.err
@@ -122,7 +123,8 @@ func (x *designer) addFolder(ctx context.Context, component string, o Own) {
 
 // declareOwn declares the component of a service. basis is its first line, and exports precede its address.
 func (x *designer) declareOwn(component, basis string, port uint16, exports ...string) {
-	if exports = append(exports, "ip"); port != 0 {
+	exports = append(exports, "ip")
+	if port != 0 {
 		exports = append(exports, fmt.Sprint("port = ", port))
 	}
 	if x.files.exists(recipeOf(component)) {
@@ -158,7 +160,8 @@ func (x *designer) declareImage(component string, o Own) {
 	x.setKey(file, image.KeyCommand, cmp.Or(literalDollars.Replace(o.Command), compose.DurableCommand(o.Image)))
 	for _, v := range o.Variables {
 		name, value, _ := strings.Cut(v, "=")
-		if x.setKey(file, image.KeyEnv+name, literalDollars.Replace(value)); !envName.MatchString(name) || value == "" {
+		x.setKey(file, image.KeyEnv+name, literalDollars.Replace(value))
+		if !envName.MatchString(name) || value == "" {
 			x.refuse("%q is no variable; write NAME=VALUE", v)
 		}
 	}
@@ -168,7 +171,8 @@ func (x *designer) declareImage(component string, o Own) {
 
 // place adds the instance of a new component.
 func (x *designer) place(component string, o Own) {
-	machine, holds := "/"+x.freeName("", o.Name), []string{component}
+	machine := "/" + x.freeName("", o.Name)
+	holds := []string{component}
 	if x.runsProcfile(component) { // all processes of a program have one type of machines
 		holds[0] = x.graph().Component(component).Extends.Name
 	}
@@ -215,7 +219,8 @@ func (x *designer) need(ctx context.Context, instances []string, name string) {
 	if ref, _ := x.resolveFacet(catalogue.Ref{Location: name}); err != nil && catalogue.Find(ref.Location) != nil {
 		to, err = x.addServer(ctx, Service{Ref: ref})
 	}
-	if x.try(err); x.err != nil {
+	x.try(err)
+	if x.err != nil {
 		return
 	}
 	for _, at := range instances {
@@ -265,7 +270,8 @@ func (d *Draft) AddPackage(ctx context.Context, name, on string, users []string)
 		return err
 	}
 	x := &designer{Draft: d}
-	if x.need(ctx, instances, server.Name); d.title == "" {
+	x.need(ctx, instances, server.Name)
+	if d.title == "" {
 		d.Entitle(first(server), "added %s", server.Name)
 	} else {
 		d.Entitle(first(server), "added %s: %s", server.Name, d.title)
@@ -282,7 +288,8 @@ func (d *Draft) UpgradeService(ctx context.Context, name string) error {
 	for _, c := range d.graph().Supers(d.graph().Component(s.Component)) {
 		if p := d.packageOf(c.Name); p != nil {
 			err := d.Upgrade(ctx, []catalogue.Ref{{Location: p.Name}})
-			d.cautions, d.notes = append(d.cautions, d.notes...), nil
+			d.cautions = append(d.cautions, d.notes...)
+			d.notes = nil
 			d.Entitle(first(s), "upgraded the package %s", p.Name)
 			return err
 		}

@@ -29,10 +29,12 @@ func (x *designer) declareCommand(ctx context.Context, component string, o Own) 
 		x.declareLike(component, like, o)
 		return
 	}
-	program, dir := "", "."
+	program := ""
+	dir := "."
 	for _, c := range slices.Backward(x.graph().Components()) {
 		if from := x.Sources()[c.Name]; x.formOf(c.Name) == SourceForm && from != "" {
-			program, dir = c.Name, from
+			program = c.Name
+			dir = from
 		}
 	}
 	if script := scriptOf(o.Command); program == "" && x.inProject(script) {
@@ -43,7 +45,8 @@ func (x *designer) declareCommand(ctx context.Context, component string, o Own) 
 	} else { // nothing is written outside of the model, so it has no line in a Procfile
 		program = component
 		x.declareOwn(component, "installer: script", o.Port)
-		if x.setSource(component, dir); o.Port != 0 {
+		x.setSource(component, dir)
+		if o.Port != 0 {
 			o.Command = `export PORT="$port"; ` + o.Command
 		}
 		x.setKey(recipeOf(component), load.KeyRun, o.Command)
@@ -67,7 +70,8 @@ func (d *Draft) inProject(name string) bool {
 func (d *Draft) builtFor(script string) (found *model.Component) {
 	best := 0
 	for _, c := range d.graph().Components() {
-		spec, rank := d.Model().Images[c.Name], 1
+		spec := d.Model().Images[c.Name]
+		rank := 1
 		if spec == nil || spec.Values[image.KeyBuild] == "" {
 			continue
 		}
@@ -78,7 +82,8 @@ func (d *Draft) builtFor(script string) (found *model.Component) {
 			rank += 2
 		}
 		if rank > best {
-			found, best = c, rank
+			found = c
+			best = rank
 		}
 	}
 	return found
@@ -93,7 +98,9 @@ func (x *designer) declareLike(component string, like *model.Component, o Own) {
 	if len(o.Packages) > 0 {
 		x.refuse("it runs in the image of %s, which gets Debian packages from its Dockerfile", like.Name)
 	}
-	basis, spec, file := "installer: script", x.Model().Images[like.Name], recipeOf(component)
+	basis := "installer: script"
+	spec := x.Model().Images[like.Name]
+	file := recipeOf(component)
 	if like.Extends.Name != "" {
 		basis = "extends: " + like.Extends.Name
 	}
@@ -113,7 +120,8 @@ func (x *designer) declareLike(component string, like *model.Component, o Own) {
 		command = "sh -c '" + strings.NewReplacer("'", `'"'"'`, "$", "$$").Replace(command) + "'"
 	}
 	x.setKey(file, image.KeyCommand, command)
-	if x.setKey(file, image.KeyHealth, image.NoHealth); o.Port != 0 { // the check of the image is for its own command
+	x.setKey(file, image.KeyHealth, image.NoHealth)
+	if o.Port != 0 { // the check of the image is for its own command
 		x.setKey(file, image.KeyEnv+"PORT", fmt.Sprint(o.Port))
 		x.setKey(file, image.KeyWeb, fmt.Sprint(o.Port))
 	}
@@ -177,7 +185,8 @@ func scriptOf(command string) string {
 // startCode creates the script of a command in a folder if it is missing.
 func (d *Draft) startCode(dir string, o Own) {
 	script := scriptOf(o.Command)
-	file, text := path.Join(dir, script), starters[path.Ext(script)].worker
+	file := path.Join(dir, script)
+	text := starters[path.Ext(script)].worker
 	if o.Port != 0 {
 		text = starters[path.Ext(script)].web
 	}

@@ -55,7 +55,8 @@ func (x *designer) connect(from, to *services.Service) {
 			from.Name, to.Name, x.packageOf(from.Component).Name)
 	case owner != nil:
 		p, err := x.Package(owner.Name)
-		if x.try(err); err == nil && p.Example().Binding != "" {
+		x.try(err)
+		if err == nil && p.Example().Binding != "" {
 			x.giveBinding(from, to, p.Example())
 			return
 		}
@@ -67,15 +68,18 @@ func (x *designer) connect(from, to *services.Service) {
 
 // giveBinding gives a service an account on the server of a package.
 func (x *designer) giveBinding(from, to *services.Service, example catalogue.Example) {
-	g, kind := x.graph(), x.kindOf(to)
+	g := x.graph()
+	kind := x.kindOf(to)
 	binding := g.Component(example.Instance(example.Binding).Component)
 	if binding == nil {
 		x.refuse("the example of %s has a binding whose component is missing", to.Name)
 		return
 	}
-	prefix, variable := binding.Name, variableOf(to.Name, "URL")
+	prefix := binding.Name
+	variable := variableOf(to.Name, "URL")
 	if kind != "" && bind.Publishes(g, binding, kind.Facet()) {
-		prefix, variable = kind.Facet(), kind.URLVariable()
+		prefix = kind.Facet()
+		variable = kind.URLVariable()
 	}
 	x.checkUnambiguous(from, to, bind.Prefixes(g, binding))
 	for _, p := range bind.Prefixes(g, binding) {
@@ -103,7 +107,8 @@ func (x *designer) checkUnambiguous(from, to *services.Service, prefixes []strin
 		if !owns(from, l.From) || other == nil {
 			continue
 		}
-		a, b := x.kindOf(to), x.kindOf(other)
+		a := x.kindOf(to)
+		b := x.kindOf(other)
 		if slices.Contains(prefixes, l.Prefix) || a != "" && b != "" && a.URLVariable() == b.URLVariable() {
 			x.refuse("%s uses %s for that already; disconnect it first", from.Name, other.Name)
 		}
@@ -162,7 +167,8 @@ func (x *designer) giveAddress(from, to *services.Service) {
 	} else {
 		variable = x.setVariable(from, variable, value)
 	}
-	if x.gets(from, variable, to); len(x.links(from, to)) == 0 {
+	x.gets(from, variable, to)
+	if len(x.links(from, to)) == 0 {
 		x.refuse("%s is only for other consumers; add %s to its property for", to.Name, from.Component)
 	}
 }
@@ -182,8 +188,10 @@ func (x *designer) gets(from *services.Service, variable string, to *services.Se
 
 // addressOf returns the variable in which a service finds another, and its value with tags.
 func (d *Draft) addressOf(from, to *services.Service) (variable, value string) {
-	host, port := tag(to.Component, "ip"), tag(to.Component, "port")
-	if spec, fromImage := d.Model().Images[to.Component], d.Model().Images[from.Component] != nil; spec != nil {
+	host := tag(to.Component, "ip")
+	port := tag(to.Component, "port")
+	spec, fromImage := d.Model().Images[to.Component], d.Model().Images[from.Component] != nil
+	if spec != nil {
 		if aliases := spec.List(image.KeyAliases); fromImage && len(aliases) > 0 { // it stands for all copies
 			host = aliases[0]
 		}

@@ -39,7 +39,8 @@ func (d *Draft) SetCount(ctx context.Context, name string, count int) error {
 	for now := s; x.err == nil && len(now.Copies) < count; {
 		before := len(now.Copies)
 		x.addCopy(x.Services().At(first(s)))
-		if now = x.Services().At(first(s)); len(now.Copies) != before+1 {
+		now = x.Services().At(first(s))
+		if len(now.Copies) != before+1 {
 			x.refuse("%s cannot be copied alone; copy its instance instead", name)
 		}
 	}
@@ -47,7 +48,8 @@ func (d *Draft) SetCount(ctx context.Context, name string, count int) error {
 		x.removeCopy(s, s.Copies[n-1])
 	}
 	copies := i18n.Plural(count, "%d copy", "%d copies")
-	if d.Entitle(first(s), "%s has %s", name, copies); balancer != "" {
+	d.Entitle(first(s), "%s has %s", name, copies)
+	if balancer != "" {
 		d.Entitle(first(s), "%s has %s, behind %s", name, copies, balancer)
 	}
 	return x.err
@@ -101,8 +103,10 @@ func (x *designer) balance(ctx context.Context, s *services.Service) string {
 
 func (x *designer) addCopy(s *services.Service) {
 	last := s.Copies[len(s.Copies)-1]
-	machine, parent := x.instance(last.Machine), model.Parent(last.Machine)
-	stem, next := strings.TrimRight(machine.Name, "0123456789"), strconv.Itoa(machine.Count+1)
+	machine := x.instance(last.Machine)
+	parent := model.Parent(last.Machine)
+	stem := strings.TrimRight(machine.Name, "0123456789")
+	next := strconv.Itoa(machine.Count + 1)
 	taken := func(name string) bool { return name == stem || refactor.Taken(x.Model(), parent, name) }
 	if !x.alone(last) {
 		stem = identifier(s.Component)
@@ -128,11 +132,13 @@ func (x *designer) addCopy(s *services.Service) {
 func (x *designer) copyApart(c services.Copy, to string) {
 	at := c.Path
 	text, err := refactor.Text(x.Model(), at)
-	if x.try(err); model.Parent(at) != c.Machine {
+	x.try(err)
+	if model.Parent(at) != c.Machine {
 		x.refuse("%s cannot be copied alone; copy its instance instead", at)
 	}
 	x.try(x.instantiate(model.Parent(to), instanceText(x.instance(c.Machine).Component, path.Base(to), 1)))
-	if x.try(x.instantiate(to, text)); x.err == nil {
+	x.try(x.instantiate(to, text))
+	if x.err == nil {
 		x.setProperty(to+"/"+x.instance(to).Children[0].Name, "count", "")
 	}
 }

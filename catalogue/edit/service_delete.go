@@ -25,7 +25,8 @@ func (d *Draft) Delete(name string) error {
 	if err != nil {
 		return err
 	}
-	x, before := &designer{Draft: d}, d.Model().App
+	x := &designer{Draft: d}
+	before := d.Model().App
 	var components []string
 	for at, i := range model.Walk(before.Instances) {
 		if owns(s, at) && !slices.Contains(components, i.Component) {
@@ -46,7 +47,8 @@ func (d *Draft) Delete(name string) error {
 			x.disconnect(s, &other)
 		}
 	}
-	balances, ports := d.imports(s.Component, backendFacet), d.published(s)
+	balances := d.imports(s.Component, backendFacet)
+	ports := d.published(s)
 	if len(ports) > 0 && !d.alone(s.Copies[0]) {
 		x.publish(s)
 	}
@@ -96,7 +98,8 @@ func (x *designer) returnPort(ports []string) {
 		if !x.is(s.Component, backendFacet) || x.packageOf(s.Component) != nil {
 			continue
 		}
-		if x.stopServing(&s); len(ports) == 0 || len(s.Copies) > 1 || x.portOf(&s) == 0 {
+		x.stopServing(&s)
+		if len(ports) == 0 || len(s.Copies) > 1 || x.portOf(&s) == 0 {
 			x.caution("visitors no longer reach %s", s.Name)
 			continue
 		}
@@ -134,7 +137,8 @@ func (x *designer) deleteComponent(name string) {
 
 // deletePackage removes a package unless something uses one of its types.
 func (x *designer) deletePackage(name string) {
-	r, g := x.Model(), x.graph()
+	r := x.Model()
+	g := x.graph()
 	p := r.Package(name)
 	if _, locked := x.lock.Find(name); !locked || p == nil || x.requiredBy(name, name) != "" {
 		return
@@ -204,7 +208,8 @@ func (x *designer) deleteProcess(c *model.Component) {
 		kept = slices.Delete(kept, e.Line-1, e.Line)
 		x.deleteStarter(o.Source, e.Command, strings.Join(kept, ""))
 	}
-	if x.setText(file, strings.Join(kept, "")); len(kept) == 0 {
+	x.setText(file, strings.Join(kept, ""))
+	if len(kept) == 0 {
 		x.removeFiles(file)
 		if ignore := path.Join(o.Source, gitfiles.IgnoreFile); inFrench(x.text(ignore)) == inFrench(localIgnores) {
 			x.removeFiles(ignore)
@@ -215,7 +220,8 @@ func (x *designer) deleteProcess(c *model.Component) {
 // deleteStarter removes the script of a command if it is as startCode wrote it, and other commands do not name it.
 func (x *designer) deleteStarter(dir, command, others string) {
 	script := scriptOf(command)
-	file, starter := path.Join(dir, script), starters[path.Ext(script)]
+	file := path.Join(dir, script)
+	starter := starters[path.Ext(script)]
 	data, err := fs.ReadFile(x.files, file)
 	if text := string(data); err == nil && !strings.Contains(others, script) &&
 		(text == starter.web || text == starter.worker) {

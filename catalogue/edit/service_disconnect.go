@@ -91,7 +91,8 @@ func importText(i model.Import) string {
 // dropVariables removes from the recipe of a component what names a prefix, and the variables that have an address.
 func (x *designer) dropVariables(component, prefix, address string) {
 	mention := `\{\s*` + recipe.Mangle(prefix) + `_\d+_`
-	spec, file := x.Model().Images[component], recipeOf(component)
+	spec := x.Model().Images[component]
+	file := recipeOf(component)
 	if spec == nil {
 		export := regexp.MustCompile(`export \w+="[^"]*` + mention + `[^"]*"; `)
 		if run := x.key(file, load.KeyRun); export.MatchString(run) {

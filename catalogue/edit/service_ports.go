@@ -49,7 +49,8 @@ func (x *designer) publish(s *services.Service, ports ...string) {
 		key = "data." + model.DockerPorts
 	}
 	all = append(slices.DeleteFunc(all, func(item string) bool { return slices.Contains(before, item) }), ports...)
-	if x.setProperty(machine, key, strings.Join(all, ", ")); len(all) == 0 && len(x.published(s)) > 0 {
+	x.setProperty(machine, key, strings.Join(all, ", "))
+	if len(all) == 0 && len(x.published(s)) > 0 {
 		x.refuse("the target of %s publishes its port; move machine.ports into that instance first", machine)
 	}
 }
@@ -79,7 +80,8 @@ func (d *Draft) portOf(s *services.Service) uint16 {
 
 // speaksHTTP reports whether a service is declared as a web server, or has a port that is usual for one.
 func (d *Draft) speaksHTTP(s *services.Service) bool {
-	port, spec := d.portOf(s), d.Model().Images[s.Component]
+	port := d.portOf(s)
+	spec := d.Model().Images[s.Component]
 	return d.is(s.Component, backendFacet) || spec != nil && spec.Values[image.KeyWeb] != "" ||
 		port != 0 && d.runsProcfile(s.Component) || port == 80 || port == 3000 || port == 5000 || port/1000 == 8
 }
@@ -99,7 +101,8 @@ func (x *designer) exportAddress(s *services.Service) (hasPort bool) {
 	if _, has := x.export(s.Component, "ip"); !has {
 		x.enlist(s.Component, "exports", "ip")
 	}
-	if _, hasPort = x.export(s.Component, "port"); !hasPort && x.portOf(s) != 0 {
+	_, hasPort = x.export(s.Component, "port")
+	if !hasPort && x.portOf(s) != 0 {
 		x.enlist(s.Component, "exports", fmt.Sprint("port = ", x.portOf(s)))
 		return true
 	}
@@ -117,18 +120,24 @@ func (x *designer) serve(balancer, s *services.Service) {
 		x.caution("%s only passes HTTP on, and it is not known whether %s speaks that", balancer.Name, s.Name)
 	}
 	x.Entitle(first(s), "%s sends requests to %s", balancer.Name, s.Name)
-	port, ports, shared := x.portOf(s), x.published(s), x.hasBackends()
+	port := x.portOf(s)
+	ports := x.published(s)
+	shared := x.hasBackends()
 	if !x.is(s.Component, backendFacet) {
 		x.becomeBackend(balancer, s, shared)
 	}
 	inner := strconv.Itoa(int(cmp.Or(x.exportedPort(balancer), balancerPort)))
-	at := slices.IndexFunc(ports, func(item string) bool { p, _ := parsePort(item); return p.Machine == port })
+	at := slices.IndexFunc(ports, func(item string) bool {
+		p, _ := parsePort(item)
+		return p.Machine == port
+	})
 	if at >= 0 {
 		item := variableInPort.ReplaceAllString(ports[at], "$1")
 		if item != ports[at] {
 			x.caution("the port %s no longer follows its variable", ports[at])
 		}
-		if x.publish(s, slices.Delete(ports, at, at+1)...); shared {
+		x.publish(s, slices.Delete(ports, at, at+1)...)
+		if shared {
 			x.caution("%s gives up the port %s, and is reached through %s: %s", s.Name, item, balancer.Name, x.title)
 		} else if p, _ := parsePort(item); p.Host != 0 {
 			x.publish(balancer, item[:strings.LastIndexByte(item, ':')+1]+inner)
@@ -148,7 +157,8 @@ func (x *designer) becomeBackend(balancer, s *services.Service, withHost bool) {
 	if spec := x.Model().Images[s.Component]; spec != nil && spec.Values[image.KeyWeb] == "" && x.portOf(s) != 0 {
 		x.setKey(spec.File, image.KeyWeb, fmt.Sprint(x.portOf(s)))
 	}
-	if x.enlist(s.Component, "facets", facet); !withHost {
+	x.enlist(s.Component, "facets", facet)
+	if !withHost {
 		return
 	}
 	host := identifier(s.Name) + ".localhost"
@@ -163,7 +173,8 @@ const webFacet = "app-web"
 
 // stopServing takes a service from the balancers.
 func (x *designer) stopServing(s *services.Service) {
-	if x.delist(s.Component, "facets", "^("+backendFacet+"|"+webFacet+")$"); x.is(s.Component, backendFacet) {
+	x.delist(s.Component, "facets", "^("+backendFacet+"|"+webFacet+")$")
+	if x.is(s.Component, backendFacet) {
 		x.refuse("%s inherits the facet %s; remove it where it is declared", s.Name, backendFacet)
 	}
 	for _, c := range s.Copies {

@@ -134,7 +134,8 @@ func (x *designer) rename(kind names.Kind, from, to string) {
 	snap := langquery.Snapshot{Result: x.Model(), FS: x.files}
 	r, err := refactor.RenameName(snap, names.Name{Kind: kind, Text: from}, to)
 	r.Edits = append(r.Edits, r.Recipes...)
-	if x.try(err); x.err == nil {
+	x.try(err)
+	if x.err == nil {
 		x.err = x.Apply(r.Change)
 	}
 }

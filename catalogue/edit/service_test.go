@@ -168,8 +168,11 @@ func randomEdit(r *rand.Rand, have []services.Service, fresh string) (do edit, t
 	if len(have) == 0 {
 		return own(o), fmt.Sprint("add ", o)
 	}
-	a, b := have[r.IntN(len(have))].Name, have[r.IntN(len(have))].Name
-	switch n, server := 1+r.IntN(3), pick("postgresql", "redis", "rabbitmq", "nginx", "memcached"); r.IntN(9) {
+	a := have[r.IntN(len(have))].Name
+	b := have[r.IntN(len(have))].Name
+	n := 1 + r.IntN(3)
+	server := pick("postgresql", "redis", "rabbitmq", "nginx", "memcached")
+	switch r.IntN(9) {
 	case 0:
 		return serverFor(server, a), "add " + server + " for " + a
 	case 1, 2:
@@ -183,7 +186,8 @@ func randomEdit(r *rand.Rand, have []services.Service, fresh string) (do edit, t
 	case 6:
 		return deletes(a), "delete " + a
 	case 7:
-		o.Image, o.Command = "busybox", ""
+		o.Image = "busybox"
+		o.Command = ""
 	}
 	return own(o), fmt.Sprint("add ", o)
 }
@@ -196,13 +200,15 @@ func TestRandomEditsOfServices(t *testing.T) {
 	}
 	for k, start := range strings.Fields("empty source image hello lamp iot openpaas replicas stream") {
 		t.Run(start, func(t *testing.T) {
-			r, d := rand.New(rand.NewPCG(*editSeed, uint64(k))), draftOf(t, start)
+			r := rand.New(rand.NewPCG(*editSeed, uint64(k)))
+			d := draftOf(t, start)
 			t.Logf("replay with -seed=%d", *editSeed)
 			for n := range steps {
 				do, text := randomEdit(r, d.Services().Services, fmt.Sprintf("s%dx", n))
 				next := branch(t, d)
 				err := do(next)
-				if t.Log(text, ": ", err); err != nil {
+				t.Log(text, ": ", err)
+				if err != nil {
 					continue
 				}
 				if _, err := next.Finish(); err != nil {
@@ -287,7 +293,8 @@ func TestTheLastServiceTakesOnlyWhatWasWrittenForIt(t *testing.T) {
 	p.contains(p.change(deletes("web")), "probes/Web.measures is deleted")
 	p.has(repairFile, "@repair")
 	p.change(deletes("worker"))
-	if p.has(target, "# mine"); p.files()[repairFile] != "" {
+	p.has(target, "# mine")
+	if p.files()[repairFile] != "" {
 		t.Error("the rule stays without a machine")
 	}
 }

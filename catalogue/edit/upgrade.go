@@ -133,7 +133,8 @@ func (d *Draft) Restore(ctx context.Context, name string) error {
 
 // noteVariables names the variables of packaged types that come, go or get another default.
 func (d *Draft) noteVariables() {
-	before, after := packagedVariables(d.before), packagedVariables(d.Model())
+	before := packagedVariables(d.before)
+	after := packagedVariables(d.Model())
 	for _, name := range slices.Sorted(maps.Keys(before)) {
 		if now, there := after[name]; !there {
 			d.note("the variable %s is gone", name)

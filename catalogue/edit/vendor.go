@@ -15,7 +15,9 @@ func (d *Draft) Lock() packages.Lock { return d.lock }
 
 func (d *Draft) setLock(lock packages.Lock) {
 	attributes := path.Join(packages.Dir, ".gitattributes")
-	if d.lock, d.loaded = lock, nil; len(lock) == 0 {
+	d.lock = lock
+	d.loaded = nil
+	if len(lock) == 0 {
 		d.files.remove(packages.LockFile)
 		d.files.remove(attributes)
 		return
@@ -37,7 +39,9 @@ func (d *Draft) Package(name string) (*catalogue.Package, error) {
 		return nil, i18n.Errorf("%s: %w", have.Dir, err)
 	}
 	l, _ := d.lock.Find(name)
-	p.Name, p.Source, p.Commit = name, l.Source, l.Commit
+	p.Name = name
+	p.Source = l.Source
+	p.Commit = l.Commit
 	return p, nil
 }
 

@@ -61,7 +61,8 @@ func begin(dir string) (transaction, error) {
 		return t, err
 	}
 	var err error
-	if t.lock, err = filelock.Open(t.staged("lock")); err != nil {
+	t.lock, err = filelock.Open(t.staged("lock"))
+	if err != nil {
 		return t, i18n.Errorf("another program changes the packages of %s: %w", dir, err)
 	}
 	return t, nil

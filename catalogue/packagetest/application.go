@@ -215,7 +215,8 @@ func (a *application) findings() (string, error) {
 	var severe, consequences, warnings []string // consequences are in the lines that the test has written
 	for _, p := range problems {
 		var own bool
-		switch p.Place.File, own = a.origin(p.Place.File, p.Range.Start.Line); {
+		p.Place.File, own = a.origin(p.Place.File, p.Range.Start.Line)
+		switch {
 		case p.Level() == diag.Severe && own:
 			severe = append(severe, p.String())
 		case p.Level() == diag.Severe:

@@ -66,7 +66,10 @@ func (r *run) await(ctx context.Context, wait func(context.Context) error) error
 	go func() {
 		// A cancelled watch returns the error of its context, even if it has just seen a failure.
 		var seen error
-		_ = r.Watch(within, func(v api.View) error { seen = r.newFailure(v); return seen })
+		_ = r.Watch(within, func(v api.View) error {
+			seen = r.newFailure(v)
+			return seen
+		})
 		cancel()
 		watched <- seen
 	}()
@@ -94,7 +97,8 @@ func (r *run) newFailure(v api.View) error {
 		if f == nil || st.Machine || !f.Time.After(r.reported[st.Path]) {
 			continue
 		}
-		if r.reported[st.Path] = f.Time; st.Job && strings.HasPrefix(st.Path, consumers+"/") {
+		r.reported[st.Path] = f.Time
+		if st.Job && strings.HasPrefix(st.Path, consumers+"/") {
 			r.reported[st.Path] = f.Time.Add(patience) // its further tries are no news
 		}
 		text := st.Path + ": " + f.String()

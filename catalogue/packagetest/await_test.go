@@ -26,7 +26,8 @@ func TestFailureSeenByACancelledWatch(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	seen, first := make(chan struct{}), true
+	seen := make(chan struct{})
+	first := true
 	transport := func(ctx context.Context, q client.Request, take client.Take) error {
 		if q.Path != api.GetEvents.Path {
 			return nil
@@ -40,7 +41,10 @@ func TestFailureSeenByACancelledWatch(t *testing.T) {
 		return cmp.Or(ctx.Err(), err)
 	}
 	r := &run{Deployment: Deployment{Client: &client.Client{Transport: transport}}, reported: map[string]time.Time{}}
-	err = r.await(t.Context(), func(context.Context) error { <-seen; return api.ErrStuck })
+	err = r.await(t.Context(), func(context.Context) error {
+		<-seen
+		return api.ErrStuck
+	})
 	if failed, is := errors.AsType[*recipeFailure](err); !is || !slices.Contains(failed.lines, f.Cause.Output) {
 		t.Errorf("want the failure of the recipe with its output, got %+v", resultOf("", err))
 	}

@@ -56,11 +56,13 @@ func (t *test) inContainers(ctx context.Context) error {
 		go r.events.follow(always, r.Client)
 		t.steps(ctx, r.steps()...)
 	}
-	if t.Deployed = t.keeps(); t.Deployed {
+	t.Deployed = t.keeps()
+	if t.Deployed {
 		return err
 	}
 	_, left := r.Remove(always, api.RemovalRequest{Volumes: true}, func(t i18n.Text) { ignore(t.String()) })
-	if t.Deployed = left != nil && !errors.Is(left, api.ErrNoDeployment); t.Deployed {
+	t.Deployed = left != nil && !errors.Is(left, api.ErrNoDeployment)
+	if t.Deployed {
 		return errors.Join(err, fmt.Errorf("remove the machines: %w", left))
 	}
 	return err
@@ -98,7 +100,8 @@ func (r *run) apply(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if r.plans = append(r.plans, p); len(p.Refused) > 0 {
+	r.plans = append(r.plans, p)
+	if len(p.Refused) > 0 {
 		return &failure{"the plan cannot be applied", i18n.Strings(p.Refused)}
 	}
 	return r.await(ctx, func(ctx context.Context) error {
@@ -135,12 +138,14 @@ func (r *run) thenRead(change func(context.Context) error) func(context.Context)
 
 // read looks for the token. Without a volume no data have to last, so the job only writes again.
 func (r *run) read(ctx context.Context) (string, error) {
-	step, seen := stepRead, "the data are still there"
+	step := stepRead
+	seen := "the data are still there"
 	switch {
 	case !r.written:
 		return "everything is started again", nil
 	case !r.app.hasVolume():
-		step, seen = stepWrite, "a consumer can still use it"
+		step = stepWrite
+		seen = "a consumer can still use it"
 	}
 	err := r.job(ctx, writer, step)
 	if reason, is := errors.AsType[skip](err); is {

@@ -142,10 +142,12 @@ func (t *test) steps(ctx context.Context, steps ...step) {
 			return
 		}
 		r := resultOf(text, err)
-		r.Step, r.Duration = s.name, time.Since(begun)
+		r.Step = s.name
+		r.Duration = time.Since(begun)
 		if r.Outcome == Failed {
 			_, goesOn := errors.AsType[harmless](err)
-			t.Failed, t.blocked = append(t.Failed, s.name), t.blocked || !goesOn
+			t.Failed = append(t.Failed, s.name)
+			t.blocked = t.blocked || !goesOn
 		}
 		t.Report(r)
 	}
@@ -155,13 +157,15 @@ func (t *test) steps(ctx context.Context, steps ...step) {
 func resultOf(text string, err error) Result {
 	r := Result{Outcome: OK}
 	if err != nil {
-		r.Outcome, text = Failed, err.Error()
+		text = err.Error()
+		r.Outcome = Failed
 	}
 	if _, is := errors.AsType[skip](err); is {
 		r.Outcome = Skipped
 	}
 	lines := strings.Split(text, "\n")
-	r.Text, r.Lines = lines[0], lines[1:]
+	r.Text = lines[0]
+	r.Lines = lines[1:]
 	if f, is := errors.AsType[*failure](err); is {
 		r.Lines = append(r.Lines, f.lines...)
 	}

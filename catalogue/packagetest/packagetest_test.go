@@ -141,7 +141,8 @@ func TestMistakesFailTheirStep(t *testing.T) {
 func TestApplicationStaysOnlyIfKept(t *testing.T) {
 	tmp := t.TempDir()
 	t.Setenv("TMPDIR", tmp)
-	good, bad := notes(t, nil), notes(t, map[string]string{"tests/graph/Consumer/recipe.properties": ""})
+	good := notes(t, nil)
+	bad := notes(t, map[string]string{"tests/graph/Consumer/recipe.properties": ""})
 	interrupted, cancel := context.WithCancel(t.Context())
 	cancel()
 	_, _, err1 := report(t.Context(), good, Options{Keep: true})

@@ -112,7 +112,8 @@ func (r *run) searchLogs(ctx context.Context) (string, error) {
 			}
 		}
 	}
-	if slices.Sort(found); len(found) > 0 {
+	slices.Sort(found)
+	if len(found) > 0 {
 		return "", &failure{"a password was printed or stored", slices.Compact(found)}
 	}
 	return "no password is in output, events, plans or the state", nil
@@ -138,7 +139,8 @@ func (r *run) records(ctx context.Context) (map[string][]byte, error) {
 		"an event": r.events.all(),
 	} {
 		var err error
-		if texts[name], err = json.Marshal(value); err != nil {
+		texts[name], err = json.Marshal(value)
+		if err != nil {
 			return nil, err
 		}
 	}

@@ -70,7 +70,8 @@ func applyGrammar(cmd *cobra.Command, s cli.Streams) {
 		return
 	}
 	if alias := aliases[cmd.Name()]; alias != "" {
-		cmd.Aliases, cmd.SuggestFor = append(cmd.Aliases, alias), []string{alias}
+		cmd.Aliases = append(cmd.Aliases, alias)
+		cmd.SuggestFor = []string{alias}
 	}
 	aliasEnvironmentFlag(cmd)
 	if !cmd.Runnable() { // it would answer any word with its help and exit code 0
@@ -78,7 +79,9 @@ func applyGrammar(cmd *cobra.Command, s cli.Streams) {
 		cmd.RunE = func(cmd *cobra.Command, _ []string) error { return cmd.Help() }
 		return
 	}
-	if site, run := reach.SiteFlag(cmd), cmd.RunE; site != nil && run != nil {
+	site := reach.SiteFlag(cmd)
+	run := cmd.RunE
+	if site != nil && run != nil {
 		cmd.RunE = func(cmd *cobra.Command, args []string) error {
 			return errors.Join(site.Value.Set(appdir.ModelOf(site.Value.String())), run(cmd, args))
 		}
@@ -94,7 +97,8 @@ func applyGrammar(cmd *cobra.Command, s cli.Streams) {
 
 // aliasEnvironmentFlag lets a command with one of --at and --to take the other one too.
 func aliasEnvironmentFlag(cmd *cobra.Command) {
-	name, alias := "at", "to"
+	name := "at"
+	alias := "to"
 	if cmd.Flags().Lookup(name) == nil {
 		name, alias = alias, name
 	}

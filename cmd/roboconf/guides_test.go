@@ -48,7 +48,8 @@ func TestGuidesHaveNoUntestedCommand(t *testing.T) {
 			if step.Command == "" {
 				continue
 			}
-			if counts[step.Bed]++; step.Bed == manualtest.None {
+			counts[step.Bed]++
+			if step.Bed == manualtest.None {
 				untested = append(untested, step.Place)
 			}
 			if err := parseLine(step.Command); err != nil {

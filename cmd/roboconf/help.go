@@ -30,7 +30,8 @@ func addHelp(root *cobra.Command, s cli.Streams) {
 	completion.Long = "Prints the script with which a shell completes commands, flags and names. " +
 		"Put the line for your shell into its startup file. Bash needs the package bash-completion, and zsh compinit."
 	for _, shell := range completion.Commands() {
-		shell.Long, shell.Example = completion.Long, "  "+loadCompletion[shell.Name()]
+		shell.Example = "  " + loadCompletion[shell.Name()]
+		shell.Long = completion.Long
 		completion.Example += shell.Example + "\n"
 	}
 }

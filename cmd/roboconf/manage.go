@@ -38,8 +38,14 @@ func serveCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			}
 			signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE) // a manager in this process must end in order
 			near, far := net.Pipe()
-			go func() { _, _ = io.Copy(near, s.In); _ = near.Close() }()
-			go func() { _, _ = io.Copy(s.Out, near); _ = near.Close() }()
+			go func() {
+				_, _ = io.Copy(near, s.In)
+				_ = near.Close()
+			}()
+			go func() {
+				_, _ = io.Copy(s.Out, near)
+				_ = near.Close()
+			}()
 			return g.Serve(far)
 		},
 	}

@@ -199,7 +199,8 @@ func (h *twoProjects) deployShop(t *testing.T, environment string) {
 	if err := manager.Listener.Close(); err != nil {
 		t.Fatal(err)
 	}
-	if manager.Listener, err = net.Listen("unix", socket); err != nil {
+	manager.Listener, err = net.Listen("unix", socket)
+	if err != nil {
 		t.Fatal(err)
 	}
 

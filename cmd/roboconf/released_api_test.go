@@ -63,7 +63,8 @@ func (e exchange) send(ts *testscript.TestScript) *http.Response {
 	dial := func(ctx context.Context, _, _ string) (net.Conn, error) {
 		return new(net.Dialer).DialContext(ctx, "unix", socket)
 	}
-	url, body := "http://roboconf"+os.Expand(e.Path, ts.Getenv), strings.NewReader(os.Expand(string(e.Body), ts.Getenv))
+	url := "http://roboconf" + os.Expand(e.Path, ts.Getenv)
+	body := strings.NewReader(os.Expand(string(e.Body), ts.Getenv))
 	request, err := http.NewRequestWithContext(clitest.Context(clitest.Test(ts)), e.Method, url, body)
 	ts.Check(err)
 	if e.Body != nil {
@@ -86,7 +87,8 @@ func (e exchange) compare(response *http.Response) (text string, err error) {
 	lines := bufio.NewScanner(response.Body)
 	lines.Buffer(nil, 1<<20)
 	for !(e.Endless && keepsFields(then, text) == nil) && lines.Scan() {
-		if last = lines.Text(); !json.Valid(lines.Bytes()) {
+		last = lines.Text()
+		if !json.Valid(lines.Bytes()) {
 			return text + last, errors.New("a line is not one JSON value")
 		}
 		text += last + "\n"

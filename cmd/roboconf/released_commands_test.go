@@ -67,7 +67,9 @@ func findCommand(root *cobra.Command, words []string) error {
 	if flag == nil {
 		return errors.New("no such flag")
 	}
-	if needed, had := flag.NoOptDefVal == "", at < len(words)-1; needed != had {
+	needed := flag.NoOptDefVal == ""
+	had := at < len(words)-1
+	if needed != had {
 		return fmt.Errorf("it needs a value: %t, was %t", needed, had)
 	}
 	return nil

@@ -95,7 +95,9 @@ func releasedScripts(t *testing.T, dir, released, home string) testscript.Params
 		e.Setenv("XDG_DATA_HOME", filepath.Join(e.WorkDir, "data"))
 		return errors.Join(err, moveIn(filepath.Join(released, home), e.WorkDir))
 	})
-	params.Cmds["hasFields"], params.Cmds["replay"], params.Cmds["deadLetter"] = hasFields, replay, deadLetter
+	params.Cmds["hasFields"] = hasFields
+	params.Cmds["replay"] = replay
+	params.Cmds["deadLetter"] = deadLetter
 	return params
 }
 
@@ -127,7 +129,8 @@ func moveIn(from, home string) error {
 	if err != nil {
 		return err
 	}
-	known, now := pathHash(releasedHome+"/shop"), pathHash(filepath.Join(home, "shop"))
+	known := pathHash(releasedHome + "/shop")
+	now := pathHash(filepath.Join(home, "shop"))
 	staging := func(home string) string { return "sites/shop-staging-" + pathHash(home + "/shop@staging")[:8] }
 	secrets := func(home string) string {
 		return "application-secrets/" + pathHash(fmt.Sprintf(`"Shop" %q "staging"`, home+"/shop"))[:32]

@@ -73,7 +73,10 @@ func withFolderFirst(args []string) []string {
 // rootCommand builds the command tree. The documentation is generated from it.
 func rootCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	keepOrder()
-	plain, about, traced, domain := false, false, "", ""
+	plain := false
+	about := false
+	traced := ""
+	domain := ""
 	root := &cobra.Command{
 		Use:   "roboconf [--trace FILE] [DIR]",
 		Short: "Design, simulate, run and ship distributed applications",
@@ -122,9 +125,13 @@ func rootCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 
 // commands returns all commands below the root.
 func commands(s cli.Streams, h *reach.Host) []*cobra.Command {
-	why, whatIf := simulate.WhyCommand(s, h), simulate.WhatIfCommand(s, h)
-	logs, shell, open := operate.LogsCommand(s, h), operate.ShellCommand(s, h), access.OpenCommand(s, h)
-	exec, forward := operate.ExecCommand(s, h), operate.ForwardCommand(s, h)
+	why := simulate.WhyCommand(s, h)
+	whatIf := simulate.WhatIfCommand(s, h)
+	logs := operate.LogsCommand(s, h)
+	shell := operate.ShellCommand(s, h)
+	open := access.OpenCommand(s, h)
+	exec := operate.ExecCommand(s, h)
+	forward := operate.ForwardCommand(s, h)
 	deployed := []*cobra.Command{
 		operate.DownCommand(s, h), operate.DestroyCommand(s, h), up.BackCommand(s, h), operate.StatusCommand(s, h),
 		operate.RulesCommand(s, h), operate.DriftCommand(s, h),

@@ -20,7 +20,9 @@ func acceptSamples(s cli.Streams, root *cobra.Command) {
 		"image build", "image save", "status", "down", "logs", "open",
 	} {
 		cmd, _, _ := root.Find(strings.Fields(line)) // they exist
-		run, at, bare := cmd.RunE, 0, slices.Contains([]string{"up", "image build", "image save"}, line)
+		run := cmd.RunE
+		at := 0
+		bare := slices.Contains([]string{"up", "image build", "image save"}, line)
 		if line == "image save" {
 			at = 1
 		}
@@ -29,7 +31,8 @@ func acceptSamples(s cli.Streams, root *cobra.Command) {
 				return run(cmd, args)
 			}
 			if sample, is := userconfig.NamedSample(args[at]); is && (bare || strings.HasPrefix(args[at], "samples")) {
-				if args[at], err = userconfig.Sample(sample, s.Language(), os.Getenv); err != nil {
+				args[at], err = userconfig.Sample(sample, s.Language(), os.Getenv)
+				if err != nil {
 					return err
 				} else if bare {
 					s.Say("your copy of the sample is in %s", args[at])

@@ -24,7 +24,8 @@ func startProcesses(t *testing.T) *client.Client {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if g.Options.Agent[0], err = exec.LookPath("roboconf"); err != nil { // of TestMain, in place of the test binary
+	g.Options.Agent[0], err = exec.LookPath("roboconf")
+	if err != nil { // of TestMain, in place of the test binary
 		t.Fatal(err)
 	}
 	c, disconnect := g.Connect()

@@ -74,7 +74,10 @@ func TestTerminalResized(t *testing.T) {
 		before, _ := term.Written()
 		err := term.Resize(20+i*37%180, 5+i*11%60)
 		if err == nil && i < 40 {
-			err = term.Wait(clitest.Context(t), func(string) bool { now, _ := term.Written(); return now > before })
+			err = term.Wait(clitest.Context(t), func(string) bool {
+				now, _ := term.Written()
+				return now > before
+			})
 		}
 		if err != nil {
 			t.Fatal(err)

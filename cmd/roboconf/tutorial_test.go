@@ -21,7 +21,8 @@ func TestTutorialsHaveTheSameSteps(t *testing.T) {
 		"links":    `\]\((\.\./.*?)\)`,
 	} {
 		find := regexp.MustCompile(pattern).FindAllStringSubmatch
-		english, french := find(start.Tutorial, -1), find(start.FrenchTutorial, -1)
+		english := find(start.Tutorial, -1)
+		french := find(start.FrenchTutorial, -1)
 		if len(english) < 3 || !slices.EqualFunc(english, french, func(a, b []string) bool { return a[1] == b[1] }) {
 			t.Errorf("the %s differ:\n%q\n%q", what, english, french)
 		}

@@ -60,10 +60,12 @@ func (b *bits) take(n int) (value uint32) {
 // checkDigits returns a plain and a weighted sum in GF(32). Together they reveal any one or two wrong digits.
 func checkDigits(values []byte) []byte {
 	const modulus = 0b100101
-	sum, weighted := byte(0), byte(1)
+	sum := byte(0)
+	weighted := byte(1)
 	for _, v := range values {
 		sum ^= v
-		if weighted = (weighted ^ v) << 1; weighted >= 1<<digitBits {
+		weighted = (weighted ^ v) << 1
+		if weighted >= 1<<digitBits {
 			weighted ^= modulus
 		}
 	}
@@ -76,10 +78,13 @@ func (c Code) String() string {
 		return ""
 	}
 	var b bits
-	ip, port, width := c.Address.Addr().As4(), uint32(c.Address.Port()), 16
+	ip := c.Address.Addr().As4()
+	port := uint32(c.Address.Port())
+	width := 16
 	if network := bytes.IndexByte(usualNetworks, ip[0]); network >= 0 && port-FirstPort < ShortPorts {
 		b.put(uint32(network), 2)
-		port, width = port-FirstPort, portBits
+		port -= FirstPort
+		width = portBits
 	} else {
 		b.put(uint32(ip[0]), 1+8)
 	}
@@ -127,16 +132,21 @@ func ParseCode(text string) (Code, error) {
 		b.put(uint32(v), digitBits)
 	}
 	var ip [4]byte
-	first, width := uint32(0), 16
+	first := uint32(0)
+	width := 16
 	switch {
 	case n == shortLength:
-		ip[0], first, width = usualNetworks[b.take(2)], FirstPort, portBits
+		ip[0] = usualNetworks[b.take(2)]
+		first = FirstPort
+		width = portBits
 	case b.take(1) == 0:
 		ip[0] = byte(b.take(8))
 	default:
 		return Code{}, errMistyped
 	}
-	ip[1], ip[2], ip[3] = byte(b.take(8)), byte(b.take(8)), byte(b.take(8))
+	ip[1] = byte(b.take(8))
+	ip[2] = byte(b.take(8))
+	ip[3] = byte(b.take(8))
 	c := Code{netip.AddrPortFrom(netip.AddrFrom4(ip), uint16(first+b.take(width))), b.take(SecretBits)}
 	if !isHost(c.Address.Addr()) || c.Address.Port() == 0 {
 		return Code{}, errMistyped

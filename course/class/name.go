@@ -26,7 +26,8 @@ func printable(text string) string {
 		case !unicode.IsMark(r):
 			marks = 0
 		default:
-			if marks++; marks > mostMarks {
+			marks++
+			if marks > mostMarks {
 				return -1
 			}
 		}

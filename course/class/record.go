@@ -45,10 +45,13 @@ func (m *Membership) Leave() { *m = Membership{Key: m.Key, Name: m.Name} }
 // Hear applies a reply; the zero value stands for none. A refusal ends the membership, except that a member outwaits
 // another class at the same address.
 func (m *Membership) Hear(now time.Time, r Reply) {
-	if m.Silent = r == (Reply{}) || r.Verdict == WrongCode && m.Reply.Verdict == Accepted; m.Silent {
+	m.Silent = r == (Reply{}) || r.Verdict == WrongCode && m.Reply.Verdict == Accepted
+	if m.Silent {
 		return
 	}
-	if m.Reply, m.Heard = r, now; r.Verdict != Accepted {
+	m.Reply = r
+	m.Heard = now
+	if r.Verdict != Accepted {
 		m.Code = Code{}
 	}
 }
@@ -91,7 +94,8 @@ func (r *Record) Tick(now time.Time) {
 	if gap := now.Sub(r.Ticked); gap > 0 && gap <= AwayAfter {
 		r.Spent += gap
 	}
-	if r.Ticked = now; r.Joined() && now.Sub(r.Heard) > forgetAfter {
+	r.Ticked = now
+	if r.Joined() && now.Sub(r.Heard) > forgetAfter {
 		r.Leave()
 	}
 }
@@ -99,16 +103,21 @@ func (r *Record) Tick(now time.Time) {
 // Note adds a result. A solution and used hints stay when an exercise begins again.
 func (r *Record) Note(result Result) {
 	old := resultOf(r.Results, result.Exercise)
-	result.Solved, result.Hints = result.Solved || old.Solved, min(max(result.Hints, old.Hints), maxCount)
-	if result.Skipped = result.Skipped && !result.Solved; result != old {
+	result.Solved = result.Solved || old.Solved
+	result.Hints = min(max(result.Hints, old.Hints), maxCount)
+	result.Skipped = result.Skipped && !result.Solved
+	if result != old {
 		r.Results = append(slices.DeleteFunc(slices.Clone(r.Results), func(o Result) bool { return o == old }), result)
 	}
 }
 
 // Move sets the step that the student works on.
 func (r *Record) Move(to Position) {
-	if to.Step, to.Steps = min(to.Step, maxCount), min(to.Steps, maxCount); to != r.At {
-		r.At, r.Spent = to, 0
+	to.Step = min(to.Step, maxCount)
+	to.Steps = min(to.Steps, maxCount)
+	if to != r.At {
+		r.At = to
+		r.Spent = 0
 	}
 }
 
@@ -121,7 +130,10 @@ func (m Membership) Farewell() Request {
 // Request returns the next request of a member.
 func (r Record) Request(exercises []string) Request {
 	q := r.Farewell()
-	q.Kind, q.Name, q.At, q.Seconds = Join, r.Name, r.At, min(int(r.Spent/time.Second), maxSeconds)
+	q.Kind = Join
+	q.Name = r.Name
+	q.At = r.At
+	q.Seconds = min(int(r.Spent/time.Second), maxSeconds)
 	if r.Reply.Verdict == Accepted {
 		q.Kind = Report
 	}

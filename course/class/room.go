@@ -50,20 +50,26 @@ func (r *Room) Receive(now time.Time, q Request) Reply {
 	case q.Kind != Join && q.Kind != Report, err != nil, len(q.Token) != tokenLength, !q.valid():
 		reply.Verdict = Invalid
 	case !r.teaches(q.Results):
-		reply.Verdict, reply.Course = OtherCourse, r.Course
+		reply.Verdict = OtherCourse
+		reply.Course = r.Course
 	case at < 0 && q.Kind == Report:
 		reply.Verdict = Removed
 	case at < 0 && len(r.Students) >= MaxStudents:
 		reply.Verdict = Full
 	default:
-		if r.Students = slices.Clone(r.Students); at < 0 {
-			at, r.Students = len(r.Students), append(r.Students, Student{ID: id})
+		r.Students = slices.Clone(r.Students)
+		if at < 0 {
+			at = len(r.Students)
+			r.Students = append(r.Students, Student{ID: id})
 		}
 		s := &r.Students[at]
 		if s.Name != name {
-			s.Name, s.Label = name, r.freeLabel(id, name)
+			s.Label = r.freeLabel(id, name)
+			s.Name = name
 		}
-		s.Seen, s.Progress, reply.Label = now, r.known(q.Progress), s.Label
+		s.Seen = now
+		s.Progress = r.known(q.Progress)
+		reply.Label = s.Label
 	}
 	return reply
 }
@@ -87,7 +93,8 @@ func (r *Room) known(p Progress) (kept Progress) {
 			kept.Results = append(kept.Results, result)
 		}
 		if e == p.At.Exercise {
-			kept.At, kept.Seconds = p.At, p.Seconds
+			kept.At = p.At
+			kept.Seconds = p.Seconds
 		}
 	}
 	return kept

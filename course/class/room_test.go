@@ -25,15 +25,25 @@ func TestRefusalsChangeNothing(t *testing.T) {
 	}{
 		{OtherVersion, func(q *Request) { q.Version++ }},
 		{WrongCode, func(q *Request) { q.Secret++ }},
-		{OtherCourse, func(q *Request) { q.Results[0].Exercise, q.Results[1].Exercise = "x", "y" }},
+		{OtherCourse, func(q *Request) {
+			q.Results[0].Exercise = "x"
+			q.Results[1].Exercise = "y"
+		}},
 		{Invalid, func(q *Request) { q.Name = strings.Repeat("a", MaxName+1) }},
 		{Invalid, func(q *Request) { q.Seconds = -1 }},
 		{Invalid, func(q *Request) { q.Results[0].Hints = 1000 }},
 		{Invalid, func(q *Request) { q.Token = "" }},
-		{Removed, func(q *Request) { q.Kind, q.Token = Report, digest(q.Token) }}, // the stored ID is no token
-		{Accepted, func(q *Request) { q.Kind, q.Token = Leave, digest(q.Token) }},
+		{Removed, func(q *Request) {
+			q.Kind = Report
+			q.Token = digest(q.Token)
+		}}, // the stored ID is no token
+		{Accepted, func(q *Request) {
+			q.Kind = Leave
+			q.Token = digest(q.Token)
+		}},
 	} {
-		room, q := newRoom(), joining("1", "Ann")
+		room := newRoom()
+		q := joining("1", "Ann")
 		room.Receive(morning, q)
 		before := room
 		c.change(&q)
@@ -61,7 +71,9 @@ func TestNamesakesGetRowsUntilTheClassIsFull(t *testing.T) {
 }
 
 func TestTimeOnAStepIgnoresTheClockOfTheStudent(t *testing.T) {
-	room, now, own := newRoom(), morning, morning.AddDate(-20, 0, 0)
+	room := newRoom()
+	now := morning
+	own := morning.AddDate(-20, 0, 0)
 	r := Record{Membership: Membership{Name: "Ann", Code: room.Code, Heard: own}, Ticked: own}
 	work := func(d time.Duration, state State, spent time.Duration) {
 		t.Helper()
@@ -88,7 +100,8 @@ func TestTimeOnAStepIgnoresTheClockOfTheStudent(t *testing.T) {
 	r.Note(Result{Exercise: "b", Solved: true})
 	r.Note(Result{Exercise: "c", Skipped: true})
 	work(Heartbeat, Finished, 3*Heartbeat)
-	if r.Tick(own.Add(forgetAfter + 1)); r.Joined() {
+	r.Tick(own.Add(forgetAfter + 1))
+	if r.Joined() {
 		t.Error("the membership never ends")
 	}
 }
@@ -121,15 +134,18 @@ func TestOtherVersionsAndSizes(t *testing.T) {
 
 // The same bytes are read as a request, a reply, and both stored formats.
 func FuzzDecoders(f *testing.F) {
-	room, q := newRoom(), joining("1", "Ann\x1b")
+	room := newRoom()
+	q := joining("1", "Ann\x1b")
 	reply := room.Receive(morning, q)
 	for _, seed := range []any{q, reply, room, Record{Membership: Membership{Code: room.Code}}} {
 		text, _ := json.Marshal(seed)
 		f.Add(string(text))
 	}
 	f.Fuzz(func(t *testing.T, text string) {
-		room, record := newRoom(), Record{}
-		_, _ = json.Unmarshal([]byte(text), &room), json.Unmarshal([]byte(text), &record)
+		room := newRoom()
+		record := Record{}
+		_ = json.Unmarshal([]byte(text), &room)
+		_ = json.Unmarshal([]byte(text), &record)
 		q, _ := ReadRequest(strings.NewReader(text + "\n"))
 		room.Receive(morning, q)
 		room.Receive(morning, record.Request(room.Exercises))

@@ -76,21 +76,27 @@ func (r Room) Rows(now time.Time, o Order) (rows []Row) {
 func (r Room) row(now time.Time, s Student) Row {
 	silence := now.Sub(s.Seen)
 	row := Row{ID: s.ID, Name: printable(s.Label), For: time.Duration(s.Seconds)*time.Second + max(silence, 0)}
-	finished, busy := true, false
+	finished := true
+	busy := false
 	for i, e := range r.Exercises {
 		result := resultOf(s.Results, e)
 		done := result.Solved || result.Skipped
-		row.Results, row.Hints, finished = append(row.Results, result), row.Hints+result.Hints, finished && done
+		row.Results = append(row.Results, result)
+		row.Hints += result.Hints
+		finished = finished && done
 		if result.Solved {
 			row.Solved++
 		}
 		if e == s.At.Exercise {
-			row.Number, row.At, busy = i+1, s.At, !done
+			row.Number = i + 1
+			row.At = s.At
+			busy = !done
 		}
 	}
 	switch {
 	case silence.Abs() > AwayAfter: // it is negative if the clock was set back
-		row.State, row.For = Away, max(silence, 0)
+		row.State = Away
+		row.For = max(silence, 0)
 	case finished:
 		row.State = Finished
 	case !busy:

@@ -138,6 +138,7 @@ func ReadReply(from io.Reader) (Reply, error) {
 	} else if err == nil && r.Verdict == "" { // another program has the port
 		err = io.ErrUnexpectedEOF
 	}
-	r.Label, r.Course = printable(fmt.Sprintf("%.60s", r.Label)), printable(fmt.Sprintf("%.60s", r.Course))
+	r.Label = printable(fmt.Sprintf("%.60s", r.Label))
+	r.Course = printable(fmt.Sprintf("%.60s", r.Course))
 	return r, err
 }

@@ -148,7 +148,8 @@ func shown(g diagram.Graph, o Options) (diagram.Graph, map[string]bool) {
 	seen := map[diagram.Edge]bool{}
 	for _, e := range g.Edges {
 		inner := e.From != e.To
-		e.From, e.To = instead[e.From], instead[e.To]
+		e.From = instead[e.From]
+		e.To = instead[e.To]
 		if e.From == "" || e.To == "" || inner && e.From == e.To || seen[e] {
 			continue
 		}

@@ -54,13 +54,15 @@ var fonts = sync.OnceValues(func() ([2]*opentype.Font, error) {
 func PNG(w io.Writer, g diagram.Graph, o Options) error {
 	g.Nodes = slices.Clone(g.Nodes)
 	p := layout(g, o)
-	width, height := p.W*cellW+2*margin, p.H*cellH+2*margin+headline
+	width := p.W*cellW + 2*margin
+	height := p.H*cellH + 2*margin + headline
 	r, err := newRaster(max(width, len([]rune(o.title()))*9+2*margin), height)
 	if err != nil {
 		return err
 	}
 	r.write(margin, margin+14, o.title(), ink, true)
-	r.dx, r.dy = margin, margin+headline
+	r.dx = margin
+	r.dy = margin + headline
 	for i := range p.Boxes {
 		r.box(&p.Boxes[i])
 	}
@@ -68,7 +70,8 @@ func PNG(w io.Writer, g diagram.Graph, o Options) error {
 		r.wire(&p.Wires[i])
 	}
 	for _, n := range p.Notes {
-		x, y := n.X*cellW, n.Y*cellH
+		x := n.X * cellW
+		y := n.Y * cellH
 		r.fill(x*scale, y*scale, (x+len([]rune(n.Text))*cellW)*scale, (y+cellH)*scale, paper)
 		r.write(x, y+noteLine, n.Text, pale, false)
 	}
@@ -122,7 +125,10 @@ func (r *raster) write(x, y int, s string, c *image.Uniform, bold bool) {
 }
 
 func (r *raster) box(b *diagram.Box) {
-	x1, y1, x2, y2 := px(b.X)*scale, py(b.Y)*scale, px(b.X+b.W-1)*scale, py(b.Y+b.H-1)*scale
+	x1 := px(b.X) * scale
+	y1 := py(b.Y) * scale
+	x2 := px(b.X+b.W-1) * scale
+	y2 := py(b.Y+b.H-1) * scale
 	if !b.Bare {
 		r.fill(x1-1, y1-1, x2+1, y2+1, pale)
 		r.fill(x1+1, y1+1, x2-1, y2-1, fillings[min(b.Depth, len(fillings)-1)])
@@ -141,8 +147,10 @@ func (r *raster) box(b *diagram.Box) {
 
 func (r *raster) wire(w *diagram.Wire) {
 	for _, l := range w.Lines {
-		x1, x2 := min(px(l.X1), px(l.X2))*scale, max(px(l.X1), px(l.X2))*scale
-		y1, y2 := min(py(l.Y1), py(l.Y2))*scale, max(py(l.Y1), py(l.Y2))*scale
+		x1 := min(px(l.X1), px(l.X2)) * scale
+		x2 := max(px(l.X1), px(l.X2)) * scale
+		y1 := min(py(l.Y1), py(l.Y2)) * scale
+		y2 := max(py(l.Y1), py(l.Y2)) * scale
 		if !l.Dashed {
 			r.fill(x1-1, y1-1, x2+1, y2+1, wireInk)
 			continue
@@ -156,7 +164,9 @@ func (r *raster) wire(w *diagram.Wire) {
 		}
 	}
 	for _, j := range w.Joints {
-		x, y, d := px(j.X)*scale, py(j.Y)*scale, jointRadius*scale-1
+		x := px(j.X) * scale
+		y := py(j.Y) * scale
+		d := jointRadius*scale - 1
 		r.fill(x-d, y-d, x+d, y+d, wireInk)
 	}
 	for _, e := range w.Ends {
@@ -168,11 +178,13 @@ func (r *raster) wire(w *diagram.Wire) {
 
 // head paints an arrow head whose tip is on the border, as thin lines of increasing width.
 func (r *raster) head(e diagram.End) {
-	x, y := px(e.X)*scale, py(e.Y)*scale
+	x := px(e.X) * scale
+	y := py(e.Y) * scale
 	dx, dy := comesFrom(e)
 	for i := range headLong * scale {
 		wide := i * headHalf / headLong
-		ax, ay := x+dx*i, y+dy*i
+		ax := x + dx*i
+		ay := y + dy*i
 		r.fill(ax-wide*abs(dy), ay-wide*abs(dx), ax+wide*abs(dy)+1, ay+wide*abs(dx)+1, wireInk)
 	}
 }

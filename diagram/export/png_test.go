@@ -22,7 +22,8 @@ func TestPNG(t *testing.T) {
 		if got := at(px(b.X), py(b.Y+b.H-1)-cellH/4); got != pale.C {
 			t.Errorf("%s: its frame is %v", b.ID, got)
 		}
-		name, dark := b.Texts[0], 0
+		name := b.Texts[0]
+		dark := 0
 		for x := name.X * cellW; x < (name.X+len(name.Text))*cellW; x++ {
 			for y := name.Y * cellH; y < (name.Y+1)*cellH; y++ {
 				if at(x, y) == ink.C {

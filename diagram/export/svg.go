@@ -48,7 +48,8 @@ func SVG(w io.Writer, g diagram.Graph, o Options) error {
 	for _, n := range g.Nodes {
 		d.names[n.ID] = n.Name
 	}
-	width, height := p.W*cellW+2*margin, p.H*cellH+2*margin+headline
+	width := p.W*cellW + 2*margin
+	height := p.H*cellH + 2*margin + headline
 	d.put("<?xml version=\"1.0\"?>\n<svg width=\"%d\" height=\"%d\" viewBox=\"0 0 %[1]d %[2]d\" xmlns=\"http://www.w3.org/2000/svg\""+
 		" role=\"img\" aria-labelledby=\"title desc\">\n", width, height)
 	d.tag("title", "title", o.title())
@@ -164,10 +165,13 @@ func (d *drawing) wire(w *diagram.Wire) {
 
 // head writes an arrow head whose tip is on the border.
 func (d *drawing) head(e diagram.End) {
-	x, y := px(e.X), py(e.Y)
+	x := px(e.X)
+	y := py(e.Y)
 	dx, dy := comesFrom(e)
-	ox, oy := dy*headHalf, dx*headHalf
-	dx, dy = dx*headLong, dy*headLong
+	ox := dy * headHalf
+	oy := dx * headHalf
+	dx = dx * headLong
+	dy = dy * headLong
 	d.put("<polygon points=\"%d,%d %d,%d %d,%d\"/>\n", x, y, x+dx-ox, y+dy-oy, x+dx+ox, y+dy+oy)
 }
 

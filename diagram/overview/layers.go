@@ -118,11 +118,13 @@ func (l *layers) bundle() {
 			key := fmt.Sprint(tops[m], m.optional, m.upwards)
 			k, found := known[key]
 			if !found {
-				k, known[key] = len(l.nets), len(l.nets)
+				k = len(l.nets)
+				known[key] = len(l.nets)
 				l.nets = append(l.nets, net{optional: m.optional, upwards: m.upwards})
 				for _, top := range tops[m] {
 					it := l.items[top]
-					l.nets[k].tops, it.out = append(l.nets[k].tops, it), append(it.out, &pin{net: k, item: it})
+					l.nets[k].tops = append(l.nets[k].tops, it)
+					it.out = append(it.out, &pin{net: k, item: it})
 				}
 			}
 			it := l.items[n]
@@ -151,8 +153,10 @@ func (l *layers) measure(it *item) {
 
 // rank puts each box into the highest layer that it can have, then lowers those that nothing needs.
 func (l *layers) rank(width int) {
-	used, first := make([]int, len(l.d.order)+1), 0
-	if width += l.gap; l.wrap {
+	used := make([]int, len(l.d.order)+1)
+	first := 0
+	width += l.gap
+	if l.wrap {
 		width -= min(len(l.nets), 1+width/30) * (passWidth + l.gap)
 	}
 	full := func(layer int, it *item) bool { return l.wrap && used[layer] > 0 && used[layer]+it.room+l.gap > width }
@@ -171,7 +175,8 @@ func (l *layers) rank(width int) {
 		}
 	}
 	for _, n := range l.d.order {
-		it, lowest := l.items[n], math.MaxInt
+		it := l.items[n]
+		lowest := math.MaxInt
 		for _, e := range l.d.down[n] {
 			lowest = min(lowest, l.items[e.bottom].layer-1)
 		}
@@ -198,7 +203,9 @@ func (l *layers) pass() {
 			it := &item{node: -1, layer: y, w: passWidth, room: passWidth}
 			it.in = []*pin{{net: k, item: it}}
 			it.out = it.in
-			l.rows[y], n.tops, n.bottoms = append(l.rows[y], it), append(n.tops, it), append(n.bottoms, it)
+			l.rows[y] = append(l.rows[y], it)
+			n.tops = append(n.tops, it)
+			n.bottoms = append(n.bottoms, it)
 		}
 		l.nets[k] = n
 		for _, a := range n.tops {
@@ -228,11 +235,13 @@ func (l *layers) arrange(width int) {
 	for _, row := range l.rows {
 		l.place(row, width, func(*item) int { return width / 2 })
 	}
-	best, least := l.rows, math.MaxInt
+	best := l.rows
+	least := math.MaxInt
 	for round := 0; round < 6 && least > 0; round++ {
 		l.sweep(round%2, width, true)
 		if n := l.crossings(); n < least {
-			best, least = nil, n
+			best = nil
+			least = n
 			for _, row := range l.rows {
 				best = append(best, slices.Clone(row))
 			}
@@ -298,9 +307,11 @@ func spread(spans []span, low, high int) {
 	for _, s := range spans {
 		p := pool{s.wish - total, 1}
 		for k := len(pools) - 1; k >= 0 && pools[k].sum*p.n > p.sum*pools[k].n; k-- {
-			p, pools = pool{p.sum + pools[k].sum, p.n + pools[k].n}, pools[:k]
+			p = pool{p.sum + pools[k].sum, p.n + pools[k].n}
+			pools = pools[:k]
 		}
-		pools, total = append(pools, p), total+s.w
+		pools = append(pools, p)
+		total += s.w
 	}
 	before := 0
 	for _, p := range pools {

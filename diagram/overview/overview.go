@@ -85,15 +85,18 @@ type meaning struct {
 }
 
 func prepare(g diagram.Graph) *dag {
-	d, index := &dag{}, map[string]int{}
+	d := &dag{}
+	index := map[string]int{}
 	for _, shape := range []diagram.Shape{diagram.Origin, diagram.Boxed, diagram.Unboxed} {
 		for _, n := range g.Nodes {
 			if _, again := index[n.ID]; n.Shape == shape && !again {
-				index[n.ID], d.nodes = len(d.nodes), append(d.nodes, n)
+				index[n.ID] = len(d.nodes)
+				d.nodes = append(d.nodes, n)
 			}
 		}
 	}
-	needs, known := make([][]edge, len(d.nodes)), map[[2]int]bool{}
+	needs := make([][]edge, len(d.nodes))
+	known := map[[2]int]bool{}
 	for _, e := range g.Edges {
 		from, ok := index[e.From]
 		to, ok2 := index[e.To]
@@ -110,16 +113,20 @@ func prepare(g diagram.Graph) *dag {
 
 // breakCycles takes the edges, and turns those that lead back to an ancestor in a depth-first search.
 func (d *dag) breakCycles(needs [][]edge) {
-	d.up, d.down = make([][]edge, len(needs)), make([][]edge, len(needs))
-	seen, open := make([]bool, len(needs)), make([]bool, len(needs))
+	d.up = make([][]edge, len(needs))
+	d.down = make([][]edge, len(needs))
+	seen := make([]bool, len(needs))
+	open := make([]bool, len(needs))
 	var visit func(n int)
 	visit = func(n int) {
 		if seen[n] {
 			return
 		}
-		seen[n], open[n] = true, true
+		seen[n] = true
+		open[n] = true
 		for _, e := range needs[n] {
-			if visit(e.bottom); open[e.bottom] {
+			visit(e.bottom)
+			if open[e.bottom] {
 				e.top, e.bottom, e.upwards = e.bottom, e.top, true
 			}
 			d.down[e.top], d.up[e.bottom] = append(d.down[e.top], e), append(d.up[e.bottom], e)
@@ -138,7 +145,8 @@ func (d *dag) sort() {
 	visit = func(n int) {
 		d.order = append(d.order, n)
 		for _, e := range d.down[n] {
-			if reached[e.bottom]++; reached[e.bottom] == len(d.up[e.bottom]) {
+			reached[e.bottom]++
+			if reached[e.bottom] == len(d.up[e.bottom]) {
 				visit(e.bottom)
 			}
 		}

@@ -17,7 +17,9 @@ var seed = flag.Uint64("seed", 1, "the first seed of the random graphs")
 // random returns a chain, a fan, or a graph of any density, with or without cycles.
 func random(seed uint64, most int) (g diagram.Graph) {
 	r := rand.New(rand.NewPCG(seed, 0))
-	n, shape, density := max(1, most-r.IntN(2)*r.IntN(most)), r.IntN(6), r.Float64()*r.Float64()*1.5
+	n := max(1, most-r.IntN(2)*r.IntN(most))
+	shape := r.IntN(6)
+	density := r.Float64() * r.Float64() * 1.5
 	length := []int{2, 10, 60}[r.IntN(3)]
 	for i := range n {
 		node := diagram.Node{ID: fmt.Sprint(i), Name: fmt.Sprint(strings.Repeat("n", r.IntN(length)), i)}
@@ -64,7 +66,8 @@ func TestFramedReadsRight(t *testing.T) {
 
 // faultOf compares a graph with what a reader finds who follows the characters of its picture.
 func faultOf(g diagram.Graph, p *diagram.Picture) string {
-	rows, want := strings.Split(p.Text(diagram.Unicode()), "\n"), map[[2]string]bool{}
+	rows := strings.Split(p.Text(diagram.Unicode()), "\n")
+	want := map[[2]string]bool{}
 	if len(p.Boxes) != len(g.Nodes)-1 || !strings.Contains(rows[0], "visitors") {
 		return "a node is missing"
 	}
@@ -108,7 +111,8 @@ func next(p diagram.Point, s diagram.Side) diagram.Point {
 
 // leave follows the wire that leaves a box at a cell, if any, to all its arrow heads.
 func (r reader) leave(b diagram.Box, at diagram.Point, s diagram.Side) {
-	own, first := r.cells[at], r.cells[next(at, s)]
+	own := r.cells[at]
+	first := r.cells[next(at, s)]
 	if own.Head || first.Head && first.Side != s || first.Arms&(1<<((s+2)%4)) == 0 {
 		return
 	}
@@ -139,7 +143,8 @@ func (r reader) descend(b diagram.Box) {
 		if r.cells[at].Arms&diagram.ArmE == 0 {
 			continue
 		}
-		other, head := r.Boxes[at.Y-1].ID, r.cells[next(at, diagram.East)]
+		other := r.Boxes[at.Y-1].ID
+		head := r.cells[next(at, diagram.East)]
 		back := head.Head && head.Side == diagram.West
 		if back || head.Both {
 			r.found[[2]string{other, b.ID}] = true

@@ -25,7 +25,8 @@ func (l *layers) draw(w, h int) *diagram.Picture {
 		}
 		top := y
 		for _, it := range row {
-			if it.y = top; it.node >= 0 {
+			it.y = top
+			if it.node >= 0 {
 				s.put(it.node, it.caption, cell.Rect{X: it.x, Y: top, W: it.w, H: it.h})
 			}
 			y = max(y, top+max(it.h, 1))
@@ -47,9 +48,11 @@ func (l *layers) centreAbove(width int) {
 	if len(all) == 0 {
 		return
 	}
-	left, right := all[0].x, 0
+	left := all[0].x
+	right := 0
 	for _, it := range all {
-		left, right = min(left, it.x), max(right, it.x+it.room)
+		left = min(left, it.x)
+		right = max(right, it.x+it.room)
 	}
 	for _, it := range all {
 		it.x += max(0, width-right+left)/2 - left
@@ -65,7 +68,8 @@ func (l *layers) fillGaps(s *sheet, width int) (rest []int) {
 				return false
 			}
 			last := row[len(row)-1]
-			it.x, it.y = max(last.x+last.w+2, s.W-it.w), last.y
+			it.x = max(last.x+last.w+2, s.W-it.w)
+			it.y = last.y
 			return it.x+it.w <= width
 		})
 		if k < 0 {
@@ -116,7 +120,8 @@ func (c *channel) plan(upper, lower []*item, y int) {
 	if !c.framed && slices.ContainsFunc(c.buses, func(b *bus) bool { return c.nets[b.net].upwards }) {
 		y++
 	}
-	if c.bottom = c.stack(y); labelled {
+	c.bottom = c.stack(y)
+	if labelled {
 		c.bottom++
 	}
 }
@@ -184,7 +189,8 @@ func (c *channel) stack(y int) (free int) {
 		}
 	}
 	blocked := func(p *pin) bool { return descends[p.x] != nil && descends[p.x].net != p.net }
-	todo, done := c.byCrossings(), []*bus{}
+	todo := c.byCrossings()
+	done := []*bus{}
 	for free = y; len(todo) > 0; {
 		k := max(0, slices.IndexFunc(todo, func(b *bus) bool { return !slices.ContainsFunc(b.bottoms, blocked) }))
 		b := todo[k]
@@ -198,7 +204,8 @@ func (c *channel) stack(y int) (free int) {
 			delete(descends, p.x)
 		}
 		b.measure()
-		if b.y = y; b.left == b.right {
+		b.y = y
+		if b.left == b.right {
 			continue
 		}
 		for _, other := range done {
@@ -206,15 +213,18 @@ func (c *channel) stack(y int) (free int) {
 				b.y = max(b.y, other.y+1)
 			}
 		}
-		done, free = append(done, b), max(free, b.y+1)
+		done = append(done, b)
+		free = max(free, b.y+1)
 	}
 	return free
 }
 
 func (b *bus) measure() {
-	b.left, b.right = b.tops[0].x, b.tops[0].x
+	b.left = b.tops[0].x
+	b.right = b.tops[0].x
 	for _, p := range slices.Concat(b.tops, b.bottoms) {
-		b.left, b.right = min(b.left, p.x), max(b.right, p.x)
+		b.left = min(b.left, p.x)
+		b.right = max(b.right, p.x)
 	}
 }
 
@@ -244,7 +254,8 @@ func (b *bus) spans(pins []*pin) (n int) {
 
 func (c *channel) drawOn(s *sheet) {
 	for _, b := range c.buses {
-		n, arms := c.nets[b.net], map[int]int{}
+		n := c.nets[b.net]
+		arms := map[int]int{}
 		if b.left == b.right { // one segment, since a crossing at the end of one would look like a joint
 			b.y = c.bottom
 		}
@@ -263,7 +274,8 @@ func (c *channel) drawOn(s *sheet) {
 			c.attach(s, p, end, -1)
 		}
 		for _, p := range slices.Concat(b.tops, b.bottoms) {
-			if arms[p.x]++; arms[p.x]+min(p.x-b.left, 1)+min(b.right-p.x, 1) == 3 {
+			arms[p.x]++
+			if arms[p.x]+min(p.x-b.left, 1)+min(b.right-p.x, 1) == 3 {
 				s.Wires[b.net].Joints = append(s.Wires[b.net].Joints, diagram.Point{X: p.x, Y: b.y})
 			}
 		}

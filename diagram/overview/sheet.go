@@ -29,7 +29,8 @@ func isSign(b diagram.Badge) bool { return b.Kind == diagram.Sign }
 
 // put draws a node with its caption in the middle. A single row has brackets if there is room for them.
 func (s *sheet) put(node int, c caption, r cell.Rect) {
-	n, at := s.d.nodes[node], diagram.Point{X: r.X + (r.W-c.width())/2, Y: r.Y + r.H/2}
+	n := s.d.nodes[node]
+	at := diagram.Point{X: r.X + (r.W-c.width())/2, Y: r.Y + r.H/2}
 	if n.Shape == diagram.Origin {
 		s.note(at, c[0].Text, at)
 		return
@@ -52,7 +53,10 @@ func (s *sheet) put(node int, c caption, r cell.Rect) {
 	s.cover(r.X+r.W, r.Y+r.H)
 }
 
-func (s *sheet) cover(w, h int) { s.W, s.H = max(s.W, w), max(s.H, h) }
+func (s *sheet) cover(w, h int) {
+	s.W = max(s.W, w)
+	s.H = max(s.H, h)
+}
 
 func (s *sheet) note(at diagram.Point, text string, end diagram.Point) {
 	if text != "" {
@@ -90,7 +94,8 @@ type row struct {
 // rowsOf distributes nodes to rows of a width. Each shape begins a new row.
 func rowsOf(d *dag, nodes []int, st style, width int) (rows []row) {
 	for k, node := range nodes {
-		n, gap := d.nodes[node], min(max(st.gap, 1), 2)
+		n := d.nodes[node]
+		gap := min(max(st.gap, 1), 2)
 		it := newItem(d, node, st, width)
 		if n.Shape == diagram.Unboxed {
 			gap = 3
@@ -99,14 +104,17 @@ func rowsOf(d *dag, nodes []int, st style, width int) (rows []row) {
 			rows = append(rows, row{w: -gap, h: it.h})
 		}
 		r := &rows[len(rows)-1]
-		it.x, r.w, r.items = r.w+gap, r.w+gap+it.w, append(r.items, it)
+		it.x = r.w + gap
+		r.w = r.w + gap + it.w
+		r.items = append(r.items, it)
 	}
 	return rows
 }
 
 func sizeOf(rows []row) (w, h int) {
 	for _, r := range rows {
-		w, h = max(w, r.w), h+r.h
+		w = max(w, r.w)
+		h += r.h
 	}
 	return w, h
 }

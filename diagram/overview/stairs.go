@@ -27,7 +27,8 @@ func stairs(d *dag, width int) *diagram.Picture {
 	s := &sheet{d: d, Picture: diagram.Picture{Stacked: true, Wires: make([]diagram.Wire, len(d.order))}}
 	right := make([]int, len(d.nodes))
 	for y, n := range d.order {
-		c, x := captionOf(d.nodes[n], width-at[n].X), at[n].X
+		c := captionOf(d.nodes[n], width-at[n].X)
+		x := at[n].X
 		if c.width() > width-x { // it is scrolled anyway
 			c = captionOf(d.nodes[n], textRoom)
 		}
@@ -55,7 +56,8 @@ func leadsUp(e edge) bool { return e.upwards }
 
 // steps returns the position of each node, right of all wires in its row, and the row in which its own wire ends.
 func steps(d *dag, step int) (at []diagram.Point, last []int) {
-	at, last = make([]diagram.Point, len(d.nodes)), make([]int, len(d.nodes))
+	at = make([]diagram.Point, len(d.nodes))
+	last = make([]int, len(d.nodes))
 	for y, n := range d.order {
 		for _, e := range d.up[n] {
 			last[e.top] = y
@@ -66,7 +68,8 @@ func steps(d *dag, step int) (at []diagram.Point, last []int) {
 		for len(open) > 0 && last[open[len(open)-1]] < y {
 			open = open[:len(open)-1]
 		}
-		at[n], open = diagram.Point{X: len(open) * step, Y: y}, append(open, n)
+		at[n] = diagram.Point{X: len(open) * step, Y: y}
+		open = append(open, n)
 	}
 	return at, last
 }
@@ -83,7 +86,8 @@ func (s *sheet) branches(n int, at []diagram.Point, tip diagram.Point) (labels [
 		if mixed {
 			end.X = top.X + 1
 			if slices.ContainsFunc(edges, func(o edge) bool { return o.top == e.top && o.upwards != e.upwards }) {
-				end.Imports, end.Exports = true, true
+				end.Imports = true
+				end.Exports = true
 			}
 		}
 		s.end(top.Y, n, end, e.label)

@@ -267,7 +267,8 @@ func (k Key) GraphIn(say translator) diagram.Graph {
 	}
 	app := *k.App
 	app.Instances = Merge(k.Present, k.App.Instances)
-	g, tags := instancesOf(&app, k.Bare, say), map[string]string{}
+	g := instancesOf(&app, k.Bare, say)
+	tags := map[string]string{}
 	for _, p := range k.Present {
 		if p.Tag != "" {
 			tags[p.Path] = p.Tag

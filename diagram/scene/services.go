@@ -42,10 +42,12 @@ func (f *Folded) Shows(app *model.Application) bool {
 	if app == f.app {
 		return true
 	}
-	was, is := f.app.Graph, app.Graph
+	was := f.app.Graph
+	is := app.Graph
 	samePort := func(a, b model.Variable) bool { return a.Value == b.Value || !strings.HasSuffix(a.Name, ".port") }
 	for _, s := range f.Services.Services {
-		a, b := was.Component(s.Component), is.Component(s.Component)
+		a := was.Component(s.Component)
+		b := is.Component(s.Component)
 		if s.Job != is.Policy(s.Component).Job ||
 			a != nil && b != nil && !slices.EqualFunc(was.Exports(a), is.Exports(b), samePort) {
 			return false
@@ -77,9 +79,11 @@ func (f *Folded) addService(g *model.Graph, s services.Service, say translator) 
 	count := len(s.Copies)
 	switch {
 	case s.Job:
-		n.Shape, n.Badges = diagram.Unboxed, []diagram.Badge{{Kind: diagram.Detail, Text: say("(job)")}}
+		n.Badges = []diagram.Badge{{Kind: diagram.Detail, Text: say("(job)")}}
+		n.Shape = diagram.Unboxed
 	case s.External:
-		count, n.Badges = 1, []diagram.Badge{{Kind: diagram.Detail, Text: say("(external)")}}
+		count = 1
+		n.Badges = []diagram.Badge{{Kind: diagram.Detail, Text: say("(external)")}}
 	case count > 1 && importsItself(g, s.Component):
 		n.Badges = []diagram.Badge{{Kind: diagram.Detail, Text: say("(cluster)")}}
 	}
@@ -121,7 +125,8 @@ func (f *Folded) add(n diagram.Node, count int, copies []services.Copy) {
 	if count > 1 {
 		n.Badges = slices.Insert(n.Badges, 0, diagram.Badge{Kind: diagram.Kind, Text: fmt.Sprintf("×%d", count)})
 	}
-	f.Graph.Nodes, f.Copies[n.ID] = append(f.Graph.Nodes, n), copies
+	f.Graph.Nodes = append(f.Graph.Nodes, n)
+	f.Copies[n.ID] = copies
 	for _, c := range copies {
 		f.NodeOf[c.Path] = n.ID
 		for _, part := range c.Parts {
@@ -135,14 +140,18 @@ func (f *Folded) add(n diagram.Node, count int, copies []services.Copy) {
 
 // connect adds the edges. Those of jobs are not drawn, so a service also gets one to what it needs only through a job.
 func (f *Folded) connect(g *model.Graph, find model.Finder, say translator) {
-	byName, needs, known := map[string]services.Service{}, map[string][]services.Dependency{}, map[[2]string]bool{}
+	byName := map[string]services.Service{}
+	needs := map[string][]services.Dependency{}
+	known := map[[2]string]bool{}
 	add := func(e diagram.Edge) {
 		if pair := [2]string{e.From, e.To}; !known[pair] && e.From != e.To {
-			known[pair], f.Graph.Edges = true, append(f.Graph.Edges, e)
+			known[pair] = true
+			f.Graph.Edges = append(f.Graph.Edges, e)
 		}
 	}
 	for _, s := range f.Services.Services {
-		if byName[s.Name] = s; s.Host != "" {
+		byName[s.Name] = s
+		if s.Host != "" {
 			add(diagram.Edge{From: s.Name, To: s.Host, Label: say("runs on")})
 		}
 	}
@@ -190,7 +199,8 @@ func label(g *model.Graph, find model.Finder, d services.Dependency, to services
 // addVisitors leads the visitors to the entries, except those behind another one, such as a backend with a published
 // port. A guess hides no entry.
 func (f *Folded) addVisitors(say translator) {
-	needs, behind := map[string][]string{}, map[string]bool{}
+	needs := map[string][]string{}
+	behind := map[string]bool{}
 	for _, e := range f.Graph.Edges {
 		same := func(d services.Dependency) bool { return d.From == e.From && d.To == e.To }
 		if !slices.ContainsFunc(f.Services.Guessed, same) {
@@ -226,9 +236,12 @@ func (f *Folded) addVisitors(say translator) {
 func (f *Folded) WithStates() diagram.Graph {
 	g := diagram.Graph{Nodes: slices.Clone(f.Graph.Nodes), Edges: f.Graph.Edges}
 	for i := range g.Nodes {
-		n, at, states := &g.Nodes[i], 0, 1
+		n := &g.Nodes[i]
+		at := 0
+		states := 1
 		if len(n.Badges) > 0 && n.Badges[0].Kind == diagram.Kind {
-			at, states = 1, min(len(f.Copies[n.ID]), MostStates)
+			at = 1
+			states = min(len(f.Copies[n.ID]), MostStates)
 		}
 		if n.Shape != diagram.Origin {
 			room := diagram.Badge{Kind: diagram.States, Text: strings.Repeat(" ", states)}

@@ -47,7 +47,8 @@ func (w *Config) ForBuild(certificates string) *Config {
 	}
 	c.files[AnyRelease] = fmt.Sprintf("Acquire::https::CaInfo %q;\n", certificates) + w.own +
 		options("netrc", "auth.conf", "netrcparts", "auth.conf.d")
-	if c.files[SameRelease] = c.files[AnyRelease]; mirrors {
+	c.files[SameRelease] = c.files[AnyRelease]
+	if mirrors {
 		c.files[SameRelease] += options("sourcelist", "sources.list", "sourceparts", "sources.list.d",
 			"trusted", "trusted.gpg", "trustedparts", "trusted.gpg.d")
 	}

@@ -25,10 +25,13 @@ var fallbackComment = regexp.MustCompile(`^#\s*fallback(?: on Debian (1[23]))?:(
 
 // Bases returns the images that FROM, COPY --from and RUN --mount name, without stages and scratch.
 func Bases(text string, args map[string]string) (list []Base) {
-	lines, values, stages := strings.Split(text, "\n"), map[string]string{}, []string{"scratch"}
+	lines := strings.Split(text, "\n")
+	values := map[string]string{}
+	stages := []string{"scratch"}
 	add := func(line int, image string, b Base) {
 		if !slices.Contains(stages, strings.ToLower(image)) {
-			b.Line, b.Image = line, image
+			b.Line = line
+			b.Image = image
 			list = append(list, b)
 		}
 	}
@@ -39,7 +42,9 @@ func Bases(text string, args map[string]string) (list []Base) {
 			i.setArguments(values, args, values)
 		case i.Keyword == "FROM" && len(i.Args) > 0:
 			add(i.Line, i.expandWord(i.Args[0], values), fallbackAbove(lines, i.Line))
-			if stages, count = append(stages, strconv.Itoa(count)), count+1; len(i.Args) == 3 {
+			stages = append(stages, strconv.Itoa(count))
+			count++
+			if len(i.Args) == 3 {
 				stages = append(stages, strings.ToLower(i.Args[2]))
 			}
 		default:

@@ -92,7 +92,9 @@ func NewSteps(text string, o Settings, in Inputs) *Steps {
 	}
 	end := len(s.lines)
 	for _, i := range slices.Backward(Parse(text)) {
-		if s.ends[i.Line], end = end, i.Line-1; i.Line < s.flow.stages[0].line {
+		s.ends[i.Line] = end
+		end = i.Line - 1
+		if i.Line < s.flow.stages[0].line {
 			s.global = chain(s.global, s.source(i))
 		}
 	}
@@ -236,10 +238,12 @@ func (t step) takes() (patterns, others []string) {
 func (s *Steps) files(t step) (list []Input) {
 	patterns, _ := t.takes()
 	for _, pattern := range patterns {
-		had, unsure := len(list), strings.ContainsAny(pattern, `$\`) || strings.Contains(pattern, "**")
+		had := len(list)
+		unsure := strings.ContainsAny(pattern, `$\`) || strings.Contains(pattern, "**")
 		for _, f := range s.in.Files {
 			if rest, is := below(pattern, "/"+f.Name); is {
-				list, unsure = append(list, f), unsure || f.Link && rest == ""
+				list = append(list, f)
+				unsure = unsure || f.Link && rest == ""
 			}
 		}
 		if unsure || len(list) == had && !strings.ContainsAny(pattern, "*?[") { // it may lead through a link
@@ -282,7 +286,8 @@ func (s *Steps) withoutSource(steps []step, before func(int) string) Checkpoint 
 	if first < 0 || !last.downloads() {
 		return Checkpoint{}
 	}
-	copier, read := steps[first], map[string]bool{}
+	copier := steps[first]
+	read := map[string]bool{}
 	to := copier.Args[len(copier.Args)-1]
 	if len(copier.Args) != 2 || copier.hasFlag("from") || copier.Heredoc || copier.fetches() ||
 		strings.Contains(s.source(copier.Instruction)+resolve(copier.dir, to), "$") ||

@@ -55,7 +55,8 @@ func IsManifest(name string) bool { return manifest.MatchString(name) }
 
 // commandsOf splits a RUN into commands. What it does not understand becomes one that reads everything.
 func commandsOf(t step, values map[string]string) (list []command) {
-	line, dir := strings.Join(t.Args, " "), t.dir
+	line := strings.Join(t.Args, " ")
+	dir := t.dir
 	if t.Heredoc || strings.Contains(line, "$(") || strings.Contains(line, "`") {
 		return []command{{}}
 	}
@@ -66,9 +67,11 @@ func commandsOf(t step, values map[string]string) (list []command) {
 		case !strings.ContainsAny(word[:1], ";&|"):
 			words = append(words, expand(strings.Trim(word, `"'`), values))
 		case len(words) == 2 && words[0] == "cd":
-			dir, words = resolve(dir, words[1]), nil
+			dir = resolve(dir, words[1])
+			words = nil
 		case len(words) > 0:
-			list, words = append(list, commandOf(words, dir)), nil
+			list = append(list, commandOf(words, dir))
+			words = nil
 		}
 	}
 	return list
@@ -82,16 +85,19 @@ func commandOf(words []string, dir string) (c command) {
 		c = attributesOf(words[0], words[2])
 		words = words[2:]
 	case readsNothing.MatchString(line): // but it may write a file
-		c.reach, named = namedFiles, func(before, word string) bool {
+		c.reach = namedFiles
+		named = func(before, word string) bool {
 			return strings.HasSuffix(before, ">") || strings.HasPrefix(word, ">")
 		}
 	case readsNamed.MatchString(line):
-		if c.reach = namedFiles; words[0] == "cp" || words[0] == "mv" {
+		c.reach = namedFiles
+		if words[0] == "cp" || words[0] == "mv" {
 			named = func(_, word string) bool { return resolve(dir, word) != dir || word != words[len(words)-1] }
 		}
 	case installs.MatchString(line) && !slices.Contains(words, "--no-editable"):
 		// pip copies a folder that it installs, except with -e.
-		c.reach, named = manifests, func(before, word string) bool {
+		c.reach = manifests
+		named = func(before, word string) bool {
 			return before != "-e" &&
 				strings.ContainsAny(word, "./")
 		}
@@ -105,7 +111,8 @@ func commandOf(words []string, dir string) (c command) {
 			if c.reach == manifests {
 				word, _, _ = strings.Cut(word, "[") // the extras of pip
 			}
-			if word = strings.TrimLeft(word, "<>"); word != "" {
+			word = strings.TrimLeft(word, "<>")
+			if word != "" {
 				c.paths = append(c.paths, resolve(dir, word))
 			}
 		}
@@ -132,14 +139,18 @@ func (t step) grant(places []Place) {
 	for _, c := range t.commands {
 		for n, p := range places {
 			if c.reach == attributes && c.names(p) {
-				places[n].Owner, places[n].Mode = cmp.Or(c.sets.Owner, p.Owner), cmp.Or(c.sets.Mode, p.Mode)
+				places[n].Owner = cmp.Or(c.sets.Owner, p.Owner)
+				places[n].Mode = cmp.Or(c.sets.Mode, p.Mode)
 			}
 		}
 	}
 }
 
 func (c command) names(p Place) bool {
-	return slices.ContainsFunc(c.paths, func(pattern string) bool { _, is := below(pattern, p.Path); return is })
+	return slices.ContainsFunc(c.paths, func(pattern string) bool {
+		_, is := below(pattern, p.Path)
+		return is
+	})
 }
 
 // reads reports whether a RUN may read or change a file.

@@ -24,7 +24,8 @@ func (f *Flow) compiler() (*stage, Compiler) {
 	if f.opaque || at < 0 || at != len(f.stages)-2 {
 		return nil, Compiler{}
 	}
-	s, target := f.stages[at], f.stages[at+1]
+	s := f.stages[at]
+	target := f.stages[at+1]
 	last := len(s.steps) - 1
 	// A container of a stage does not have its arguments.
 	unfit := func(t step) bool { return t.Keyword == "ARG" || t.Keyword == "SHELL" || t.compiles() }

@@ -48,7 +48,8 @@ func Open(dir, file string, hidden ...string) (*Context, error) {
 	for _, name := range hidden {
 		if below, err := filepath.Rel(dir, name); err == nil && below != "." && filepath.IsLocal(below) {
 			literal := strings.NewReplacer("[", `\[`, "*", `\*`, "?", `\?`).Replace(filepath.ToSlash(below))
-			c.Ignore, c.Extended = c.Ignore+"\n/"+literal+"\n", true
+			c.Ignore = c.Ignore + "\n/" + literal + "\n"
+			c.Extended = true
 		}
 	}
 	patterns, err := ignorefile.ReadAll(strings.NewReader(c.Ignore))
@@ -136,7 +137,11 @@ func (c *Context) add(archive *tar.Writer, name string, d fs.DirEntry) error {
 	if err != nil {
 		return err
 	}
-	header.Name, header.Uid, header.Gid, header.Uname, header.Gname = name, 0, 0, "", ""
+	header.Name = name
+	header.Uid = 0
+	header.Gid = 0
+	header.Uname = ""
+	header.Gname = ""
 	if err := archive.WriteHeader(header); err != nil || !info.Mode().IsRegular() {
 		return err
 	}

@@ -47,17 +47,22 @@ func (i Instruction) hasFlag(names ...string) bool {
 // Step returns the line of a step as BuildKit counts them in a stage, from 1; 0 if there is none. A stage without a
 // name is "stage-N", or "" if it is the only one (prefixCommand in dockerfile2llb of moby/buildkit).
 func (f File) Step(stage string, step int) int {
-	stages, counted, inside := 0, 0, false
+	stages := 0
+	counted := 0
+	inside := false
 	for _, i := range f {
 		if i.Keyword == "FROM" {
 			named := len(i.Args) == 3 && strings.EqualFold(i.Args[2], stage)
-			inside, stages = named || stage == "" || stage == "stage-"+strconv.Itoa(stages), stages+1
-			if counted = 0; len(i.Args) > 0 && i.Args[0] == "scratch" {
+			inside = named || stage == "" || stage == "stage-"+strconv.Itoa(stages)
+			stages++
+			counted = 0
+			if len(i.Args) > 0 && i.Args[0] == "scratch" {
 				continue
 			}
 		}
 		if inside && (i.copies() || slices.Contains([]string{"FROM", "RUN", "WORKDIR"}, i.Keyword)) {
-			if counted++; counted == step {
+			counted++
+			if counted == step {
 				return i.Line
 			}
 		}
@@ -94,7 +99,8 @@ func (f File) Copies(name string) bool {
 
 // overlaps reports whether a pattern matches a path, one of its folders, or something below it.
 func overlaps(pattern, name string) bool {
-	patterns, names := strings.Split(pattern, "/"), strings.Split(name, "/")
+	patterns := strings.Split(pattern, "/")
+	names := strings.Split(name, "/")
 	for n := range min(len(patterns), len(names)) {
 		if is, _ := path.Match(patterns[n], names[n]); !is {
 			return pattern == ""

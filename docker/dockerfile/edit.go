@@ -42,7 +42,8 @@ func edit(text, keyword string, change func(Instruction, *parts)) string {
 			continue
 		}
 
-		before, from := text[:starts[i.Line-1]], text[starts[i.Line-1]:]
+		before := text[:starts[i.Line-1]]
+		from := text[starts[i.Line-1]:]
 		if found := heads[i.Escape].FindStringSubmatch(from); found != nil {
 			p := parts{found[1], found[2], found[0][len(found[1])+len(found[2]):], from[len(found[0]):]}
 			change(i, &p)
@@ -59,7 +60,8 @@ func PrefixRuns(text, flags, command string) (edited string, skipped []int) {
 		if i.Array || strings.HasPrefix(p.rest, "<<") {
 			skipped = slices.Insert(skipped, 0, i.Line)
 		} else {
-			p.flags, p.rest = flags+p.flags, command+p.rest
+			p.flags = flags + p.flags
+			p.rest = command + p.rest
 		}
 	})
 	return edited, skipped

@@ -81,8 +81,10 @@ func NewFlow(text string, o Settings) *Flow {
 		base := i.expandWord(i.Args[0], global.values)
 		s = &stage{line: i.Line, parent: f.named(base), dir: unknownDir}
 		f.opaque = f.opaque || f.hidesSteps(base)
-		if s.values = map[string]string{}; s.parent != nil {
-			s.dir, s.values = s.parent.dir, maps.Clone(s.parent.values)
+		s.values = map[string]string{}
+		if s.parent != nil {
+			s.dir = s.parent.dir
+			s.values = maps.Clone(s.parent.values)
 		}
 		if len(i.Args) == 3 {
 			s.name = i.Args[2]
@@ -208,7 +210,8 @@ func (f *Flow) Of(name string) (fate Fate) {
 // inlineCopyTouches reports whether a COPY with a here-document may take a file of the context too, or overwrite one
 // of its places.
 func (t step) inlineCopyTouches(name string, places []Place) bool {
-	sources, to := t.Args[:len(t.Args)-1], resolve(t.dir, t.Args[len(t.Args)-1])
+	sources := t.Args[:len(t.Args)-1]
+	to := resolve(t.dir, t.Args[len(t.Args)-1])
 	takes := func(source string) bool {
 		_, matches := below(source, "/"+name)
 		return matches || isUnclear(source)
@@ -247,7 +250,8 @@ func (f *Flow) Origin(place string) (origin string) {
 // candidates returns the names in the sources of a COPY that end like a place.
 func (f *Flow) candidates(t step, place string) (names []string) {
 	for _, source := range t.Args[:len(t.Args)-1] {
-		switch source = path.Join(".", source); {
+		source = path.Join(".", source)
+		switch {
 		case strings.ContainsAny(path.Dir(source), "*?[$:"):
 		case strings.ContainsAny(source, "*?[$:"):
 			names = append(names, path.Join(path.Dir(source), path.Base(place)))
@@ -271,7 +275,8 @@ func (f *Flow) mounts(t step, name string, fates map[*stage]Fate) bool {
 		if options["type"] != "bind" {
 			continue
 		}
-		source, other := cmp.Or(options["source"], options["src"]), fates[f.named(options["from"])]
+		source := cmp.Or(options["source"], options["src"])
+		other := fates[f.named(options["from"])]
 		_, takes := below(source, "/"+name)
 		if options["from"] == "" && (takes || strings.Contains(source, "$")) || other.Read || len(other.Places) > 0 {
 			return true
@@ -285,10 +290,12 @@ func (f *Flow) copy(fate *Fate, t step, name string, other Fate) {
 	if !t.hasFlag("from") {
 		other.Places = []Place{{Path: "/" + name}}
 	}
-	if fate.Read = fate.Read || other.Read; other.Compiled != nil {
+	fate.Read = fate.Read || other.Read
+	if other.Compiled != nil {
 		fate.Compiled = other.Compiled
 	}
-	sources, to := t.Args[:len(t.Args)-1], resolve(t.dir, t.Args[len(t.Args)-1])
+	sources := t.Args[:len(t.Args)-1]
+	to := resolve(t.dir, t.Args[len(t.Args)-1])
 	for _, source := range sources {
 		fate.Places = slices.DeleteFunc(fate.Places, func(p Place) bool { // another file may take its place
 			rest, covered := below(to, p.Path)
@@ -301,11 +308,13 @@ func (f *Flow) copy(fate *Fate, t step, name string, other Fate) {
 		})
 		for _, p := range other.Places {
 			rest, takes := below(source, p.Path)
-			if fate.Read = fate.Read || isUnclear(source) || strings.Contains(p.Path, "$"); !takes {
+			fate.Read = fate.Read || isUnclear(source) || strings.Contains(p.Path, "$")
+			if !takes {
 				continue
 			}
 			place, sure := t.placeOf(path.Base(p.Path), rest)
-			fate.Places, fate.Read = append(fate.Places, place), fate.Read || !sure
+			fate.Places = append(fate.Places, place)
+			fate.Read = fate.Read || !sure
 		}
 	}
 }
@@ -332,7 +341,8 @@ func (t step) placeOf(base, rest string) (p Place, sure bool) {
 // below reports whether a pattern matches an absolute path or one of its folders, and returns the path from there.
 func below(pattern, name string) (rest string, is bool) {
 	rest = name[1:]
-	if pattern = path.Clean("/" + pattern)[1:]; pattern == "" {
+	pattern = path.Clean("/" + pattern)[1:]
+	if pattern == "" {
 		return rest, true
 	}
 	for part := range strings.SplitSeq(pattern, "/") {

@@ -44,14 +44,18 @@ func (s *Steps) Resume(image func(key string) string) (r Resumed) {
 		}
 		return image(c.Key)
 	}
-	lines, bases, seeds := slices.Clone(s.lines), map[int]string{}, map[int]string{}
+	lines := slices.Clone(s.lines)
+	bases := map[int]string{}
+	seeds := map[int]string{}
 	for _, of := range s.flow.stages {
-		found, at := s.stages[of], Checkpoint{}
+		found := s.stages[of]
+		at := Checkpoint{}
 		if found == nil {
 			continue
 		}
 		for _, c := range slices.Backward(found.points) {
-			if bases[of.line] = find(c); bases[of.line] != "" {
+			bases[of.line] = find(c)
+			if bases[of.line] != "" {
 				at = c
 				break
 			}
@@ -66,7 +70,8 @@ func (s *Steps) Resume(image func(key string) string) (r Resumed) {
 					manifests = append(manifests, f.Name)
 				}
 			}
-			if seeds[t.Line] = seed; t.fetches() {
+			seeds[t.Line] = seed
+			if t.fetches() {
 				r.Left = append(r.Left, Left{t.Line, t.downloads() && (seed == "" || t.caches() == nil), manifests})
 			}
 		}
@@ -118,7 +123,8 @@ func (s *Steps) skip(lines []string, of *stage, at Checkpoint) (n int) {
 	var inherited []string
 	kept := slices.Clone(at.again)
 	for _, t := range of.arguments(at.end) {
-		if kept = append(kept, t.Line); t.Line < of.line {
+		kept = append(kept, t.Line)
+		if t.Line < of.line {
 			inherited = append(inherited, t.Args...)
 		}
 	}
@@ -134,7 +140,8 @@ func (s *Steps) skip(lines []string, of *stage, at Checkpoint) (n int) {
 		}
 		if first := of.steps[0].Line - 1; inherited != nil { // before those of the stage, which override them
 			copy(lines[first+1:], lines[first:t.Line-1])
-			lines[first], inherited = "ARG "+strings.Join(inherited, " "), nil
+			lines[first] = "ARG " + strings.Join(inherited, " ")
+			inherited = nil
 		}
 	}
 	return n

@@ -10,7 +10,8 @@ import (
 // stepsOf returns the steps for a project in which one file or the argument V has changed.
 func stepsOf(text, changed string) *Steps {
 	files := map[string]string{"requirements.txt": "1", "pom.xml": "1", "app.py": "1", "run.sh": "1"}
-	o, in := Settings{}, Inputs{Varies: func(image string) bool { return image == "built" }}
+	o := Settings{}
+	in := Inputs{Varies: func(image string) bool { return image == "built" }}
 	if changed == "V" {
 		o.Args = map[string]string{"V": "2"}
 	} else if changed != "" {

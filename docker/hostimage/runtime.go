@@ -78,7 +78,10 @@ func (a *archive) runtime() error {
 	var text strings.Builder
 	for _, name := range slices.Sorted(maps.Keys(a.done)) {
 		if !slices.ContainsFunc(RuntimeFiles,
-			func(pattern string) bool { is, _ := path.Match(pattern, "/"+name); return is }) {
+			func(pattern string) bool {
+				is, _ := path.Match(pattern, "/"+name)
+				return is
+			}) {
 			continue
 		}
 		// a link to /dev/null disables a file
@@ -146,7 +149,9 @@ func (a *archive) owned(h tar.Header, user, group string) error {
 		return nil
 	}
 	a.done[name] = true
-	h.Uid, h.Gid, h.ModTime = uid, gid, made
+	h.Uid = uid
+	h.Gid = gid
+	h.ModTime = made
 	return a.tar.WriteHeader(&h)
 }
 

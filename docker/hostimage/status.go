@@ -20,7 +20,8 @@ var ErrUnfinished = i18n.Errorf("dpkg has not finished with packages of this hos
 // The states are those of dpkg(1), section "Package states". A package that waits for triggers is unpacked and
 // configured (dpkg's doc/spec/triggers.txt), so it counts as installed. While apt runs, libc-bin is in such a state.
 func stateOf(status string) (state string, present bool) {
-	switch state = status[strings.LastIndex(status, " ")+1:]; state {
+	state = status[strings.LastIndex(status, " ")+1:]
+	switch state {
 	case installed, "triggers-pending", "triggers-awaited":
 		return installed, true
 	case "half-installed", "unpacked", "half-configured":

@@ -252,8 +252,11 @@ func (a *archive) entry(name, where, to string, info fs.FileInfo) error {
 	if err != nil {
 		return err
 	}
-	header.Name, header.Uname, header.Gname = name, "", ""
-	header.AccessTime, header.ChangeTime = time.Time{}, time.Time{}
+	header.Name = name
+	header.Uname = ""
+	header.Gname = ""
+	header.AccessTime = time.Time{}
+	header.ChangeTime = time.Time{}
 	if header.Typeflag != tar.TypeReg {
 		a.done[name] = true
 		return a.tar.WriteHeader(header)

@@ -23,7 +23,9 @@ func (r Request) IsFixed() bool { return r.HostLast == 0 }
 // At returns what is published if the request gets a port.
 func (r Request) At(port uint16) model.PublishedPort {
 	p := r.PublishedPort
-	p.Host, p.HostLast, p.Address = port, 0, cmp.Or(p.Address, loopback)
+	p.Host = port
+	p.HostLast = 0
+	p.Address = cmp.Or(p.Address, loopback)
 	return p
 }
 
@@ -70,7 +72,8 @@ type Choice struct {
 // Choose returns a choice for each request, fixed ports first. yields reports whether a request may get a port that it
 // does not name, because of a holder.
 func (h Host) Choose(requests []Request, yields func(Holder) bool) (choices []Choice) {
-	h.Holders, h.Reserved = slices.Clone(h.Holders), slices.Clone(h.Reserved)
+	h.Holders = slices.Clone(h.Holders)
+	h.Reserved = slices.Clone(h.Reserved)
 	for _, r := range requests {
 		h.Reserved = append(h.Reserved, r.Host)
 	}
@@ -113,7 +116,8 @@ func (h Host) choose(r Request, yields func(Holder) bool) Choice {
 	movedBefore := kept != 0 && (kept < r.Host || kept > max(r.Host, r.HostLast))
 	if c.Port == 0 && (movedBefore || yields(*c.Busy)) {
 		const firstUnprivileged, shift = 1024, 8000
-		if first = r.Host; first < firstUnprivileged {
+		first = r.Host
+		if first < firstUnprivileged {
 			first += shift
 		}
 		c.Port = h.free(r, first, math.MaxUint16)
@@ -131,7 +135,8 @@ func (h Host) inherited(r Request) (port uint16) {
 		}
 		had := Request{old.Path, r.PublishedPort}
 		had.Machine = old.Machine
-		same, inRange := h.Kept.Of(had) == old.Host, old.Host >= r.Host && old.Host <= r.HostLast
+		same := h.Kept.Of(had) == old.Host
+		inRange := old.Host >= r.Host && old.Host <= r.HostLast
 		if had == r && (same || inRange) {
 			return old.Host
 		} else if same {
@@ -146,7 +151,8 @@ func (h Host) inherited(r Request) (port uint16) {
 
 // holder returns what keeps a request from a port; nil if that is free.
 func (h Host) holder(r Request, port uint16) *Holder {
-	wanted, released := r.At(port), false
+	wanted := r.At(port)
+	released := false
 	for _, other := range h.Holders {
 		switch {
 		case !overlaps(wanted, other.PublishedPort):

@@ -25,7 +25,8 @@ func holder(text string) Holder {
 	r := request(text)
 	h := Holder{PublishedPort: r.At(r.Host), Name: "a lab", Stopped: r.Path == "stopped"}
 	if strings.HasPrefix(r.Path, "/") {
-		h.Path, h.Leaves = r.Path, true
+		h.Path = r.Path
+		h.Leaves = true
 	}
 	return h
 }
@@ -80,9 +81,11 @@ func TestChoose(t *testing.T) {
 		for text := range strings.SplitSeq(c.requests, ",") {
 			requests = append(requests, request(text))
 		}
-		got, said := ports{}, ""
+		got := ports{}
+		said := ""
 		for _, one := range h.Choose(requests, func(Holder) bool { return c.free }) {
-			if got, said = append(got, one.Port), one.Note().String(); one.Port == 0 {
+			got, said = append(got, one.Port), one.Note().String()
+			if one.Port == 0 {
 				said = one.Refusal().String()
 			}
 		}
@@ -96,7 +99,8 @@ const format1 = `{"format":1,"apps":{"shop":[` +
 	`{"path":"/a","first":8000,"last":8002,"machine":80,"protocol":"tcp","port":8001}]}}`
 
 func TestStore(t *testing.T) {
-	s, r := Store{t.TempDir()}, request(usual)
+	s := Store{t.TempDir()}
+	r := request(usual)
 	err := cmp.Or(os.WriteFile(s.file("d"), []byte(format1), 0o600),
 		s.Keep("d", "blog", []Choice{{Request: r, Port: 8002}}))
 	if err != nil || s.Kept("d", "shop").Of(r) != 8001 || s.Kept("d", "blog").Of(r) != 8002 || len(s.Reserved()) != 2 {

@@ -28,7 +28,8 @@ func OnThisHost(engine string) bool {
 func Listens(p model.PublishedPort) bool {
 	var socket io.Closer
 	var err error
-	network, address := p.Protocol+"4", netip.AddrPortFrom(p.Address, p.Host).String()
+	network := p.Protocol + "4"
+	address := netip.AddrPortFrom(p.Address, p.Host).String()
 	if p.Address.Is6() {
 		network = p.Protocol + "6"
 	}

@@ -147,7 +147,8 @@ func (s Store) change(domain, app string, change func(Assignments) Assignments) 
 	case content.Apps == nil:
 		content = stored{format, map[string]Assignments{}}
 	}
-	if content.Apps[app] = list; len(list) == 0 {
+	content.Apps[app] = list
+	if len(list) == 0 {
 		delete(content.Apps, app)
 	}
 	if err := write(file, content); err != nil {

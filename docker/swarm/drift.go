@@ -23,7 +23,8 @@ const unset = "none"
 
 // traits returns what users can change with docker service update, in words.
 func traits(service swarm.ServiceSpec) map[string]string {
-	machine, limits := containerOf(service.TaskTemplate), valueOf(valueOf(service.TaskTemplate.Resources).Limits)
+	machine := containerOf(service.TaskTemplate)
+	limits := valueOf(valueOf(service.TaskTemplate.Resources).Limits)
 	var ports, volumes []string
 	for _, p := range valueOf(service.EndpointSpec).Ports {
 		ports = append(ports, fmt.Sprintf("%d:%d/%s", p.PublishedPort, p.TargetPort, p.Protocol))
@@ -64,7 +65,8 @@ func formatMemory(bytes int64) string {
 // because they lack what the model describes while no manager runs.
 func (s settings) differences(service swarm.ServiceSpec) (list []target.Difference) {
 	created := containerOf(service.TaskTemplate).Labels
-	wanted, has := traits(s.serviceSpec("", "", created[labelNode])), traits(service)
+	wanted := traits(s.serviceSpec("", "", created[labelNode]))
+	has := traits(service)
 	unknown := map[string]bool{
 		"image": !s.namesImage, "ports": s.publishes && len(s.Ports) == 0, "volumes": len(s.Volumes) == 0,
 		"cpus": s.MilliCPU == 0, "memory": s.Memory == 0,

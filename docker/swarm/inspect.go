@@ -140,7 +140,8 @@ func (h *Handler) FollowLog(
 		}
 		o := client.ServiceLogsOptions{ShowStdout: true, ShowStderr: true, Timestamps: true, Follow: true, Tail: "200"}
 		if !after.IsZero() {
-			o.Since, o.Tail = after.Add(1).Format(time.RFC3339Nano), "all"
+			o.Since = after.Add(1).Format(time.RFC3339Nano)
+			o.Tail = "all"
 		}
 		logs, err := s.api.ServiceLogs(ctx, service.ID, o)
 		if err != nil {

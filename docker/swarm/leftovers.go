@@ -35,7 +35,8 @@ func (s session) leftovers(ctx context.Context) (list []leftover, err error) {
 		list = append(list, leftover{l, remove})
 	}
 	for _, secret := range secrets.Items {
-		name, labels := secret.Spec.Name, secret.Spec.Labels
+		name := secret.Spec.Name
+		labels := secret.Spec.Labels
 		used := slices.ContainsFunc(services.Items, func(s swarm.Service) bool { return s.Spec.Name == name })
 		if _, ours := target.KeyOf(labels); ours && !used {
 			add(target.Leftover{Kind: "secret", ID: name, Created: secret.CreatedAt}, labels, func() error {

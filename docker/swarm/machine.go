@@ -33,7 +33,8 @@ func (h *Handler) Create(ctx context.Context, spec target.Spec) (target.Machine,
 			service.ID, err = s.create(ctx)
 		}
 		if err == nil {
-			m.ID, m.Phase = service.ID, target.Creating
+			m.ID = service.ID
+			m.Phase = target.Creating
 		}
 		return err
 	})
@@ -137,7 +138,8 @@ func stateOf(service swarm.Service, tasks []swarm.Task) target.Machine {
 	m.Key, _ = target.KeyOf(containerOf(service.Spec.TaskTemplate).Labels) // callers have checked them
 	switch at := slices.IndexFunc(tasks, isRunning); {
 	case replicas(service.Spec) == 0:
-		m.Phase, m.Reason = target.Stopped, "its service is scaled to 0"
+		m.Phase = target.Stopped
+		m.Reason = "its service is scaled to 0"
 	case at >= 0:
 		m.Phase = target.Running
 		if attached := tasks[at].NetworksAttachments; len(attached) > 0 && len(attached[0].Addresses) > 0 {

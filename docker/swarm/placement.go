@@ -66,7 +66,8 @@ func newInventory(
 
 // count takes what a service uses from its nodes.
 func (inv inventory) count(service swarm.Service) {
-	user, ports := i18n.Textf("the service %s", service.Spec.Name), valueOf(service.Spec.EndpointSpec).Ports
+	user := i18n.Textf("the service %s", service.Spec.Name)
+	ports := valueOf(service.Spec.EndpointSpec).Ports
 	reserved := valueOf(valueOf(service.Spec.TaskTemplate.Resources).Reservations)
 	for _, p := range service.Endpoint.Ports {
 		if p.PublishMode != swarm.PortConfigPublishModeHost { // the routing mesh has it on every node
@@ -171,7 +172,9 @@ func (inv inventory) volumeNode(s settings) (found *node, err error) {
 	for _, v := range s.Volumes {
 		name := s.volumeName(v)
 		record, recorded := inv.records[name]
-		switch user, n := userOf(inv.services, name), inv.node(record.Spec.Labels[labelNode]); {
+		user := userOf(inv.services, name)
+		n := inv.node(record.Spec.Labels[labelNode])
+		switch {
 		case user != "" && user != s.name():
 			return nil, i18n.Errorf("the service %s uses its volume %s; destroy that deployment first, "+
 				"or see roboconf orphans", user, name)

@@ -44,7 +44,8 @@ func threeNodes() (nodes []swarm.Node) {
 			},
 		})
 	}
-	nodes[0].Spec.Role, nodes[2].Spec.Availability = swarm.NodeRoleManager, swarm.NodeAvailabilityDrain
+	nodes[0].Spec.Role = swarm.NodeRoleManager
+	nodes[2].Spec.Availability = swarm.NodeAvailabilityDrain
 	nodes[1].Spec.Labels = map[string]string{"disk": "ssd"}
 	return nodes
 }

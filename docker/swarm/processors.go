@@ -18,7 +18,10 @@ func (h *Handler) Processors(ctx context.Context, properties map[string]string) 
 	err = h.call(ctx, "probe the swarm", spec, func(ctx context.Context, s session) error {
 		inv, err := s.inventory(ctx)
 		for _, n := range inv.nodes {
-			excludes := func(text string) bool { c, _ := targetkeys.ParseConstraint(text); return !n.meets(c) }
+			excludes := func(text string) bool {
+				c, _ := targetkeys.ParseConstraint(text)
+				return !n.meets(c)
+			}
 			if unavailability(n.Node) == "" && !slices.ContainsFunc(wanted.constraints, excludes) {
 				all = append(all, n.Description.Platform.Architecture)
 			}

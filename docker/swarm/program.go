@@ -72,14 +72,17 @@ func (s settings) installerSpec() swarm.ServiceSpec {
 
 // adaptToProgram changes the task of a machine that runs an image.
 func (s settings) adaptToProgram(task *swarm.TaskSpec) {
-	machine, p := task.ContainerSpec, s.Program
-	machine.Env, machine.Init = cluster.Environ(), new(false)
+	machine := task.ContainerSpec
+	p := s.Program
+	machine.Env = cluster.Environ()
+	machine.Init = new(false)
 	if len(s.Volumes) > 0 {
 		machine.Env = append(machine.Env, pid1.LocksVariable+"="+lockFolder)
 	}
 	machine.Mounts = append(machine.Mounts, s.agentMount(true))
 	// The host name has no generation, because programs such as RabbitMQ file their data under it.
-	if machine.Hostname = p.Hostname; p.Hostname == "" {
+	machine.Hostname = p.Hostname
+	if p.Hostname == "" {
 		machine.Hostname = path.Base(s.spec.Key.Scope)
 	}
 	if k := s.spec.Key; !cluster.IsHostName(machine.Hostname) {
@@ -187,7 +190,8 @@ func (s session) explainAgent(ctx context.Context, m target.Machine, installer s
 		!strings.Contains(m.Reason, "no such file") {
 		return m
 	}
-	m.Reason, m.Hindered = "", true
+	m.Reason = ""
+	m.Hindered = true
 	m.Waiting = i18n.Textf("waiting for the agent from the service %s", installer)
 	tasks, _ := s.tasks(ctx, client.Filters{}.Add("service", installer)) // the state is known without them
 	for _, t := range tasks[:min(len(tasks), 2)] {

@@ -50,7 +50,8 @@ func TestHostNameOutlastsAReplacement(t *testing.T) {
 }
 
 func TestAnotherAgentIsAnotherInstallerButNoDrift(t *testing.T) {
-	old, now := imageMachine(t, "/web"), imageMachine(t, "/web", "engine.agents = x86_64=02")
+	old := imageMachine(t, "/web")
+	now := imageMachine(t, "/web", "engine.agents = x86_64=02")
 	if d := now.differences(old.serviceSpec("", "", "")); d != nil {
 		t.Errorf("the differences are %v", d)
 	}
@@ -65,7 +66,8 @@ func TestAnotherAgentIsAnotherInstallerButNoDrift(t *testing.T) {
 }
 
 func TestTwoApplicationsCannotShareAName(t *testing.T) {
-	s, other := imageMachine(t, "/web", "engine.names = web"), imageMachine(t, "/web2", "engine.names = web, web2")
+	s := imageMachine(t, "/web", "engine.names = web")
+	other := imageMachine(t, "/web2", "engine.names = web, web2")
 	if err := s.checkNames([]swarm.Service{{Spec: other.serviceSpec("", "", "")}}); err != nil {
 		t.Errorf("in one application: %v", err)
 	}

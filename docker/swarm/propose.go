@@ -21,7 +21,8 @@ func (h *Handler) Propose(ctx context.Context, answers target.Answers) (p target
 		endpoint.Value = cmp.Or(endpoint.Value, address)
 		endpoint.Choices = append(endpoint.Choices, target.Choice{Value: address})
 	}
-	if p.Questions = []target.Question{endpoint}; endpoint.Value == "" {
+	p.Questions = []target.Question{endpoint}
+	if endpoint.Value == "" {
 		return p, nil
 	}
 	spec := target.Spec{Properties: map[string]string{keyEndpoint: endpoint.Value}}
@@ -46,7 +47,8 @@ func (h *Handler) Propose(ctx context.Context, answers target.Answers) (p target
 	if publish != publishNone && publish != publishHost {
 		return p, i18n.Errorf("write %s or %s, not %q", publishNone, publishHost, publish)
 	}
-	if p.Settings = append(p.Settings, target.Setting{Key: keyPublish, Value: publish}); image != "" {
+	p.Settings = append(p.Settings, target.Setting{Key: keyPublish, Value: publish})
+	if image != "" {
 		p.Settings = append(p.Settings, target.Setting{Key: cluster.ImageKey, Value: image})
 	}
 	return p, nil

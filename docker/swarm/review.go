@@ -27,7 +27,8 @@ func (h *Handler) Review(ctx context.Context, specs []target.Spec) (r cluster.Re
 			return r, failure(op, spec, err)
 		}
 		if err := h.call(ctx, op, spec, func(_ context.Context, s session) error {
-			if machines = append(machines, s); s.node.Cluster.ID != machines[0].node.Cluster.ID {
+			machines = append(machines, s)
+			if s.node.Cluster.ID != machines[0].node.Cluster.ID {
 				return refuse(target.Invalid, "it is in another swarm than %s, and would not reach it",
 					specs[0].Key.Scope)
 			}
@@ -68,7 +69,8 @@ func (inv inventory) without(successors []target.Spec) inventory {
 }
 
 func reviewMachines(ctx context.Context, inv inventory, machines []session, r *cluster.Review) {
-	choices, images := map[target.Key]int{}, map[string]bool{}
+	choices := map[target.Key]int{}
+	images := map[string]bool{}
 	for _, s := range machines {
 		choices[s.spec.Key] = inv.choices(s.settings)
 		r.Notes = append(r.Notes,
@@ -81,7 +83,8 @@ func reviewMachines(ctx context.Context, inv inventory, machines []session, r *c
 		if s.Program != nil && !images[s.installerName()] {
 			images[s.installerName()] = true
 			installer := s
-			installer.Image, installer.Program = s.Program.Installer.Image, nil
+			installer.Image = s.Program.Installer.Image
+			installer.Program = nil
 			r.Notes = append(r.Notes,
 				i18n.Textf("a global service of the image %s brings the agent to the nodes", installer.Image))
 			installer.reviewImage(ctx, inv, r)
@@ -93,7 +96,8 @@ func reviewMachines(ctx context.Context, inv inventory, machines []session, r *c
 	})
 	for _, s := range machines {
 		notes, err := s.reviewPlace(ctx, inv)
-		if r.Notes = append(r.Notes, notes...); err != nil {
+		r.Notes = append(r.Notes, notes...)
+		if err != nil {
 			r.Blockers = append(r.Blockers, i18n.Textf("%s: %s", s.spec.Key.Scope, reason(err)))
 		}
 	}

@@ -183,7 +183,8 @@ func (s settings) serviceSpec(networkID, secretID, nodeID string) swarm.ServiceS
 		}},
 	}
 	maps.Copy(machine.Labels, s.Labels)
-	placement, reserved := &swarm.Placement{Constraints: slices.Clone(s.constraints)}, s.reservation()
+	placement := &swarm.Placement{Constraints: slices.Clone(s.constraints)}
+	reserved := s.reservation()
 	if nodeID != "" {
 		placement.Constraints = append(placement.Constraints, "node.id == "+nodeID)
 		machine.Labels[labelNode] = nodeID

@@ -70,7 +70,8 @@ func (h *Handler) connect(ctx context.Context, endpoint string, check func(*conn
 		return nil, err
 	}
 	about, err := e.Client().Info(ctx, client.InfoOptions{})
-	if c = (&connection{e, e.Client(), about.Info.Swarm}); err == nil {
+	c = (&connection{e, e.Client(), about.Info.Swarm})
+	if err == nil {
 		err = check(c)
 	}
 	h.mu.Lock()
@@ -157,10 +158,14 @@ func failure(op i18n.Text, s target.Spec, err error) error {
 			e.Err = errors.New(rpcPrefix.ReplaceAllString(text, ""))
 		}
 		if raced.MatchString(err.Error()) {
-			e.Class, e.Retry = target.Conflict, true
+			e.Class = target.Conflict
+			e.Retry = true
 		}
 	}
-	e.Op, e.Action, e.Target, e.Scope = i18n.Key(op), op, Name, s.Key.Scope
+	e.Op = i18n.Key(op)
+	e.Action = op
+	e.Target = Name
+	e.Scope = s.Key.Scope
 	return e
 }
 

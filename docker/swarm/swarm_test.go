@@ -88,7 +88,8 @@ func TestAServiceWithoutARunningTaskIsCreating(t *testing.T) {
 func TestDriftNeedsNoModel(t *testing.T) {
 	whole := machineWith(t, "/vm", withVolume, "engine.image = docker.io/library/debian", "engine.memory = 1g")
 	service := whole.serviceSpec("", "", "id-a")
-	service.TaskTemplate.ContainerSpec.Image, service.TaskTemplate.Placement = "debian:latest", nil
+	service.TaskTemplate.ContainerSpec.Image = "debian:latest"
+	service.TaskTemplate.Placement = nil
 	want := []target.Difference{{What: "constraints", Want: "node.id == id-a", Has: unset}}
 	for _, s := range []settings{whole, machineWith(t, "/vm")} {
 		if got := s.differences(service); !slices.Equal(got, want) {

@@ -50,7 +50,8 @@ func (s settings) volumeName(v targetkeys.Volume) string {
 // mounts returns the volumes with their locks. The node creates those that it lacks.
 func (s settings) mounts() (list []mount.Mount) {
 	for _, v := range s.Volumes {
-		name, driver := s.volumeName(v), mount.Driver{Name: s.driver.Name, Options: map[string]string{}}
+		name := s.volumeName(v)
+		driver := mount.Driver{Name: s.driver.Name, Options: map[string]string{}}
 		for option, value := range s.driver.Options {
 			driver.Options[option] = strings.ReplaceAll(value, "<volume>", name)
 		}
@@ -113,7 +114,9 @@ func (s session) pin(ctx context.Context) (string, error) {
 		return "", err
 	}
 	labels := s.labels()
-	labels[labelNode], labels[labelHostname], labels[labelFormat] = n.ID, n.name(), recordFormat
+	labels[labelNode] = n.ID
+	labels[labelHostname] = n.name()
+	labels[labelFormat] = recordFormat
 	for _, v := range s.Volumes {
 		name := s.volumeName(v)
 		if _, recorded := inv.records[name]; recorded {

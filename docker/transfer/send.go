@@ -72,7 +72,8 @@ func (saved savedImage) read(files map[string]*io.SectionReader) (Image, error) 
 	if err != nil || len(config.RootFS.DiffIDs) != len(saved.Layers) {
 		return i, cmp.Or(err, ErrIncomplete)
 	}
-	i.manifest.SchemaVersion, i.manifest.MediaType = 2, ocispec.MediaTypeImageManifest
+	i.manifest.SchemaVersion = 2
+	i.manifest.MediaType = ocispec.MediaTypeImageManifest
 	i.manifest.Config = describe(ocispec.MediaTypeImageConfig, text)
 	i.blobs[i.manifest.Config.Digest] = files[saved.Config]
 	for n, name := range saved.Layers {
@@ -84,14 +85,16 @@ func (saved savedImage) read(files map[string]*io.SectionReader) (Image, error) 
 		if layer.MediaType != ocispec.MediaTypeImageLayer { // only an OCI layout has such, under their digests
 			layer.Digest = digest.NewDigestFromEncoded(digest.SHA256, path.Base(name))
 		}
-		i.manifest.Layers, i.blobs[layer.Digest] = append(i.manifest.Layers, layer), blob
+		i.manifest.Layers = append(i.manifest.Layers, layer)
+		i.blobs[layer.Digest] = blob
 	}
 	return i, validate(i.manifest)
 }
 
 // index returns the files of an archive by name. Before version 25, Docker saves a repeated layer as a link.
 func index(archive *io.SectionReader) (map[string]*io.SectionReader, error) {
-	files, links := map[string]*io.SectionReader{}, map[string]string{}
+	files := map[string]*io.SectionReader{}
+	links := map[string]string{}
 	for in := tar.NewReader(archive); ; {
 		head, err := in.Next()
 		if errors.Is(err, io.EOF) {

@@ -32,7 +32,8 @@ func Blobs(manifests ...Manifest) (list []Blob) {
 	for _, m := range manifests {
 		for _, b := range append([]Blob{m.Config}, m.Layers...) {
 			if !seen[b.Digest.String()] {
-				list, seen[b.Digest.String()] = append(list, b), true
+				list = append(list, b)
+				seen[b.Digest.String()] = true
 			}
 		}
 	}
@@ -92,7 +93,8 @@ func writeLists(out *tar.Writer, names []string, manifests []Manifest) error {
 		if err := writeJSON(out, pathOf(manifest), m); err != nil {
 			return err
 		}
-		list, all.Manifests = append(list, saved), append(all.Manifests, manifest)
+		list = append(list, saved)
+		all.Manifests = append(all.Manifests, manifest)
 	}
 	return cmp.Or(
 		writeJSON(out, ocispec.ImageIndexFile, all),

@@ -24,7 +24,8 @@ func save(t testing.TB, layers ...string) []byte {
 	var archive bytes.Buffer
 	var config ocispec.Image
 	var err error
-	out, saved := tar.NewWriter(&archive), savedImage{Config: "1.json", RepoTags: []string{"of/others:1"}}
+	out := tar.NewWriter(&archive)
+	saved := savedImage{Config: "1.json", RepoTags: []string{"of/others:1"}}
 	for n, layer := range layers {
 		name := fmt.Sprint(n, "/layer.tar")
 		if first := slices.Index(layers, layer); first < n {

@@ -80,7 +80,8 @@ func newBoss(t testing.TB) *fakeManager {
 		settings: bus.Settings{Addresses: []string{l.Addr().String()}, User: "u", Password: "p"},
 		ids:      message.NewIDs(t.Name(), 0),
 	}
-	if b.bus, err = amqp.Opener(amqp.Config{Settings: b.settings})(bus.Identity{}, b); err != nil {
+	b.bus, err = amqp.Opener(amqp.Config{Settings: b.settings})(bus.Identity{}, b)
+	if err != nil {
 		t.Fatal(err)
 	}
 	b.bus.Bind(message.Manager("app"))
@@ -140,7 +141,10 @@ func (b *fakeManager) result(id string) *message.RequestResult {
 	return m.Body.(*message.RequestResult)
 }
 
-func isBeat(m *message.Envelope) bool { _, ok := m.Body.(*message.AgentHeartbeat); return ok }
+func isBeat(m *message.Envelope) bool {
+	_, ok := m.Body.(*message.AgentHeartbeat)
+	return ok
+}
 
 func world() *message.ModelSet {
 	g := model.NewGraph([]*model.Component{
@@ -200,7 +204,8 @@ func (b *fakeManager) start(dir string, environ ...string) *agent {
 		"PATH=/usr/bin:/bin", "ROBOCONF_AGENT_PARAMETERS=file://" + filepath.Join(dir, "told"),
 		"ROBOCONF_AGENT_DATA=" + filepath.Join(dir, "data"), "ROBOCONF_AGENT_IP_ADDRESS_OF_THE_AGENT=127.0.0.9",
 	}, environ...)
-	a.cmd.Stderr, a.cmd.Stdout = &a.err, &a.err
+	a.cmd.Stderr = &a.err
+	a.cmd.Stdout = &a.err
 	if err := a.cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
@@ -247,7 +252,10 @@ func TestTerminate(t *testing.T) {
 	if code := a.end(syscall.SIGTERM); code != 0 {
 		t.Errorf("code %d\n%s", code, a.err.String())
 	}
-	b.wait("the goodbye", 0, func(m *message.Envelope) bool { _, ok := m.Body.(*message.AgentGoodbye); return ok })
+	b.wait("the goodbye", 0, func(m *message.Envelope) bool {
+		_, ok := m.Body.(*message.AgentGoodbye)
+		return ok
+	})
 	invalid := b.start(dir, "ROBOCONF_AGENT_NONSENSE=1")
 	if code := invalid.code(); code != 2 || !strings.Contains(invalid.err.String(), "ROBOCONF_AGENT_NONSENSE") {
 		t.Errorf("code %d\n%s", code, invalid.err.String())
@@ -339,7 +347,8 @@ func TestKilledAgainAndAgain(t *testing.T) {
 	}
 	ran := map[string]int{}
 	for _, line := range lines(t, marks) {
-		if ran[line]++; ran[line] > 1 {
+		ran[line]++
+		if ran[line] > 1 {
 			t.Errorf("%s ran %d times", line, ran[line])
 		}
 	}

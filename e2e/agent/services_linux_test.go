@@ -39,7 +39,8 @@ func TestServices(t *testing.T) {
 sleep 999 & wait`, pids)
 	policy.Ready = model.Ready{Kind: model.ReadyExec, Arg: "test -e up"}
 	m := world()
-	m.Graph, m.Root.Children = m.Graph.WithPolicies(map[string]model.Policy{"Server": policy}), nil
+	m.Graph = m.Graph.WithPolicies(map[string]model.Policy{"Server": policy})
+	m.Root.Children = nil
 	for k := range 20 {
 		m.Root.Children = append(m.Root.Children, &model.Instance{Name: fmt.Sprint("s", k), Component: "Server"})
 	}
@@ -63,11 +64,13 @@ sleep 999 & wait`, pids)
 		return ok && out.Service && strings.Contains(out.Text, "bytes left out")
 	})
 	memory := resident(t, first.cmd.Process.Pid)
-	if t.Logf("%d KiB of memory", memory); memory > 16<<10 {
+	t.Logf("%d KiB of memory", memory)
+	if memory > 16<<10 {
 		t.Errorf("it takes %d KiB of memory", memory)
 	}
 
-	before, from := lines(t, pids), b.got.Revision()
+	before := lines(t, pids)
+	from := b.got.Revision()
 	first.end(syscall.SIGKILL)
 	second := b.start(dir)
 	changed("/vm/s19", from, started)

@@ -206,7 +206,8 @@ func runInContainer(t *testing.T) {
 	defer logs.Close()
 	output, err := io.ReadAll(logs)
 	must(err)
-	if t.Logf("%s", output); !bytes.Contains(output, []byte("--- PASS: "+t.Name()+" ")) {
+	t.Logf("%s", output)
+	if !bytes.Contains(output, []byte("--- PASS: "+t.Name()+" ")) {
 		t.Error("the test has not passed in the container")
 	}
 }

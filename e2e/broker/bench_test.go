@@ -105,10 +105,12 @@ func BenchmarkSideBySide(b *testing.B) {
 	}{{"transient", amqp.Transient}, {"persistent", amqp.Persistent}} {
 		for _, n := range []int{1, 10, 100} {
 			b.Run(fmt.Sprintf("%s/connections=%d", mode.name, n), func(b *testing.B) {
-				rate, memory := map[string]float64{}, map[string]float64{}
+				rate := map[string]float64{}
+				memory := map[string]float64{}
 				for _, c := range both {
 					took := c.move(b, n, b.N, mode.mode)
-					rate[c.name], memory[c.name] = float64(b.N)/took.Seconds(), resident(b, c.pid)
+					rate[c.name] = float64(b.N) / took.Seconds()
+					memory[c.name] = resident(b, c.pid)
 					b.ReportMetric(rate[c.name], c.name+"-msg/s")
 					b.ReportMetric(memory[c.name], c.name+"-MiB")
 				}
@@ -130,7 +132,8 @@ func (c contender) move(b *testing.B, n, total int, mode uint8) time.Duration {
 	ctx, cancel := context.WithTimeout(b.Context(), 5*time.Minute)
 	defer cancel()
 	var ready, work sync.WaitGroup
-	begin, problems := make(chan struct{}), make(chan error, n)
+	begin := make(chan struct{})
+	problems := make(chan error, n)
 	for i := range n {
 		share := total / n
 		if i < total%n {

@@ -30,9 +30,12 @@ type benchEars struct {
 	connected, confirmed, delivered chan struct{}
 }
 
-func (e *benchEars) Connected()                                 { e.connected <- struct{}{} }
-func (e *benchEars) Lost(error)                                 {}
-func (e *benchEars) Delivered(d bus.Delivery)                   { e.delivered <- struct{}{}; d.Ack() }
+func (e *benchEars) Connected() { e.connected <- struct{}{} }
+func (e *benchEars) Lost(error) {}
+func (e *benchEars) Delivered(d bus.Delivery) {
+	e.delivered <- struct{}{}
+	d.Ack()
+}
 func (e *benchEars) Confirmed(*message.Envelope)                { e.confirmed <- struct{}{} }
 func (e *benchEars) Returned(message.Target, *message.Envelope) {}
 func (e *benchEars) Blocked(string)                             {}

@@ -42,7 +42,8 @@ func TestShared(t *testing.T) {
 		}
 		_, err = ch.QueueDeclare(queue, true, false, false, false, nil)
 		var refused *amqp.Error
-		if errors.As(err, &refused); (want == 0) != (err == nil) || (err != nil && refused.Code != want) {
+		errors.As(err, &refused)
+		if (want == 0) != (err == nil) || (err != nil && refused.Code != want) {
 			t.Errorf("%s: %v, want %d", queue, err, want)
 		}
 	}

@@ -57,7 +57,8 @@ func TestFiveStudentsOnOneHost(t *testing.T) {
 }
 
 func must(t *testing.T, err error) {
-	if t.Helper(); err != nil {
+	t.Helper()
+	if err != nil {
 		t.Fatal(err)
 	}
 }
@@ -113,7 +114,8 @@ func (s *student) run(commands ...string) error {
 	defer cancel()
 	for _, line := range commands {
 		cmd := exec.CommandContext(ctx, s.program, strings.Fields(line)...)
-		cmd.Dir, cmd.SysProcAttr = s.home+"/guests", &syscall.SysProcAttr{Credential: &s.account}
+		cmd.Dir = s.home + "/guests"
+		cmd.SysProcAttr = &syscall.SysProcAttr{Credential: &s.account}
 		cmd.Env = []string{
 			"HOME=" + s.home, "PATH=" + os.Getenv("PATH"), "DOCKER_HOST=" + s.engine, "AWS_EC2_METADATA_DISABLED=true",
 		}

@@ -18,7 +18,8 @@ func TestAnAddedImageLosesNoRequest(t *testing.T) {
 	parallel(t, busy)
 	e2e.Docker.Require(t)
 	e2e.StandIns.Require(t)
-	dir, u := filepath.Join(t.TempDir(), "shop"), newUser(t)
+	dir := filepath.Join(t.TempDir(), "shop")
+	u := newUser(t)
 	writeVersion := func(n int) {
 		clitest.Write(t, filepath.Join(dir, "cgi-bin/index.cgi"),
 			fmt.Sprintf("#!/bin/sh\nprintf 'Content-Type: text/plain\\r\\n\\r\\nServed by /web v%d on 80'\n", n))

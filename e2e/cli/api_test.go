@@ -42,8 +42,8 @@ func TestAPIPage(t *testing.T) {
 	}
 	u := newUser(t)
 	shell := exec.CommandContext(t.Context(), "sh", "-ec", script.String())
-	shell.Dir, shell.Env = t.TempDir(),
-		append(append(os.Environ(), u.env...), "LC_ALL=C.UTF-8", "PATH="+pathWith(t, "roboconf"))
+	shell.Dir = t.TempDir()
+	shell.Env = append(append(os.Environ(), u.env...), "LC_ALL=C.UTF-8", "PATH="+pathWith(t, "roboconf"))
 	printed := strings.Split(succeeds(t, separator, shell), separator)
 	for n, e := range examples {
 		for _, want := range shown.FindAllString(e[2], -1) {

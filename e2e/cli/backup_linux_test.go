@@ -21,8 +21,11 @@ func TestRestoredManagerTakesOver(t *testing.T) {
 	parallel(t, busy)
 	testenv.NoRetry(t)
 	p := newStaging(t, 2)
-	on, files := deployment.In(p.dir, "staging"), t.TempDir()
-	first, second, phrase := filepath.Join(files, "1"), filepath.Join(files, "2"), filepath.Join(files, "phrase")
+	on := deployment.In(p.dir, "staging")
+	files := t.TempDir()
+	first := filepath.Join(files, "1")
+	second := filepath.Join(files, "2")
+	phrase := filepath.Join(files, "phrase")
 	write := func(name, text string) { clitest.Write(t, filepath.Join(p.dir, name), text) }
 	const service = "run = exec sleep infinity\nready = none\n"
 	write("graph/Db/recipe.properties", service)
@@ -43,7 +46,8 @@ func TestRestoredManagerTakesOver(t *testing.T) {
 
 	write(".roboconf/environments/staging.properties", "target = three\n")
 	said := p.roboconf(t, "4 of 4 started", "manage", "restore", first, "--site", on, "--passphrase-file", phrase)
-	if t.Log(said); !strings.Contains(said, "the machine /late") || !strings.Contains(said, "after the backup: ci") {
+	t.Log(said)
+	if !strings.Contains(said, "the machine /late") || !strings.Contains(said, "after the backup: ci") {
 		t.Error("the machine and the token are not named")
 	}
 	const former = ".local/share/roboconf/manager/program/roboconf "

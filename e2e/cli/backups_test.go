@@ -18,7 +18,8 @@ func TestPageOfBackups(t *testing.T) {
 	parallel(t, busy)
 	e2e.Docker.Require(t)
 	const loss = "roboconf fault destroy /back"
-	dir, u := t.TempDir(), newUser(t)
+	dir := t.TempDir()
+	u := newUser(t)
 	u.removesAtEnd(t, dir)
 	var events *feedtest.Log
 	shell := manualtest.Shell{Dir: dir}

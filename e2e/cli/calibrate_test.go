@@ -113,7 +113,8 @@ func TestCalibrateWithContainers(t *testing.T) {
 	if (got - want).Abs() > time.Millisecond { // a trace has milliseconds
 		t.Errorf("the simulation takes %s, but %s with the profile", got, want)
 	}
-	real, pretended := moves(events), moves(simulated)
+	real := moves(events)
+	pretended := moves(simulated)
 	if len(real) == 0 || !slices.Equal(real, pretended) {
 		t.Errorf("really\n%q\nsimulated\n%q", real, pretended)
 	}
@@ -140,7 +141,8 @@ func BenchmarkPrediction(b *testing.B) {
 				if !starts || !started {
 					b.Fatal("not everything was started")
 				}
-				ratios, last = append(ratios, said.Seconds()/took.Seconds()), took
+				ratios = append(ratios, said.Seconds()/took.Seconds())
+				last = took
 			}
 			slices.Sort(ratios)
 			b.ReportMetric(ratios[len(ratios)/2], "simulated/real")

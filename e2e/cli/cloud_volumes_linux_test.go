@@ -45,7 +45,8 @@ func TestVolumesInACloud(t *testing.T) {
 	}
 	a.roboconf(t, "its machines are removed", "down", "--at", "cloud", a.dir)
 
-	renamed, environments := a.dir+"-renamed", filepath.Join(a.dir, ".roboconf", "environments")
+	renamed := a.dir + "-renamed"
+	environments := filepath.Join(a.dir, ".roboconf", "environments")
 	text, err := os.ReadFile(filepath.Join(environments, "cloud.properties"))
 	if err != nil {
 		t.Fatal(err)
@@ -56,7 +57,8 @@ func TestVolumesInACloud(t *testing.T) {
 	}
 	a.roboconf(t, "volume roboconf-shop-db-data of /db: the one of 2", "plan", "--to", "cloud", renamed)
 	said := a.roboconf(t, "volume roboconf-shop-db-data of /db: new", "plan", "--to", "staging", renamed)
-	if t.Log(said); !strings.Contains(said, "made for /db of shop in cloud") {
+	t.Log(said)
+	if !strings.Contains(said, "made for /db of shop in cloud") {
 		t.Error("the plan does not name the volume of the other environment")
 	}
 }

@@ -22,7 +22,8 @@ func TestTheDataOfComposeAreTakenOver(t *testing.T) {
 	e2e.Compose.Require(t)
 	e2e.StandIns.Require(t)
 
-	dir, u := filepath.Join(t.TempDir(), "shop"+strings.ToLower(rand.Text()[:8])), newUser(t)
+	dir := filepath.Join(t.TempDir(), "shop"+strings.ToLower(rand.Text()[:8]))
+	u := newUser(t)
 	clitest.Write(t, filepath.Join(dir, "compose.yaml"), `services:
   db:
     image: busybox

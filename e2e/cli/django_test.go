@@ -25,11 +25,15 @@ import (
 func TestDjango(t *testing.T) {
 	parallel(t, busy)
 	e2e.Docker.Require(t)
-	dir, u := filepath.Join(t.TempDir(), "admin"), newUser(t)
+	dir := filepath.Join(t.TempDir(), "admin")
+	u := newUser(t)
 	if err := os.CopyFS(dir, os.DirFS("testdata/django")); err != nil {
 		t.Fatal(err)
 	}
-	do := func(want, line string) { t.Helper(); u.roboconfIn(t, dir, want, strings.Fields(line)...) }
+	do := func(want, line string) {
+		t.Helper()
+		u.roboconfIn(t, dir, want, strings.Fields(line)...)
+	}
 	do("", "new .")
 	do("gets sql from /postgresql/server/admin", "add app --needs sql,cache")
 	site := newAdminSite(t, balancerOnFreePort(t, dir))

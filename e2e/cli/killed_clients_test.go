@@ -30,9 +30,11 @@ func TestClientsAndManagersAreKilled(t *testing.T) {
 	)
 	want := "start\n"
 	for round := range 2 * rounds {
-		request, state := "stop", "stopped"
+		request := "stop"
+		state := "stopped"
 		if round%2 == 1 {
-			request, state = "start", "started"
+			request = "start"
+			state = "started"
 		}
 		want += request + "\n"
 		pause := time.Duration(chance.IntN(40)) * time.Millisecond
@@ -85,7 +87,8 @@ func TestClientsAndManagersAreKilled(t *testing.T) {
 // recorded returns an application whose recipes append their action to a file.
 func recorded(t *testing.T) (dir, told string) {
 	t.Helper()
-	dir, told = fixture.App(t, "trial", nil), filepath.Join(t.TempDir(), "told")
+	dir = fixture.App(t, "trial", nil)
+	told = filepath.Join(t.TempDir(), "told")
 	for _, action := range []string{"deploy", "start", "stop", "undeploy", "update"} {
 		text := "#!/bin/sh\n"
 		if action == "start" || action == "stop" {

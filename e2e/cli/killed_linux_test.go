@@ -39,7 +39,8 @@ func (u *user) killUp(t *testing.T, dir, when string) deployment.Record {
 	up := u.start(t, "up", "--machines", "containers", dir)
 	var list []deployment.Record
 	up.Until(t, 0, "the folder of the deployment", func() error {
-		if list, _ = clitest.Host(u.root).List(); len(list) == 0 { // it may be half written
+		list, _ = clitest.Host(u.root).List()
+		if len(list) == 0 { // it may be half written
 			return errors.New("there is none")
 		}
 		return nil

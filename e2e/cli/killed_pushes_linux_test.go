@@ -37,7 +37,9 @@ func (k killing) when(moment string) killing {
 func TestKilledPushes(t *testing.T) {
 	parallel(t, busy)
 	p := newStaging(t, 1)
-	client, manager, both := killing{client: true}, killing{manager: true}, killing{client: true, manager: true}
+	both := killing{client: true, manager: true}
+	client := killing{client: true}
+	manager := killing{manager: true}
 	p.survives(t, [][2]killing{
 		{client.when(`create machine /web2`), manager.when(`/web3 not deployed -> deploying`)},
 		{both.when(`/db not deployed -> deploying`), both.when(`/web3 deploying -> started`)},
@@ -55,7 +57,8 @@ const (
 func TestKilledHosts(t *testing.T) {
 	parallel(t, busy)
 	p := newStaging(t, 1)
-	agents, connections := killing{hosts: killAgent}, killing{hosts: killConnections}
+	agents := killing{hosts: killAgent}
+	connections := killing{hosts: killConnections}
 	recipe := killing{
 		hangs: true,
 		hosts: `grep -q '"/db"' .roboconf/lease && while [ -e /tmp/hang ]; do sleep 0.1; done && ` + killAgent,
@@ -157,7 +160,8 @@ func (p *staging) pushKilling(t *testing.T, k killing) (said string, came bool, 
 		p.everywhere(t, "touch /tmp/hang")
 	}
 	push := p.start(t, "push", "--yes", "--to", "staging", p.dir)
-	moment, seen := regexp.MustCompile(k.moment), 0
+	moment := regexp.MustCompile(k.moment)
+	seen := 0
 	line, _ := push.For(t, 0, "a line with "+k.moment, func(line string) bool {
 		if moment.MatchString(line) {
 			seen++
@@ -265,7 +269,8 @@ func (p *staging) onceOnly(t *testing.T, instances ...string) {
 		got := slices.DeleteFunc(p.onEach(t, `cat /tmp/told 2>/dev/null
 sed -n 's/.*"Scope":"\([^"]*\)".*/lease of \1/p' /root/.roboconf/lease 2>/dev/null
 ps -e -o args | sed -n 's|^/root/.roboconf/agents/.*|an agent|p'`), func(on string) bool { return on == "" })
-		if slices.Sort(got); !slices.Equal(got, want) {
+		slices.Sort(got)
+		if !slices.Equal(got, want) {
 			return fmt.Errorf("on the hosts:\n%s\nwant:\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))
 		}
 		return nil

@@ -72,7 +72,10 @@ func sitOn(t *testing.T, on deployment.Options) *driver {
 
 func (p *driver) open(ctx context.Context, dir string, progress func(i18n.Text)) (live.Lab, error) {
 	o := p.on
-	o.Root, o.Source, o.Brokers, o.Durations = p.root, dir, drivers.All(), player.Durations
+	o.Root = p.root
+	o.Source = dir
+	o.Brokers = drivers.All()
+	o.Durations = player.Durations
 	o.Platforms = clitest.Host(o.Root).Platforms
 	g := &server.Gateway{Program: server.Program{Version: "test", Options: o}, Reference: dir}
 	in := lab.Deployment{Shell: []string{"roboconf", "shell", "--site", dir}}
@@ -82,7 +85,8 @@ func (p *driver) open(ctx context.Context, dir string, progress func(i18n.Text))
 	}
 	in.Client, in.Disconnect = g.Connect()
 	var err error
-	if p.run, err = lab.Open(ctx, in, progress); err != nil {
+	p.run, err = lab.Open(ctx, in, progress)
+	if err != nil {
 		return nil, err
 	}
 	f, st, err := o.Host().FindManager(ctx, "", dir)
@@ -217,7 +221,8 @@ func TestLeftAndTakenDownFromElsewhere(t *testing.T) {
 	p.Keys("ctrl+k", "l", "home")
 	p.See("◐ deploying") // before it was opened
 	p.Miss("There are no events yet")
-	ctx, done := clitest.Context(t), make(chan error, 1)
+	ctx := clitest.Context(t)
+	done := make(chan error, 1)
 	go func() {
 		_, err := clitest.Host(p.root).Down(ctx, "Lamp", slog.New(slog.DiscardHandler), func(api.Report) {})
 		done <- err

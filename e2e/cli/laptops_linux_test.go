@@ -74,7 +74,9 @@ exec /proc/self/fd/7 "$@"
 
 // The engine is behind a socket, and shares neither files nor network with the program.
 func TestEngineInAVirtualMachine(t *testing.T) {
-	l, bin, u := newEngineHost(t), installAsOnAMac(t), newUser(t)
+	l := newEngineHost(t)
+	bin := installAsOnAMac(t)
+	u := newUser(t)
 	l.loadTutorial(t)
 	u.env = append(u.env, "DOCKER_HOST="+l.socket)
 	in := func(t *testing.T, dir string) func(string) *exec.Cmd {
@@ -114,7 +116,8 @@ func TestEngineInAVirtualMachine(t *testing.T) {
 
 func TestTutorialBehindAFirewallWithoutRoot(t *testing.T) {
 	const home = "/home/ann/notes"
-	l, dir := newEngineHost(t), filepath.Join(t.TempDir(), "notes")
+	l := newEngineHost(t)
+	dir := filepath.Join(t.TempDir(), "notes")
 	l.loadTutorial(t)
 	blocks := savePage(t, "start/tutorial.md", dir)
 	l.installPrograms(t)

@@ -19,7 +19,9 @@ func (p *staging) servesAColleague(t *testing.T) {
 	file := filepath.Join(p.dir, ".roboconf", "environments", "staging.properties")
 	deploymenttest.Edit(t, file, "target = three\n", "target = three\nmanager.listen = 0.0.0.0:8443\n")
 	p.roboconf(t, "the manager listens on", "push", "--yes", "--to", "staging", p.dir)
-	token, colleague, clone := p.addToken(t, "author", p.dir+"@staging"), newUser(t), t.TempDir()
+	token := p.addToken(t, "author", p.dir+"@staging")
+	colleague := newUser(t)
+	clone := t.TempDir()
 	colleague.env = append(colleague.env, "NO_PROXY="+p.manager, api.ManagerVariable+"="+token.Address,
 		api.TokenVariable+"="+token.Secret, api.FingerprintVariable+"="+token.Fingerprint)
 	if err := os.CopyFS(clone, os.DirFS(p.dir)); err != nil {

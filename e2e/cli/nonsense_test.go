@@ -33,7 +33,8 @@ exit $code;
 // it checks the same steps, states and exit codes as with the usual program.
 func TestNoDecisionDependsOnWording(t *testing.T) {
 	t.Parallel()
-	program, dir := e2e.Program(t, "nonsense/roboconf"), t.TempDir()
+	program := e2e.Program(t, "nonsense/roboconf")
+	dir := t.TempDir()
 	if out, _ := exec.Command(program, "sim", filepath.Join(dir,
 		"missing")).CombinedOutput(); !strings.ContainsRune(string(out), 0x2800+'e') {
 		t.Fatalf("the program speaks English: %s", out)
@@ -47,7 +48,8 @@ func TestNoDecisionDependsOnWording(t *testing.T) {
 		e.Setenv("PATH", dir+string(os.PathListSeparator)+os.Getenv("PATH"))
 		return nil
 	})
-	params.UpdateScripts, params.Cmds["require"] = false, require
+	params.UpdateScripts = false
+	params.Cmds["require"] = require
 	for _, story := range []string{
 		"back", "rollout", "rollout_gates", "push_plans", "run_failure", "incident", "why_deployed",
 		"push", "up_ends", "environment",

@@ -37,7 +37,8 @@ func savePage(t *testing.T, name, dir string) (blocks []string) {
 // shell returns the command for a line that a user types in a folder.
 func (u *user) shell(t *testing.T, dir, line string) *exec.Cmd {
 	shell := *u
-	shell.program, shell.env = "sh", append([]string{"PATH=" + pathWith(t, "roboconf")}, u.env...)
+	shell.program = "sh"
+	shell.env = append([]string{"PATH=" + pathWith(t, "roboconf")}, u.env...)
 	cmd := shell.command(t, "-c", line)
 	cmd.Dir = dir
 	return cmd

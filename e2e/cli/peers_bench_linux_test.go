@@ -32,7 +32,8 @@ import (
 // with a shell that is open in the same container and kills and starts a copy of it, and with docker-compose restart.
 func BenchmarkLiveReload(b *testing.B) {
 	e2e.Docker.Require(b)
-	u, dir := newUser(b), pythonApp(b, 1)
+	u := newUser(b)
+	dir := pythonApp(b, 1)
 	up := u.start(b, "up", "--watch", dir)
 	up.Containing(b, 0, "2 of 2 started")
 	_, st := u.managed(b, dir)
@@ -75,7 +76,8 @@ func BenchmarkLiveReload(b *testing.B) {
 func replaced(b *testing.B, address, word string, change func()) time.Duration {
 	old, err := net.Dial("tcp", address) // it fails before the first start
 	return timed(func() {
-		if change(); err == nil {
+		change()
+		if err == nil {
 			_ = old.SetDeadline(time.Now().Add(wait.Limit))
 			_, _ = io.Copy(io.Discard, old) // it ends with a reset or a close
 			_ = old.Close()
@@ -88,7 +90,8 @@ func replaced(b *testing.B, address, word string, change func()) time.Duration {
 // and an empty database. It is compared with docker-compose up of the same programs and files.
 func BenchmarkLampUp(b *testing.B) {
 	e2e.Docker.Require(b)
-	u, dir := newUser(b), lampOnAnyPort(b)
+	u := newUser(b)
+	dir := lampOnAnyPort(b)
 	c := composedLamp(b, dir)
 	both := func(front string) {
 		awaitPage(b, front+":80", "/app1/")
@@ -177,7 +180,8 @@ func BenchmarkChangedFile(b *testing.B) {
 	for edition := 0; b.Loop(); edition++ {
 		word := fmt.Sprint("edition ", edition)
 		clitest.Write(b, app, pythonServer(word))
-		ours, theirs = append(ours, timed(push)), append(theirs, timed(func() { play("change") }))
+		ours = append(ours, timed(push))
+		theirs = append(theirs, timed(func() { play("change") }))
 		for _, address := range hosts.Addresses {
 			awaitPage(b, address+":8000", word)
 			awaitPage(b, address+":8001", word)

@@ -20,7 +20,8 @@ func TestPromotionToAzure(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	l, azure := &laptop{dir: smallLamp(t)}, azuretest.New()
+	l := &laptop{dir: smallLamp(t)}
+	azure := azuretest.New()
 	l.cloud, _ = hosttest.NewCloud(t, packages...)
 	azure.Hypervisor = l.cloud
 	login := azure.Serve(t)

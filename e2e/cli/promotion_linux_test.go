@@ -158,7 +158,8 @@ func TestPromotionFromALaptop(t *testing.T) {
 
 // losesItsState continues with a manager that is restored from a backup.
 func (l *laptop) losesItsState(t *testing.T) {
-	on, file := deployment.In(l.dir, "staging"), filepath.Join(t.TempDir(), "backup")
+	on := deployment.In(l.dir, "staging")
+	file := filepath.Join(t.TempDir(), "backup")
 	l.roboconf(t, "has the backup", "manage", "backup", file, "--site", on)
 	f, _ := l.managed(t, on)
 	l.killManagerOf(t, on)
@@ -186,7 +187,9 @@ func (l *laptop) moves(t *testing.T) {
 		t.Error("the firewall still admits other addresses")
 	}
 	l.change(t, "targets", "allow = "+l.cloud.Laptop().String(), "allow = "+moved.String())
-	if err, after := l.page(), tomcat(); err != nil || after != before || strings.TrimSpace(before) == "" {
+	err := l.page()
+	after := tomcat()
+	if err != nil || after != before || strings.TrimSpace(before) == "" {
 		t.Errorf("Tomcat was the process %q, and is %q: %v", before, after, err)
 	}
 }

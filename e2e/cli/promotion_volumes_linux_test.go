@@ -26,7 +26,8 @@ func TestPromotionWithAVolume(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	l, disk := &laptop{dir: filepath.Join(t.TempDir(), "shop")}, hosttest.NewDisk(t)
+	l := &laptop{dir: filepath.Join(t.TempDir(), "shop")}
+	disk := hosttest.NewDisk(t)
 	l.cloud, _ = hosttest.NewCloud(t, packages...)
 	l.cloud.Mounts = true
 	l.account = ec2test.Start(t, l.cloud)
@@ -88,7 +89,8 @@ func (l *laptop) pushWith(t *testing.T, disk hosttest.Disk) {
 	t.Helper()
 	var said bytes.Buffer
 	push := l.command(t, "push", "--yes", "--to", "staging", l.dir)
-	push.Stdout, push.Stderr = &said, &said
+	push.Stdout = &said
+	push.Stderr = &said
 	if err := push.Start(); err != nil {
 		t.Fatal(err)
 	}

@@ -29,7 +29,8 @@ func TestPromotionToVSphere(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	dir, config := smallLamp(t), t.TempDir()
+	dir := smallLamp(t)
+	config := t.TempDir()
 	u := newUser(t) // last, because its cleanup needs the others
 	u.env = append(u.env, "XDG_CONFIG_HOME="+config)
 	u.env = append(u.env, "SSL_CERT_FILE="+authority, "GOVC_URL="+vcenter.URL, "GOVC_USERNAME="+vspheretest.User,

@@ -58,7 +58,11 @@ func (p *staging) login(t *testing.T, key string) (logout func()) {
 	if err := agent.Start(); err != nil {
 		t.Fatal(err)
 	}
-	logout = func() { _ = agent.Process.Kill(); _ = agent.Wait(); _ = os.Remove(socket) }
+	logout = func() {
+		_ = agent.Process.Kill()
+		_ = agent.Wait()
+		_ = os.Remove(socket)
+	}
 	t.Cleanup(logout)
 	p.env = append(p.env, "SSH_AUTH_SOCK="+socket)
 	wait.Until(t, "a key in the SSH agent", func() error {
@@ -84,7 +88,8 @@ func TestPushThroughABastion(t *testing.T) {
 	}
 	p.Key = key
 	logout := p.login(t, key)
-	on, file := deployment.In(p.dir, "staging"), filepath.Join(p.dir, ".roboconf", "targets", "three.properties")
+	on := deployment.In(p.dir, "staging")
+	file := filepath.Join(p.dir, ".roboconf", "targets", "three.properties")
 	clitest.Write(t, file, "handler = ssh\nembedded.ip = one\n")
 	p.finds(t, "no free host for /web", "plan", "--to", "staging", p.dir)
 	clitest.Write(t, file, "handler = ssh\nembedded.ip = one, two\nembedded.host./db = two\n"+

@@ -30,8 +30,8 @@ func (p *staging) servesATeam(t *testing.T) {
 		t.Errorf("open after Ctrl-C: %v\n%s", err, said)
 	}
 
-	file, address := filepath.Join(p.dir, ".roboconf", "environments", "staging.properties"),
-		"https://"+p.manager+":8181"
+	file := filepath.Join(p.dir, ".roboconf", "environments", "staging.properties")
+	address := "https://" + p.manager + ":8181"
 	before, err := os.ReadFile(file)
 	if err != nil {
 		t.Fatal(err)

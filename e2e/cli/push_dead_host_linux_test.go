@@ -33,7 +33,8 @@ func (p *staging) addData(t *testing.T) {
 func (p *staging) says(t *testing.T, exit int, want string, args ...string) string {
 	t.Helper()
 	said, err := p.try(t, append(args, "--site", p.dir, "--at", "staging")...)
-	if t.Logf("%s\n%s", args, said); exitCode(err) != exit || !strings.Contains(said, want) {
+	t.Logf("%s\n%s", args, said)
+	if exitCode(err) != exit || !strings.Contains(said, want) {
 		t.Fatalf("%v, want %d and %q", err, exit, want)
 	}
 	return said
@@ -56,7 +57,9 @@ func (p *staging) awaits(t *testing.T, command, want string) {
 func TestDeadHost(t *testing.T) {
 	parallel(t, waiting)
 	p := newStaging(t, 1)
-	first, spare, dump := p.Addresses[0], p.Addresses[3], filepath.Join(t.TempDir(), "dump.tar.gz")
+	first := p.Addresses[0]
+	spare := p.Addresses[3]
+	dump := filepath.Join(t.TempDir(), "dump.tar.gz")
 	p.serveOn(t, 4)
 	p.addData(t)
 	pushed := time.Now()

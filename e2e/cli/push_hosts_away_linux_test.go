@@ -29,11 +29,13 @@ func TestDownWithHostsAway(t *testing.T) {
 	}
 	p.Unplug(t, p.Addresses[0])
 	said, err = p.try(t, "down", on)
-	if t.Log(said); exitCode(err) != 2 || !strings.HasSuffix(said, "--lost "+p.Addresses[0]+"\n") {
+	t.Log(said)
+	if exitCode(err) != 2 || !strings.HasSuffix(said, "--lost "+p.Addresses[0]+"\n") {
 		t.Fatalf("down with a machine on a host that is away: %v", err)
 	}
 	said = p.roboconf(t, "its machines are removed", "down", on, "--lost", p.Addresses[0])
-	if t.Log(said); !strings.Contains(said, p.Addresses[0]+" is given up") ||
+	t.Log(said)
+	if !strings.Contains(said, p.Addresses[0]+" is given up") ||
 		!strings.Contains(said, p.Addresses[3]+" could not be asked") {
 		t.Error("the hosts are not named")
 	}

@@ -30,7 +30,8 @@ func TestCommandsOfThePushManual(t *testing.T) {
 		pages += string(page)
 	}
 	hosts := hosttest.Start(t, 2)
-	u, home := newUser(t), t.TempDir()
+	u := newUser(t)
+	home := t.TempDir()
 	u.env = append(u.env, "XDG_CONFIG_HOME="+t.TempDir(), "PATH="+filepath.Dir(u.program)+":"+os.Getenv("PATH"))
 	instances := filepath.Join(home, "shop", "instances", "model.instances")
 	writeShop(t, filepath.Join(home, "shop"))
@@ -46,7 +47,9 @@ func TestCommandsOfThePushManual(t *testing.T) {
 
 	clitest.Write(t, instances,
 		strings.Replace(shopWith(1), "name: data;", "name: data;\n\t}\n\tinstance of Lock {\n\t\tname: lock;", 1))
-	digest, last, n := "", "", 0
+	digest := ""
+	last := ""
+	n := 0
 	for _, span := range regexp.MustCompile("`(roboconf [^`]* [^`]*)`").FindAllStringSubmatch(pages, -1) {
 		line := strings.ReplaceAll(span[1], "DIGEST", digest)
 		switch verb := strings.Fields(line)[1]; verb {
@@ -75,7 +78,8 @@ func TestCommandsOfThePushManual(t *testing.T) {
 func (u *user) typed(t *testing.T, dir, lines, answer string) string {
 	t.Helper()
 	cmd := (&user{program: "/bin/sh", env: u.env}).command(t, "-c", lines)
-	cmd.Dir, cmd.Stdin = dir, terminalWith(t, answer+"\n")
+	cmd.Dir = dir
+	cmd.Stdin = terminalWith(t, answer+"\n")
 	return succeeds(t, "", cmd)
 }
 
@@ -99,7 +103,8 @@ func terminalWith(t testing.TB, keys string) *os.File {
 // Ctrl-C at the question of a first push leaves no manager, and does not speak of machines.
 func TestCtrlCAtTheFirstQuestion(t *testing.T) {
 	parallel(t, busy)
-	u, dir := newUser(t), filepath.Join(t.TempDir(), "hello")
+	u := newUser(t)
+	dir := filepath.Join(t.TempDir(), "hello")
 	u.roboconf(t, "", "new", dir, "--from", "hello")
 	clitest.Write(t, filepath.Join(dir, ".roboconf", "environments", "prod.properties"), "target = here\n")
 	clitest.Write(t, filepath.Join(dir, ".roboconf", "targets", "here.properties"), "handler = local\n")

@@ -281,7 +281,8 @@ func TestReleasedAgentOnAHost(t *testing.T) {
 		return p.run(t, "cat .roboconf/machine/data/instances/script/*/output") == "listens: by script"
 	})
 	ask, hangUp := p.connect(t)
-	server, agent := ask("its pid"), p.agentPid(t)
+	server := ask("its pid")
+	agent := p.agentPid(t)
 	p.roboconf(t, "nothing to do", "push", "--yes", "--to", "staging", p.dir)
 	if now := p.agentPid(t); now != agent || ask("its pid") != server {
 		t.Fatalf("the agent %s is now %s", agent, now)

@@ -90,7 +90,8 @@ func TestReleasedManager(t *testing.T) {
 	today := newUser(t)
 	old := today.released(t)
 	dir := old.upShop(t)
-	manager, agents := old.managerPid(t, dir), today.agentPids(t)
+	manager := old.managerPid(t, dir)
+	agents := today.agentPids(t)
 
 	today.roboconf(t, "6 of 6 started; managed by process", "status", dir)
 	today.roboconf(t, "the database is 127.", "logs", "--site", dir, "/web1")
@@ -189,7 +190,9 @@ func TestReleasedManagerOnAHost(t *testing.T) {
 	at := []string{"--at", "staging", p.dir}
 	old := p.released(t)
 	old.roboconf(t, "6 of 6 started", "push", "--yes", "--to", "staging", p.dir)
-	manager, agents, recipes := old.managerPid(t, at...), onHosts(agentPid), onHosts("cat "+endsFile)
+	manager := old.managerPid(t, at...)
+	agents := onHosts(agentPid)
+	recipes := onHosts("cat " + endsFile)
 	if slices.Contains(agents, "") || slices.Contains(recipes, "") {
 		t.Fatalf("the hosts have the agents %q, and ran %q", agents, recipes)
 	}

@@ -89,7 +89,8 @@ func occupy(t testing.TB, d demand) {
 func TestSlots(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSlots(2)
-		first, second := s.acquire(busy), s.acquire(busy)
+		first := s.acquire(busy)
+		second := s.acquire(busy)
 		var all sync.WaitGroup
 		for _, d := range []demand{busy, busy, busy, heavy, heavy, waiting, waiting, waiting} {
 			all.Go(func() {

@@ -104,7 +104,8 @@ func (b *balanced) survivesBlueGreen(t *testing.T) {
 	old := b.files
 	b.strategy(t, "at least 2 GuestBook", "blue-green GuestBook")
 	b.survives(t, "blue-green, with a killed manager", func() {
-		since, apply := time.Now(), b.begin()
+		since := time.Now()
+		apply := b.begin()
 		b.awaitStatus(t, apply, "stage 1 of 2")
 		_, killed := b.managed(t, b.dir)
 		b.killManagerOf(t, b.dir)
@@ -256,7 +257,8 @@ func (m market) abortsBadCanary(t *testing.T) {
 	from := m.Revision()
 	m.returns(t, m.begin(), "/app1-surge/web raised errors with the value")
 	m.stop()
-	failed, all := m.failures(), len(m.Since(from))
+	failed := m.failures()
+	all := len(m.Since(from))
 	t.Logf("a canary with errors: %d of %d requests met it", len(failed), all)
 	if len(failed) == 0 || len(failed)*10 >= all {
 		t.Error("want some, and fewer than a tenth")
@@ -302,7 +304,8 @@ func (m market) migrates(t *testing.T) {
 	apply = m.begin()
 	apply.For(t, 0, "the start of the new Web", regexp.MustCompile(`/app1/web .*-> starting`).MatchString)
 	said, err := m.try(t, "do", "--site", m.dir, "abort", "rollout")
-	if t.Logf("abort after the job: %s", said); err == nil || !strings.Contains(said, forbidden) {
+	t.Logf("abort after the job: %s", said)
+	if err == nil || !strings.Contains(said, forbidden) {
 		t.Fatalf("it ends with %v, want a refusal with the line", err)
 	}
 	m.run(t, "rm /tmp/hold-start", "/app1")

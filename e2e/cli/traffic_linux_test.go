@@ -114,7 +114,8 @@ func (b *balanced) release(t *testing.T, old version) {
 // survivesUpgrades changes the recipe of the workers, their port, then both, and goes back from that last release.
 func (b *balanced) survivesUpgrades(t *testing.T) {
 	t.Helper()
-	apply, old := func() { finish(t, b.begin()) }, b.files
+	apply := func() { finish(t, b.begin()) }
+	old := b.files
 	b.survives(t, "a recipe changes", func() {
 		held := b.beginHeld(t)
 		b.release(t, old)
@@ -247,7 +248,8 @@ func (s shop) survivesKill(t *testing.T, what string, rollOut func(t *testing.T,
 	s.roboconf(t, "nothing to do", "diff", "--to", "staging", s.dir)
 	s.services(t)
 	starts := strings.Fields(s.hosts.everywhere(t, "cat /tmp/starts 2>/dev/null"))
-	if slices.Sort(starts); !slices.Equal(starts, []string{"/app1/worker", "/app2/worker"}) {
+	slices.Sort(starts)
+	if !slices.Equal(starts, []string{"/app1/worker", "/app2/worker"}) {
 		t.Fatalf("%s: the starts were %q", what, starts)
 	}
 }
@@ -303,7 +305,8 @@ func (s shop) awaitRest(t *testing.T) {
 func (s shop) killAgents(t *testing.T) {
 	t.Helper()
 	const connections = "grep -c 'connected to the broker' .roboconf/machine/agent.log"
-	services, before := s.services(t), s.hosts.onEach(t, connections)
+	services := s.services(t)
+	before := s.hosts.onEach(t, connections)
 	s.hosts.everywhere(t, killAgent)
 	for n, address := range s.hosts.Addresses[:4] {
 		wait.True(t, "a new agent on "+address, func() bool {

@@ -64,7 +64,8 @@ func request(ctx context.Context, url string) response {
 	default:
 		recipe, _ := strconv.Atoi(string(by[2])) // they are digits
 		port, _ := strconv.Atoi(string(by[3]))
-		r.worker, r.calls = worker{string(by[1]), version{recipe, port}}, string(by[4])
+		r.worker = worker{string(by[1]), version{recipe, port}}
+		r.calls = string(by[4])
 	}
 	return r
 }
@@ -80,7 +81,10 @@ func startTraffic(t *testing.T, urls ...string) *traffic {
 	testenv.NoRetry(t)
 	ctx, cancel := context.WithCancel(t.Context())
 	var all sync.WaitGroup
-	tr := &traffic{stop: func() { cancel(); all.Wait() }}
+	tr := &traffic{stop: func() {
+		cancel()
+		all.Wait()
+	}}
 	for _, url := range slices.Repeat(urls, clients) {
 		all.Go(func() {
 			for ctx.Err() == nil {
@@ -114,8 +118,10 @@ func (tr *traffic) noneFailed(t *testing.T, when string) {
 // request may have failed.
 func (tr *traffic) serves(t *testing.T, when string, v version, machines ...string) {
 	t.Helper()
-	from, now := tr.Revision(), time.Now()
-	served, n := map[string]bool{}, 0
+	from := tr.Revision()
+	now := time.Now()
+	served := map[string]bool{}
+	n := 0
 	tr.For(t, from, fmt.Sprintf("responses of %s (%s)", machines, when), func(r response) bool {
 		if r.err == nil && r.began.After(now) {
 			if r.worker.version != v || !slices.Contains(machines, r.worker.machine) {
@@ -143,10 +149,12 @@ func (tr *traffic) onlyServed(t *testing.T, since time.Time, v version) {
 func (tr *traffic) sharesATenth(t *testing.T, balancer, url string, since time.Time, v version) {
 	t.Helper()
 	const requests = 2000
-	all, met := 0, 0
+	all := 0
+	met := 0
 	tr.For(t, 0, "2,000 responses of "+balancer, func(r response) bool {
 		if r.url == url && r.began.After(since) {
-			if all++; r.worker.version == v {
+			all++
+			if r.worker.version == v {
 				met++
 			}
 		}
@@ -162,7 +170,8 @@ func (tr *traffic) sharesATenth(t *testing.T, balancer, url string, since time.T
 // survives makes a change during which no request may fail. As soon as it returns, the machines must serve a version.
 func (tr *traffic) survives(t *testing.T, what string, change func(), v version, machines ...string) {
 	t.Helper()
-	from, began := tr.Revision(), time.Now()
+	from := tr.Revision()
+	began := time.Now()
 	change()
 	tr.serves(t, what, v, machines...)
 	t.Logf("%s: 0 of %d requests failed in %s", what, len(tr.Since(from)), time.Since(began).Round(time.Second/10))

@@ -138,7 +138,8 @@ func (u *user) start(t testing.TB, args ...string) *process {
 func startCommand(t testing.TB, cmd *exec.Cmd) *process {
 	t.Helper()
 	p := &process{cmd: cmd}
-	p.cmd.Stdout, p.cmd.Stderr = &p.Lines, &p.Lines
+	p.cmd.Stdout = &p.Lines
+	p.cmd.Stderr = &p.Lines
 	p.Unexpected = func(line string) error {
 		if strings.Contains(line, "no more progress") { // up goes on running after that
 			return errors.New(line)

@@ -137,7 +137,8 @@ func (s *tiers) apply(t *testing.T, args ...string) string {
 	}
 	s.servesAtOnce(t, said)
 	all.Wait()
-	failed, promised := tr.failures(), strings.Contains(said, "no interruption")
+	failed := tr.failures()
+	promised := strings.Contains(said, "no interruption")
 	t.Logf("%s %v: %d of %d requests failed", args[0], s.files, len(failed), len(tr.Since(0)))
 	if promised != (failed == nil) {
 		t.Errorf("%d requests failed, first %q, after\n%s", len(failed), failed[:min(3, len(failed))], said)
@@ -162,14 +163,16 @@ func (s *tiers) change(chance *rand.Rand, counts bool) {
 
 // changeInLab applies random changes by up.
 func changeInLab(t *testing.T, changes int) {
-	s, chance := newTiers(t, newUser(t)), seed.Rand(t)
+	s := newTiers(t, newUser(t))
+	chance := seed.Rand(t)
 	said := s.roboconf(t, "started", "up", "--machines", "processes", "--recipes", "run", "--until", "started", s.dir)
 	s.findFront(t, s.dir)
 	s.servesAtOnce(t, said)
 	s.files["Backend"] = tier{2, 2} // R30
 	for n := range changes {
 		s.write(t)
-		if said = s.apply(t, "up", "--until", "started", s.dir); n == 0 &&
+		said = s.apply(t, "up", "--until", "started", s.dir)
+		if n == 0 &&
 			!strings.Contains(said, "/Api1/it restarts with") {
 			t.Errorf("the restarts are not shown:\n%s", said)
 		}
@@ -179,7 +182,8 @@ func changeInLab(t *testing.T, changes int) {
 
 // pushAndReturn pushes random changes, and returns from each.
 func pushAndReturn(t *testing.T, changes int) {
-	s, chance := newTiers(t, newUser(t)), seed.Rand(t)
+	s := newTiers(t, newUser(t))
+	chance := seed.Rand(t)
 	said := s.roboconf(t, "started", "push", "--yes", "--to", "here", s.dir)
 	s.findFront(t, deployment.In(s.dir, "here"))
 	s.servesAtOnce(t, said)

@@ -28,7 +28,8 @@ func TestPausedRolloutOfTheLastRelease(t *testing.T) {
 	today := newUser(t)
 	old := *today
 	old.program = e2e.Program(t, filepath.Join(e2e.LastReleased, "roboconf"))
-	s, allowed := newTiers(t, &old), filepath.Join(t.TempDir(), "allowed")
+	s := newTiers(t, &old)
+	allowed := filepath.Join(t.TempDir(), "allowed")
 	clitest.Write(t, filepath.Join(s.dir, "graph", "Api", "recipe.properties"),
 		"run = python3 -S serve.py\nreload = HUP\n")
 	s.roboconf(t, "started", "up", "--machines", "processes", "--recipes", "run", "--until", "started", s.dir)
@@ -46,7 +47,8 @@ func TestPausedRolloutOfTheLastRelease(t *testing.T) {
 	s.user = today
 	s.servesAtOnce(t, s.roboconf(t, "this continues rollout 1", "up", "--until", "started", s.dir))
 
-	s.files["Backend"], s.files["Api"] = tier{2, 3}, tier{2, 2}
+	s.files["Backend"] = tier{2, 3}
+	s.files["Api"] = tier{2, 2}
 	s.write(t)
 	s.apply(t, "up", "--until", "started", s.dir)
 	if now := today.agentPids(t); !slices.Equal(now, agents) {

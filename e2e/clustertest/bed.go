@@ -94,7 +94,8 @@ func (b *Bed) create(k kind, program string) error {
 	for _, dir := range slices.DeleteFunc(old, held) {
 		_ = remove(dir) // if its processes are still ending, the next bed removes it
 	}
-	if b.Dir, err = os.MkdirTemp(parent, prefix); err != nil {
+	b.Dir, err = os.MkdirTemp(parent, prefix)
+	if err != nil {
 		return err
 	}
 	own, err := lock(b.Dir, 0)
@@ -120,7 +121,8 @@ func (b *Bed) boot(ctx context.Context, k kind) error {
 	}
 	defer log.Close()
 	cmd := exec.Command("tini", "--", "bash", b.file("bed.sh"), "outer", filepath.Base(b.Dir), strconv.Itoa(k.nodes))
-	cmd.Env, cmd.Stderr = []string{"PATH=/usr/sbin:/usr/bin:/sbin:/bin", "HOME=/run"}, log
+	cmd.Env = []string{"PATH=/usr/sbin:/usr/bin:/sbin:/bin", "HOME=/run"}
+	cmd.Stderr = log
 	cmd.SysProcAttr = &syscall.SysProcAttr{
 		Setsid: true, Cloneflags: syscall.CLONE_NEWPID | syscall.CLONE_NEWNET,
 		Unshareflags: syscall.CLONE_NEWNS, // with this field, package syscall also makes all mounts private

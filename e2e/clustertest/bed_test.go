@@ -15,7 +15,8 @@ import (
 
 // smallBed starts a Swarm of one node without images.
 func smallBed(t *testing.T) *Bed {
-	b, small := new(Bed), kind{script: swarm.script, nodes: 1}
+	b := new(Bed)
+	small := kind{script: swarm.script, nodes: 1}
 	t.Cleanup(func() { must(t, b.Close()) })
 	must(t, b.create(small, ""))
 	if err := b.boot(t.Context(), small); err != nil {
@@ -38,7 +39,8 @@ func TestNextBedRemovesOnlyAKilledOne(t *testing.T) {
 	printed, err := holder.StdoutPipe()
 	must(t, err)
 	must(t, holder.Start())
-	other, killed := smallBed(t), new(Bed)
+	other := smallBed(t)
+	killed := new(Bed)
 	_, err = fmt.Fscanln(printed, &killed.Dir)
 	must(t, err)
 	node, err := killed.read("node1.pid")

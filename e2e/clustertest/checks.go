@@ -47,7 +47,10 @@ while ($c = $s->accept) {
 }`
 
 func taskMoves(t *testing.T, s *Swarm) {
-	manager, second, third, name := s.Nodes[0], s.Nodes[1], s.Nodes[2], uniqueName("test")
+	manager := s.Nodes[0]
+	second := s.Nodes[1]
+	third := s.Nodes[2]
+	name := uniqueName("test")
 	onNodes, onHost := s.SharedFolder(t)
 	must(t, os.WriteFile(filepath.Join(onHost, "file"), []byte("data"), 0o644))
 	s.Drain(t, third)

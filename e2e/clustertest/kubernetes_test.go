@@ -83,7 +83,9 @@ func podCallsAPI(t *testing.T, k *Kubernetes) {
 }
 
 func podMoves(t *testing.T, k *Kubernetes) {
-	path, first, second := "/v1/namespaces/"+k.Namespace(t), k.Nodes[0], k.Nodes[1]
+	path := "/v1/namespaces/" + k.Namespace(t)
+	first := k.Nodes[0]
+	second := k.Nodes[1]
 	k.Drain(t, first)
 	k.Do(t, "POST", "/api"+path+"/persistentvolumeclaims", fmt.Sprintf(claim, "storageClassName: "+SharedClass))
 	k.Do(t, "POST", "/apis/apps"+path+"/statefulsets", `{metadata: {name: a}, spec: {selector: {matchLabels: {app: a}},

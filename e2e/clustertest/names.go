@@ -63,7 +63,8 @@ func (k *Kubernetes) resolve(ctx context.Context, id uint16, q dnsmessage.Questi
 			if !e.Conditions.Ready {
 				continue
 			}
-			if m.RCode = dnsmessage.RCodeSuccess; q.Type == dnsmessage.TypeA {
+			m.RCode = dnsmessage.RCodeSuccess
+			if q.Type == dnsmessage.TypeA {
 				m.Answers = append(m.Answers, dnsmessage.Resource{
 					Header: dnsmessage.ResourceHeader{Name: q.Name, Class: q.Class},
 					Body:   &dnsmessage.AResource{A: e.Addresses[0].As4()},

@@ -82,7 +82,8 @@ func (b *Bed) relayPackages(ctx context.Context) error {
 	// Without apt, the relay has no source.
 	list, _ := exec.CommandContext(ctx, "apt-get", "indextargets",
 		"--no-release-info", "--format", "$(REPO_URI)").Output()
-	routes, seen := http.NewServeMux(), map[string]bool{"": true}
+	routes := http.NewServeMux()
+	seen := map[string]bool{"": true}
 	for address := range strings.FieldsSeq(string(list)) {
 		source, err := url.Parse(strings.TrimSuffix(address, "/"))
 		if err != nil || !strings.HasPrefix(source.Scheme, "http") {

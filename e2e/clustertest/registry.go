@@ -129,7 +129,8 @@ func (u upload) archive(ctx context.Context, files *tar.Reader) error {
 		Config string
 		Layers []string
 	}
-	blobs, links := map[string]descriptor{}, map[string]string{}
+	blobs := map[string]descriptor{}
+	links := map[string]string{}
 	for {
 		file, err := files.Next()
 		if errors.Is(err, io.EOF) {
@@ -160,7 +161,8 @@ func (u upload) archive(ctx context.Context, files *tar.Reader) error {
 
 func (u upload) blob(ctx context.Context, content io.Reader) (descriptor, error) {
 	const binary = "application/octet-stream"
-	d, sum := descriptor{MediaType: "application/vnd.oci.image.layer.v1.tar"}, sha256.New()
+	d := descriptor{MediaType: "application/vnd.oci.image.layer.v1.tar"}
+	sum := sha256.New()
 	header, err := u.send(ctx, "POST", u.repository+"/blobs/uploads/", binary, nil)
 	if err != nil {
 		return d, err
@@ -172,7 +174,8 @@ func (u upload) blob(ctx context.Context, content io.Reader) (descriptor, error)
 	if _, err := fmt.Sscanf(header.Get("Range"), "0-%d", &last); err != nil {
 		return d, fmt.Errorf("read the size of a blob: %w", err)
 	}
-	d.Digest, d.Size = fmt.Sprintf("sha256:%x", sum.Sum(nil)), last+1
+	d.Digest = fmt.Sprintf("sha256:%x", sum.Sum(nil))
+	d.Size = last + 1
 	_, err = u.send(ctx, "PUT", header.Get("Location")+"&digest="+d.Digest, binary, nil)
 	return d, err
 }

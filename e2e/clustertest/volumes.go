@@ -57,10 +57,14 @@ func (k *Kubernetes) addVolumes(ctx context.Context) error {
 
 func (k *Kubernetes) addVolume(ctx context.Context, pool string) error {
 	name := uniqueName(pool)
-	class, dir, mode := SharedClass, k.file("shared", name), os.FileMode(0o777)
+	class := SharedClass
+	dir := k.file("shared", name)
+	mode := os.FileMode(0o777)
 	source := "accessModes: [ReadWriteOnce, ReadWriteMany], hostPath: {path: /srv/shared/" + name + "}"
 	if pool != SharedClass {
-		class, dir, mode = LocalClass, k.file(pool, "srv", name), 0o755
+		class = LocalClass
+		dir = k.file(pool, "srv", name)
+		mode = 0o755
 		source = fmt.Sprintf(`accessModes: [ReadWriteOnce], local: {path: /srv/%s}, nodeAffinity: {required:
 			{nodeSelectorTerms: [{matchExpressions: [{key: kubernetes.io/hostname, operator: In, values: [%s]}]}]}}`,
 			name, pool)

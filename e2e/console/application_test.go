@@ -37,7 +37,9 @@ func (a application) roboconf(args ...string) string {
 	a.t.Helper()
 	var messages strings.Builder
 	cmd := exec.Command(e2e.Program(a.t, "roboconf"), args...)
-	cmd.Dir, cmd.Stderr, cmd.Env = a.dir, &messages, append(os.Environ(), "LC_ALL=C", "ROBOCONF_BY=ops")
+	cmd.Dir = a.dir
+	cmd.Stderr = &messages
+	cmd.Env = append(os.Environ(), "LC_ALL=C", "ROBOCONF_BY=ops")
 	for _, kind := range []string{"STATE", "CONFIG", "CACHE", "DATA"} {
 		cmd.Env = append(cmd.Env, "XDG_"+kind+"_HOME="+filepath.Join(a.home, kind))
 	}

@@ -220,11 +220,12 @@ func (b *browser) checkNames(view string) {
 		}
 		return strings.Trim(string(v.Value), `" `)
 	}
-	roles, count := strings.Fields("button link textbox searchbox checkbox combobox listbox option dialog table image"),
-		0
+	roles := strings.Fields("button link textbox searchbox checkbox combobox listbox option dialog table image")
+	count := 0
 	for _, n := range tree.Nodes {
 		if slices.Contains(roles, text(n.Role)) {
-			if count++; text(n.Name) == "" {
+			count++
+			if text(n.Name) == "" {
 				b.t.Errorf("%s: a %s has no name", view, text(n.Role))
 			}
 		}

@@ -86,7 +86,8 @@ func playFromKit(t *testing.T, first, last int, kitFlags ...string) {
 	s.ends()
 
 	list := u.Run(t, "roboconf learn list")
-	if english.Check(t, list); strings.Count(list, "résolu") != last-first+1 {
+	english.Check(t, list)
+	if strings.Count(list, "résolu") != last-first+1 {
 		t.Errorf("not all are solved:\n%s", list)
 	}
 	if left := u.Run(t, "docker ps -aq; docker volume ls -q; docker network ls -qf type=custom"); left != "" {

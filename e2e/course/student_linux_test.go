@@ -40,9 +40,11 @@ func sit(t *testing.T, cmd *exec.Cmd) *student {
 
 // solve makes the usual mistakes, then follows the text.
 func (s *student) solve(number int, e *course.Exercise) {
-	began, awaited := time.Now(), sights[e.Name]
+	began := time.Now()
+	awaited := sights[e.Name]
 	look := coursetest.FrenchOnly(s.t, e)
-	if s.look = look; slices.ContainsFunc(e.Cues, func(c course.Cue) bool { return c.Pane == "logs" }) {
+	s.look = look
+	if slices.ContainsFunc(e.Cues, func(c course.Cue) bool { return c.Pane == "logs" }) {
 		s.look = func(screen string) { look(logRows.ReplaceAllString(screen, "")) }
 	}
 	s.see(fmt.Sprintf("━ Exercice %d/", number))
@@ -50,7 +52,8 @@ func (s *student) solve(number int, e *course.Exercise) {
 		s.follow(in)
 	}
 	for _, in := range coursetest.Solution(e, diag.French) {
-		switch s.follow(in); {
+		s.follow(in)
+		switch {
 		case len(awaited) > 0 && awaited[0].after == in.Text:
 			s.see(awaited[0].pattern)
 			awaited = awaited[1:]

@@ -80,7 +80,9 @@ func lampIn(t *testing.T, here string, properties map[string]string) {
 	properties[target.ManagerAddress] = managerAddress(t, here)
 	s := startLab(t, "lamp", func(o *deployment.Options) {
 		hosttest.ShrinkLamp(t, o.Source)
-		o.Machines, o.Environment, o.Target = cloud.Kind, "cloud", properties
+		o.Machines = cloud.Kind
+		o.Environment = "cloud"
+		o.Target = properties
 	})
 	s.asForetold(t, "lamp")
 	s.checked(t, "/front")
@@ -114,7 +116,8 @@ func TestContainerBesideCloud(t *testing.T) {
 	t.Parallel()
 	e2e.Docker.Require(t)
 	s := startLab(t, "hello", func(o *deployment.Options) {
-		o.Machines, o.Environment = cloud.Kind, "mixed"
+		o.Machines = cloud.Kind
+		o.Environment = "mixed"
 		o.Target = map[string]string{
 			"handler": emptyCloud, "fake.image": "any", "/vm handler": "docker",
 			target.ManagerAddress: managerAddress(t, ownAddress(t)),

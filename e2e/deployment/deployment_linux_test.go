@@ -116,7 +116,8 @@ func (s *story) start(t testing.TB) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s.Running, s.isOpen = opened, true
+	s.Running = opened
+	s.isOpen = true
 	s.events = deploymenttest.Observe(t, s.Manager(), s.Name)
 	s.events.Expect(s.expected...)
 }

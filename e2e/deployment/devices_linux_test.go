@@ -25,14 +25,17 @@ func TestDevicesAreAway(t *testing.T) {
 	e2e.Docker.Require(t)
 	hosts := hosttest.Start(t, 4, packagesOf(t, "iot")...)
 	s := startLab(t, "iot", func(o *deployment.Options) {
-		o.Machines, o.Environment, o.Target = ssh.Kind, "staging", hosts.Target(4)
+		o.Machines = ssh.Kind
+		o.Environment = "staging"
+		o.Target = hosts.Target(4)
 		recordOnHosts(t, o.Source)
 	})
 	address := map[string]string{}
 	for _, st := range s.Statuses() {
 		address[st.Path] = st.Address
 	}
-	page, away := "http://"+address["/hub"]+":8080", []string{"board1", "board2"}
+	page := "http://" + address["/hub"] + ":8080"
+	away := []string{"board1", "board2"}
 	s.check(t, page)
 
 	for _, board := range away {

@@ -29,7 +29,8 @@ func (s *story) crowd(t *testing.T, args ...string) (leave func()) {
 	defer out.Close()
 	ctx, cancel := context.WithCancel(t.Context())
 	load := exec.CommandContext(ctx, "bash", append([]string{filepath.Join(s.Source, "load.sh")}, args...)...)
-	load.Stdout, load.Stderr = out, out
+	load.Stdout = out
+	load.Stderr = out
 	stop := sync.OnceFunc(func() {
 		cancel()
 		_ = load.Wait() // it was killed

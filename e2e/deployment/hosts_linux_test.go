@@ -18,7 +18,9 @@ func TestHostsOfLamp(t *testing.T) {
 	hosts := hosttest.Start(t, 4, packagesOf(t, "lamp")...)
 	s := startLab(t, "lamp", func(o *deployment.Options) {
 		hosttest.ShrinkLamp(t, o.Source)
-		o.Machines, o.Environment, o.Target = ssh.Kind, "staging", hosts.Target(4)
+		o.Machines = ssh.Kind
+		o.Environment = "staging"
+		o.Target = hosts.Target(4)
 	})
 	s.asForetold(t, "lamp")
 	s.checked(t, "/front")

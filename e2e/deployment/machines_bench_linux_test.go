@@ -38,7 +38,9 @@ func BenchmarkMachines(b *testing.B) {
 			for b.Loop() {
 				bare += bareMachines(b, agent, n)
 				up, mib, end := ourMachines(b, agent, n)
-				ours, down, memory = ours+up, down+end, mib
+				ours += up
+				down += end
+				memory = mib
 			}
 			b.ReportMetric(ours.Seconds()/float64(b.N), "up-s")
 			b.ReportMetric(ours.Seconds()/bare.Seconds(), "up/bare")

@@ -34,7 +34,8 @@ func secretsOn(t *testing.T, broker brokers.Choice) {
 	s := newStory(t, fixture.App(t, "hello", nil))
 	o := &s.options
 	var log bytes.Buffer
-	o.Broker, o.Recipes = broker, deployment.Run
+	o.Broker = broker
+	o.Recipes = deployment.Run
 	o.Log = slog.New(slog.NewTextHandler(&log, &slog.HandlerOptions{Level: slog.LevelDebug}))
 	told := filepath.Join(t.TempDir(), "told")
 	for name, text := range map[string]string{

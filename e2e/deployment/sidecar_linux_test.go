@@ -53,7 +53,8 @@ func elsewhere(t *testing.T) string {
 func podman(t *testing.T) string {
 	path := e2e.Podman.Require(t)
 	dir := t.TempDir()
-	socket, settings := filepath.Join(dir, "podman.sock"), filepath.Join(dir, "containers.conf")
+	socket := filepath.Join(dir, "podman.sock")
+	settings := filepath.Join(dir, "containers.conf")
 	// Its own limits are more than a machine without every privilege may set.
 	if err := os.WriteFile(settings,
 		[]byte("[containers]\ndefault_ulimits = [\"nofile=1024:1024\", \"nproc=1024:1024\"]\n"), 0o600); err != nil {
@@ -64,7 +65,8 @@ func podman(t *testing.T) string {
 	service.Env = append(os.Environ(), "CONTAINERS_CONF="+settings)
 	service.Cancel = func() error { return service.Process.Signal(os.Interrupt) }
 	var said bytes.Buffer
-	service.Stderr, service.WaitDelay = &said, 10*time.Second
+	service.Stderr = &said
+	service.WaitDelay = 10 * time.Second
 	if err := service.Start(); err != nil {
 		t.Fatal(err)
 	}
@@ -74,7 +76,10 @@ func podman(t *testing.T) string {
 		_ = service.Wait() // what it printed says more
 		exit.End(fmt.Errorf("podman has exited: %s", &said))
 	})
-	t.Cleanup(func() { end(); running.Wait() })
+	t.Cleanup(func() {
+		end()
+		running.Wait()
+	})
 	exit.Until(t, 0, "podman to listen", func() error {
 		c, err := net.Dial("unix", socket)
 		if err != nil {
@@ -111,9 +116,11 @@ func TestLabWhoseMachinesDoNotReachThisHost(t *testing.T) {
 	for name, engine := range map[string]func(*testing.T) string{"an engine elsewhere": elsewhere, "podman": podman} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			endpoint, self := engine(t), e2e.Program(t, "roboconf")
+			endpoint := engine(t)
+			self := e2e.Program(t, "roboconf")
 			s := startLab(t, "hello", func(o *deployment.Options) {
-				o.Agent, o.Brokers = []string{self, "__agent"}, drivers.All(self, "__broker")
+				o.Agent = []string{self, "__agent"}
+				o.Brokers = drivers.All(self, "__broker")
 				o.Target = map[string]string{platform.EndpointKey: endpoint}
 			})
 			at := s.Address

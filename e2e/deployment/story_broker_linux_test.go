@@ -16,7 +16,8 @@ import (
 func TestStoryOfABrokerThatRestarts(t *testing.T) {
 	t.Parallel()
 	eachBroker(t, func(t *testing.T, broker brokers.Choice) {
-		s, story := recounted(t, "lamp", broker), simulatortest.Lamp(true)
+		s := recounted(t, "lamp", broker)
+		story := simulatortest.Lamp(true)
 		s.open(t)
 		for i, c := range story {
 			if i > 0 { // open has requested the first one

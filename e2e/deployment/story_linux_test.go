@@ -35,7 +35,8 @@ func find(list []fixture.Recipe, action, path string) (at []int) {
 func (s *story) awaitRuns(t *testing.T, what string, holds func([]fixture.Recipe) bool) (list []fixture.Recipe) {
 	t.Helper()
 	check := func() error {
-		if list = s.recipes.Runs(); !holds(list) {
+		list = s.recipes.Runs()
+		if !holds(list) {
 			return fmt.Errorf("these recipes ran: %v", list)
 		}
 		return nil

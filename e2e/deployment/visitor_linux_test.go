@@ -88,7 +88,10 @@ func (s *story) visit(t *testing.T, timeout time.Duration) *visitor {
 			}
 		})
 	}
-	v.stop = func() { cancel(); work.Wait() }
+	v.stop = func() {
+		cancel()
+		work.Wait()
+	}
 	t.Cleanup(v.stop)
 	return v
 }
@@ -179,14 +182,16 @@ func (v *visitor) meets(t *testing.T, machine string) {
 // misses waits until other machines serve 50 pages in a row.
 func (v *visitor) misses(t *testing.T, machine string) {
 	t.Helper()
-	its, since := -1, 0
+	its := -1
+	since := 0
 	v.await(t, "pages without "+machine, func(served map[string]int) bool {
 		all := 0
 		for _, n := range served {
 			all += n
 		}
 		if served[machine] != its {
-			its, since = served[machine], all
+			its = served[machine]
+			since = all
 		}
 		return all >= since+50
 	})

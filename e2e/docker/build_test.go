@@ -103,7 +103,8 @@ func TestABuildSeesTheProjectWithoutItsModel(t *testing.T) {
 func TestPackagesKeepTheVariablesAndFollowTheirBase(t *testing.T) {
 	t.Parallel()
 	p := newDockerfileProject(t, "env")
-	e, own := p.builder.Engine, p.name+":own"
+	e := p.builder.Engine
+	own := p.name + ":own"
 	if _, err := p.build(`ENV PATH=/opt/bin:$PATH ODD='a "b" $c \d'`+"\n", own); err != nil {
 		t.Fatal(err)
 	}

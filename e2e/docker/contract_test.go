@@ -104,7 +104,8 @@ func TestContract(t *testing.T) {
 			},
 			Dying: func(t *testing.T, n int, op targettest.Op, s target.Spec) (cut bool) {
 				h := fresh(t).WithStep(func(string) {
-					if n--; n < 0 {
+					n--
+					if n < 0 {
 						panic(died{})
 					}
 				})
@@ -147,7 +148,8 @@ func taken(
 
 func fastLimits() target.Limits {
 	l := target.DefaultLimits()
-	l.First, l.Longest = 20*time.Millisecond, 200*time.Millisecond
+	l.First = 20 * time.Millisecond
+	l.Longest = 200 * time.Millisecond
 	return l
 }
 

@@ -33,7 +33,8 @@ func connect(t *testing.T) *docker.Engine {
 // run returns what a command prints in a new container of an image.
 func run(t *testing.T, e *docker.Engine, image string, command ...string) string {
 	t.Helper()
-	ctx, api := t.Context(), apiOf(t, e)
+	ctx := t.Context()
+	api := apiOf(t, e)
 	id := create(t, api, "", image, command...)
 	ended := api.ContainerWait(ctx, id, client.ContainerWaitOptions{Condition: container.WaitConditionNextExit})
 	if _, err := api.ContainerStart(ctx, id, client.ContainerStartOptions{}); err != nil {

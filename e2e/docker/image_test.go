@@ -62,7 +62,8 @@ func TestAnImageThatCannotBeHad(t *testing.T) {
 // Two programs ask at the same time for a machine with software that no base image has: the installation runs once.
 func TestPackagesAreInstalledOnce(t *testing.T) {
 	t.Parallel()
-	one, other := connect(t), connect(t)
+	one := connect(t)
+	other := connect(t)
 	i := docker.Image{
 		Tag:      fmt.Sprintf("roboconf/test-machine:%d", os.Getpid()),
 		Packages: []string{"jq"},
@@ -153,7 +154,8 @@ func TestAWorkshopThatNobodyStartsIsTakenAway(t *testing.T) {
 	defer cancel()
 	var progress []string
 	_, err := e.Prepare(ctx, i, func(text i18n.Text) {
-		if progress = append(progress, text.String()); strings.HasPrefix(text.String(), "saving ") {
+		progress = append(progress, text.String())
+		if strings.HasPrefix(text.String(), "saving ") {
 			cancel() // the installation has run in a container with that name
 		}
 	})

@@ -60,7 +60,8 @@ func TestLookAndListen(t *testing.T) {
 		ctx, stop := context.WithTimeout(t.Context(), wait.Limit)
 		defer stop()
 		_ = h.FollowLog(ctx, s, since, func(said docker.LogLine) { // it ends because the test cancels it
-			if all = append(all, said); len(all) == n {
+			all = append(all, said)
+			if len(all) == n {
 				stop()
 			}
 		})

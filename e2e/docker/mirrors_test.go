@@ -47,7 +47,8 @@ func (p dockerfileProject) generated(instructions string, env ...string) (id str
 		Progress: func(text i18n.Text) { p.t.Log(text) },
 	}
 	q.Mirrors.Env = append(q.Mirrors.Env, env...)
-	if q.Template, err = template.Read(q.Source); err != nil {
+	q.Template, err = template.Read(q.Source)
+	if err != nil {
 		p.t.Fatal(err)
 	}
 	lock, err := build.Run(p.t.Context(), p.builder, q)
@@ -120,7 +121,8 @@ func TestATagThatTheRegistryLacksHasNoFallback(t *testing.T) {
 	t.Parallel()
 	p := newDockerfileProject(t, "unknown")
 	registry := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if w.Header().Set("Content-Type", "application/json"); r.URL.Path != "/v2/" {
+		w.Header().Set("Content-Type", "application/json")
+		if r.URL.Path != "/v2/" {
 			w.WriteHeader(http.StatusNotFound)
 			_, _ = io.WriteString(w, `{"errors":[{"code":"MANIFEST_UNKNOWN","message":"manifest unknown"}]}`)
 		}

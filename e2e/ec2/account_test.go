@@ -70,7 +70,8 @@ func TestHalfOfTheQuota(t *testing.T) {
 func TestThrottled(t *testing.T) {
 	t.Parallel()
 	a := newAccount(t, set{"Throttled": 4})
-	o, told := options(), 0
+	o := options()
+	told := 0
 	o.Tell = func(p target.Progress) {
 		if target.ClassOf(p.Failed) == target.Throttled {
 			told++
@@ -110,7 +111,8 @@ func TestProfile(t *testing.T) {
 	t.Setenv("AWS_SHARED_CREDENTIALS_FILE", file)
 	t.Setenv("AWS_CONFIG_FILE", filepath.Join(t.TempDir(), "none"))
 	write("old")
-	h, s := newHandler(t), spec("/vm", a.with("ec2.profile", "work", "ec2.access.key", "", "ec2.secret.key", ""))
+	h := newHandler(t)
+	s := spec("/vm", a.with("ec2.profile", "work", "ec2.access.key", "", "ec2.secret.key", ""))
 	_, err := h.Create(t.Context(), s)
 	wants(t, err, target.Credentials, "ec2.profile")
 	write("secret-of-" + a.Name)

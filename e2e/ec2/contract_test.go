@@ -117,12 +117,14 @@ func mortal(t *testing.T, steps int) (context.Context, *ec2.Handler, func() bool
 	h := newHandler(t)
 	next := h.Client().Transport
 	h.Client().Transport = roundTripper(func(r *http.Request) (*http.Response, error) {
-		if steps--; steps < 0 {
+		steps--
+		if steps < 0 {
 			die(errDied)
 			return nil, errDied
 		}
 		answer, err := next.RoundTrip(r)
-		if steps--; steps < 0 && err == nil {
+		steps--
+		if steps < 0 && err == nil {
 			_ = answer.Body.Close()
 			die(errDied)
 			return nil, errDied

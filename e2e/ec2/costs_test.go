@@ -15,7 +15,8 @@ import (
 // A machine costs its size, its system disk, its volumes and its address.
 func TestPrices(t *testing.T) {
 	t.Parallel()
-	a, h := newAccount(t, nil), newHandler(t)
+	a := newAccount(t, nil)
+	h := newHandler(t)
 	properties := a.with("connect", "ssh", "ec2.use-block-storage", "data", "ec2.ebs-snapshot-id.data", "snap-1")
 	want := map[target.Part]float64{
 		{Kind: target.PartMachine, Name: "t3.small", Place: "eu-west-1"}:        0.0228,
@@ -34,7 +35,8 @@ func TestPrices(t *testing.T) {
 	}
 	parts = slices.Insert(parts, 0, target.Part{Kind: target.PartMachine, Name: "c5.large", Place: "eu-west-1"})
 	got, err = h.FetchPrices(t.Context(), properties, parts)
-	if wants(t, err, target.NotFound, "price of the machine c5.large"); !maps.Equal(got.Of, want) {
+	wants(t, err, target.NotFound, "price of the machine c5.large")
+	if !maps.Equal(got.Of, want) {
 		t.Errorf("beside an unknown price: %+v", got)
 	}
 	a.Set(t, set{"Denied": []string{"pricing:GetProducts", "servicequotas:GetServiceQuota"}})
@@ -69,18 +71,39 @@ func TestQuotaOfSpotMachines(t *testing.T) {
 // The calls of a plan are repeated when they are throttled, but not for ever.
 func TestThrottledPlan(t *testing.T) {
 	t.Parallel()
-	a, h, ctx := newAccount(t, nil), newHandler(t), t.Context()
+	a := newAccount(t, nil)
+	h := newHandler(t)
+	ctx := t.Context()
 	s := spec("/vm", a.with("connect", "ssh", "ec2.use-block-storage", "data"))
 	for name, call := range map[string]func() error{
-		"Probe":     func() error { return h.Probe(ctx, s.Properties) },
-		"Review":    func() error { _, err := h.Review(ctx, s); return err },
-		"Volumes":   func() error { _, err := h.Volumes(ctx, s); return err },
-		"Usages":    func() error { _, err := h.Usages(ctx, s.Properties); return err },
-		"ReadParts": func() error { _, err := h.ReadParts(ctx, s.Properties); return err },
-		"Processor": func() error { _, err := h.Processor(ctx, s.Properties); return err },
-		"List":      func() error { _, err := h.List(ctx, s.Properties, ""); return err },
+		"Probe": func() error { return h.Probe(ctx, s.Properties) },
+		"Review": func() error {
+			_, err := h.Review(ctx, s)
+			return err
+		},
+		"Volumes": func() error {
+			_, err := h.Volumes(ctx, s)
+			return err
+		},
+		"Usages": func() error {
+			_, err := h.Usages(ctx, s.Properties)
+			return err
+		},
+		"ReadParts": func() error {
+			_, err := h.ReadParts(ctx, s.Properties)
+			return err
+		},
+		"Processor": func() error {
+			_, err := h.Processor(ctx, s.Properties)
+			return err
+		},
+		"List": func() error {
+			_, err := h.List(ctx, s.Properties, "")
+			return err
+		},
 	} {
-		if a.Set(t, set{"Throttled": 3}); call() != nil {
+		a.Set(t, set{"Throttled": 3})
+		if call() != nil {
 			t.Errorf("%s was not repeated", name)
 		}
 	}
@@ -91,7 +114,8 @@ func TestThrottledPlan(t *testing.T) {
 // Volumes get sizes that Amazon accepts, and the plan refuses the others.
 func TestSizesOfDisks(t *testing.T) {
 	t.Parallel()
-	service, h := newAccount(t, nil).Account, newHandler(t)
+	service := newAccount(t, nil).Account
+	h := newHandler(t)
 	for keys, want := range map[string][]int{
 		"ec2.ebs-snapshot-id.data snap-1": {8, 10}, "ec2.ebs-snapshot-id.data snap-1 ec2.ebs-size.data 12": {8, 12},
 		"ec2.ebs-type.data st1": {8, 125}, "ec2.ebs-type.data io2": {8, 4}, "ec2.system-disk-size 20": {20, 2},

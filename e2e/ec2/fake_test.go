@@ -46,7 +46,8 @@ func (a *account) login(t *testing.T) string {
 	home := t.TempDir()
 	for _, variable := range a.Login(t, home) {
 		name, value, _ := strings.Cut(variable, "=")
-		if t.Setenv(name, value); value == "" || name == "AWS_ENDPOINT_URL" { // the files alone must be enough
+		t.Setenv(name, value)
+		if value == "" || name == "AWS_ENDPOINT_URL" { // the files alone must be enough
 			_ = os.Unsetenv(name)
 		}
 	}

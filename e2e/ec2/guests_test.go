@@ -54,7 +54,8 @@ func (g *guest) Running() (running bool) {
 
 func (g *guest) Start(move bool) error {
 	return g.with(func() {
-		if g.stopped = false; move {
+		g.stopped = false
+		if move {
 			g.public = g.recorder.next()
 		}
 	})
@@ -68,11 +69,14 @@ func (g *guest) Console() string                    { return "read " + g.userDat
 // The fake gives the guests of a hypervisor the rules of their groups, and shows their power as Amazon would.
 func TestGuests(t *testing.T) {
 	t.Parallel()
-	a, h := accountOf(t, nil, ec2test.Start(t, &recorder{})), newHandler(t)
-	web, db := spec("/web", a.with("connect", "ssh", "machine.ports", "80:80")), spec("/db", a.with("connect", "ssh"))
+	a := accountOf(t, nil, ec2test.Start(t, &recorder{}))
+	h := newHandler(t)
+	web := spec("/web", a.with("connect", "ssh", "machine.ports", "80:80"))
+	db := spec("/db", a.with("connect", "ssh"))
 	db.EndsItself = true
 	web.ID, db.ID = up(t, web).ID, up(t, db).ID
-	front, back := a.Guest(web.ID).(*guest), a.Guest(db.ID).(*guest)
+	front := a.Guest(web.ID).(*guest)
+	back := a.Guest(db.ID).(*guest)
 	member := func(g *guest) cloudtest.Rule { return cloudtest.Rule{From: netip.PrefixFrom(g.private, 32)} }
 	port := func(n uint16) cloudtest.Rule {
 		return cloudtest.Rule{From: netip.MustParsePrefix("0.0.0.0/0"), Protocol: "tcp", First: n, Last: n}
@@ -80,7 +84,8 @@ func TestGuests(t *testing.T) {
 	admits := func(g *guest, want ...cloudtest.Rule) {
 		t.Helper()
 		var got []cloudtest.Rule
-		if _ = g.with(func() { got = g.rules }); !slices.Equal(got, want) {
+		_ = g.with(func() { got = g.rules })
+		if !slices.Equal(got, want) {
 			t.Errorf("the rules are %v, want %v", got, want)
 		}
 	}
@@ -91,7 +96,8 @@ func TestGuests(t *testing.T) {
 	}
 
 	_, before := front.Addresses()
-	_, _ = front.Stop(), back.Stop()
+	_ = front.Stop()
+	_ = back.Stop()
 	m := up(t, web)
 	if _, now := front.Addresses(); now == before || m.Address != now.String() || !front.Running() {
 		t.Errorf("it was at %s, is at %s, and is shown as %+v", before, now, m)
@@ -104,7 +110,8 @@ func TestGuests(t *testing.T) {
 	clean(t, a, web.Properties)
 	for _, g := range []*guest{front, back} {
 		removed := false
-		if _ = g.with(func() { removed = g.removed }); !removed {
+		_ = g.with(func() { removed = g.removed })
+		if !removed {
 			t.Errorf("the guest at %s is left", g.private)
 		}
 	}

@@ -130,8 +130,8 @@ func TestVolumeSources(t *testing.T) {
 func TestElasticAddress(t *testing.T) {
 	t.Parallel()
 	a := newAccount(t, nil)
-	one, two := spec("/one", a.with("ec2.elastic.ip", "198.51.100.2")),
-		spec("/two", a.with("ec2.elastic.ip", "198.51.100.2"))
+	one := spec("/one", a.with("ec2.elastic.ip", "198.51.100.2"))
+	two := spec("/two", a.with("ec2.elastic.ip", "198.51.100.2"))
 	if m := up(t, one); m.Address != "198.51.100.2" {
 		t.Errorf("the address is %s", m.Address)
 	}
@@ -160,7 +160,8 @@ func TestNetwork(t *testing.T) {
 		spec("/c", a.with("ec2.security.group", "none", "ec2.subnet", "subnet-b")))
 	wants(t, err, target.NotFound, "there is no security group none")
 
-	s.Properties["ec2.instance.type"], s.Properties["ec2.security.group"] = "t3.large", "default"
+	s.Properties["ec2.instance.type"] = "t3.large"
+	s.Properties["ec2.security.group"] = "default"
 	differences, err := newHandler(t).Compare(t.Context(), s)
 	if err != nil || len(differences) != 2 ||
 		differences[0] != (target.Difference{What: "size", Want: "t3.large", Has: "t3.small"}) {
@@ -238,7 +239,8 @@ func TestVolumeOfAnotherEnvironment(t *testing.T) {
 	s.Origin.Environment = "production"
 	up(t, s)
 	down(t, s)
-	s.Key.Domain, s.Origin.Environment = "another", "staging"
+	s.Key.Domain = "another"
+	s.Origin.Environment = "staging"
 	s.Properties["ec2.ebs-snapshot-id.data"] = a.View(t).Volumes[0].VolumeID
 	_, err := newHandler(t).Create(t.Context(), s)
 	wants(t, err, target.Invalid, "belongs to shop in production")
@@ -251,7 +253,8 @@ func TestForgottenMachine(t *testing.T) {
 	day := time.Date(2026, 12, 1, 8, 0, 0, 0, time.UTC)
 	for n, began := range []time.Time{{}, {}, day, day.AddDate(0, 0, 1), day.AddDate(0, 0, 1)} {
 		s := spec("/vm", a.properties())
-		s.Origin.Began, s.UserData = began, strconv.Itoa(n)
+		s.Origin.Began = began
+		s.UserData = strconv.Itoa(n)
 		if m := up(t, s); a.userData(t, m.ID) != s.UserData || len(a.View(t).Instances) != 1 {
 			t.Fatalf("machine %d: %+v", n, a.View(t))
 		}
@@ -262,7 +265,8 @@ func TestForgottenMachine(t *testing.T) {
 // A request with other user data does not double a machine that is not listed yet.
 func TestOtherUserDataForALateMachine(t *testing.T) {
 	t.Parallel()
-	a, s := newAccount(t, set{"Late": strings.Repeat("x", 20)}), spec("/vm", nil)
+	a := newAccount(t, set{"Late": strings.Repeat("x", 20)})
+	s := spec("/vm", nil)
 	s.Properties = a.properties()
 	first, err := newHandler(t).Create(t.Context(), s)
 	if err != nil {
@@ -277,11 +281,14 @@ func TestOtherUserDataForALateMachine(t *testing.T) {
 // A machine with an end terminates when it powers off. Without one it stops, and comes back with another address.
 func TestPowerOff(t *testing.T) {
 	t.Parallel()
-	a, h := newAccount(t, set{"Shutdown": 0}), newHandler(t)
+	a := newAccount(t, set{"Shutdown": 0})
+	h := newHandler(t)
 	s := spec("/vm", a.with("connect", "ssh"))
-	s.EndsItself, s.Origin = true, target.Origin{Began: time.Now(), Expires: time.Now().Add(time.Hour)}
+	s.EndsItself = true
+	s.Origin = target.Origin{Began: time.Now(), Expires: time.Now().Add(time.Hour)}
 	first := up(t, s)
-	if s.ID = first.ID; a.View(t).Instances[0].ShutdownBehavior != "terminate" {
+	s.ID = first.ID
+	if a.View(t).Instances[0].ShutdownBehavior != "terminate" {
 		t.Errorf("%+v", a.View(t).Instances)
 	}
 	powerOff := func(s target.Spec, want target.Phase) {
@@ -295,7 +302,8 @@ func TestPowerOff(t *testing.T) {
 		}
 	}
 	endless := s
-	endless.EndsItself, endless.Origin.Expires = false, time.Time{}
+	endless.EndsItself = false
+	endless.Origin.Expires = time.Time{}
 	powerOff(endless, target.Stopped)
 	if m := up(t, endless); m.Address == first.Address || a.View(t).Instances[0].Tags.Get(target.LabelExpires) != "" {
 		t.Errorf("it was at %s, and is %+v", first.Address, a.View(t).Instances)
@@ -303,7 +311,8 @@ func TestPowerOff(t *testing.T) {
 	powerOff(s, target.Absent)
 	clean(t, a, s.Properties)
 
-	s.ID, s.Properties["ec2.spot"] = "", "only"
+	s.ID = ""
+	s.Properties["ec2.spot"] = "only"
 	s.Key.Gen++
 	s.ID = up(t, s).ID
 	powerOff(s, target.Absent)
@@ -312,7 +321,8 @@ func TestPowerOff(t *testing.T) {
 // The volumes of a model get names and devices of their own, beside those of the target.
 func TestVolumesOfAModel(t *testing.T) {
 	t.Parallel()
-	a, h := newAccount(t, nil), newHandler(t)
+	a := newAccount(t, nil)
+	h := newHandler(t)
 	s := spec("/db", a.with("ec2.use-block-storage", "logs", "ec2.ebs-size.a-b", "7"))
 	names := []string{"logs", "a-b", "a_b", "a.b", strings.Repeat("long", 12)}
 	for _, name := range slices.Concat(names, names) {

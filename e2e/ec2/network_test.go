@@ -86,7 +86,8 @@ func TestPublicAddress(t *testing.T) {
 
 func TestWithoutADefaultNetwork(t *testing.T) {
 	t.Parallel()
-	a, h := newAccount(t, set{"NoDefaultVPC": true}), newHandler(t)
+	a := newAccount(t, set{"NoDefaultVPC": true})
+	h := newHandler(t)
 	for _, connect := range []string{"join", "ssh"} {
 		s := spec("/vm", a.with("connect", connect))
 		wants(t, h.Probe(t.Context(), s.Properties), target.NotFound, "or run: aws ec2 create-default-vpc")

@@ -62,7 +62,9 @@ func clean(t *testing.T, a *account, properties map[string]string) {
 // live calls everything that the commands do, from the plan to the removal.
 func live(t *testing.T, a *account, properties map[string]string) {
 	t.Helper()
-	h, ctx, s := newHandler(t), t.Context(), spec("/vm", properties)
+	h := newHandler(t)
+	ctx := t.Context()
+	s := spec("/vm", properties)
 	if found := h.Check(properties); len(found) > 0 {
 		t.Errorf("%v: %+v", properties, found)
 	}
@@ -110,7 +112,8 @@ func TestRightsOfThePage(t *testing.T) {
 	properties["ec2.ami"] = ec2test.Image
 	p, err := newHandler(t).Propose(t.Context(), nil)
 	proposed := propertiesOf(p)
-	proposed["handler"], proposed["connect"] = "iaas-ec2", "ssh"
+	proposed["handler"] = "iaas-ec2"
+	proposed["connect"] = "ssh"
 	if err != nil || !maps.Equal(proposed, properties) {
 		t.Errorf("proposed: %v, %v\nthe page: %v", proposed, err, properties)
 	}

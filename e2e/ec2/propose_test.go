@@ -70,7 +70,8 @@ func TestWrongAnswers(t *testing.T) {
 		{target.TopicPublicNetwork, "subnet-9", "does not exist", target.NotFound},
 	} {
 		p, err := newHandler(t).Propose(t.Context(), target.Answers{c.topic: c.value})
-		if wants(t, err, c.class, c.words); lastQuestion(p).Topic != c.topic {
+		wants(t, err, c.class, c.words)
+		if lastQuestion(p).Topic != c.topic {
 			t.Errorf("%s: the last question is %+v", c.topic, lastQuestion(p))
 		}
 	}
@@ -78,7 +79,8 @@ func TestWrongAnswers(t *testing.T) {
 
 func TestProposalWithoutDefaults(t *testing.T) {
 	a := newAccount(t, set{"NoDefaultVPC": true})
-	dir, h := a.login(t), newHandler(t)
+	dir := a.login(t)
+	h := newHandler(t)
 	if p, err := h.Propose(t.Context(), nil); err != nil || propertiesOf(p)["ec2.subnet"] != "subnet-public" {
 		t.Errorf("without a default network: %+v, %v", p, err)
 	}

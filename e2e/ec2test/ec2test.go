@@ -84,7 +84,8 @@ func (a *Account) Secret() string { return "secret-of-" + a.Name }
 // variables that keep the SDK away from other files and from the metadata service.
 func (a *Account) Login(t testing.TB, home string) (environment []string) {
 	t.Helper()
-	config, credentials := filepath.Join(home, ".aws", "config"), filepath.Join(home, ".aws", "credentials")
+	config := filepath.Join(home, ".aws", "config")
+	credentials := filepath.Join(home, ".aws", "credentials")
 	keys := fmt.Appendf(nil, "[default]\naws_access_key_id = %s\naws_secret_access_key = %s\n", a.Name, a.Secret())
 	if err := errors.Join(
 		os.MkdirAll(filepath.Dir(config), 0o700),

@@ -32,7 +32,8 @@ func lamp(t *testing.T) string {
 func TestNeovim(t *testing.T) {
 	t.Parallel()
 	nvim := e2e.Neovim.Require(t)
-	program, app := e2e.Program(t, "roboconf"), lamp(t)
+	program := e2e.Program(t, "roboconf")
+	app := lamp(t)
 	story, err := filepath.Abs("testdata/story.lua")
 	if err != nil {
 		t.Fatal(err)
@@ -64,7 +65,9 @@ var luaBlock = regexp.MustCompile("(?s)```lua\n(.*?)```")
 func TestNeovimSetUpOfTheDocuments(t *testing.T) {
 	t.Parallel()
 	nvim := e2e.Neovim.Require(t)
-	program, app, home := e2e.Program(t, "roboconf"), lamp(t), t.TempDir()
+	program := e2e.Program(t, "roboconf")
+	app := lamp(t)
+	home := t.TempDir()
 	defer testenv.KeepLogs(t, home)
 	page, err := os.ReadFile(testenv.Path(t, "docs", "editors", "neovim.md"))
 	if err != nil {

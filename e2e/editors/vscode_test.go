@@ -16,7 +16,8 @@ import (
 // The script of the extension for Visual Studio Code is valid JavaScript.
 func TestExtensionScriptParses(t *testing.T) {
 	t.Parallel()
-	node, extension := e2e.Node.Require(t), testenv.Path(t, "docs", "editors", "vscode")
+	node := e2e.Node.Require(t)
+	extension := testenv.Path(t, "docs", "editors", "vscode")
 	var manifest struct{ Main string }
 	text, err := os.ReadFile(filepath.Join(extension, "package.json"))
 	if err == nil {

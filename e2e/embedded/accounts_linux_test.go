@@ -28,7 +28,8 @@ exec sleep 1000
 	if err := os.WriteFile(agent, []byte(text), 0o700); err != nil {
 		t.Fatal(err)
 	}
-	f, h := newFarm(t, 1), ssh.New()
+	f := newFarm(t, 1)
+	h := ssh.New()
 	defer h.Close()
 	spec := target.Spec{Key: keyOf(t, "/vm"), Properties: f.properties(agent), UserData: "x"}
 	m, err := target.Converge(t.Context(), h, spec, target.Up, target.Options{})

@@ -16,7 +16,8 @@ import (
 // The agent announces the address that the target gives it. It is restarted when that changes.
 func TestAddressOfAHost(t *testing.T) {
 	t.Parallel()
-	f, h := newFarm(t, 1), ssh.New()
+	f := newFarm(t, 1)
+	h := ssh.New()
 	defer h.Close()
 	spec := target.Spec{Key: keyOf(t, "/vm"), Properties: f.properties(targettest.AgentScript(t)), UserData: "x"}
 	for _, step := range []struct {

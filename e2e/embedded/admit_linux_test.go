@@ -49,7 +49,8 @@ func TestAdmit(t *testing.T) {
 		t.Fatal(err)
 	}
 	p := f.properties("")
-	p["scp.keyfile"], p["scp.known.hosts.file"] = f.path("manager_key"), f.path("known_hosts")
+	p["scp.keyfile"] = f.path("manager_key")
+	p["scp.known.hosts.file"] = f.path("known_hosts")
 	delete(p, "hostkey.127.0.1.1")
 	delete(p, "hostkey.127.0.1.2")
 	other := sshtarget.New()

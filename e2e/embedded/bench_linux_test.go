@@ -28,7 +28,8 @@ func BenchmarkHosts(b *testing.B) {
 			for i := 0; i < n; i += most {
 				farms = append(farms, newFarm(b, min(n-i, most)))
 			}
-			properties, key := joined(b, agent, farms...), farms[0].path("client_key")
+			properties := joined(b, agent, farms...)
+			key := farms[0].path("client_key")
 			var ours, bare time.Duration
 			for b.Loop() {
 				bare += eachHost(b, n, func(i int) error {
@@ -74,7 +75,8 @@ func bigAgent(b *testing.B) string {
 
 // eachHost does something for n hosts, eight at a time, as the manager does.
 func eachHost(b *testing.B, n int, do func(i int) error) time.Duration {
-	begun, slots := time.Now(), make(chan struct{}, 8)
+	begun := time.Now()
+	slots := make(chan struct{}, 8)
 	var work sync.WaitGroup
 	for i := range n {
 		work.Go(func() {

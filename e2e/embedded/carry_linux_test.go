@@ -43,7 +43,10 @@ func TestTheNewestConnectionCarries(t *testing.T) {
 		go func() {
 			ended <- h.Tunnel(ctx, spec, func(context.Context) (net.Conn, error) {
 				here, there := net.Pipe()
-				go func() { _, _ = io.WriteString(there, name); _ = there.Close() }()
+				go func() {
+					_, _ = io.WriteString(there, name)
+					_ = there.Close()
+				}()
 				return here, nil
 			})
 		}()

@@ -324,7 +324,8 @@ func dies(t *testing.T, h *sshtarget.Handler, n int, op targettest.Op, s target.
 		}
 	})
 	err := targettest.Do(ctx, h, op, s)
-	if died = context.Cause(ctx) == errDied; !died && err != nil {
+	died = context.Cause(ctx) == errDied
+	if !died && err != nil {
 		t.Errorf("%s: %v", op, err)
 	}
 	return died

@@ -18,7 +18,8 @@ import (
 // A host says what its account, clock, disk and ports are like. It does not run in parallel, because it takes the port
 // of the broker.
 func TestFactsOfAHost(t *testing.T) {
-	f, h := newFarm(t, 1), ssh.New()
+	f := newFarm(t, 1)
+	h := ssh.New()
 	defer h.Close()
 	f.intercept(t, "probe", `sh -c "$SSH_ORIGINAL_COMMAND" | tee `+f.path("said"))
 	l, err := net.Listen("tcp", "127.0.0.1:"+ssh.BrokerPort)

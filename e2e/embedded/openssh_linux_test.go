@@ -74,7 +74,11 @@ func (f *farm) startAgent(t *testing.T, keys string) (socket string, stop func()
 	if err := agent.Start(); err != nil {
 		t.Fatal(err)
 	}
-	stop = func() { _ = agent.Process.Kill(); _ = agent.Wait(); _ = os.RemoveAll(dir) }
+	stop = func() {
+		_ = agent.Process.Kill()
+		_ = agent.Wait()
+		_ = os.RemoveAll(dir)
+	}
 	t.Cleanup(stop)
 	wait.Until(t, "the SSH agent", func() error {
 		c, err := net.Dial("unix", socket)
@@ -271,7 +275,10 @@ func TestOneSessionThroughSSH(t *testing.T) {
 		go func() {
 			ended <- h.Tunnel(ctx, spec, func(context.Context) (net.Conn, error) {
 				here, there := net.Pipe()
-				go func() { _, _ = io.WriteString(there, end); _ = there.Close() }()
+				go func() {
+					_, _ = io.WriteString(there, end)
+					_ = there.Close()
+				}()
 				return here, nil
 			})
 		}()

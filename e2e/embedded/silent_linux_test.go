@@ -38,7 +38,8 @@ func on(f *farm) string { return "127.0.1.1:" + f.port }
 // New machines use other hosts while one does not answer, and that one as soon as it answers.
 func TestSilentHost(t *testing.T) {
 	t.Parallel()
-	first, second := newFarm(t, 1), newFarm(t, 1)
+	first := newFarm(t, 1)
+	second := newFarm(t, 1)
 	properties := joined(t, targettest.AgentScript(t), first, second)
 	h := ssh.New()
 	defer h.Close()
@@ -94,7 +95,8 @@ func TestSilentHost(t *testing.T) {
 // The lease of a machine that was created elsewhere meanwhile ends, unless its agent was started.
 func TestLeaseWithoutAgentExpires(t *testing.T) {
 	t.Parallel()
-	f, h := newFarm(t, 1), ssh.New()
+	f := newFarm(t, 1)
+	h := ssh.New()
 	defer h.Close()
 	one := target.Spec{Key: keyOf(t, "/one"), Properties: f.properties(targettest.AgentScript(t)), UserData: "x"}
 	two := one

@@ -22,7 +22,8 @@ func TestRightsOfTheAccountChange(t *testing.T) {
 	run(`useradd -m admin && cp -r .ssh /home/admin && chown -R admin /home/admin/.ssh && chpasswd <<'END'` +
 		"\nadmin:" + password + "\nEND")
 	p := hosts.Target(1)
-	p["scp.user"], p["embedded.agent"] = "admin", targettest.AgentScript(t)
+	p["scp.user"] = "admin"
+	p["embedded.agent"] = targettest.AgentScript(t)
 	spec := target.Spec{Key: keyOf(t, "/vm"), Properties: p, UserData: "x"}
 	h := ssh.New()
 	defer h.Close()

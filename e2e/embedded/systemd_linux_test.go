@@ -41,7 +41,8 @@ func TestAgentIsAService(t *testing.T) {
 	first := run(pid)
 	var child string // as a recipe would start it
 	wait.Until(t, "a process that the agent has started", func() error {
-		if child = run("pgrep -x -P " + first + " sleep"); child == "" {
+		child = run("pgrep -x -P " + first + " sleep")
+		if child == "" {
 			seen := run("ps -ef; cat /root/.roboconf/machine/agent.log; journalctl -u roboconf-agent")
 			return fmt.Errorf("the agent was %q:\n%s", first, seen)
 		}

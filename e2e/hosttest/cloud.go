@@ -49,14 +49,16 @@ func NewCloud(t testing.TB, packages ...string) (c Cloud, here string) {
 	}
 	defer engine.Close()
 	c.Engine = engine.Host()
-	if c.Image, err = engine.Prepare(t.Context(), CloudImage(packages...), nil); err != nil {
+	c.Image, err = engine.Prepare(t.Context(), CloudImage(packages...), nil)
+	if err != nil {
 		t.Fatal(err)
 	}
 	own, err := engine.Network(t.Context(), fmt.Sprintf("cloudtest-%d-%s", os.Getpid(), t.Name()))
 	if err != nil {
 		t.Fatal(err)
 	}
-	c.Network, c.Public = own.Name, own.Name+"-public"
+	c.Network = own.Name
+	c.Public = own.Name + "-public"
 	t.Cleanup(func() { _ = c.with(c.remove) }) // a network may not exist
 	if err := c.with(c.createPublic); err != nil {
 		t.Fatal(err)

@@ -66,7 +66,8 @@ func (c Cloud) Boot(userData []byte) (cloudtest.Guest, error) {
 	g := &guest{cloud: c}
 	host := &container.HostConfig{Init: new(true), NetworkMode: container.NetworkMode(c.Network)}
 	if c.Mounts {
-		host.CapAdd, host.SecurityOpt = []string{"SYS_ADMIN"}, []string{"apparmor=unconfined"}
+		host.CapAdd = []string{"SYS_ADMIN"}
+		host.SecurityOpt = []string{"apparmor=unconfined"}
 		host.DeviceCgroupRules = []string{"b 7:* rw"} // loop devices (Linux, admin-guide/devices.txt)
 	}
 	o := client.ContainerCreateOptions{HostConfig: host, Config: &container.Config{

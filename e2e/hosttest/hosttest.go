@@ -71,7 +71,8 @@ func start(t testing.TB, n int, packages []string, adjust func(client.ContainerC
 	}
 	h := &Hosts{Key: filepath.Join(t.TempDir(), "key")}
 	public := strings.TrimSpace(string(ssh.MarshalAuthorizedKey(WriteKey(t, h.Key).PublicKey())))
-	if h.api, err = client.New(client.WithHost(engine.Host())); err != nil {
+	h.api, err = client.New(client.WithHost(engine.Host()))
+	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = h.api.Close() })
@@ -132,8 +133,10 @@ func (h *Hosts) add(t testing.TB, image, public, cgroups string, adjust func(cli
 // be able to write to their hierarchy. See https://systemd.io/CONTAINER_INTERFACE.
 func bootSystemd(o client.ContainerCreateOptions, cgroups string) {
 	o.Config.Cmd[2] = serve + "/lib/systemd/systemd"
-	o.Config.Env, o.Config.StopSignal = []string{"container=docker"}, "SIGRTMIN+3"
-	o.HostConfig.Init, o.HostConfig.Tmpfs = nil, map[string]string{"/run": "", "/run/lock": ""}
+	o.Config.Env = []string{"container=docker"}
+	o.Config.StopSignal = "SIGRTMIN+3"
+	o.HostConfig.Init = nil
+	o.HostConfig.Tmpfs = map[string]string{"/run": "", "/run/lock": ""}
 	if cgroups == e2e.CgroupsV1 {
 		o.HostConfig.Binds = []string{cgroups + ":" + cgroups}
 		return
@@ -141,7 +144,8 @@ func bootSystemd(o client.ContainerCreateOptions, cgroups string) {
 	// With version 2 the container sees only its own group, which Docker mounts read-only (moby/moby#46763).
 	o.Config.Cmd[2] = "mount -o remount,rw " + cgroups + "; " + o.Config.Cmd[2]
 	o.HostConfig.CgroupnsMode = container.CgroupnsModePrivate
-	o.HostConfig.CapAdd, o.HostConfig.SecurityOpt = []string{"SYS_ADMIN"}, []string{"apparmor=unconfined"}
+	o.HostConfig.CapAdd = []string{"SYS_ADMIN"}
+	o.HostConfig.SecurityOpt = []string{"apparmor=unconfined"}
 }
 
 // WaitForSSH waits until a server accepts connections. It makes its keys first.

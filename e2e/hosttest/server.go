@@ -42,7 +42,8 @@ func StartServers(t testing.TB, n int) *Hosts {
 func allowEngine(o client.ContainerCreateOptions) {
 	o.Config.Cmd[2] = serverSetup + o.Config.Cmd[2]
 	o.Config.Volumes = map[string]struct{}{"/var/lib/docker": {}} // overlays cannot be stacked
-	o.HostConfig.CgroupnsMode, o.HostConfig.Binds = container.CgroupnsModePrivate, nil
+	o.HostConfig.CgroupnsMode = container.CgroupnsModePrivate
+	o.HostConfig.Binds = nil
 	o.HostConfig.CapAdd = []string{"SYS_ADMIN", "NET_ADMIN", "SYS_PTRACE"}
 	o.HostConfig.SecurityOpt = []string{"apparmor=unconfined", "seccomp=unconfined"}
 }
@@ -68,7 +69,8 @@ exec /lib/systemd/systemd`
 // bootServer makes a container a machine of NewServerCloud.
 func bootServer(o client.ContainerCreateOptions, volume Disk) {
 	bootSystemd(o, e2e.CgroupsV1)
-	o.Config.Cmd[2], o.Config.Tty = serverBoot, false
+	o.Config.Cmd[2] = serverBoot
+	o.Config.Tty = false
 	allowEngine(o)
 	o.Config.Volumes = map[string]struct{}{"/var/lib": {}} // /var/lib/docker is left for the data volume
 	o.HostConfig.Devices = []container.DeviceMapping{

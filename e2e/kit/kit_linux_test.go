@@ -30,9 +30,11 @@ echo TOKEN=private >.env
 func makeKit(t testing.TB, h *offlinetest.Host) string {
 	e2e.StandIns.Require(t)
 	e2e.Curl.Require(t)
-	file, dir := filepath.Join(h.Dir, "shop.kit"), t.TempDir()
+	file := filepath.Join(h.Dir, "shop.kit")
+	dir := t.TempDir()
 	cmd := exec.Command("sh", "-ec", shop, e2e.Program(t, "roboconf"), file)
-	cmd.Dir, cmd.Env = dir, append(os.Environ(), "XDG_STATE_HOME="+dir+"/state", "XDG_DATA_HOME="+dir+"/data")
+	cmd.Dir = dir
+	cmd.Env = append(os.Environ(), "XDG_STATE_HOME="+dir+"/state", "XDG_DATA_HOME="+dir+"/data")
 	if output, err := cmd.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, output)
 	}
@@ -50,7 +52,8 @@ func expect(t testing.TB, output string, texts ...string) {
 
 func TestAStudentWorksFromTheKitAlone(t *testing.T) {
 	h := offlinetest.Start(t)
-	file, ann := makeKit(t, h), h.AddUser(t, "ann")
+	file := makeKit(t, h)
+	ann := h.AddUser(t, "ann")
 	expect(t, ann.LoadKit(t, file), " 0 already there")
 	expect(t, h.AddUser(t, "bob").LoadKit(t, file), " 0 loaded", "unpacked shop")
 	runs, others, _ := strings.Cut(ann.Run(t, "roboconf doctor"), "May need a network")
@@ -71,7 +74,9 @@ func TestAStudentWorksFromTheKitAlone(t *testing.T) {
 func BenchmarkFirstPage(b *testing.B) {
 	for b.Loop() {
 		h := offlinetest.Start(b)
-		file, ann, bob := makeKit(b, h), h.AddUser(b, "ann"), offlinetest.Start(b).AddUser(b, "bob")
+		file := makeKit(b, h)
+		ann := h.AddUser(b, "ann")
+		bob := offlinetest.Start(b).AddUser(b, "bob")
 		seconds := func(u *offlinetest.User, script string) float64 {
 			u.Run(b, "sync")
 			begun := time.Now()

@@ -94,7 +94,8 @@ func handlerStreams(t *testing.T, bed handlerBed) {
 	var last string
 	err = h.FollowLog(ctx, m, time.Time{}, func(_ time.Time, line string) {
 		var err error
-		if last = line; line == "later" {
+		last = line
+		if line == "later" {
 			err = h.Destroy(ctx, m)
 		} else {
 			_, err = h.Shell(ctx, m, cluster.Terminal{}, []string{"sh", "-c", "echo later >/proc/1/fd/1"})

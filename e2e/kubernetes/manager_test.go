@@ -130,7 +130,8 @@ func (s site) keptSecrets(t *testing.T) {
 func (s site) upgrade(t *testing.T) {
 	u, _ := s.user(t, s.AdminToken(), "")
 	u.Run(t, "", "push", "--yes")
-	before, machines := u.Await(t, "the status", story.Started), s.pods(t, "machine")
+	before := u.Await(t, "the status", story.Started)
+	machines := s.pods(t, "machine")
 	u.Program = newerProgram(t, u.Program)
 	u.Run(t, "copying roboconf", "push", "--yes")
 	if now := u.Await(t, "the status", story.Started); now.Pid == before.Pid {

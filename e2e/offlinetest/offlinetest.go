@@ -56,7 +56,8 @@ func Start(t testing.TB) *Host {
 	check(t, errors.Join(err, os.Chmod(dir, 0o755)))
 	defer log.Close()
 	cmd := exec.Command("bash", "-c", script+"exit", "host.sh", dir, strconv.Itoa(group)) // bash stays, to reap orphans
-	cmd.Env, cmd.Stderr = []string{"PATH=" + path, "HOME=/run"}, log
+	cmd.Env = []string{"PATH=" + path, "HOME=/run"}
+	cmd.Stderr = log
 	cmd.SysProcAttr = &syscall.SysProcAttr{
 		Setsid: true, Cloneflags: syscall.CLONE_NEWPID | syscall.CLONE_NEWNET,
 		Unshareflags: syscall.CLONE_NEWNS, // with this field, package syscall also makes all mounts private

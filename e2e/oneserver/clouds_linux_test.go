@@ -77,7 +77,8 @@ func dialProxy(ctx context.Context, network, address string) (net.Conn, error) {
 }
 
 func TestServerOnAzure(t *testing.T) {
-	u, fake := newUser(t), azuretest.New()
+	u := newUser(t)
+	fake := azuretest.New()
 	fake.Hypervisor = u.cloud
 	u.add("azure", fake.Serve(t), func() target.Handler { return azure.New(dialProxy) })
 	host := u.create("stay allocated")
@@ -91,7 +92,8 @@ func TestServerOnAzure(t *testing.T) {
 }
 
 func startOpenStack(t *testing.T, machines hosttest.Cloud) (_ *openstacktest.Cloud, login []string) {
-	fake, file := openstacktest.Start(t), filepath.Join(t.TempDir(), "clouds.yaml")
+	fake := openstacktest.Start(t)
+	file := filepath.Join(t.TempDir(), "clouds.yaml")
 	fake.Hypervisor = machines
 	must(t, os.WriteFile(file, []byte(fake.CloudsYAML("openstack")), 0o600))
 	return fake, []string{"OS_CLIENT_CONFIG_FILE=" + file, "OS_CLOUD=openstack", "OS_REGION_NAME="}
@@ -105,7 +107,8 @@ func TestServerOnOpenStack(t *testing.T) {
 	u.checkSecondClone(host)
 	u.checkFirewall(host)
 	u.checkData(host, u.replace)
-	if u.remove(true); len(fake.Left()) > 0 {
+	u.remove(true)
+	if len(fake.Left()) > 0 {
 		t.Errorf("left in the cloud: %q", fake.Left())
 	}
 }

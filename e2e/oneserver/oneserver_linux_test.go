@@ -65,7 +65,8 @@ func must(t *testing.T, err error) {
 func newUser(t *testing.T) *user {
 	packages, err := hosttest.SamplePackages("lamp") // that image is ready
 	must(t, err)
-	u, home := &user{t: t, disk: hosttest.NewDisk(t)}, t.TempDir()
+	u := &user{t: t, disk: hosttest.NewDisk(t)}
+	home := t.TempDir()
 	u.cloud, _ = hosttest.NewCloud(t, packages...)
 	u.cloud.Mounts = true
 	u.Server = oneserver.Server{
@@ -139,7 +140,8 @@ func (u *user) remove(volume bool) {
 
 // checkSecondClone goes on without the state of this host.
 func (u *user) checkSecondClone(host environment.Host) {
-	u.Keys, host.Login.KeyFile = u.t.TempDir(), ""
+	u.Keys = u.t.TempDir()
+	host.Login.KeyFile = ""
 	if found, err := u.Find(u.t.Context()); err != nil || found.Host != host {
 		u.t.Fatalf("found %+v, want %+v: %v", found, host, err)
 	}

@@ -63,7 +63,8 @@ func (p project) write(name, text string) { clitest.Write(p.t, filepath.Join(p.d
 
 func (p project) command(args ...string) *exec.Cmd {
 	cmd := exec.Command(e2e.Program(p.t, "roboconf"), args...)
-	cmd.Dir, cmd.Env = p.dir, append(os.Environ(), p.env...)
+	cmd.Dir = p.dir
+	cmd.Env = append(os.Environ(), p.env...)
 	return cmd
 }
 
@@ -71,7 +72,8 @@ func (p project) command(args ...string) *exec.Cmd {
 func (p project) run(want string, args ...string) string {
 	p.t.Helper()
 	said, err := p.command(args...).CombinedOutput()
-	if p.t.Logf("%q:\n%s", args, said); err != nil || !strings.Contains(string(said), want) {
+	p.t.Logf("%q:\n%s", args, said)
+	if err != nil || !strings.Contains(string(said), want) {
 		p.t.Fatalf("want %q: %v", want, err)
 	}
 	return string(said)
@@ -186,7 +188,8 @@ func TestPushToAzure(t *testing.T) {
 func TestPushToOpenStack(t *testing.T) {
 	t.Parallel()
 	fake, login := startOpenStack(t, hosttest.NewServerCloud(t))
-	if newProject(t, login).pushTwice("openstack"); len(fake.Left()) > 0 {
+	newProject(t, login).pushTwice("openstack")
+	if len(fake.Left()) > 0 {
 		t.Errorf("left in the cloud: %q", fake.Left())
 	}
 }
@@ -194,7 +197,8 @@ func TestPushToOpenStack(t *testing.T) {
 func TestPushToVSphere(t *testing.T) {
 	t.Parallel()
 	fake, login := startVSphere(t, hosttest.NewServerCloud(t))
-	if newProject(t, login).pushTwice("vsphere"); fake.Clones() != nil {
+	newProject(t, login).pushTwice("vsphere")
+	if fake.Clones() != nil {
 		t.Errorf("left in the cloud: %q", fake.Clones())
 	}
 }

@@ -82,7 +82,8 @@ func wantText(t *testing.T, got any, want string) {
 }
 
 func (p emptyProject) plans(t *testing.T) {
-	h, ctx := newHandler(t), t.Context()
+	h := newHandler(t)
+	ctx := t.Context()
 	for _, image := range []string{openstacktest.ImageID, openstacktest.HiddenImage, openstacktest.CommunityImage} {
 		if err := h.Probe(ctx, p.spec("/vm", "openstack.image-name", image).Properties); err != nil {
 			t.Error(err)
@@ -116,11 +117,13 @@ func (p emptyProject) converge(t *testing.T, s target.Spec, goal target.Goal) ta
 }
 
 func (p emptyProject) deploys(t *testing.T) {
-	h, ctx := newHandler(t), t.Context()
+	h := newHandler(t)
+	ctx := t.Context()
 	web := p.spec("/web", "machine.ports", "80:80, 53:53/udp", "openstack.flavor-name", "3")
 	db := p.spec("/db", "openstack.delete-volume-on-termination.data", "true")
 	h.AddVolume(db.Properties, "data", 1)
-	first, second := p.converge(t, web, target.Up), p.converge(t, db, target.Up)
+	first := p.converge(t, web, target.Up)
+	second := p.converge(t, db, target.Up)
 	wantText(t, first.Address, "203.0.113.")
 	p.wantOpen(t, first, "22/tcp 192.0.2.0/24, 53/udp 192.0.2.0/24, 80/tcp 192.0.2.0/24, members")
 	p.wantOpen(t, second, "22/tcp 192.0.2.0/24, members")
@@ -136,8 +139,9 @@ func (p emptyProject) deploys(t *testing.T) {
 	wantText(t, fmt.Sprint(h.Review(ctx, given)), "{[security groups] true true [] [] [] [] []} <nil>")
 	wantText(t, fmt.Sprint(h.ReadParts(ctx, given.Properties)), "{address")
 
-	web.Properties["allow"], web.Properties["machine.ports"], web.Properties["address"] = "0.0.0.0/0",
-		"443:443", "public"
+	web.Properties["allow"] = "0.0.0.0/0"
+	web.Properties["machine.ports"] = "443:443"
+	web.Properties["address"] = "public"
 	for range 2 {
 		if err := h.Relabel(ctx, web); err != nil {
 			t.Error(err)
@@ -237,7 +241,8 @@ func (p emptyProject) wantOpen(t *testing.T, m target.Machine, want string) {
 			}
 		}
 	}
-	if slices.Sort(open); strings.Join(open, ", ") != want {
+	slices.Sort(open)
+	if strings.Join(open, ", ") != want {
 		t.Errorf("%s is open for %q, not %q", m.Key.Scope, open, want)
 	}
 }

@@ -116,7 +116,9 @@ func keystoneOf(t *testing.T) string {
 
 func options() target.Options {
 	limits := target.DefaultLimits()
-	limits.First, limits.Longest, limits.Unknown = 200*time.Millisecond, time.Second, time.Minute
+	limits.First = 200 * time.Millisecond
+	limits.Longest = time.Second
+	limits.Unknown = time.Minute
 	return target.Options{Limits: limits}
 }
 

@@ -28,7 +28,8 @@ func images(ctx context.Context, missing []string) ([]docker.Image, error) {
 			continue // its test builds it
 		}
 		var err error
-		if packages[s.Name], err = hosttest.SamplePackages(s.Name); err != nil {
+		packages[s.Name], err = hosttest.SamplePackages(s.Name)
+		if err != nil {
 			return nil, err
 		}
 		list = append(list, docker.MachineImage("", packages[s.Name]))
@@ -57,7 +58,8 @@ func images(ctx context.Context, missing []string) ([]docker.Image, error) {
 	}
 	seen := map[string]bool{}
 	return slices.DeleteFunc(list, func(i docker.Image) (again bool) {
-		again, seen[i.Tag] = seen[i.Tag], true
+		again = seen[i.Tag]
+		seen[i.Tag] = true
 		return again
 	}), nil
 }
@@ -76,7 +78,9 @@ func prepareImages(ctx context.Context, out io.Writer, missing []string) error {
 		return err
 	}
 	defer engine.Close()
-	began, slots, errs := time.Now(), make(chan struct{}, atOnce), make([]error, len(list))
+	began := time.Now()
+	slots := make(chan struct{}, atOnce)
+	errs := make([]error, len(list))
 	var all sync.WaitGroup
 	for n, i := range list {
 		slots <- struct{}{}

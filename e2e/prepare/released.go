@@ -23,7 +23,8 @@ func buildCommit(ctx context.Context, out io.Writer, commit string) error {
 	}
 	defer os.RemoveAll(source)
 	fmt.Fprintln(out, "building the programs of", commit)
-	began, archive := time.Now(), filepath.Join(source, "source.tar")
+	began := time.Now()
+	archive := filepath.Join(source, "source.tar")
 	version := "-ldflags=-s -w -X main.version=" + commit
 	for _, args := range [][]string{
 		{"git", "archive", "-o", archive, commit},

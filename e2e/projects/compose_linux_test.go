@@ -74,7 +74,8 @@ func TestShopAnswersAsUnderCompose(t *testing.T) {
 // BenchmarkUp starts the shop with both programs in turn. A cold start has no container, and builds the last layer
 // of an image. A warm one finds everything running.
 func BenchmarkUp(b *testing.B) {
-	ours, peer := newShop(b), newShop(b)
+	ours := newShop(b)
+	peer := newShop(b)
 	ours.run("roboconf", "init")
 	var cold, warm [2]time.Duration
 	measure := func(k int, p *project, up func()) {

@@ -110,7 +110,8 @@ require("http").createServer((_, response) => response.end(page)).listen(process
 	said += p.run("docker", "inspect", image) + p.run("roboconf", "logs") +
 		p.run("roboconf", "status", "--format", "json") +
 		p.run("docker", "run", "--rm", "--network=none", "--entrypoint=grep", image, "-r", ".", "/app")
-	if p.expect(said, `\|\*{8}\|\*{8}`); strings.Contains(said, "hunter2") {
+	p.expect(said, `\|\*{8}\|\*{8}`)
+	if strings.Contains(said, "hunter2") {
 		t.Errorf("a secret is in:\n%s", said)
 	}
 	if out, code := p.try("sh", "-c", `grep -rlD skip hunter2 roboconf "${XDG_STATE_HOME:?}"`); code != 1 {

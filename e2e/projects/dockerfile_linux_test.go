@@ -102,11 +102,13 @@ func TestFailuresLeaveWhatRan(t *testing.T) {
 	t.Parallel()
 	testenv.NoRetry(t)
 	p := upScratch(t)
-	dockerfile, id := p.read("Dockerfile"), p.container("web")
+	dockerfile := p.read("Dockerfile")
+	id := p.container("web")
 	fails := func(patterns ...string) {
 		t.Helper()
 		out, code := p.try("roboconf", "up", "--until", "started")
-		if p.expect(out, patterns...); code == 0 {
+		p.expect(out, patterns...)
+		if code == 0 {
 			t.Errorf("up succeeds:\n%s", out)
 		}
 		p.expect(p.get("/"), "^one"+started)
@@ -148,7 +150,8 @@ func TestBusyPortStopsNothing(t *testing.T) {
 	p.replace(recipe, `ports = [\d-]+:`, fmt.Sprintf("ports = %d:", port))
 	out, code := p.try("roboconf", "up", "--until", "started")
 	p.must(busy.Close())
-	if p.expect(out, "is in use", "recipe.properties"); code == 0 {
+	p.expect(out, "is in use", "recipe.properties")
+	if code == 0 {
 		t.Errorf("up succeeds:\n%s", out)
 	}
 	p.expect(p.get("/"), " start$")
@@ -161,11 +164,13 @@ func (p *project) interruptAt(text string) (out string) {
 	cmd := p.command("roboconf", "up")
 	pipe, err := cmd.StdoutPipe()
 	p.must(err)
-	cmd.Stderr, cmd.SysProcAttr = cmd.Stdout, &syscall.SysProcAttr{Setpgid: true}
+	cmd.Stderr = cmd.Stdout
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	p.must(cmd.Start())
 	pressed := false
 	for lines := bufio.NewScanner(pipe); lines.Scan(); {
-		if out += lines.Text() + "\n"; strings.Contains(out, text) && !pressed {
+		out += lines.Text() + "\n"
+		if strings.Contains(out, text) && !pressed {
 			p.must(syscall.Kill(-cmd.Process.Pid, syscall.SIGINT))
 			pressed = true
 		}

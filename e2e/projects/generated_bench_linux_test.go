@@ -67,7 +67,8 @@ func BenchmarkGenerated(b *testing.B) {
 			if exec.Command("docker", "image", "inspect", c.base).Run() != nil {
 				testenv.Missing(b, "stand-ins", fmt.Errorf("pull %s, or run make stand-ins IMAGES=%[1]s", c.base))
 			}
-			ours, peer := c.project(b, "ours"), c.project(b, "peer")
+			ours := c.project(b, "ours")
+			peer := c.project(b, "peer")
 			ours.generate()
 			ours.expect(ours.read(generatedDockerfile), "FROM "+c.base+"\n")
 			peer.write("Dockerfile", "FROM "+c.base+"\n"+c.steps+"\n")

@@ -42,7 +42,8 @@ func newSource(t testing.TB, name string, files map[string]string) *project {
 // generate runs init, and publishes the program at a free port.
 func (p *project) generate(flags ...string) string {
 	out := p.run("roboconf", append([]string{"init"}, flags...)...)
-	if p.balanced = strings.Contains(out, "haproxy keeps the port open"); p.balanced {
+	p.balanced = strings.Contains(out, "haproxy keeps the port open")
+	if p.balanced {
 		p.replace("roboconf/instances/main.instances", `ports: [\d-]+:`, fmt.Sprintf("ports: %d:", p.port))
 	} else {
 		p.replace(webRecipe, `ports = [\d-]+:`, fmt.Sprintf("ports = %d:", p.port))

@@ -20,7 +20,8 @@ import (
 func TestGuidesInALab(t *testing.T) {
 	t.Parallel()
 	p := newSource(t, "notes", manualtest.TutorialFiles(t))
-	shell, pages := p.shell(), manualtest.Guides(t, manualtest.Lab, "projects", "running")
+	shell := p.shell()
+	pages := manualtest.Guides(t, manualtest.Lab, "projects", "running")
 	if shell.Type(t, pages[0]) {
 		p.typeInLab(t, shell, pages[2:])
 		shell.Type(t, pages[1])
@@ -65,5 +66,6 @@ func (p *project) shell() *manualtest.Shell {
 // enter gives a shell the folder and the variables of the project, with some more folders of programs.
 func (p *project) enter(shell *manualtest.Shell, path ...string) {
 	path = append(path, filepath.Dir(e2e.Program(p.t, "roboconf")), os.Getenv("PATH"))
-	shell.Dir, shell.Env = p.dir, append(slices.Clip(p.environ), "PATH="+strings.Join(path, ":"))
+	shell.Dir = p.dir
+	shell.Env = append(slices.Clip(p.environ), "PATH="+strings.Join(path, ":"))
 }

@@ -44,7 +44,8 @@ func TestGuidesInAnEmptyFolder(t *testing.T) {
 func TestGuidesOnAServer(t *testing.T) {
 	t.Parallel()
 	b := newBed(t)
-	shell, key := b.shell(), ""
+	shell := b.shell()
+	key := ""
 	enter := func() {
 		b.enter(shell, b.tools)
 		shell.Env = append(shell.Env, "NO_PROXY="+b.server, "no_proxy="+b.server)
@@ -69,7 +70,8 @@ func TestGuidesOnAServer(t *testing.T) {
 			key = backupKey.FindString(output)
 		case strings.HasPrefix(command, "roboconf token add"):
 			token := regexp.MustCompile(`rbc_\w+`).FindString(output)
-			shell.Answers["the token"], shell.Actual["$TOKEN"] = token, token
+			shell.Answers["the token"] = token
+			shell.Actual["$TOKEN"] = token
 			shell.Actual["sha256:9f2c…"] = regexp.MustCompile(`sha256:\w+`).FindString(output)
 		}
 	}

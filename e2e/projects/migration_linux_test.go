@@ -78,7 +78,10 @@ func TestSiteOutlastsItsMigrations(t *testing.T) {
 	p.expect(p.get("/"), "^good m2 milk$")
 
 	p.reboot("release", "web", "postgresql", "balancer")
-	wait.Until(t, "the site is back after the reboot", func() error { _, err := p.request("/"); return err })
+	wait.Until(t, "the site is back after the reboot", func() error {
+		_, err := p.request("/")
+		return err
+	})
 	p.expect(p.get("/"), "^good m2 milk$")
 	p.run("roboconf", "back", "--upgrade", staging)
 	p.expect(p.get("/"), "^good m2 milk$")

@@ -35,7 +35,10 @@ func (p *project) openPatch(machine string) patcher {
 	p.must(err)
 	conn, err := e.OpenPatch(p.t.Context(), p.container(machine))
 	p.must(err)
-	p.t.Cleanup(func() { _, _ = conn.Close(), e.Close() })
+	p.t.Cleanup(func() {
+		_ = conn.Close()
+		_ = e.Close()
+	})
 	return patcher{p, conn}
 }
 
@@ -49,7 +52,8 @@ func (p patcher) restart(want patch.State) patch.Outcome {
 	p.t.Helper()
 	began := time.Now()
 	o, err := p.Restart(p.t.Context())
-	if p.t.Log(time.Since(began), o); err != nil || o.State != want {
+	p.t.Log(time.Since(began), o)
+	if err != nil || o.State != want {
 		p.t.Fatalf("the state is not %d: %v", want, err)
 	}
 	return o

@@ -99,7 +99,8 @@ func (p *project) command(program string, args ...string) *exec.Cmd {
 		program = e2e.Program(p.t, program)
 	}
 	cmd := exec.Command(program, args...)
-	cmd.Dir, cmd.Env = p.dir, p.environ
+	cmd.Dir = p.dir
+	cmd.Env = p.environ
 	return cmd
 }
 

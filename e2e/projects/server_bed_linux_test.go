@@ -60,7 +60,9 @@ func newBedWith(t testing.TB, files map[string]string) *bed {
 	e2e.Curl.Require(t)
 	program := e2e.Pebble.Require(t)
 	b := &bed{project: newSource(t, "notes", files), hosts: hosttest.StartServers(t, 3), tools: t.TempDir()}
-	b.server, b.spare, b.other = b.hosts.Addresses[0], b.hosts.Addresses[1], b.hosts.Addresses[2]
+	b.server = b.hosts.Addresses[0]
+	b.spare = b.hosts.Addresses[1]
+	b.other = b.hosts.Addresses[2]
 	b.installSSH()
 	b.run("openssl", "req", "-x509", "-nodes", "-newkey", "rsa:2048", "-subj", "/CN=acme", "-addext",
 		"subjectAltName=IP:"+b.other, "-out", b.tool("acme.pem"), "-keyout", b.tool("acme.key"))
@@ -181,7 +183,8 @@ func (b *bed) underLoad(change func()) []string {
 		for ctx.Err() == nil {
 			pace, cancel := context.WithTimeout(ctx, 100*time.Millisecond)
 			title, err := b.addNote("n")
-			if titles = append(titles, title); err != nil {
+			titles = append(titles, title)
+			if err != nil {
 				b.t.Errorf("a request failed during the change: %v", err)
 				stop()
 			}
@@ -200,7 +203,8 @@ func (b *bed) underLoad(change func()) []string {
 func (b *bed) refused(cause string, args ...string) {
 	b.t.Helper()
 	out, code := b.try("roboconf", args...)
-	if b.expect(out, cause); code == 0 {
+	b.expect(out, cause)
+	if code == 0 {
 		b.t.Fatalf("%q succeeds:\n%s", args, out)
 	}
 }

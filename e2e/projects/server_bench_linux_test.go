@@ -79,14 +79,17 @@ type pushCost struct {
 
 // measure changes a line, and deploys it.
 func (b *bed) measure(visitor *http.Client, address string, deploy func()) (c pushCost) {
-	title, seen := rand.Text(), make(chan time.Duration, 1)
+	title := rand.Text()
+	seen := make(chan time.Duration, 1)
 	b.setTitle(title)
-	before, begun := b.linkValue("statistics/rx_bytes"), time.Now()
+	before := b.linkValue("statistics/rx_bytes")
+	begun := time.Now()
 	go func() {
 		for b.t.Context().Err() == nil {
 			if answer, err := visitor.Get(address); err == nil {
 				page, _ := io.ReadAll(answer.Body)
-				if answer.Body.Close(); strings.HasPrefix(string(page), title) {
+				answer.Body.Close()
+				if strings.HasPrefix(string(page), title) {
 					seen <- time.Since(begun)
 					return
 				}
@@ -99,6 +102,7 @@ func (b *bed) measure(visitor *http.Client, address string, deploy func()) (c pu
 	deploy()
 	c.End = time.Since(begun)
 	wait.True(b.t, "the new page", func() bool { return len(seen) > 0 })
-	c.Page, c.Bytes = <-seen, b.linkValue("statistics/rx_bytes")-before
+	c.Page = <-seen
+	c.Bytes = b.linkValue("statistics/rx_bytes") - before
 	return c
 }

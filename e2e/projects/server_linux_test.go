@@ -63,7 +63,8 @@ func (b *bed) changesLoseNoRequest() {
 
 	const sum = `for p in $(pgrep ^roboconf); do cat /proc/$p/smaps_rollup || :; done | awk '/^Pss:/ { n += $2 } END { print n }'`
 	kiB, err := strconv.Atoi(strings.TrimSpace(b.on(b.server, sum+" 2>/dev/null")))
-	if b.t.Logf("manager, broker and agents have %d MiB", kiB>>10); err != nil {
+	b.t.Logf("manager, broker and agents have %d MiB", kiB>>10)
+	if err != nil {
 		b.t.Error(err)
 	}
 }
@@ -103,7 +104,8 @@ func (b *bed) secondApplication() {
 
 // failedPushes leave the release that serves.
 func (b *bed) failedPushes() {
-	noise, environ := make([]byte, 8<<20), b.environ
+	noise := make([]byte, 8<<20)
+	environ := b.environ
 	rand.Read(noise)
 	b.write("noise", string(noise))
 	b.setTitle("Failed")

@@ -27,7 +27,10 @@ func TestWebPortIsRelayed(t *testing.T) {
 	p.expect(p.get("/hostname"), "^web$")
 
 	id := p.container("web")
-	serves := func() error { _, err := p.request("/hostname"); return err }
+	serves := func() error {
+		_, err := p.request("/hostname")
+		return err
+	}
 	agent := p.agentProcesses(id)[1]
 	p.must(syscall.Kill(agent, syscall.SIGKILL))
 	wait.True(t, "another agent runs", func() bool {
@@ -70,7 +73,8 @@ func TestUpSaysWhatProgramsDo(t *testing.T) {
 			want: "refuses the host name 127.0.0.1; .*ALLOWED_HOSTS",
 		},
 	}
-	p, services := newProject(t, "shop"), "services:\n"
+	p := newProject(t, "shop")
+	services := "services:\n"
 	for name := range programs {
 		services += "  " + name + ": {image: busybox}\n"
 	}
@@ -82,8 +86,9 @@ func TestUpSaysWhatProgramsDo(t *testing.T) {
 			"image = busybox\nweb = 8000\ncommand = "+command+"\n"+c.keys+"\n")
 	}
 	out, code := p.try("roboconf", "up", "--until", "started")
-	if p.expect(out, "5 of 10 started", "\n/script/script is stopped",
-		"\n/errors/errors is starting: .*\n$"); code != 1 {
+	p.expect(out, "5 of 10 started", "\n/script/script is stopped",
+		"\n/errors/errors is starting: .*\n$")
+	if code != 1 {
 		t.Errorf("up exits with %d", code)
 	}
 	status, _ := p.try("roboconf", "status")

@@ -96,7 +96,8 @@ func underLoad(name string, change func(), report func(kind string, requests int
 		"WebSocket":       chat(url),
 	} {
 		visitors.Go(func() {
-			requests, failures := 0, map[string]int{}
+			requests := 0
+			failures := map[string]int{}
 			for pace := time.Tick(5 * time.Millisecond); ctx.Err() == nil; <-pace {
 				requests++
 				if err := visit(); err != nil {

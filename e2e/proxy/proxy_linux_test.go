@@ -89,7 +89,8 @@ func (b bed) own(issuer, name string) ingress.Settings {
 
 // authority returns settings with a new authority, which checks names at two ports.
 func (b bed) authority(name string, httpPort, tlsPort int) ingress.Settings {
-	own, address := b.own("ca", "ca.test"), b.freeAddress()
+	own := b.own("ca", "ca.test")
+	address := b.freeAddress()
 	b.must(os.WriteFile(own.Key+".json", fmt.Appendf(nil, `{"pebble": {"listenAddress": %q, "httpPort": %d,
 		"tlsPort": %d, "certificate": %q, "privateKey": %q}}`,
 		address, httpPort, tlsPort, own.Certificate, own.Key), 0o600))
@@ -135,8 +136,11 @@ func newBed(t *testing.T) bed {
 }
 
 func TestChangesOfSitesLoseNoRequest(t *testing.T) {
-	b, ctx := newBed(t), t.Context()
-	shop, blog, closed := b.site("shop"), b.site("blog"), b.freePort()
+	b := newBed(t)
+	ctx := t.Context()
+	shop := b.site("shop")
+	blog := b.site("blog")
+	closed := b.freePort()
 	refusing := b.authority("shop.test", closed, closed)
 	program := shop.Program
 	shop.Program = func(ctx context.Context) (string, error) { // another application is destroyed during a first push
@@ -167,7 +171,8 @@ func TestChangesOfSitesLoseNoRequest(t *testing.T) {
 		}
 		b.recertify(shop, b.authority("shop.test", closed, 443), "Pebble")
 	}, func(kind string, requests int, failures map[string]int) {
-		if t.Logf("%s: %d requests", kind, requests); len(failures) > 0 {
+		t.Logf("%s: %d requests", kind, requests)
+		if len(failures) > 0 {
 			t.Errorf("%s: %v", kind, failures)
 		}
 	})

@@ -77,7 +77,8 @@ func (p project) read(name string) string {
 // replace replaces what matches a pattern in a file. There must be a match.
 func (p project) replace(name, pattern, with string) {
 	p.t.Helper()
-	text, re := p.read(name), regexp.MustCompile(pattern)
+	text := p.read(name)
+	re := regexp.MustCompile(pattern)
 	if !re.MatchString(text) {
 		p.t.Fatalf("no match for %q in:\n%s", pattern, text)
 	}
@@ -89,7 +90,8 @@ func (p project) command(program string, args ...string) *exec.Cmd {
 		program = e2e.Program(p.t, program)
 	}
 	cmd := exec.Command(program, args...)
-	cmd.Dir, cmd.Env = p.dir, append(os.Environ(), "XDG_STATE_HOME="+p.top+"/state", "XDG_CONFIG_HOME="+p.top+"/config",
+	cmd.Dir = p.dir
+	cmd.Env = append(os.Environ(), "XDG_STATE_HOME="+p.top+"/state", "XDG_CONFIG_HOME="+p.top+"/config",
 		"XDG_DATA_HOME="+p.top+"/data", "XDG_CACHE_HOME="+p.top+"/cache", "LC_ALL=C", "COMPOSE_BAKE=false")
 	return cmd
 }
@@ -150,9 +152,11 @@ type background struct {
 func (p project) start(cmd *exec.Cmd) *background {
 	out, err := cmd.StdoutPipe()
 	p.must(err)
-	cmd.Stderr, cmd.SysProcAttr = cmd.Stdout, &syscall.SysProcAttr{Setpgid: true}
+	cmd.Stderr = cmd.Stdout
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	p.must(cmd.Start())
-	b, ended := &background{t: p.t, pid: cmd.Process.Pid}, make(chan struct{})
+	b := &background{t: p.t, pid: cmd.Process.Pid}
+	ended := make(chan struct{})
 	go func() {
 		defer close(ended)
 		for lines := bufio.NewScanner(out); lines.Scan(); {

@@ -32,7 +32,8 @@ func (p project) saveAtRandom(watcher *background, count int) {
 	d := &developer{project: p, watcher: watcher, random: seed.Rand(p.t), load: p.visit(http.MethodPost)}
 	changes := []func(){d.save, d.save, d.saveByRename, d.rename, d.remove, d.switchBranch, d.breakProgram}
 	var before map[string]int
-	containers, images := p.containers("web"), p.images()
+	containers := p.containers("web")
+	images := p.images()
 	for i := range count {
 		if i%len(changes) == 0 { // each kind occurs in a short run too
 			d.random.Shuffle(len(changes), func(a, b int) { changes[a], changes[b] = changes[b], changes[a] })
@@ -57,7 +58,8 @@ func (p project) saveAtRandom(watcher *background, count int) {
 		}
 	}
 	for what, now := range d.usage() {
-		if p.t.Logf("%s: %d KiB, then %d KiB", what, before[what], now); now > before[what]+slackKiB {
+		p.t.Logf("%s: %d KiB, then %d KiB", what, before[what], now)
+		if now > before[what]+slackKiB {
 			p.t.Errorf("%s has grown from %d to %d KiB", what, before[what], now)
 		}
 	}

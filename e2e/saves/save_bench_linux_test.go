@@ -68,7 +68,8 @@ func (c program) compare(b *testing.B, files int) {
 	if c.compile != "" {
 		arms = slices.Insert(arms, 1, arm{"docker", program.buildAndRun})
 	}
-	source, medians := p.read(c.file), map[string]float64{}
+	source := p.read(c.file)
+	medians := map[string]float64{}
 	for _, a := range arms {
 		b.Run(a.name, func(b *testing.B) {
 			p := p
@@ -93,12 +94,15 @@ func (c program) compare(b *testing.B, files int) {
 // measure returns the median in milliseconds. The time of the first save is left out, because it fills caches.
 func (c program) measure(b *testing.B, p project, afterSave func()) (median float64, load *visitors) {
 	p.awaitPage("200 VERSION")
-	source, saves, load := p.read(c.file), 0, p.visit(c.method)
+	source := p.read(c.file)
+	saves := 0
+	load = p.visit(c.method)
 	save := func() float64 {
 		load.awaitRequests(b, 150) // over a second, so the last save has no more effect
 		saves++
 		version := fmt.Sprint(p.name, b.Name(), saves, ".") // no cache has it
-		from, began := load.pages.Revision(), time.Now()
+		from := load.pages.Revision()
+		began := time.Now()
 		p.write(c.file, strings.Replace(source, "VERSION", version, 1))
 		afterSave()
 		load.pages.For(b, from, "the new page", func(page string) bool {
@@ -130,9 +134,11 @@ func (c program) upWatch(p project) func() {
 
 // byHand types into a shell that is already open in a container, so no call of the engine is measured.
 func (c program) byHand(p project) func() {
-	stage, line := "", fmt.Sprintf("cp /saved/%s .", c.file)
+	stage := ""
+	line := fmt.Sprintf("cp /saved/%s .", c.file)
 	if c.compile != "" {
-		stage, line = "build", line+"; "+c.compile
+		stage = "build"
+		line = line + "; " + c.compile
 	}
 	cmd := p.command("docker", append(c.compose(p, stage),
 		"run", "--rm", "-T", "--service-ports", "--volume", p.dir+":/saved:ro", "web", "bash")...)

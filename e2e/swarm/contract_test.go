@@ -45,7 +45,8 @@ func (b bed) properties(more ...string) map[string]string {
 
 func quickly() target.Options {
 	l := target.DefaultLimits()
-	l.First, l.Longest = 250*time.Millisecond, 500*time.Millisecond
+	l.First = 250 * time.Millisecond
+	l.Longest = 500 * time.Millisecond
 	return target.Options{Limits: l}
 }
 

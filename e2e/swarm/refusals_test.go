@@ -37,7 +37,8 @@ func (b bed) user(t *testing.T, endpoint, dir string) *story.User {
 }
 
 func (b bed) refusals(t *testing.T) {
-	socket, guarded := b.DockerHost(b.manager), b.front(t, withoutSecrets)
+	socket := b.DockerHost(b.manager)
+	guarded := b.front(t, withoutSecrets)
 	u := b.user(t, socket, story.Machines(t, "Refused", 5, "\tdata.machine.ports: 8090:80;\n"))
 	u.Fails(t, "is a worker, which cannot create services; use the engine of a manager node: "+b.manager.Address,
 		"env", "add", "other", "--on", "swarm", "--endpoint", b.DockerHost(b.Nodes[1]))
@@ -128,7 +129,8 @@ func (b bed) machine(t *testing.T, domain string, more ...string) target.Spec {
 		Key:    target.Key{Domain: domain, App: "shop", Scope: "/db", Gen: 1},
 		Origin: target.Origin{Environment: "prod"}, Properties: b.properties(more...),
 	}
-	h, ctx := newHandler(t), context.WithoutCancel(t.Context())
+	h := newHandler(t)
+	ctx := context.WithoutCancel(t.Context())
 	t.Cleanup(func() {
 		must(t, h.Destroy(ctx, s))
 		left, err := h.Leftovers(ctx, s.Properties, domain)
@@ -148,7 +150,8 @@ func (b bed) volumes(t *testing.T) {
 		target.VolumesKey, "data:/data",
 		option + "type", "none", option + "o", "bind", option + "device", onNodes + "/<volume>",
 	}
-	first, second := b.machine(t, "first", keys...), b.machine(t, "second", keys...)
+	first := b.machine(t, "first", keys...)
+	second := b.machine(t, "second", keys...)
 	plan, err := newHandler(t).Volumes(t.Context(), first)
 	must(t, err)
 	name := plan.Wanted[0].Name
@@ -215,7 +218,8 @@ func (b bed) registry(t *testing.T) {
 	defer server.Close()
 	s := b.machine(t, "private", cluster.ImageKey, l.Addr().String()+"/library/"+cluster.StockImage)
 	blocked(t, s, "the registry denies access")
-	s.Properties["swarm.registry"], s.Properties["swarm.registry.user"] = l.Addr().String(), "ops"
+	s.Properties["swarm.registry"] = l.Addr().String()
+	s.Properties["swarm.registry.user"] = "ops"
 	s.Properties["swarm.registry.password"] = "letmein"
 	blocked(t, s, "")
 	converge(t, s, target.Up)

@@ -143,7 +143,8 @@ func (b bed) objects(t testing.TB, prefix string) (names []string) {
 
 // left counts the record and the lock of a volume as its parts.
 func (b bed) left(t testing.TB, domain string) (volumes, others []string) {
-	others, filter := b.objects(t, domain), "--filter=label="+target.LabelDomain+"="+domain
+	others = b.objects(t, domain)
+	filter := "--filter=label=" + target.LabelDomain + "=" + domain
 	for _, n := range b.Nodes[1:] {
 		others = append(others, strings.Fields(b.Docker(t, n, "ps", "-aq", filter))...)
 		for name := range strings.FieldsSeq(b.Docker(t, n, "volume", "ls", "-q", filter)) {
@@ -164,7 +165,9 @@ func BenchmarkTwentyMachines(b *testing.B) {
 	s.Docker(b, s.manager, "network", "create", "--driver", "overlay", "bare")
 	b.Cleanup(func() { s.Docker(b, s.manager, "network", "rm", "bare") })
 	c := s.cluster(b)
-	c.Target, c.Env = "", []string{"DOCKER_HOST=" + s.DockerHost(s.manager)} // both sides use the socket
+	// both sides use the socket
+	c.Target = ""
+	c.Env = []string{"DOCKER_HOST=" + s.DockerHost(s.manager)}
 	story.Benchmark(b, c, s.startBare)
 }
 

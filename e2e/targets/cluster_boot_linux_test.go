@@ -58,7 +58,8 @@ while :; do sleep 0.1; done`
 	}
 	lines := bufio.NewScanner(out)
 	for _, want := range []string{"é '$(id)'", ".", "restarted", "stopped", ""} {
-		if lines.Scan(); lines.Text() != want {
+		lines.Scan()
+		if lines.Text() != want {
 			t.Fatalf("got %q, want %q", lines.Text(), want)
 		}
 		if want == "restarted" {

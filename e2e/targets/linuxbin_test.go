@@ -20,7 +20,8 @@ import (
 // A missing program is built once for each version, from the commit of this program, whatever the checkout has by now.
 func TestLinuxProgramsAreBuiltOnDemand(t *testing.T) {
 	t.Parallel()
-	dir, builds := t.TempDir(), 0
+	dir := t.TempDir()
+	builds := 0
 	setup := exec.Command("sh", "-ec", `mkdir -p cmd/roboconf-agent; echo 'module example' >go.mod
 		echo 'package main; func main() {}' >cmd/roboconf-agent/main.go
 		git init -q; git add .; git -c user.name=a -c user.email=a@example.com commit -qm first

@@ -18,7 +18,8 @@ import (
 func hostHere(t *testing.T, filter string) (c *remote.Connection, home string) {
 	t.Helper()
 	e2e.Keygen.Require(t)
-	tools, home := t.TempDir(), t.TempDir()
+	tools := t.TempDir()
+	home = t.TempDir()
 	text := "#!/bin/sh\ncase \"$*\" in *'-O exit'*) exit;; esac\nfor last; do :; done\n" +
 		filter + "XDG_STATE_HOME= HOME='" + home + "' exec sh -c \"$last\"\n"
 	if err := os.WriteFile(filepath.Join(tools, "ssh"), []byte(text), 0o700); err != nil {

@@ -93,7 +93,8 @@ func TestFromNothingToARollbackByKeys(t *testing.T) {
 	u.press("b", "Return staging to release 1?")
 	u.fill("staging", "3  good, current", "127.0.0.1:")
 	u.visit("42")
-	if t.Logf("%d keys", u.keys); u.keys > 60 {
+	t.Logf("%d keys", u.keys)
+	if u.keys > 60 {
 		t.Error("that is more than 60")
 	}
 }
@@ -130,7 +131,8 @@ func newUser(t *testing.T) *user {
 
 func (u *user) command(args ...string) *exec.Cmd {
 	cmd := exec.Command(e2e.Program(u.t, "roboconf"), args...)
-	cmd.Dir, cmd.Env = u.dir, append(os.Environ(), u.env...)
+	cmd.Dir = u.dir
+	cmd.Env = append(os.Environ(), u.env...)
 	return cmd
 }
 

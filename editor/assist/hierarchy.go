@@ -67,7 +67,8 @@ func around(g langquery.Snapshot, file string, at int) string {
 		inner = false
 		for child := range n.Children() {
 			if child.Opens() && child.Span().Shift(base).Contains(at) {
-				n, inner = child, true
+				n = child
+				inner = true
 				break
 			}
 		}
@@ -80,9 +81,11 @@ func node(g langquery.Snapshot, name string) (Node, bool) {
 	var o model.Origin
 	n := Node{Name: name}
 	if c, f := typeOf(g, name); c != nil {
-		o, n.Detail = c.Origin, g.Result.App.Graph.Installer(c)
+		o = c.Origin
+		n.Detail = g.Result.App.Graph.Installer(c)
 	} else if f != nil {
-		o, n.Facet = f.Origin, true
+		o = f.Origin
+		n.Facet = true
 	}
 	if o.File == "" {
 		return n, false

@@ -28,7 +28,8 @@ func Search(g langquery.Snapshot, query string, limit int) []Found {
 		return nil
 	}
 	all := declarations(g)
-	if query = strings.TrimSpace(query); query == "" {
+	query = strings.TrimSpace(query)
+	if query == "" {
 		return all.found[:min(limit, len(all.found))]
 	}
 	var out []Found
@@ -55,7 +56,8 @@ func (x *index) Len() int { return len(x.words) }
 
 func (x *index) add(word string, f Found) {
 	if f.Name != "" {
-		x.found, x.words = append(x.found, f), append(x.words, word)
+		x.found = append(x.found, f)
+		x.words = append(x.words, word)
 	}
 }
 

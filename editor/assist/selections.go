@@ -107,7 +107,9 @@ func (s *selector) block(base int, n syntax.Node) {
 		above.Start = line.Start
 	}
 	s.add(above)
-	if open, shut := n.Bracket().Shift(base), n.Close().Shift(base); open.Len() > 0 && shut.Start > open.End {
+	open := n.Bracket().Shift(base)
+	shut := n.Close().Shift(base)
+	if open.Len() > 0 && shut.Start > open.End {
 		inside := (source.Span{Start: open.End, End: shut.Start}).Trim(s.text)
 		// whole lines, so that the first one is a part of it
 		inside.Start = max(lineStart(s.text, inside.Start), open.End)
@@ -120,7 +122,8 @@ func (s *selector) block(base int, n syntax.Node) {
 func (s *selector) property(base int, n syntax.Node) {
 	value := n.Value().Shift(base).Trim(s.text)
 	s.add(value)
-	start, quoted := value.Start, false
+	start := value.Start
+	quoted := false
 	for i := value.Start; i <= value.End; i++ {
 		if i < value.End && s.text[i] == '"' {
 			quoted = !quoted

@@ -55,7 +55,8 @@ func TestAnswersStayAtTheirPlace(t *testing.T) {
 				if at%10 != 0 {
 					continue
 				}
-				offered, proposed := lang.Complete(g, file, at), lang.Complete(french, file, at)
+				offered := lang.Complete(g, file, at)
+				proposed := lang.Complete(french, file, at)
 				if len(offered.Items) != len(proposed.Items) {
 					t.Errorf("%s: at %d, %d items, in French %d", file, at, len(offered.Items), len(proposed.Items))
 				}

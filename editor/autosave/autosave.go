@@ -59,7 +59,9 @@ func (s *Store) Keep(ws *workspace.Workspace) error {
 	if s.over {
 		return nil
 	}
-	file, texts, moves := filepath.Join(s.dir, nameOf(ws.Dir())+"."+s.me+draftEnd), ws.Unsaved(), ws.Moves()
+	file := filepath.Join(s.dir, nameOf(ws.Dir())+"."+s.me+draftEnd)
+	texts := ws.Unsaved()
+	moves := ws.Moves()
 	if len(texts)+len(moves) == 0 {
 		return s.drop(file)
 	}
@@ -217,7 +219,8 @@ func read(file string) (Draft, error) {
 // are kept. If both changed the same lines, both versions are inserted between conflict markers, and conflicts counts
 // these places.
 func (d Draft) Back(ws *workspace.Workspace) (c source.Change, texts map[string]string, conflicts int) {
-	texts, c.Moves = map[string]string{}, d.Moves
+	texts = map[string]string{}
+	c.Moves = d.Moves
 	for _, u := range d.Texts {
 		name := d.before(u.File)
 		doc, err := ws.Read(name)
@@ -227,7 +230,8 @@ func (d Draft) Back(ws *workspace.Workspace) (c source.Change, texts map[string]
 		}
 		now := doc.Text
 		if err != nil || !u.Had && now == "" { // the file was deleted, or never existed
-			now, u.Base = "", ""
+			now = ""
+			u.Base = ""
 		}
 		merged := text.Merge(u.Base, u.Text, now)
 		texts[name] = now

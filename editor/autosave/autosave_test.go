@@ -88,8 +88,10 @@ func left(t *testing.T, dir string) []string {
 
 // A running program has no lost drafts, and a draft that equals the text on the disk is not lost either.
 func TestNoLoss(t *testing.T) {
-	dir, ws := filepath.Join(t.TempDir(), "deep", "state"), application(t)
-	first, second := shelf(dir), shelf(dir)
+	dir := filepath.Join(t.TempDir(), "deep", "state")
+	ws := application(t)
+	first := shelf(dir)
+	second := shelf(dir)
 	ws.Edit("main.graph", "VM {\n\tinstaller: target;\n}\n")
 	if err := first.Keep(ws); err != nil {
 		t.Fatal(err)
@@ -101,15 +103,19 @@ func TestNoLoss(t *testing.T) {
 		t.Fatalf("a program that lives has lost %v", found)
 	}
 	first.die()
-	if found, rest := lost(t, second, ws), left(t, dir); len(found)+len(rest) > 0 {
+	found := lost(t, second, ws)
+	rest := left(t, dir)
+	if len(found)+len(rest) > 0 {
 		t.Fatalf("%v is on the disk, %v stays", found, rest)
 	}
 }
 
 // Unsaved text survives the end of its program: the next program finds it, until the user deletes it.
 func TestLostAndFound(t *testing.T) {
-	dir, ws := t.TempDir(), application(t)
-	first, second := shelf(dir), shelf(dir)
+	dir := t.TempDir()
+	ws := application(t)
+	first := shelf(dir)
+	second := shelf(dir)
 	ws.Edit("main.graph", "VM {\n\tinstaller: target;\n}\n")
 	ws.Edit("new.instances", "\xff # no text for most\n")
 	if err := first.Keep(ws); err != nil {
@@ -139,7 +145,8 @@ func TestLostAndFound(t *testing.T) {
 
 // After saving or discarding, no files remain, and a late write does not create any.
 func TestNothingStaysAfterACleanEnd(t *testing.T) {
-	dir, ws := t.TempDir(), application(t)
+	dir := t.TempDir()
+	ws := application(t)
 	s := shelf(dir)
 	keep := func() {
 		t.Helper()
@@ -173,8 +180,10 @@ func TestNothingStaysAfterACleanEnd(t *testing.T) {
 
 // A truncated or foreign file is reported and not deleted.
 func TestDamagedDraft(t *testing.T) {
-	dir, ws := t.TempDir(), application(t)
-	first, second := shelf(dir), shelf(dir)
+	dir := t.TempDir()
+	ws := application(t)
+	first := shelf(dir)
+	second := shelf(dir)
 	ws.Edit("main.graph", "# typed\n")
 	if err := first.Keep(ws); err != nil {
 		t.Fatal(err)

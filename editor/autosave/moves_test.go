@@ -11,7 +11,8 @@ import (
 
 // A renamed folder and a new script that were not saved before a crash are both restored.
 func TestMovesAreLostAndFound(t *testing.T) {
-	dir, ws := t.TempDir(), application(t)
+	dir := t.TempDir()
+	ws := application(t)
 	script := filepath.Join(ws.Dir(), "VM", "start.sh")
 	if err := os.MkdirAll(filepath.Dir(script), 0o700); err != nil {
 		t.Fatal(err)
@@ -30,7 +31,8 @@ func TestMovesAreLostAndFound(t *testing.T) {
 	if _, err := ws.Apply(change); err != nil {
 		t.Fatal(err)
 	}
-	first, second := shelf(dir), shelf(dir)
+	first := shelf(dir)
+	second := shelf(dir)
 	if err := first.Keep(ws); err != nil {
 		t.Fatal(err)
 	}

@@ -39,7 +39,8 @@ func ParseBalancer(name string) (Balancer, error) {
 
 // chooseBalancer decides whether the web process of a program, which has that name, gets a balancer.
 func (c *conversion) chooseBalancer(web string) {
-	s, b := c.project.Services[web], c.source.Balancer
+	s := c.project.Services[web]
+	b := c.source.Balancer
 	if b == ProposeBalancer {
 		if !c.program.isGenerated() || slices.ContainsFunc(s.Volumes, mayHoldDatabase) {
 			return
@@ -47,7 +48,8 @@ func (c *conversion) chooseBalancer(web string) {
 		b = HAProxy
 	}
 	if b != NoBalancer && len(s.Ports) == 1 && s.Ports[0].Protocol == "" {
-		c.app.Balancer, c.program.balanced = b, web
+		c.app.Balancer = b
+		c.program.balanced = web
 		c.app.StopsFirst = slices.ContainsFunc(s.Volumes, mayHoldDatabase)
 	}
 }
@@ -58,7 +60,8 @@ func mayHoldDatabase(v types.ServiceVolumeConfig) bool {
 
 // publishPorts sets the key by which clients reach a service.
 func (c *conversion) publishPorts(s *service) {
-	if s.backend = c.program != nil && c.program.balanced == s.Name; s.backend {
+	s.backend = c.program != nil && c.program.balanced == s.Name
+	if s.backend {
 		s.put(image.KeyWeb, strconv.Itoa(s.port))
 	} else {
 		s.set(image.KeyPorts, list(s.published))
@@ -86,7 +89,8 @@ func (c *conversion) balancerOf(web *service) (graph, instances string) {
 			return name == s.instance || name == s.machine || name == s.component
 		})
 	}
-	machine, component := model.FreeName("BalancerMachine", isTaken), balancerComponents[c.app.Balancer]
+	machine := model.FreeName("BalancerMachine", isTaken)
+	component := balancerComponents[c.app.Balancer]
 	return fmt.Sprintf(machineText, machine, machineComponent, component),
 		fmt.Sprintf(balancerInstance, machine, model.FreeName("balancer", isTaken),
 			web.Ports[0].Published, component, c.app.Balancer)

@@ -143,7 +143,8 @@ func (c *conversion) bindServices(like *types.ServiceConfig) error {
 				b.Server = name
 			}
 		}
-		if b.Added = b.Server == "" && (need.Service.Facet() == "" || need.Local != nil); b.Added {
+		b.Added = b.Server == "" && (need.Service.Facet() == "" || need.Local != nil)
+		if b.Added {
 			b.Server = c.addServer(need.Service, *cmp.Or(need.Local, &detect.Local{}))
 		}
 		value := func(text string) string { return c.fill(need.Service.Imported(text)) }
@@ -223,7 +224,8 @@ func ServerURL(provided detect.Service, host string, variables map[string]string
 		return ""
 	}
 	var s types.ServiceConfig
-	s.Name, s.Environment = host, types.MappingWithEquals{}
+	s.Name = host
+	s.Environment = types.MappingWithEquals{}
 	for name, value := range variables { // any order: each has its own name
 		s.Environment[name] = &value
 	}

@@ -93,7 +93,8 @@ func (c *conversion) dockerfileOf(s *service) (d *dockerfile, file string) {
 	text := s.Build.DockerfileInline
 	if text == "" {
 		_, dir := c.pathOf(cmp.Or(s.Build.Context, "."))
-		if file = cmp.Or(c.resolve(s.Build.Dockerfile), "Dockerfile"); dir == "" {
+		file = cmp.Or(c.resolve(s.Build.Dockerfile), "Dockerfile")
+		if dir == "" {
 			return nil, ""
 		}
 		if !filepath.IsAbs(file) {

@@ -61,7 +61,8 @@ type Source struct {
 
 // withFolders returns the source with absolute folders. dir is that of the first file.
 func (s Source) withFolders(dir string) (_ Source, err error) {
-	if s.Root, err = filepath.Abs(cmp.Or(s.Root, dir)); err == nil {
+	s.Root, err = filepath.Abs(cmp.Or(s.Root, dir))
+	if err == nil {
 		s.Model, err = filepath.Abs(cmp.Or(s.Model, s.Root))
 	}
 	return s, err
@@ -218,7 +219,8 @@ func (c *conversion) run() (*Application, error) {
 	for _, s := range c.services {
 		c.readDependencies(s)
 	}
-	if c.orderBuilds(); c.program != nil {
+	c.orderBuilds()
+	if c.program != nil {
 		c.shareSecrets()
 	}
 	for _, s := range c.services {

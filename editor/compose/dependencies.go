@@ -39,7 +39,8 @@ func (c *conversion) count() {
 		}
 	}
 	for _, s := range c.services {
-		if s.copies = s.GetScale(); !running[s] {
+		s.copies = s.GetScale()
+		if !running[s] {
 			s.copies = 0
 			c.note(s.Name, Changed, "profiles", "it has no instance; to run it, set %s=%s in .env and convert again",
 				profilesVariable, s.Profiles[0])
@@ -108,12 +109,15 @@ func (c *conversion) noteNetworks() {
 		}
 	}
 	slices.Sort(used)
-	if used = slices.Compact(used); len(used) > 1 {
+	used = slices.Compact(used)
+	if len(used) > 1 {
 		c.note("", Changed, "networks", "%s become one network, so all services reach each other",
 			strings.Join(used, ", "))
 	}
 	for _, name := range used {
-		switch n, key := c.project.Networks[name], "networks."+name; {
+		n := c.project.Networks[name]
+		key := "networks." + name
+		switch {
 		case bool(n.External):
 			c.note("", Left, key, "this external network is not joined, so its other containers are not reached")
 		case n.Internal:

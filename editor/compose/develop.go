@@ -12,7 +12,8 @@ func (c *conversion) convertWatch(s *service) {
 		return
 	}
 	for n, rule := range s.Develop.Watch {
-		name, action := strconv.Itoa(n+1), image.WatchAction(rule.Action)
+		name := strconv.Itoa(n + 1)
+		action := image.WatchAction(rule.Action)
 		value, _ := c.pathOf(rule.Path)
 		if action.Copies() {
 			value += ":" + rule.Target

@@ -42,7 +42,8 @@ func parseDockerfile(text string, given map[string]string, target string) *docke
 	instructions, err := dockersyntax.Parse(text)
 	d := &dockerfile{err: err}
 	global := &stage{env: map[string]instruction{}, args: map[string]instruction{}}
-	named, current := map[string]*stage{}, global
+	named := map[string]*stage{}
+	current := global
 
 	for _, i := range instructions {
 		switch {
@@ -50,12 +51,14 @@ func parseDockerfile(text string, given map[string]string, target string) *docke
 			next := stage{base: global.expand(i, i.Args[0]), env: map[string]instruction{}}
 			if earlier := named[strings.ToLower(next.base)]; earlier != nil {
 				next = *earlier
-				next.env, next.exposed = maps.Clone(next.env), slices.Clone(next.exposed)
+				next.env = maps.Clone(next.env)
+				next.exposed = slices.Clone(next.exposed)
 			} else {
 				d.images = append(d.images, next.base)
 			}
 
-			next.line, next.args = i.Line, map[string]instruction{}
+			next.line = i.Line
+			next.args = map[string]instruction{}
 			current = &next
 			if len(i.Args) > 2 {
 				named[strings.ToLower(i.Args[2])] = current

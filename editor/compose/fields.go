@@ -170,7 +170,8 @@ func optionText(v reflect.Value) string {
 	case map[string]*types.UlimitsConfig:
 		limits := map[string]string{}
 		for name, l := range value {
-			if limits[name] = fmt.Sprint(l.Single); l.Single == 0 {
+			limits[name] = fmt.Sprint(l.Single)
+			if l.Single == 0 {
 				limits[name] = fmt.Sprintf("%d:%d", l.Soft, l.Hard)
 			}
 		}

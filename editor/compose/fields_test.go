@@ -114,7 +114,8 @@ func fill(v reflect.Value, depth int) {
 func TestFreshTable(t *testing.T) {
 	var b strings.Builder
 	row := func(key string, t treatment) {
-		fate, text := t.Fate, t.Text
+		fate := t.Fate
+		text := t.Text
 		if t.option != "" {
 			text = "`option." + t.option + "`"
 		}

@@ -133,12 +133,14 @@ func (c *conversion) noteFiles() {
 
 // noteOtherDotenv reports a .env beside the first Compose file, if that is not in the root of the project.
 func (c *conversion) noteOtherDotenv() {
-	file, inRoot := filepath.Join(c.dir, ".env"), filepath.Join(c.source.Root, ".env")
+	file := filepath.Join(c.dir, ".env")
+	inRoot := filepath.Join(c.source.Root, ".env")
 	if len(c.dotenv) == 0 || file == inRoot || !isFile(file) {
 		return
 	}
 
-	at, root := Position{File: c.lines.shown(file)}, c.lines.shown(c.source.Root)
+	at := Position{File: c.lines.shown(file)}
+	root := c.lines.shown(c.source.Root)
 	if c.source.Listed && isFile(inRoot) {
 		c.noteAt(at, "", ToDo, "", "a plan reads .env in %s only; copy these variables into that file", root)
 		return

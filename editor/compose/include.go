@@ -41,7 +41,8 @@ func (c *conversion) fileOf(s *service) string {
 // first; "" if there is none.
 func (c *conversion) includer(included string) (file string, given []string) {
 	for _, f := range c.lines.files {
-		file, dir := filepath.Join(c.lines.base, f.name), c.dir
+		file := filepath.Join(c.lines.base, f.name)
+		dir := c.dir
 		if f.included {
 			dir = filepath.Dir(file)
 		}

@@ -19,13 +19,20 @@ type treatment struct {
 	whole bool
 }
 
-func own(text string) treatment               { return treatment{Text: text} }
-func all(text string) treatment               { return treatment{Text: text, whole: true} }
-func left(text i18n.Text) treatment           { return treatment{Fate: Left, Text: i18n.Key(text)} }
-func idle(text string) treatment              { return treatment{Fate: Idle, Text: text} }
-func option(name string) treatment            { return treatment{Fate: Kept, option: name} }
-func (t treatment) but(v ...string) treatment { t.usual = v; return t }
-func (t treatment) asked() treatment          { t.consent = true; return t }
+func own(text string) treatment     { return treatment{Text: text} }
+func all(text string) treatment     { return treatment{Text: text, whole: true} }
+func left(text i18n.Text) treatment { return treatment{Fate: Left, Text: i18n.Key(text)} }
+func idle(text string) treatment    { return treatment{Fate: Idle, Text: text} }
+func option(name string) treatment  { return treatment{Fate: Kept, option: name} }
+func (t treatment) but(v ...string) treatment {
+	t.usual = v
+	return t
+}
+
+func (t treatment) asked() treatment {
+	t.consent = true
+	return t
+}
 
 // ofHost is the option for a namespace, which a container can share with the host only.
 func ofHost(name string) treatment {

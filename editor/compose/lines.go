@@ -79,11 +79,13 @@ func (l *lines) findItem(service, key, text string) (at Position) {
 		line, depth, node := descend(f.root, keys)
 		if depth == len(keys) && text != "" {
 			if item := firstScalar(node, func(value string) bool { return strings.Contains(value, text) }); item > 0 {
-				line, depth = item, depth+1
+				line = item
+				depth++
 			}
 		}
 		if depth > 0 && depth >= best {
-			at, best = Position{f.name, line}, depth
+			at = Position{f.name, line}
+			best = depth
 		}
 	}
 	return at
@@ -96,7 +98,9 @@ func descend(node *yaml.Node, keys []string) (line, depth int, value *yaml.Node)
 		if key == nil {
 			break
 		}
-		line, depth, node = key.Line, depth+1, value
+		line = key.Line
+		depth++
+		node = value
 	}
 	return line, depth, node
 }

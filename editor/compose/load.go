@@ -52,7 +52,8 @@ func open(s Source) (*reader, error) {
 		return nil, i18n.Errorf("find the folder of %s: %w", s.Files[0], err)
 	}
 	r := &reader{dir: dir, missing: map[string]bool{}, foreign: map[string]bool{}}
-	if r.source, err = s.withFolders(dir); err != nil {
+	r.source, err = s.withFolders(dir)
+	if err != nil {
 		return nil, err
 	}
 	r.lines = &lines{base: r.source.shownFrom(dir)}
@@ -128,7 +129,9 @@ func (r *reader) load(ctx context.Context) (*types.Project, error) {
 		return nil, r.blame(ctx, err)
 	}
 	project, err := guarded(ctx, loader.LoadWithContext, r.fresh(), r.options, func(o *loader.Options) {
-		o.SkipNormalization, o.SkipDefaultValues, o.SkipConsistencyCheck = true, true, true
+		o.SkipNormalization = true
+		o.SkipDefaultValues = true
+		o.SkipConsistencyCheck = true
 	})
 	if err != nil {
 		return nil, r.blame(ctx, err)
@@ -163,9 +166,12 @@ func (r *reader) options(o *loader.Options) {
 	o.SetProjectName(cmp.Or(loader.NormalizeProjectName(cmp.Or(named, filepath.Base(r.dir))), "app"), named != "")
 	o.Profiles = []string{"*"}
 	o.ResourceLoaders = []loader.ResourceLoader{others{r.dir, r.lines}}
-	o.SkipResolveEnvironment, o.SkipResolveLabels = true, true // these files may be missing here
+	// these files may be missing here
+	o.SkipResolveEnvironment = true
+	o.SkipResolveLabels = true
 	o.Interpolate.Substitute = func(text string, values template.Mapping) (string, error) {
-		r.last, r.included = text, values
+		r.last = text
+		r.included = values
 		return r.substitute(text, values)
 	}
 	o.Interpolate.TypeCastMapping = r.casts(o.Interpolate.TypeCastMapping)
@@ -178,7 +184,10 @@ func (r *reader) blame(ctx context.Context, problem error) error {
 	fail := func(err error) error { return i18n.Errorf("read %s: %w%s", names, err, r.oddities()) }
 	raw, err := guarded(ctx, loader.LoadModelWithContext, r.fresh(), func(o *loader.Options) {
 		r.options(o)
-		o.SkipValidation, o.SkipNormalization, o.SkipInterpolation, o.ResolvePaths = true, true, true, false
+		o.SkipValidation = true
+		o.SkipNormalization = true
+		o.SkipInterpolation = true
+		o.ResolvePaths = false
 	})
 	if err != nil {
 		return fail(clean(problem))
@@ -198,7 +207,9 @@ func (r *reader) blame(ctx context.Context, problem error) error {
 			details.ConfigFiles = []types.ConfigFile{file}
 			_, err := guarded(ctx, loader.LoadWithContext, details, func(o *loader.Options) {
 				r.options(o)
-				o.SkipNormalization, o.SkipConsistencyCheck, o.SkipExtends = true, true, true
+				o.SkipNormalization = true
+				o.SkipConsistencyCheck = true
+				o.SkipExtends = true
 			})
 			if err != nil {
 				at, text := located(name, key, clean(err).Error())
@@ -248,7 +259,8 @@ func (r *reader) without(value any) i18n.Text {
 
 // located removes the path of the key from an error of the library: services.web.ports.0, or 'services[web].ports[0]'.
 func located(service, key, text string) (at, rest string) {
-	service, key = regexp.QuoteMeta(service), regexp.QuoteMeta(key)
+	service = regexp.QuoteMeta(service)
+	key = regexp.QuoteMeta(key)
 	path := regexp.MustCompile(`'?services[.\[]` + service + `\]?\.(` + key + `[^ ':]*)'?:? `)
 	if m := path.FindStringSubmatchIndex(text); m != nil {
 		return text[m[2]:m[3]], text[:m[0]] + text[m[1]:]

@@ -18,7 +18,8 @@ func (c *conversion) addServer(provided detect.Service, l detect.Local) string {
 		name = "local-" + name
 	}
 	s := types.ServiceConfig{Name: c.freeName(name)}
-	s.Restart, s.Environment = types.RestartPolicyAlways, types.MappingWithEquals{}
+	s.Restart = types.RestartPolicyAlways
+	s.Environment = types.MappingWithEquals{}
 	set := func(name, value string) {
 		if value != "" {
 			s.Environment[name] = new(literal(value))
@@ -27,12 +28,14 @@ func (c *conversion) addServer(provided detect.Service, l detect.Local) string {
 	data := ""
 	switch provided {
 	case detect.PostgreSQL:
-		s.Image, data = "postgres:17", "/var/lib/postgresql/data"
+		s.Image = "postgres:17"
+		data = "/var/lib/postgresql/data"
 		set("POSTGRES_HOST_AUTH_METHOD", "trust")
 		set("POSTGRES_USER", l.User)
 		set("POSTGRES_DB", l.Database)
 	case detect.MariaDB:
-		s.Image, data = "mariadb:11", "/var/lib/mysql"
+		s.Image = "mariadb:11"
+		data = "/var/lib/mysql"
 		set("MARIADB_DATABASE", cmp.Or(l.Database, "app"))
 		if l.User != "" && l.User != "root" {
 			set("MARIADB_RANDOM_ROOT_PASSWORD", "yes")
@@ -42,16 +45,21 @@ func (c *conversion) addServer(provided detect.Service, l detect.Local) string {
 			set("MARIADB_ALLOW_EMPTY_ROOT_PASSWORD", "yes")
 		}
 	case detect.Redis:
-		if s.Image, data = "redis:7", "/data"; !c.source.RedisDumpsOnly {
+		s.Image = "redis:7"
+		data = "/data"
+		if !c.source.RedisDumpsOnly {
 			s.Command = []string{lineMark, DurableCommand(s.Image)}
 		}
 	case detect.RabbitMQ:
-		s.Image, data = "rabbitmq:4", "/var/lib/rabbitmq"
+		s.Image = "rabbitmq:4"
+		data = "/var/lib/rabbitmq"
 		set("RABBITMQ_DEFAULT_USER", l.User)
 		set("RABBITMQ_DEFAULT_PASS", l.Password)
 		set("RABBITMQ_DEFAULT_VHOST", l.Database)
 	default:
-		if s.Image, data = "mongo:8", "/data/db"; l.Legacy {
+		s.Image = "mongo:8"
+		data = "/data/db"
+		if l.Legacy {
 			s.Image = "mongo:4.4"
 		}
 		if l.Password != "" {
@@ -85,7 +93,8 @@ func (c *conversion) avoidServerPorts() {
 // relayServer lets the program reach a server on localhost, as on the machine of its developers: at the port that the
 // Compose file publishes, else at that of the code, else at the usual one.
 func (c *conversion) relayServer(b *Binding) {
-	p, inner := c.program, portNumber(servers[b.Service].port)
+	p := c.program
+	inner := portNumber(servers[b.Service].port)
 	port := inner
 	if b.Local != nil {
 		port = cmp.Or(int(b.Local.Port), port)
@@ -98,7 +107,7 @@ func (c *conversion) relayServer(b *Binding) {
 	address := fmt.Sprint("localhost:", port)
 	if port != int(p.Port) &&
 		!slices.ContainsFunc(c.app.Bindings, func(o Binding) bool { return slices.Contains(o.Addresses, address) }) {
-		b.Addresses, p.localhost = []string{address},
-			append(p.localhost, fmt.Sprintf("%d:%s:%d", port, b.Server, inner))
+		b.Addresses = []string{address}
+		p.localhost = append(p.localhost, fmt.Sprintf("%d:%s:%d", port, b.Server, inner))
 	}
 }

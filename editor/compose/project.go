@@ -96,9 +96,11 @@ func (c *conversion) addProgram(described Program) error {
 	}
 	env := filepath.Join(c.dir, ".env")
 	like := types.ServiceConfig{}
-	like.Restart, like.EnvFiles = types.RestartPolicyAlways, []types.EnvFile{{Path: env}}
+	like.Restart = types.RestartPolicyAlways
+	like.EnvFiles = []types.EnvFile{{Path: env}}
 	like.Build = &types.BuildConfig{Context: c.dir, Dockerfile: literal(relative(c.dir, file))}
-	like.Environment, like.DependsOn = types.MappingWithEquals{}, types.DependsOnConfig{}
+	like.Environment = types.MappingWithEquals{}
+	like.DependsOn = types.DependsOnConfig{}
 	c.setVariables(&like)
 	if err := c.bindServices(&like); err != nil {
 		return err
@@ -125,19 +127,23 @@ func (c *conversion) addProgram(described Program) error {
 
 // readDockerfile returns the Dockerfile of the program with its path. It writes a generated one.
 func (c *conversion) readDockerfile() (d *dockerfile, file string, err error) {
-	p, text := c.program, ""
-	if file = p.Dockerfile; p.isGenerated() {
+	p := c.program
+	text := ""
+	file = p.Dockerfile
+	if p.isGenerated() {
 		file = filepath.Join(c.source.Model, generatedFile)
 		text, err = p.Description.Dockerfile()
 		c.file(generatedFile, text)
-		c.app.Language, c.app.Apps = strings.Join(p.Summary, ", "), p.Project.Apps
+		c.app.Language = strings.Join(p.Summary, ", ")
+		c.app.Apps = p.Project.Apps
 		c.app.Sources = append(c.app.Sources, p.Project.Manifest)
 	} else {
 		text, err = readText(file)
 		c.lines.add(file, "", false)
 		c.app.Sources = append(c.app.Sources, c.lines.shown(file))
 	}
-	if p.dockerfile = c.lines.shown(file); err != nil {
+	p.dockerfile = c.lines.shown(file)
+	if err != nil {
 		return nil, "", i18n.Errorf("read %s: %w", p.dockerfile, reason(err))
 	}
 	d = parseDockerfile(text, nil, "")
@@ -161,7 +167,9 @@ type process struct {
 
 // readProcesses returns the lines of the Procfile, and the processes that the description adds.
 func (c *conversion) readProcesses() (list []process, err error) {
-	p, file, text := c.program, filepath.Join(c.dir, packages.Procfile), ""
+	p := c.program
+	file := filepath.Join(c.dir, packages.Procfile)
+	text := ""
 	if isFile(file) {
 		if text, err = readText(file); err != nil {
 			return nil, i18n.Errorf("read %s: %w", file, reason(err))
@@ -212,7 +220,8 @@ func (c *conversion) addProcesses(like types.ServiceConfig, d *dockerfile, list 
 	release := ""
 	for _, next := range list {
 		s := like
-		s.Environment, s.DependsOn = maps.Clone(like.Environment), maps.Clone(like.DependsOn)
+		s.Environment = maps.Clone(like.Environment)
+		s.DependsOn = maps.Clone(like.DependsOn)
 		s.Name = c.freeName(next.name)
 		c.setCommand(&s, d, next.command)
 		if p.isGenerated() {
@@ -231,8 +240,12 @@ func (c *conversion) addProcesses(like types.ServiceConfig, d *dockerfile, list 
 				Context:    c.dir,
 				Dockerfile: literal(relative(c.dir, filepath.Join(c.source.Model, schemaFile))),
 			}
-			s.Environment, s.EnvFiles, s.Volumes = next.variables, nil, nil
-			s.Restart, release, p.commands[s.Name] = "", s.Name, ""
+			s.Environment = next.variables
+			s.EnvFiles = nil
+			s.Volumes = nil
+			s.Restart = ""
+			release = s.Name
+			p.commands[s.Name] = ""
 			p.loaded = map[string]string{s.Name: next.loads}
 		case next.name == detect.WebProcess && p.isGenerated():
 			port := strconv.Itoa(int(p.Port))
@@ -240,7 +253,8 @@ func (c *conversion) addProcesses(like types.ServiceConfig, d *dockerfile, list 
 		case next.name == detect.WebProcess:
 			s = c.withPort(s, d, instruction{next.command, next.at.Line})
 		case next.name == detect.ReleaseProcess:
-			s.Restart, release = "", s.Name
+			s.Restart = ""
+			release = s.Name
 		case next.command == "":
 			s.Restart = types.RestartPolicyOnFailure // it may be a script that ends
 		case image.IsInteractive(next.name):
@@ -249,7 +263,8 @@ func (c *conversion) addProcesses(like types.ServiceConfig, d *dockerfile, list 
 				"it has no instance, because it needs a terminal; run it with: roboconf exec %s -- %s",
 				detect.WebProcess, next.command)
 		}
-		c.project.Services[s.Name], p.processes = s, append(p.processes, s.Name)
+		p.processes = append(p.processes, s.Name)
+		c.project.Services[s.Name] = s
 		if next.name == detect.WebProcess {
 			c.chooseBalancer(s.Name)
 		}

@@ -144,7 +144,8 @@ func (c *conversion) convertEnvironment(s *service) {
 	var files []string
 	for _, f := range s.EnvFiles {
 		name, onDisk := c.pathOf(f.Path)
-		if name = undotted(name); f.Format == "raw" {
+		name = undotted(name)
+		if f.Format == "raw" {
 			name = image.Raw + name
 		}
 		if !f.Required {
@@ -280,10 +281,12 @@ func (c *conversion) convertLifecycle(s *service) {
 	}
 	s.set(image.KeyStartAfter, list(after))
 	s.setFlag(load.KeyJob, s.job)
-	restart, delay := s.Restart, ""
+	restart := s.Restart
+	delay := ""
 	if s.Deploy != nil && s.Deploy.RestartPolicy != nil { // it wins in Compose too
 		p := s.Deploy.RestartPolicy
-		restart, delay = cmp.Or(p.Condition, "any"), duration(p.Delay)
+		restart = cmp.Or(p.Condition, "any")
+		delay = duration(p.Delay)
 		if restart == load.RestartOnFailure && p.MaxAttempts != nil {
 			restart += fmt.Sprint(":", *p.MaxAttempts)
 		}

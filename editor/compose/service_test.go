@@ -22,7 +22,8 @@ func project(t *testing.T, files map[string]string, from Source) (*Application, 
 	for i, name := range from.Files {
 		from.Files[i] = filepath.Join(dir, name)
 	}
-	from.Model, from.Root = filepath.Join(dir, from.Root, "roboconf"), filepath.Join(dir, from.Root)
+	from.Model = filepath.Join(dir, from.Root, "roboconf")
+	from.Root = filepath.Join(dir, from.Root)
 	from.LookupEnv = func(name string) (string, bool) { return "3", name == "FROM_SHELL" }
 	return ReadFrom(t.Context(), from, "demo")
 }
@@ -280,7 +281,8 @@ secrets: {key: {external: true}}
 20: networks: back, default become one network
 20: networks.back: internal is left out
 22: volumes.data: the external volume data is used`) {
-		if want = "compose.yaml:" + strings.TrimSpace(want); !strings.Contains(report(app), want) {
+		want = "compose.yaml:" + strings.TrimSpace(want)
+		if !strings.Contains(report(app), want) {
 			t.Errorf("no %q in\n%s", want, report(app))
 		}
 	}

@@ -15,7 +15,9 @@ func TestTagsOfTheUserAreLiteral(t *testing.T) {
 	s.put(image.KeyEnv+"DATABASE_URL", c.fill("{{sql_0_url}}"))
 	s.put(image.KeyCommand, "echo {{ip}}")
 
-	if got, want := c.literalVariables(s), []string{"GREETING"}; !slices.Equal(got, want) {
+	got := c.literalVariables(s)
+	want := []string{"GREETING"}
+	if !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }

@@ -74,9 +74,11 @@ func TestUnsetVariablesAreNamed(t *testing.T) {
 	} {
 		for _, keys := range list {
 			app, err := read(t, "services: {web: {build: ., "+keys+"}}\nvolumes: {data: {}}")
-			want, got := "gives a value to V", fmt.Sprint(err)
+			want := "gives a value to V"
+			got := fmt.Sprint(err)
 			if converted {
-				want, got = `: V;|V is required`, fmt.Sprint(app)
+				want = `: V;|V is required`
+				got = fmt.Sprint(app)
 			}
 			if !regexp.MustCompile(want).MatchString(got) || strings.Contains(got, "\x00") {
 				t.Errorf("%s: want %q in %q, %v", keys, want, got, err)

@@ -38,13 +38,15 @@ func (r *reader) substitute(text string, included template.Mapping) (string, err
 		func(part string, values template.Mapping, c *template.Config) (string, error) {
 			rest := ""
 			if end := closing(part); end > 0 {
-				part, rest = part[:end], part[end:]
+				rest = part[end:]
+				part = part[:end]
 			}
 			value, applied, err := template.DefaultReplacementAppliedFunc(part, values, c)
 			_, required := errors.AsType[*template.MissingRequiredError](err)
 			if name := variableName.FindStringSubmatch(part); name != nil && (required || err == nil && !applied) {
 				r.missing[name[1]] = r.missing[name[1]] || required
-				value, err = "", nil
+				value = ""
+				err = nil
 			}
 			if err == nil && rest != "" {
 				rest, err = r.substitute(rest, included)
@@ -67,7 +69,8 @@ func splitOutside(text string) (parts []string) {
 		case strings.HasPrefix(text[i:], "${"):
 			i += max(closing(text[i:])-1, 0)
 		case text[i] == ':':
-			parts, start = append(parts, text[start:i]), i+1
+			parts = append(parts, text[start:i])
+			start = i + 1
 		}
 	}
 	return append(parts, text[start:])
@@ -100,7 +103,8 @@ func closing(text string) int {
 		case '{':
 			depth++
 		case '}':
-			if depth--; depth == 0 {
+			depth--
+			if depth == 0 {
 				return i + 1
 			}
 		}

@@ -30,7 +30,8 @@ func (c *conversion) convertVolumes(s *service) {
 		for _, v := range other.Volumes {
 			same := func(own types.ServiceVolumeConfig) bool { return own.Target == v.Target }
 			if mode == "ro" {
-				v.ReadOnly, v.Extensions = true, nil
+				v.ReadOnly = true
+				v.Extensions = nil
 			}
 			if v.Source != "" && !slices.ContainsFunc(s.Volumes, same) {
 				c.convertVolume(s, v)

@@ -34,7 +34,8 @@ func (c *conversion) file(name, text string) {
 // write generates the files of the application.
 func (c *conversion) write() {
 	graph := "# What all machines have in common.\n" + machineComponent + " {\n\tinstaller: target;\n}\n"
-	instances, shared := "", c.program != nil &&
+	instances := ""
+	shared := c.program != nil &&
 		(c.program.isGenerated() || len(c.program.facets) > 0 || c.source.Shared)
 	if shared {
 		graph += "\n# What the processes of the program have in common.\n" +
@@ -47,7 +48,8 @@ func (c *conversion) write() {
 	for _, s := range c.services {
 		if s.backend {
 			machine, instance := c.balancerOf(s)
-			graph, instances = graph+machine, instances+instance
+			graph += machine
+			instances += instance
 		}
 		graph += s.components(shared && c.isProcess(s))
 		instances += s.instances()
@@ -58,7 +60,8 @@ func (c *conversion) write() {
 		})
 		if c.program != nil {
 			added := &c.app.Services[len(c.app.Services)-1]
-			added.Command, added.Loads = c.program.commands[s.Name], c.program.loaded[s.Name]
+			added.Command = c.program.commands[s.Name]
+			added.Loads = c.program.loaded[s.Name]
 		}
 	}
 	descriptor := fmt.Sprintf(descriptorText, c.app.Name)
@@ -94,7 +97,8 @@ func (s *service) components(extendsProgram bool) string {
 	b.WriteString(";\n")
 	imports := slices.Clone(s.variables)
 	for _, d := range s.imports {
-		if imports = append(imports, d.on.component+".ip"); d.optional {
+		imports = append(imports, d.on.component+".ip")
+		if d.optional {
 			imports[len(imports)-1] += " (optional)"
 		}
 	}

@@ -71,7 +71,8 @@ func (r *reader) casts(library map[tree.Path]interpolation.Cast) map[tree.Path]i
 	add(ofServices("volumes.[].source"), func(value string) any { return r.keepSource(r.last, value) })
 	add([]string{"volumes.*.name", "volumes.*.external.name"}, func(string) any { return r.last })
 	add([]string{"volumes.*.driver_opts.*"}, r.keepDriverOption)
-	casts["services.*.ports.[]"], casts["services.*.volumes.[]"] = r.keepPort, r.keepVolume
+	casts["services.*.ports.[]"] = r.keepPort
+	casts["services.*.volumes.[]"] = r.keepVolume
 	return casts
 }
 
@@ -214,7 +215,8 @@ func (r *reader) pathOf(loaded string) (written, onDisk string) {
 	default:
 		return p.written, p.resolved
 	}
-	if written = p.written; relative(r.source.Root, folder) != "." {
+	written = p.written
+	if relative(r.source.Root, folder) != "." {
 		written = dotted(literal(relative(r.source.Root, folder))) + "/" + strings.TrimPrefix(written, "./")
 	}
 	return written, filepath.Join(folder, p.resolved)

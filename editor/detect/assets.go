@@ -21,13 +21,18 @@ func (p *Project) Assets(requiresScript bool) Assets {
 	}
 	// The choice of the language has noted that this file is not built.
 	p.Findings = slices.DeleteFunc(p.Findings, func(f Finding) bool { return f.At == Place{File: "package.json"} })
-	manager, install, files := "npm", "npm install", p.Glob("package.json", ".npmrc")
+	manager := "npm"
+	install := "npm install"
+	files := p.Glob("package.json", ".npmrc")
 	lock := p.First("yarn.lock", "pnpm-lock.yaml", "package-lock.json")
 	switch lock {
 	case "yarn.lock":
-		manager, install, files = "yarn", "yarn install", append(files, p.Glob(".yarnrc*", ".yarn/releases/*")...)
+		manager = "yarn"
+		install = "yarn install"
+		files = append(files, p.Glob(".yarnrc*", ".yarn/releases/*")...)
 	case "pnpm-lock.yaml":
-		manager, install = "pnpm@9", "pnpm install"
+		manager = "pnpm@9"
+		install = "pnpm install"
 	}
 	a := Assets{
 		Setup:   Steps(Apt("nodejs", "npm"), If(manager != "npm", Run("npm install --global "+manager))),

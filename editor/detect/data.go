@@ -52,7 +52,8 @@ func baseOf(file, line string) string {
 func (p *Project) findData(d *Description) {
 	add := func(at Place, name string) {
 		folder := name[len(strings.TrimSuffix(name, "/")):]
-		if name = strings.TrimPrefix(name, "/"); besideFile.MatchString(p.baseLine(at)) {
+		name = strings.TrimPrefix(name, "/")
+		if besideFile.MatchString(p.baseLine(at)) {
 			name = path.Join(baseOf(at.File, p.baseLine(at)), name)
 		}
 		name = path.Clean(name) + folder
@@ -64,7 +65,8 @@ func (p *Project) findData(d *Description) {
 		}
 	}
 	for _, name := range p.Keep {
-		if name = path.Clean(name); !filepath.IsLocal(name) || name == "." {
+		name = path.Clean(name)
+		if !filepath.IsLocal(name) || name == "." {
 			p.Fail(Place{File: "--keep " + name}, "name a file or a folder inside the project")
 		} else if p.hasCode(name) {
 			p.Fail(Place{File: "--keep " + name},
@@ -145,10 +147,12 @@ func (p *Project) writtenFile(source string) (Place, string) {
 		return Place{}, ""
 	}
 	for _, call := range writes.FindAllStringSubmatchIndex(text, -1) {
-		argument, offset := text[max(call[2], call[4], call[6]):max(call[3], call[5], call[7])], call[0]
+		argument := text[max(call[2], call[4], call[6]):max(call[3], call[5], call[7])]
+		offset := call[0]
 		if word.MatchString(argument) {
 			if set := regexp.MustCompile(`\b` + argument + `\s*=.*`).FindStringIndex(text); set != nil {
-				argument, offset = text[set[0]:set[1]], set[0]
+				argument = text[set[0]:set[1]]
+				offset = set[0]
 			}
 		}
 		if name := dataFile.FindString(argument); name != "" && !strings.Contains(name, "package") {
@@ -179,7 +183,8 @@ func (d *Description) keepData() Step {
 			links = append(links, Line("ln -s %s /", path.Join(DataDir, path.Base(name))))
 		}
 	}
-	if files = slices.DeleteFunc(files, isAbove); links != nil {
+	files = slices.DeleteFunc(files, isAbove)
+	if links != nil {
 		lines = append(lines, "mkdir -p "+DataDir)
 	}
 	for _, dir := range folders {

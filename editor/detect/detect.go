@@ -125,10 +125,12 @@ func Describe(languages []Language, p *Project) (*Description, error) {
 	if p.App != "" && p.Apps == nil {
 		return nil, i18n.Errorf("--app %s: this %s project has only one program; leave it out", p.App, l.Name)
 	}
-	if p.applyProcfile(d); d.Start == "" && !p.hasWorkers() {
+	p.applyProcfile(d)
+	if d.Start == "" && !p.hasWorkers() {
 		return nil, &NoStartError{l.Name, p.Manifest}
 	}
-	d.Port, d.debian = cmp.Or(p.Port, d.Port, DefaultPort), p.Debian
+	d.Port = cmp.Or(p.Port, d.Port, DefaultPort)
+	d.debian = p.Debian
 	p.findSecrets(d)
 	p.readAppJSON(d)
 	p.readAptfile(d)
@@ -138,7 +140,8 @@ func Describe(languages []Language, p *Project) (*Description, error) {
 	p.warnOfSharedVolumes(d)
 	hasDriver := d.needsSQL()
 	p.settleNeeds(d)
-	if p.settleRelease(d, hasDriver); p.err == nil {
+	p.settleRelease(d, hasDriver)
+	if p.err == nil {
 		_, p.err = d.Dockerfile()
 	}
 	return d, p.err
@@ -150,11 +153,15 @@ func Services(languages []Language, p *Project) *Description {
 	d := &Description{}
 	if l, err := p.choose(languages); err == nil {
 		if whole := l.Describe(p); whole != nil {
-			d.Needs, d.Variables, d.LegacyMongoDB = whole.Needs, whole.Variables, whole.LegacyMongoDB
+			d.Needs = whole.Needs
+			d.Variables = whole.Variables
+			d.LegacyMongoDB = whole.LegacyMongoDB
 		}
 	}
 	p.readAppJSON(d)
-	p.Findings, p.Apps, d.Env = nil, nil, nil
+	p.Findings = nil
+	p.Apps = nil
+	d.Env = nil
 	p.settleNeeds(d)
 	return d
 }
@@ -162,9 +169,11 @@ func Services(languages []Language, p *Project) *Description {
 // applyProcfile replaces the commands that a language found by those that the user wrote.
 func (p *Project) applyProcfile(d *Description) {
 	if line := cmp.Or(p.Start, p.Processes[WebProcess]); line != "" {
-		d.Start, d.Worker = line, false
+		d.Start = line
+		d.Worker = false
 	} else if p.hasWorkers() {
-		d.Start, d.Worker = "", true
+		d.Start = ""
+		d.Worker = true
 	}
 }
 

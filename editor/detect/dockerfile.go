@@ -157,7 +157,8 @@ var wildcards = strings.NewReplacer("[", "[[]", "*", "[*]", "?", "[?]")
 
 // CopyFrom is Copy from an earlier stage.
 func CopyFrom(stage string, paths ...string) Step {
-	flags, words := "--chown="+AppUser+":"+AppUser, strings.Join(paths, " ")
+	flags := "--chown=" + AppUser + ":" + AppUser
+	words := strings.Join(paths, " ")
 	if stage != "" {
 		flags = "--from=" + stage + " " + flags
 	}
@@ -218,10 +219,12 @@ func dockerfileOf(title string, r debian.Release, stages []Stage, last ...Step) 
 	lines := []string{"# " + title + ". Written by roboconf, which keeps your edits."}
 	r = fallbackRelease(r, stages)
 	for _, s := range stages {
-		if lines = append(lines, ""); s.Fallback != nil {
+		lines = append(lines, "")
+		if s.Fallback != nil {
 			lines = append(lines, fallbackComment(r, s.Fallback))
 		}
-		if lines = append(lines, "FROM "+s.From); s.Name != "" {
+		lines = append(lines, "FROM "+s.From)
+		if s.Name != "" {
 			lines[len(lines)-1] += " AS " + s.Name
 		}
 		lines = append(lines, Steps(s.Steps...).lines...)

@@ -125,7 +125,9 @@ func (p *Project) settingsAround(at Place) Local {
 			continue
 		}
 		for _, m := range localSetting.FindAllStringSubmatch(line, -1) {
-			switch key, value := strings.ToLower(m[1]), cmp.Or(m[2:]...); {
+			key := strings.ToLower(m[1])
+			value := cmp.Or(m[2:]...)
+			switch {
 			case computed.MatchString(value):
 			case key == "port":
 				l.Port = cmp.Or(l.Port, databasePort(value))

@@ -8,7 +8,10 @@ import (
 )
 
 // Reads records variables that a library reads for the program, although the code does not name them.
-func (p *Project) Reads(names ...string) { p.settings, p.words = append(p.settings, names...), nil }
+func (p *Project) Reads(names ...string) {
+	p.settings = append(p.settings, names...)
+	p.words = nil
+}
 
 // capitals returns the whole words in capitals that the code has.
 func (p *Project) capitals() map[string]bool {

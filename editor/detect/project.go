@@ -105,7 +105,8 @@ func (p *Project) First(names ...string) string {
 // Glob returns the files that match patterns of path.Match, in the order of the patterns.
 func (p *Project) Glob(patterns ...string) (names []string) {
 	for _, pattern := range patterns {
-		prefix, depth := pattern[:strings.IndexAny(pattern+"*", `*?[\`)], strings.Count(pattern, "/")
+		prefix := pattern[:strings.IndexAny(pattern+"*", `*?[\`)]
+		depth := strings.Count(pattern, "/")
 		at, _ := slices.BinarySearch(p.Files, prefix)
 		for _, name := range p.Files[at:] {
 			if !strings.HasPrefix(name, prefix) {
@@ -154,7 +155,8 @@ func (p *Project) Find(name, text string) Place {
 func (p *Project) LineAt(at Place) string {
 	n := 0
 	for line := range strings.SplitSeq(p.Code(at.File), "\n") {
-		if n++; n == at.Line {
+		n++
+		if n == at.Line {
 			return line
 		}
 	}
@@ -253,7 +255,8 @@ func (p *Project) Fail(at Place, format i18n.Text, args ...any) {
 
 // ChooseApp returns the one of several programs that the user chose, or else the first, which a finding names.
 func (p *Project) ChooseApp(at Place, names []string) string {
-	switch p.Apps = names; {
+	p.Apps = names
+	switch {
 	case len(names) == 0:
 		return ""
 	case slices.Contains(names, p.App):

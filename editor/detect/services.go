@@ -103,7 +103,8 @@ func ServiceNamed(name string) (Service, error) {
 func ParseNeeds(words []string) ([]Service, error) {
 	services := []Service{}
 	for _, word := range words {
-		if word = strings.ToLower(strings.TrimSpace(word)); word != "none" {
+		word = strings.ToLower(strings.TrimSpace(word))
+		if word != "none" {
 			s, err := ServiceNamed(strings.TrimPrefix(word, "local-")) // as the summary names a server for localhost
 			if err != nil {
 				return nil, i18n.Errorf("%w, or none", err)

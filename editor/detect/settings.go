@@ -76,7 +76,8 @@ func (p *Project) findPublicVariables(d *Description) {
 	if len(public) == 0 {
 		return
 	}
-	if d.KeepsDotenv = len(public) == len(assignment.FindAllString(text, -1)); !d.KeepsDotenv {
+	d.KeepsDotenv = len(public) == len(assignment.FindAllString(text, -1))
+	if !d.KeepsDotenv {
 		p.Warn(p.Find(".env", public[0][1]), "the build does not get .env, which may have secrets; "+
 			"move %s and the other variables for pages to .env.production", public[0][1])
 	}

@@ -18,7 +18,8 @@ func TestSchemaFile(t *testing.T) {
 		{[]string{"a.sql", table, "Procfile", "release: make tables"}, ""},
 	} {
 		d := &Description{Needs: []Need{{Service: PostgreSQL}}}
-		if projectOf(c.files...).settleRelease(d, true); d.Needs[0].Schema != c.want {
+		projectOf(c.files...).settleRelease(d, true)
+		if d.Needs[0].Schema != c.want {
 			t.Errorf("in %q the schema is %q, want %q", c.files, d.Needs[0].Schema, c.want)
 		}
 	}
@@ -41,13 +42,15 @@ func TestSetupOnlyRunsForSQLite(t *testing.T) {
 		{Description{Data: []string{"a.json"}}, false, ""},
 	} {
 		c.d.Setup = "setup"
-		if projectOf("a.py", "import sqlite3").settleRelease(&c.d, c.hasDriver); c.d.Release != c.want {
+		projectOf("a.py", "import sqlite3").settleRelease(&c.d, c.hasDriver)
+		if c.d.Release != c.want {
 			t.Errorf("%+v: want the release %q", c, c.want)
 		}
 	}
 	for _, code := range []string{"import shelve", "from sqlcipher3 import dbapi2 as sqlite"} {
 		d := &Description{Data: []string{"a.db"}, Setup: "setup"}
-		if projectOf("a.py", code).settleRelease(d, false); d.Release != "" {
+		projectOf("a.py", code).settleRelease(d, false)
+		if d.Release != "" {
 			t.Errorf("with %s the release is %q", code, d.Release)
 		}
 	}

@@ -56,7 +56,8 @@ var ownPrefix = regexp.MustCompile(`^(\w*(?:DB|DATABASE|POSTGRES|POSTGRESQL|MYSQ
 // may have one prefix of its own.
 func (p *Project) prefixes(s Service) []string {
 	k := kinds[s.index()]
-	usual, own := strings.Fields(k.prefixes), slices.DeleteFunc(p.mentioned(ownPrefix), func(name string) bool {
+	usual := strings.Fields(k.prefixes)
+	own := slices.DeleteFunc(p.mentioned(ownPrefix), func(name string) bool {
 		return isForTests(name) || strings.Contains(name, "MONGO") || !p.reads(name)
 	})
 	if s.IsSQL() && len(own) == 1 && !slices.ContainsFunc(strings.Fields(k.urls), p.reads) &&
@@ -86,7 +87,8 @@ var suffixes = map[string]string{
 // Bindings returns the variables that give a service to the program: the usual URL, those of its framework, and the
 // usual ones that its code names.
 func (d *Description) Bindings(p *Project, s Service) map[string]string {
-	variables, urls := map[string]string{}, d.urlVariables(p, s)
+	variables := map[string]string{}
+	urls := d.urlVariables(p, s)
 	url := "{url}"
 	if own, has := d.Variables[s][urls[0]]; has {
 		url = own

@@ -46,7 +46,8 @@ func In(ws *workspace.Workspace, q text.Query, most int) Found {
 		if len(spans) == 0 {
 			continue
 		}
-		if f.More = len(f.Hits)+len(spans) > most; f.More {
+		f.More = len(f.Hits)+len(spans) > most
+		if f.More {
 			spans = spans[:most-len(f.Hits)]
 		}
 		if len(spans) > 0 {

@@ -48,7 +48,8 @@ func (a Application) Edit(ctx context.Context, d *edit.Draft, f weak.Fix, backup
 // addVolume repeats the volumes that a machine has, because its own list replaces that of its target.
 func (a Application) addVolume(d *edit.Draft, s *services.Service) error {
 	for _, c := range s.Copies {
-		folder, machine := a.Subject.DataFolder(c), model.Find(a.Subject.App.Instances, c.Machine)
+		folder := a.Subject.DataFolder(c)
+		machine := model.Find(a.Subject.App.Instances, c.Machine)
 		if folder == "" {
 			return i18n.Errorf("%s exports no folder for its data", s.Name)
 		}

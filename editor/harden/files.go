@@ -37,9 +37,11 @@ func (a Application) suspect(component string) (found string) {
 	if abs, err := filepath.Abs(project); err == nil && filepath.Base(abs) == image.ModelFolder {
 		project = filepath.Dir(abs)
 	}
-	files, count := os.DirFS(filepath.Join(project, build)), 0
+	files := os.DirFS(filepath.Join(project, build))
+	count := 0
 	err := fs.WalkDir(files, ".", func(name string, e fs.DirEntry, err error) error {
-		switch count++; {
+		count++
+		switch {
 		case err != nil:
 			return err
 		case count > mostFiles:

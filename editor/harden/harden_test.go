@@ -28,7 +28,8 @@ func TestFixesKeepTheirPromises(t *testing.T) {
 		"samples/openpaas": {"volume:redis volume:openldap", "volume:openldap", "repair", ""},
 		"samples/lamp":     {""}, // a repair would lose its database
 	} {
-		dir, last := t.TempDir(), weak.Fix{}
+		dir := t.TempDir()
+		last := weak.Fix{}
 		must(t, os.CopyFS(dir, os.DirFS("../../"+from)))
 		for _, want := range steps {
 			a, r := analyze(t, dir)

@@ -15,7 +15,8 @@ import (
 // loadAlone reads a file that is not part of an application (DSL-71). Findings that depend on other files are left out.
 // Instances without a graph are only parsed.
 func loadAlone(path, text string, lang diag.Language) *site {
-	dir, file := filepath.Dir(path), filepath.Base(path)
+	dir := filepath.Dir(path)
+	file := filepath.Base(path)
 	fsys := overlay{os.DirFS(dir), file, text}
 	result := load.Dir(nothing{}, load.Options{}, nil)
 	var problems []diag.Problem

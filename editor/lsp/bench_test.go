@@ -263,7 +263,8 @@ func BenchmarkHover(b *testing.B) { benchmarkQuestion(b, "textDocument/hover") }
 // BenchmarkMemory measures the memory of a server with ten thousand components and nine thousand instances. Limit: 4
 // bytes per byte of source.
 func BenchmarkMemory(b *testing.B) {
-	dir, source := b.TempDir(), 0
+	dir := b.TempDir()
+	source := 0
 	files := gen.WithRecipes(gen.Application(10_000, 9_000))
 	for _, name := range slices.Sorted(maps.Keys(files)) {
 		source += len(files[name])

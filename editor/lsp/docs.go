@@ -51,7 +51,8 @@ func (s *server) didChange(p protocol.DidChangeParams) {
 		s.Log.Warn("a change of what is not open", "uri", p.TextDocument.URI)
 		return
 	}
-	d.text, d.version = change(d.text, p.ContentChanges, s.client.encoding), p.TextDocument.Version
+	d.text = change(d.text, p.ContentChanges, s.client.encoding)
+	d.version = p.TextDocument.Version
 	s.docs = s.docs.with(path, d)
 	s.dirty[path] = true
 }

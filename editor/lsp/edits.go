@@ -82,7 +82,8 @@ func (d *converter) edits(list []source.Edit, annotation string) []protocol.Text
 	}
 	var out []protocol.TextDocumentEdit
 	for _, file := range slices.Sorted(maps.Keys(byFile)) {
-		path, text := pathOf(d.site.dir, file), d.textOf(d.site.dir, file)
+		path := pathOf(d.site.dir, file)
+		text := d.textOf(d.site.dir, file)
 		one := protocol.TextDocumentEdit{
 			TextDocument: protocol.OptionalVersionedTextDocumentIdentifier{URI: d.uri(path), Version: d.version(path)},
 		}

@@ -43,7 +43,8 @@ func methods(said []rpc.Message) (list []string) {
 func TestPullAndPushNeverTellTwice(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		dir := lamp(t)
-		graph, instances := filepath.Join(dir, "graph/main.graph"), filepath.Join(dir, "instances/main.instances")
+		graph := filepath.Join(dir, "graph/main.graph")
+		instances := filepath.Join(dir, "instances/main.instances")
 		p := connect(t, Options{})
 		p.greet(with(t, `"hover"`, `"diagnostic": {}, "hover"`, `"applyEdit": true`,
 			`"applyEdit": true, "diagnostics": {"refreshSupport": true}`), dir)
@@ -507,7 +508,8 @@ func TestExplainShowsThePage(t *testing.T) {
 // applications.
 func TestExecutableFilesOfApplicationsOnly(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
-		dir, elsewhere := lamp(t), folder(t, map[string]string{"x.sh": ""})
+		dir := lamp(t)
+		elsewhere := folder(t, map[string]string{"x.sh": ""})
 		script := filepath.Join(dir, "graph/MySQL/scripts/more.sh")
 		if err := os.WriteFile(script, nil, 0o640); err != nil {
 			t.Fatal(err)

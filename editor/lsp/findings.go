@@ -76,7 +76,8 @@ func byFile(at *site) map[string][]diag.Problem {
 	files := map[string][]diag.Problem{}
 	list := at.snapshot.Problems
 	for i := 0; i < len(list); {
-		file, j := list[i].Place.File, i+1
+		file := list[i].Place.File
+		j := i + 1
 		for j < len(list) && list[j].Place.File == file {
 			j++
 		}
@@ -97,7 +98,9 @@ func byFile(at *site) map[string][]diag.Problem {
 // publish sends the findings of a file if they have changed.
 func (s *server) publish(d *converter, file string, problems []diag.Problem) {
 	path := pathOf(d.site.dir, file)
-	was, text, pushes := s.board[path], s.docs[path].text, s.pushes(path)
+	was := s.board[path]
+	text := s.docs[path].text
+	pushes := s.pushes(path)
 	same := sameProblems(was.problems, problems)
 	if same && was.text == text && (was.digest != "") == pushes {
 		return
@@ -106,7 +109,8 @@ func (s *server) publish(d *converter, file string, problems []diag.Problem) {
 	next := posting{dir: d.site.dir, problems: problems, text: text}
 	if pushes {
 		items := encoded(d.diagnostics(d.textOf(d.site.dir, file), problems))
-		if next.digest = digest(items); next.digest != was.digest {
+		next.digest = digest(items)
+		if next.digest != was.digest {
 			s.push(path, items)
 		}
 	} else if was.digest != "" {

@@ -14,7 +14,8 @@ func format(q *query, _ protocol.DocumentParams) ([]protocol.TextEdit, error) {
 
 // formatRange returns the changes that are completely inside a range of lines.
 func formatRange(q *query, p protocol.RangeParams) ([]protocol.TextEdit, error) {
-	start, end := p.Range.Start, p.Range.End
+	start := p.Range.Start
+	end := p.Range.End
 	start.Character = 0
 	if end.Character > 0 {
 		end = q.text.EndOf(end.Line)

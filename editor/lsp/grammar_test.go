@@ -104,22 +104,27 @@ func (g *grammar) resolve(list []rule) (flat []rule) {
 // line returns the scopes of the parts of a line in the form "text=scope", without the last part ".roboconf".
 // Patterns with a begin are followed to the end of the line.
 func (g *grammar) line(text string) (pieces []string) {
-	inside, end := rule{Patterns: g.Patterns}, (*regexp.Regexp)(nil)
+	inside := rule{Patterns: g.Patterns}
+	end := (*regexp.Regexp)(nil)
 	for at := 0; at <= len(text); {
-		best, where := rule{}, []int(nil)
+		best := rule{}
+		where := []int(nil)
 		for _, r := range g.resolve(inside.Patterns) {
 			expression := r.Match
 			if r.Begin != "" {
 				expression = r.Begin
 			}
 			if m := g.find(g.compiled[expression], text, at); m != nil && (where == nil || m[0] < where[0]) {
-				best, where = r, m
+				best = r
+				where = m
 			}
 		}
 		if end != nil {
 			if m := g.find(end, text, at); m != nil && (where == nil || m[0] <= where[0]) {
 				pieces = append(pieces, captured(text, m, rule{Captures: inside.EndCaptures})...)
-				at, inside, end = max(m[1], at+1), rule{Patterns: g.Patterns}, nil
+				at = max(m[1], at+1)
+				inside = rule{Patterns: g.Patterns}
+				end = nil
 				continue
 			}
 		}
@@ -128,7 +133,8 @@ func (g *grammar) line(text string) (pieces []string) {
 		}
 		if best.Begin != "" {
 			pieces = append(pieces, captured(text, where, rule{Name: best.Name, Captures: best.BeginCaptures})...)
-			inside, end = best, g.compiled[best.End]
+			inside = best
+			end = g.compiled[best.End]
 		} else {
 			pieces = append(pieces, captured(text, where, best)...)
 		}

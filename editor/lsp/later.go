@@ -80,7 +80,8 @@ func (s *server) applied(l *later) (applied, known bool) {
 		return false, false
 	}
 	d := s.converter(s.application(w))
-	before, waiting := 0, false
+	before := 0
+	waiting := false
 	for _, file := range slices.Sorted(maps.Keys(l.before)) {
 		_, open := s.docs[pathOf(l.dir, file)]
 		switch d.textOf(l.dir, file).String() {

@@ -39,9 +39,11 @@ func randomChange(r *rand.Rand, t *protocol.Text) protocol.ContentChange {
 func TestIncrementalEqualsWhole(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		r := seed.Rand(t)
-		dir, fresh := lamp(t), lamp(t)
+		dir := lamp(t)
+		fresh := lamp(t)
 		name := filepath.Join("graph", "main.graph")
-		typed, whole := connect(t, Options{}), connect(t, Options{})
+		typed := connect(t, Options{})
+		whole := connect(t, Options{})
 		typed.greet(modern, dir)
 		typed.open(filepath.Join(dir, name))
 		whole.greet(modern, fresh)

@@ -39,7 +39,8 @@ func diagnoseAll(q *query, p protocol.WorkspaceDiagnosticParams) (protocol.Works
 			}
 			path := pathOf(at.dir, file)
 			items := encoded(d.diagnostics(d.textOf(at.dir, file), files[file]))
-			uri, previous := d.uri(path), known[path]
+			uri := d.uri(path)
+			previous := known[path]
 			if previous.URI != "" {
 				uri = previous.URI
 			}

@@ -126,7 +126,9 @@ func (s *server) query(ctx context.Context, r *running) (*query, *rpc.Error) {
 	if !ok {
 		return nil, rpc.Errorf(rpc.InvalidParams, "%s: it is not open, and no application holds it", r.path)
 	}
-	q.converter, q.file, q.before = s.converter(site), file, s.tokens[r.path]
+	q.converter = s.converter(site)
+	q.file = file
+	q.before = s.tokens[r.path]
 	q.text = q.textOf(site.dir, file)
 	r.text = s.docs[r.path].text
 	return q, nil

@@ -97,7 +97,8 @@ func (s *server) move(dir string, moves []source.Move) {
 
 // moveFile renames a file or a folder. It never overwrites one.
 func moveFile(dir string, m source.Move) error {
-	from, to := pathOf(dir, m.From), pathOf(dir, m.To)
+	from := pathOf(dir, m.From)
+	to := pathOf(dir, m.To)
 	_, err := os.Lstat(to)
 	switch {
 	case err == nil:
@@ -128,7 +129,8 @@ func (q *query) leaveOver(r refactor.Renaming, to string) *leftover {
 	for _, e := range r.Recipes {
 		text := q.textOf(q.site.dir, e.Place.File).String()
 		e.Place.File = after(e.Place.File, r.Moves)
-		rest.edits, rest.texts[e.Place.File] = append(rest.edits, e), text
+		rest.edits = append(rest.edits, e)
+		rest.texts[e.Place.File] = text
 	}
 	rest.title = locale.Count(q.client.language, len(rest.edits),
 		"Rename inside recipes too: %d mention of %s becomes %s",
@@ -226,7 +228,8 @@ func (q *query) meant(from, to string) (names.Name, string, bool) {
 		}
 		return strings.TrimPrefix(filepath.ToSlash(rel), q.prefix())
 	}
-	old, next := relative(from), relative(to)
+	old := relative(from)
+	next := relative(to)
 	ext := path.Ext(old)
 	switch {
 	case path.Dir(old) == "graph" && path.Dir(next) == "graph" && ext == "":

@@ -83,7 +83,10 @@ func TestWaysToEnd(t *testing.T) {
 		{"the stream ends", func(p *peer) { p.in.Close() }, 0},
 		{
 			"the stream ends inside a message",
-			func(p *peer) { p.raw([]byte("Content-Length: 10\r\n\r\n{")); p.in.Close() },
+			func(p *peer) {
+				p.raw([]byte("Content-Length: 10\r\n\r\n{"))
+				p.in.Close()
+			},
 			0,
 		},
 	} {

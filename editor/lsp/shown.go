@@ -31,7 +31,8 @@ func folds(q *query, _ protocol.DocumentParams) ([]protocol.FoldingRange, error)
 			one.Kind = foldKinds[f.Kind]
 		}
 		if !can.LineFoldingOnly && f.Kind != langquery.FoldBlock {
-			one.StartCharacter, one.EndCharacter = &r.Start.Character, &r.End.Character
+			one.StartCharacter = &r.Start.Character
+			one.EndCharacter = &r.End.Character
 		}
 		list = append(list, one)
 		if can.RangeLimit > 0 && len(list) == int(can.RangeLimit) {

@@ -39,7 +39,9 @@ func newLegend(c *protocol.SemanticTokensCapabilities) legend {
 	if c == nil {
 		return l
 	}
-	l.asked, l.multiline, l.declares = true, c.MultilineTokenSupport, slices.Contains(c.TokenModifiers, "declaration")
+	l.asked = true
+	l.multiline = c.MultilineTokenSupport
+	l.declares = slices.Contains(c.TokenModifiers, "declaration")
 	for class := syntax.ClassPlain; class <= syntax.ClassBad; class++ {
 		i := slices.IndexFunc(looks[class], func(t string) bool { return slices.Contains(c.TokenTypes, t) })
 		if i < 0 {

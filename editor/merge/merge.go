@@ -24,7 +24,8 @@ func Changed(before, now map[string]string) []string {
 // Conflicts say which of the user's edits stay.
 func File(name, before, own, now string) (merged string, conflicts []i18n.Text) {
 	lang := locale.LanguageOfFile(own, before)
-	before, now = locale.File(lang, before), locale.File(lang, now)
+	before = locale.File(lang, before)
+	now = locale.File(lang, now)
 	merged, conflicts = mergeFile(name, before, strings.ReplaceAll(own, "\r\n", "\n"), now)
 	if strings.Contains(own, "\r\n") {
 		merged = strings.ReplaceAll(merged, "\n", "\r\n")
@@ -59,7 +60,8 @@ func mergeFile(name, before, own, now string) (merged string, conflicts []i18n.T
 	if !strings.HasSuffix(own, "\n") {
 		own += "\n"
 	}
-	old, wanted := split(before), split(now)
+	old := split(before)
+	wanted := split(now)
 	for _, key := range keysOfBoth(old, wanted) {
 		current, has := split(own)[key]
 		switch want := wanted[key]; {

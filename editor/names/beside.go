@@ -9,7 +9,9 @@ func (b *book) beside() {
 			continue
 		}
 		one := newBook(langquery.Snapshot{Result: other.Result})
-		one.only, one.name, one.dir = true, b.name, other.Dir
+		one.only = true
+		one.name = b.name
+		one.dir = other.Dir
 		one.model()
 		one.descriptor()
 		b.out = append(b.out, one.out...)

@@ -47,7 +47,8 @@ func newBook(g langquery.Snapshot) *book {
 
 // look restricts the search to one name.
 func (b *book) look(n Name) {
-	b.only, b.name = true, n
+	b.only = true
+	b.name = n
 	if n.Kind == Variable {
 		b.owners, b.heirs = b.family(n.Owner, n.Text)
 	}
@@ -165,7 +166,8 @@ func (b *book) model() {
 	last := ""
 	mark := func(file string) {
 		if file != last {
-			known[file], last = true, file
+			known[file] = true
+			last = file
 		}
 	}
 	for _, c := range b.types.Components() {
@@ -231,11 +233,13 @@ func (b *book) chunk(file string, base int, chunk *syntax.Chunk) {
 	switch {
 	case d.Component != nil:
 		c := *d.Component
-		c.File, c.Base = file, base
+		c.File = file
+		c.Base = base
 		b.component(&c)
 	case d.Facet != nil:
 		t := *d.Facet
-		t.File, t.Base = file, base
+		t.File = file
+		t.Base = base
 		b.facet(&t)
 	case d.Instance != nil:
 		b.declared("", file, base, d.Instance)
@@ -274,7 +278,8 @@ func (b *book) sort(file string) sortOf {
 	rest := file
 	if base := b.Result.Base; base != "" {
 		var inside bool
-		if rest, inside = strings.CutPrefix(file, base+"/"); !inside {
+		rest, inside = strings.CutPrefix(file, base+"/")
+		if !inside {
 			return otherFile
 		}
 	}

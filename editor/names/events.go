@@ -87,11 +87,13 @@ func (b *book) quantities(file, text string) {
 			b.note(Name{Kind: Quantity, Text: name}, source.Place{File: file, Span: s}, Declaration)
 		}
 	}
-	gauges, inGauge := map[string]bool{}, false
+	gauges := map[string]bool{}
+	inGauge := false
 	var compared []source.Span
 	for _, row := range probe.Rows(text) {
 		if row.Kind == probe.Header {
-			if inGauge = row.Gauge(); inGauge {
+			inGauge = row.Gauge()
+			if inGauge {
 				gauges[row.Name.Text] = true
 				declare(row.Name.Span)
 			}

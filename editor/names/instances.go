@@ -34,7 +34,8 @@ func sameBlock(a, b *model.Instance) bool {
 // declared collects the occurrences in a block that was read without making copies.
 func (b *book) declared(above, file string, base int, i *model.Instance) {
 	one := *i
-	one.File, one.Base = file, base
+	one.File = file
+	one.Base = base
 	if one.Count > 1 {
 		one.Name += firstIndex(one.Count)
 	}

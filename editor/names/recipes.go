@@ -209,7 +209,8 @@ func (m mentions) meaning(name string) (*model.Component, recipe.Meaning) {
 		case means.Known:
 			return c, means
 		case first == nil:
-			first, vague = c, means
+			first = c
+			vague = means
 		}
 	}
 	return first, vague

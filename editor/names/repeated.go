@@ -46,7 +46,8 @@ func (b *book) written(file string, base int, chunk *syntax.Chunk) {
 
 // property collects the occurrences in one line of a type.
 func (b *book) property(kind syntax.Kind, owner string, o model.Origin, p syntax.Node, from func() ancestry) {
-	text, at := p.Value().Of(p.Chunk().Text()), p.Value().Start
+	text := p.Value().Of(p.Chunk().Text())
+	at := p.Value().Start
 	switch syntax.Clean(p.Name().Of(p.Chunk().Text())) {
 	case "imports":
 		entries, _, _ := syntax.ScanImports(text)

@@ -116,7 +116,8 @@ func (s *script) line(l command.Line) {
 
 // word adds a part of an instruction, if the name itself is written there.
 func (s *script) word(n Name, p command.Part, role Role) {
-	if n.Text = p.Text; p.Text == "" || strings.Contains(p.Text, "$(") {
+	n.Text = p.Text
+	if p.Text == "" || strings.Contains(p.Text, "$(") {
 		return
 	}
 	at := source.Span{Start: p.Span.Start, End: p.Span.Start + len(p.Text)} // without the extension of a command
@@ -130,12 +131,16 @@ func (s *script) path(p command.Part, meant string) {
 	if p.Text == "" || p.Span.Of(s.text) != p.Text {
 		return
 	}
-	written, means := strings.Split(p.Text, "/"), strings.Split(meant, "/")
-	at, base, start := "", "", p.Span.Start
+	written := strings.Split(p.Text, "/")
+	means := strings.Split(meant, "/")
+	at := ""
+	base := ""
+	start := p.Span.Start
 	for k := 1; k < len(written) && k < len(means); k++ {
 		start += len(written[k-1]) + 1
 		name, stem, below := s.step(at, base, means[k])
-		at, base = at+"/"+means[k], below
+		at = at + "/" + means[k]
+		base = below
 		place := source.Place{File: s.file, Span: source.Span{Start: start, End: start + stem}}
 		switch {
 		case written[k] == means[k]:
@@ -164,7 +169,8 @@ func (s *script) step(at, base, name string) (n Name, stem int, below string) {
 
 // origin returns the original path of an instance.
 func (s *script) origin(path string) string {
-	at, base := "", ""
+	at := ""
+	base := ""
 	for name := range strings.SplitSeq(strings.TrimPrefix(path, "/"), "/") {
 		_, _, base = s.step(at, base, name)
 		at += "/" + name
@@ -174,7 +180,8 @@ func (s *script) origin(path string) string {
 
 // follow adds the new name of an instruction, and records its change.
 func (s *script) follow(in, meant *command.Instruction) {
-	name, path := meant.Name.Text, meant.Path.Text
+	name := meant.Name.Text
+	path := meant.Path.Text
 	if name == "" || strings.Contains(name, "/") {
 		return
 	}
@@ -185,10 +192,12 @@ func (s *script) follow(in, meant *command.Instruction) {
 		now = meant.Under.Text + "/" + name
 		m.base = now
 	case command.Replicate:
-		now, m.base = "/"+name, s.origin(path)
+		now = "/" + name
+		m.base = s.origin(path)
 		s.below(path, now, false)
 	case command.Rename:
-		now, m.base = model.Parent(path)+"/"+name, s.origin(path)
+		now = model.Parent(path) + "/" + name
+		m.base = s.origin(path)
 		s.below(path, now, true)
 	default:
 		return

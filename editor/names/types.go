@@ -77,9 +77,11 @@ func (b *book) exports(owner string, o model.Origin, list []model.Variable, inhe
 	}
 	from := inherited()
 	for _, v := range list {
-		prefix, local := "", v.Name
+		prefix := ""
+		local := v.Name
 		if p, l := model.SplitName(v.Name); p != "" && (p == owner || from.has(v.Name)) {
-			prefix, local = p, l
+			prefix = p
+			local = l
 			b.typeName(prefix, b.before(o, v.Span, prefix), Reference)
 		}
 		at := o.Place(v.Span)
@@ -94,9 +96,11 @@ func (b *book) exports(owner string, o model.Origin, list []model.Variable, inhe
 
 // export adds one exported variable: a new one, or an inherited one with another value.
 func (b *book) export(owner, written, local string, at source.Place, from ancestry) {
-	n, role := Name{Kind: Variable, Owner: owner, Text: local}, Declaration
+	n := Name{Kind: Variable, Owner: owner, Text: local}
+	role := Declaration
 	if roots := from.redeclared(written); len(roots) > 0 {
-		n.Owner, role = roots[0], Reference
+		n.Owner = roots[0]
+		role = Reference
 	}
 	b.note(b.canonical(n), at, role)
 }

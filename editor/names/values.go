@@ -50,7 +50,8 @@ func (b *book) references(owner, value string, in source.Place) {
 
 // reference adds what a reference means for a type, or else for the components that inherit its value.
 func (b *book) reference(owner, name string, at source.Place) {
-	c, f := b.types.Component(owner), b.types.Facet(owner)
+	c := b.types.Component(owner)
+	f := b.types.Facet(owner)
 	switch {
 	case c != nil && b.referenceOf(c, name, at):
 	case c == nil && f != nil && b.ownReference(owner, b.types.FacetExports(f), name, at):

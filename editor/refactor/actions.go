@@ -110,7 +110,8 @@ func atOnce(f diag.Fix) int {
 
 // everywhere returns the fixes for all findings of a code: in the file, and in the project.
 func (p place) everywhere(code diag.Code, most int) (list []Action) {
-	here, all := 0, 0
+	here := 0
+	all := 0
 	for _, problem := range p.Problems {
 		if problem.Code != code {
 			continue
@@ -152,7 +153,8 @@ func (p place) skeletons() []Action {
 // convert returns the actions that convert the syntax of version 0.1 to the current one: in the file, and in the
 // project.
 func (p place) convert() (list []Action) {
-	here, elsewhere := false, false
+	here := false
+	elsewhere := false
 	for _, problem := range p.Problems {
 		if problem.Code == diag.XLegacySyntax {
 			here = here || problem.Place.File == p.file

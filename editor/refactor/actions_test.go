@@ -82,7 +82,8 @@ func TestActionsKeepSoundApplicationsSound(t *testing.T) {
 	add(offered(t, "generated", folder(gen.Application(21, 24)), 61))
 	n := 0
 	for p := range page.All() {
-		if n++; len(p.Right) > 0 && n%4 == 0 {
+		n++
+		if len(p.Right) > 0 && n%4 == 0 {
 			add(offered(t, string(p.Code), folder(p.Right), 23))
 		}
 	}
@@ -319,8 +320,9 @@ func TestInstantiate(t *testing.T) {
 		t.Fatal(err)
 	}
 	after := done(t, files, c)
-	if got, want := after["instances/main.instances"],
-		"instance of VM {\n\tname: one;\n\tsize: change-me;\n}\n"; got != want {
+	got := after["instances/main.instances"]
+	want := "instance of VM {\n\tname: one;\n\tsize: change-me;\n}\n"
+	if got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
 	now := snapshotOf(after, load.Options{})

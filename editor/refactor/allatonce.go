@@ -103,7 +103,8 @@ func (m *fixSet) take(f diag.Fix) {
 		m.files[file.Name] = true
 	}
 	for _, move := range f.Moves {
-		m.files[move.To], m.moved[move.From] = true, true
+		m.files[move.To] = true
+		m.moved[move.From] = true
 	}
 	m.taken = append(m.taken, f)
 }

@@ -35,7 +35,8 @@ func blockOf(r *load.Result, path string) (*block, error) {
 	b := &block{body: body{file: i.File, text: f.Text, base: start}, instance: i, branch: branch}
 	at := f.Lines.Position(start + i.Header.Start)
 	node, found := nodeAt(chunk.Item(), i.Header.Start)
-	switch b.node = node; {
+	b.node = node
+	switch {
 	case !found:
 		return nil, i18n.Errorf("no file declares it")
 	case node.Close().Len() == 0:

@@ -189,7 +189,9 @@ func TestConvertLegacy(t *testing.T) {
 				t.Errorf("left: %s", p)
 			}
 		}
-		if was, is := meaning(before.Result.App), meaning(now.Result.App); was != is {
+		was := meaning(before.Result.App)
+		is := meaning(now.Result.App)
+		if was != is {
 			t.Errorf("it said\n%s\nit says\n%s", was, is)
 		}
 		if strict := snapshotOf(after, load.Options{

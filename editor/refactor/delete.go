@@ -75,7 +75,8 @@ func lineEndBefore(text string, at int) string {
 // oneLess removes the last copy of an instance with a count. The others keep their names: if the index would lose a
 // digit, the digit moves to the name in the text (MOD-100).
 func (b *block) oneLess(r *load.Result, path string) ([]source.Edit, error) {
-	count, name := b.instance.Count, b.declared()
+	count := b.instance.Count
+	name := b.declared()
 	width := len(strconv.Itoa(count))
 	if last := name + strconv.Itoa(count); b.instance.Name != last {
 		return nil, i18n.Errorf("it is one of the %d instances that the count of one block makes in %s, and only the last can go alone; "+

@@ -49,15 +49,18 @@ func (e *extraction) gather() bool {
 		if !ok {
 			return false
 		}
-		e.owners, e.bodies = append(e.owners, t), append(e.bodies, b)
+		e.owners = append(e.owners, t)
+		e.bodies = append(e.bodies, b)
 	}
 	switch len(e.owners) {
 	case 0:
 		return false
 	case 1:
-		e.exports, e.children = e.chosen("exports"), e.chosen("children")
+		e.exports = e.chosen("exports")
+		e.children = e.chosen("children")
 	default:
-		e.exports, e.children = e.common("exports"), e.common("children")
+		e.exports = e.common("exports")
+		e.children = e.common("children")
 	}
 	e.exports = slices.DeleteFunc(e.exports, func(entry string) bool { return !e.movable(entry) })
 	return true
@@ -171,7 +174,8 @@ func declaresLocal(t *model.Component, local string) bool {
 func (e *extraction) edits(name string) (edits []source.Edit) {
 	first := e.bodies[0]
 	at := (&block{body: first}).comments()
-	end, by := syntax.LineEnd(first.text[at:]), step(first.text)
+	end := syntax.LineEnd(first.text[at:])
+	by := step(first.text)
 	text := "facet " + name + " {" + end
 	if len(e.exports) > 0 {
 		text += by + "exports: " + strings.Join(e.exports, ", ") + ";" + end

@@ -27,12 +27,15 @@ func RenameFile(g langquery.Snapshot, m source.Move) (source.Change, bool) {
 		c := source.Change{Edits: retarget(g.FS, stem(m.From), stem(m.To)), Moves: []source.Move{m}}
 		return c, len(c.Edits) > 0 && m.To == config.Path(config.Targets, stem(m.To))
 	}
-	n, to := names.Name{Kind: names.File, Text: m.From}, path.Base(m.To)
+	n := names.Name{Kind: names.File, Text: m.From}
+	to := path.Base(m.To)
 	switch path.Ext(m.From) {
 	case commandExt:
-		n, to = names.Name{Kind: names.Command, Text: stem(m.From)}, stem(m.To)
+		n = names.Name{Kind: names.Command, Text: stem(m.From)}
+		to = stem(m.To)
 	case ruleExt:
-		n, to = names.Name{Kind: names.Rule, Text: stem(m.From)}, stem(m.To)
+		n = names.Name{Kind: names.Rule, Text: stem(m.From)}
+		to = stem(m.To)
 	default:
 		if path.Dir(m.From) != path.Dir(m.To) {
 			to = "./" + strings.TrimPrefix(m.To, names.Root(g, m.From)+"/")
@@ -96,7 +99,8 @@ func NewFile(r *load.Result, name string) source.File {
 	case ext == ".properties":
 		f.Text = starters[path.Dir(inner)+"/"]
 	default:
-		f.Text, f.Executable = starters[ext], ext == ".sh"
+		f.Text = starters[ext]
+		f.Executable = ext == ".sh"
 	}
 	first := plainCommand(r)
 	if first == "" && f.Text == starters[ruleExt] {

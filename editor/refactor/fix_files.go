@@ -25,7 +25,8 @@ func languageOf(r *load.Result, file string) (dir, ext string) {
 func unreachableFile(c *cure) {
 	dir, ext := languageOf(c.Result, c.p.Place.File)
 	root := inProject(c.Result, dir)
-	location, missing := c.word(c.p.Place), c.detail(diag.KindFile)
+	location := c.word(c.p.Place)
+	missing := c.detail(diag.KindFile)
 	var known []string
 	for _, f := range c.filesOf(dir, ext) {
 		if path.Join(root, f) != c.p.Place.File {

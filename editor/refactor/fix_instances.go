@@ -51,7 +51,8 @@ func (c *cure) wrap(b body, t *model.Component) {
 			continue
 		}
 		n++
-		end, by := syntax.LineEnd(b.text[b.span().Start:]), step(b.text)
+		end := syntax.LineEnd(b.text[b.span().Start:])
+		by := step(b.text)
 		var head, tail strings.Builder
 		for depth, holder := range slices.Backward(way) {
 			indent := strings.Repeat(by, len(way)-1-depth)

@@ -81,13 +81,15 @@ func sharedPort(c *cure) {
 	}
 	full := check.PortVariable(c.graph, i, port)
 	_, local := model.SplitName(full)
-	name, overridden := local, false
+	name := local
+	overridden := false
 	if !alone(c.graph, t, local) {
 		name = full
 	}
 	for _, o := range i.Overrides {
 		if o.Name == full || o.Name == local && !overridden {
-			name, overridden = o.Name, true
+			name = o.Name
+			overridden = true
 		}
 	}
 	if b, ok := bodyOf(c.Result, i.Origin); ok && full != "" && i.Count < 2 {
@@ -127,7 +129,8 @@ func (c *cure) nextPort(port int) int {
 	}
 	const last = 65535
 	for range last {
-		if port = port%last + 1; !c.notes.values[strconv.Itoa(port)] {
+		port = port%last + 1
+		if !c.notes.values[strconv.Itoa(port)] {
 			break
 		}
 	}

@@ -45,7 +45,8 @@ func (c *cure) renameVariable(old string) bool {
 	if old == "" || model.IsID(old) || !model.IsID(to) {
 		return false
 	}
-	exported, taken := false, false
+	exported := false
+	taken := false
 	var edits []source.Edit
 	c.entries(old, func(property string, l list, s source.Span) {
 		name := s.Of(l.body.text)

@@ -201,7 +201,8 @@ func repeatedProperty(c *cure) {
 	if !ok || first == again {
 		return
 	}
-	was, now := b.value(first).Of(b.text), b.value(again).Of(b.text)
+	was := b.value(first).Of(b.text)
+	now := b.value(again).Of(b.text)
 	switch {
 	case was == now:
 		c.offer(diag.Say("Remove the repetition"), b.remove(again))

@@ -92,7 +92,8 @@ func sameTarget(c *cure) {
 		return
 	}
 	dir, _ := resourceDir(c.Result, t)
-	id, first := c.detail(diag.KindName), true
+	id := c.detail(diag.KindName)
+	first := true
 	for _, f := range c.Result.Resources[path.Base(dir)] {
 		file := path.Join(dir, f)
 		text := c.text(file)
@@ -135,7 +136,8 @@ func (c *cure) byName(at source.Place, i model.Import) (source.Edit, bool) {
 		return source.Edit{}, false
 	}
 	l := b.list(p)
-	n, locals := l.at(at.Span.Start), exportsUnder(c.graph, i.Prefix)
+	n := l.at(at.Span.Start)
+	locals := exportsUnder(c.graph, i.Prefix)
 	if n < 0 || len(locals) == 0 {
 		return source.Edit{}, false
 	}

@@ -28,7 +28,9 @@ func TestFixesLeaveOneServer(t *testing.T) {
 			titles: []string{"Remove /standby"},
 		},
 	} {
-		c.code, c.file, c.want = diag.XSplitData, instancesFile, web+db
+		c.code = diag.XSplitData
+		c.file = instancesFile
+		c.want = web + db
 		t.Run(c.name, c.run)
 	}
 }

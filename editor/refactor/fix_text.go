@@ -159,7 +159,8 @@ func (c *cure) appendTo(name, text string) ([]source.File, []source.Edit, bool) 
 // gap returns the separator between the end of a text and a new block: a line end if necessary, then a blank line.
 func gap(text string) string {
 	last, some := lineBefore(text, len(text))
-	end, with := syntax.LineEnd(text), ""
+	end := syntax.LineEnd(text)
+	with := ""
 	if some && !isBlank(last.Of(text)) {
 		with = end
 		if !strings.HasSuffix(text, "\n") {

@@ -13,7 +13,8 @@ import (
 
 // inexistingChild declares the missing type, or removes the name. The finding itself suggests similar names.
 func inexistingChild(c *cure) {
-	at, name := c.exact(), c.detail(diag.KindName)
+	at := c.exact()
+	name := c.detail(diag.KindName)
 	c.declare(diag.Say("Declare the component %s", name), name, "script")
 	c.declareFacet(name)
 	c.dropEntry(diag.Say("Remove it from the children"), at)
@@ -21,7 +22,8 @@ func inexistingChild(c *cure) {
 
 // inexistingComponent does the same for an extended component, and for the component of an instance.
 func inexistingComponent(c *cure) {
-	at, name := c.exact(), c.detail(diag.KindComponent)
+	at := c.exact()
+	name := c.detail(diag.KindComponent)
 	if i := c.instance(); i != nil {
 		c.declareFor(name)
 		return
@@ -36,7 +38,8 @@ func inexistingComponent(c *cure) {
 
 // inexistingFacet does the same for facets.
 func inexistingFacet(c *cure) {
-	at, name := c.exact(), c.detail(diag.KindFacet)
+	at := c.exact()
+	name := c.detail(diag.KindFacet)
 	c.declareFacet(name)
 	c.dropEntry(diag.Say("Remove it"), at)
 }
@@ -189,7 +192,8 @@ func rootInstaller(c *cure) {
 		c.offer(diag.Say("Make it a machine"), b.set("installer", model.MachineInstaller)...)
 	}
 	asMachine := len(c.fixes)
-	if c.holders(t); c.isSoftware(t) {
+	c.holders(t)
+	if c.isSoftware(t) {
 		c.fixes = slices.Concat(c.fixes[asMachine:], c.fixes[:asMachine])
 	}
 }
@@ -200,7 +204,8 @@ func (c *cure) holders(t *model.Component) {
 		return
 	}
 	below := below(c.graph, t)
-	hosts, n := c.hosts(t), 0
+	hosts := c.hosts(t)
+	n := 0
 	for _, hosting := range []bool{true, false} {
 		for m, installer := range c.graph.Installers() {
 			if hosts[m.Name] != hosting || !hosting && installer != model.MachineInstaller {
@@ -224,7 +229,8 @@ func below(g *model.Graph, t *model.Component) map[*model.Component]bool {
 	todo := append([]*model.Component{t}, g.Subs(t)...)
 	for len(todo) > 0 {
 		one := todo[0]
-		if todo = todo[1:]; !seen[one] {
+		todo = todo[1:]
+		if !seen[one] {
 			seen[one] = true
 			todo = append(todo, g.Children(one)...)
 		}
@@ -251,7 +257,8 @@ func orphanFacet(c *cure) {
 // candidates returns the components to which a facet can be added, those of its file first. It leaves out components
 // that would then contain themselves, lose their place, or have instances without a value.
 func (c *cure) candidates(f *model.Facet) (out []*model.Component) {
-	holding, over := c.heldBy(f), c.holdersOf(f)
+	holding := c.heldBy(f)
+	over := c.holdersOf(f)
 	open := slices.ContainsFunc(c.graph.FacetExports(f), func(v model.Variable) bool {
 		return !v.Value.Set && !v.Random && !model.IsNetworkName(v.Name)
 	})

@@ -18,7 +18,9 @@ func unresolvable(c *cure) {
 	full := c.detail(diag.KindVariable)
 	prefix, local := model.SplitName(full)
 	at := c.exact()
-	switch t, f := c.graph.Component(prefix), c.graph.Facet(prefix); {
+	t := c.graph.Component(prefix)
+	f := c.graph.Facet(prefix)
+	switch {
 	case local == "*" || !model.IsID(local):
 		if t != nil {
 			c.export(t.Origin, "ip")
@@ -67,10 +69,12 @@ func (c *cure) declareExporter(prefix, local string) {
 	if local == "*" {
 		local = "ip"
 	}
-	installer, edits := model.MachineInstaller, []source.Edit(nil)
+	installer := model.MachineInstaller
+	edits := []source.Edit(nil)
 	if over := c.graph.Ancestors(t); len(over) > 0 {
 		if holder, ok := bodyOf(c.Result, over[0].Origin); ok {
-			installer, edits = "script", holder.addTo("children", prefix)
+			installer = "script"
+			edits = holder.addTo("children", prefix)
 		}
 	}
 	text := blockAfter(b.text, at.Start, prefix+" {", "installer: "+installer+";", "exports: "+exported(local)+";")
@@ -229,7 +233,8 @@ func (c *cure) exportAt(at source.Place) (entry, value source.Span, ok bool) {
 
 // magicVariable corrects the name of an override, exports the variable, or removes the override.
 func magicVariable(c *cure) {
-	at, name := c.exact(), c.detail(diag.KindVariable)
+	at := c.exact()
+	name := c.detail(diag.KindVariable)
 	i := c.instance()
 	if i == nil {
 		return

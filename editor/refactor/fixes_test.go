@@ -39,7 +39,8 @@ func over(files map[string]string) folder {
 		instancesFile: "instance of Host {\n\tname: host;\n}\n",
 	}
 	for name, text := range files {
-		if all[name] = text; text == "-" {
+		all[name] = text
+		if text == "-" {
 			delete(all, name)
 		}
 	}

@@ -37,7 +37,8 @@ func (c *cure) helps(edits []source.Edit) bool {
 	for _, e := range edits {
 		if e.Place.File == f.Name {
 			more := around(f.Tree, e.Place.Span)
-			part.Start, part.End = min(part.Start, more.Start), max(part.End, more.End)
+			part.Start = min(part.Start, more.Start)
+			part.End = max(part.End, more.End)
 		}
 	}
 	for _, e := range edits {
@@ -97,7 +98,8 @@ func possibleName(name string) bool {
 func ordered(edits []source.Edit) []source.Edit {
 	edits = slices.Clone(edits)
 	slices.SortStableFunc(edits, func(a, b source.Edit) int {
-		x, y := a.Place, b.Place
+		x := a.Place
+		y := b.Place
 		return cmp.Or(strings.Compare(x.File, y.File), x.Span.Start-y.Span.Start, x.Span.End-y.Span.End)
 	})
 	return edits
@@ -168,7 +170,8 @@ func worsePart(t *syntax.Tree, part source.Span, edits []source.Edit) (kind synt
 		return kind, true
 	}
 	tree := syntax.Parse(after)
-	was, now := severeOf(syntax.Parse(before)), severeOf(tree)
+	was := severeOf(syntax.Parse(before))
+	now := severeOf(tree)
 	for code, places := range now {
 		if len(places) > len(was[code]) && !was.stoodOn(before, local, places) {
 			return kind, true

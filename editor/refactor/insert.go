@@ -76,7 +76,8 @@ func atLimit(app *model.Application, component string) bool {
 // hasOtherImage reports whether the machine of an instance has another image than a component. A container has one.
 func hasOtherImage(r *load.Result, path, component string) bool {
 	name, _, _ := strings.Cut(strings.TrimPrefix(path, "/"), "/")
-	spec, machine := r.Images[component], model.Find(r.App.Instances, "/"+name)
+	spec := r.Images[component]
+	machine := model.Find(r.App.Instances, "/"+name)
 	if spec == nil || machine == nil {
 		return false
 	}
@@ -185,7 +186,8 @@ func over(g *model.Graph, t *model.Component) map[*model.Component]bool {
 	seen := map[*model.Component]bool{}
 	for todo := slices.Clone(g.Supers(t)); len(todo) > 0; {
 		one := todo[0]
-		if todo = todo[1:]; seen[one] {
+		todo = todo[1:]
+		if seen[one] {
 			continue
 		}
 		seen[one] = true

@@ -84,7 +84,8 @@ func done(t testing.TB, files folder, c source.Change) folder {
 					t.Fatalf("the move %v leads to something that is there", m)
 				}
 				delete(after, name)
-				after[m.To+to], moved = text, true
+				after[m.To+to] = text
+				moved = true
 			}
 		}
 		if !moved {
@@ -120,7 +121,8 @@ func severeText(list []diag.Problem) (found []diag.Problem) {
 // was sound (DIA-52).
 func unharmed(t testing.TB, what string, files folder, c source.Change, before, now []diag.Problem) {
 	t.Helper()
-	bad, times := map[string]bool{}, map[string]int{}
+	bad := map[string]bool{}
+	times := map[string]int{}
 	for _, p := range severeText(before) {
 		bad[lineNumber(files, p.Place.File, p.Place.Span.Start)] = true
 		times[p.Place.File+string(p.Code)]++
@@ -181,7 +183,8 @@ func cured(t testing.TB, name string, files folder, o load.Options, most int) ma
 	fixed := map[diag.Code]int{}
 	tried := map[diag.Code]int{}
 	for _, p := range g.Problems {
-		if tried[p.Code]++; tried[p.Code] > most {
+		tried[p.Code]++
+		if tried[p.Code] > most {
 			continue
 		}
 		for _, f := range refactor.Fixes(g, p) {
@@ -196,7 +199,8 @@ func cured(t testing.TB, name string, files folder, o load.Options, most int) ma
 				!fewerErrors(p, g.Problems, now) && !lineMended(p, files, after, g.Problems, now) {
 				t.Errorf("%s: it is still there\n%s", what, changed(files, after))
 			}
-			if unharmed(t, what, files, f.Change(), g.Problems, now); t.Failed() && testing.Verbose() {
+			unharmed(t, what, files, f.Change(), g.Problems, now)
+			if t.Failed() && testing.Verbose() {
 				t.Log(changed(files, after))
 			}
 		}
@@ -315,7 +319,8 @@ func TestFixesCureMesses(t *testing.T) {
 	}
 	for seed := range uint64(messes) {
 		files := messy(gen.Mess(seed, 4+int(seed%16)), gen.Mess(seed+1000, 4+int(seed%9)))
-		if cured(t, fmt.Sprintf("seed=%d", seed), files, load.Options{}, 1000); t.Failed() {
+		cured(t, fmt.Sprintf("seed=%d", seed), files, load.Options{}, 1000)
+		if t.Failed() {
 			return
 		}
 	}

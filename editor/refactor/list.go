@@ -18,8 +18,10 @@ type list struct {
 // list splits the value of a property at its commas. Commas in quotes of exports are text (DSL-20).
 func (b body) list(p syntax.Node) list {
 	l := list{body: b, property: p}
-	value, quotes := p.Value().Shift(b.base), b.word(p.Name()) == "exports"
-	start, quoted := value.Start, false
+	value := p.Value().Shift(b.base)
+	quotes := b.word(p.Name()) == "exports"
+	start := value.Start
+	quoted := false
 	for at := value.Start; at <= value.End; at++ {
 		switch {
 		case at == value.End, b.text[at] == ',' && !quoted:
@@ -30,7 +32,8 @@ func (b body) list(p syntax.Node) list {
 		}
 	}
 	for _, s := range l.raw {
-		if s = s.Trim(b.text); s.Len() > 0 {
+		s = s.Trim(b.text)
+		if s.Len() > 0 {
 			l.entries = append(l.entries, s)
 		}
 	}

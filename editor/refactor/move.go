@@ -25,7 +25,8 @@ func (p place) moves() (list []Action) {
 	}
 	b := &block{body: p.body}
 	whole := source.Span{Start: b.comments(), End: b.span().End}
-	cut, text := b.edit(b.withSurroundings(), ""), whole.Of(b.text)
+	cut := b.edit(b.withSurroundings(), "")
+	text := whole.Of(b.text)
 	if !strings.HasSuffix(text, "\n") {
 		text += syntax.LineEnd(b.text[whole.Start:])
 	}
@@ -79,15 +80,18 @@ func (p place) moveToNew(root, name, text string, cut source.Edit) []Action {
 
 // importing removes a block from the file and imports the file to which it moves.
 func (p place) importing(location string, cut source.Edit) []source.Edit {
-	text, end := p.body.text, syntax.LineEnd(p.body.text)
+	text := p.body.text
+	end := syntax.LineEnd(p.body.text)
 	at, below := p.importSpot()
-	line, s := "import "+location+";"+end, cut.Place.Span
+	line := "import " + location + ";" + end
+	s := cut.Place.Span
 	if at > top(text) && text[at-1] != '\n' {
 		line = end + strings.TrimSuffix(line, end)
 	}
 	switch {
 	case at >= s.Start && at < s.End: // only one of the blank lines around the block is removed
-		if line = text[s.Start:at] + line; s.Start == at &&
+		line = text[s.Start:at] + line
+		if s.Start == at &&
 			!strings.HasPrefix(strings.TrimLeft(text[at:], " \t\r"), "\n") {
 			line += end
 		}
@@ -102,14 +106,18 @@ func (p place) importing(location string, cut source.Edit) []source.Edit {
 // importSpot returns the offset for a new import: below existing imports, else above the first block with its comment.
 func (p place) importSpot() (at int, below bool) {
 	block := block{body: p.body}
-	at, found := top(p.body.text), false
+	at = top(p.body.text)
+	found := false
 	for base, chunk := range p.Result.Files[p.file].Tree.Chunks() {
 		switch item := chunk.Item(); {
 		case item.Kind() == syntax.Import:
-			at, below = base+len(chunk.Text()), true
+			at = base + len(chunk.Text())
+			below = true
 		case !found && !below && item.Opens():
-			block.base, block.node = base, item
-			at, found = block.comments(), true
+			block.base = base
+			block.node = item
+			at = block.comments()
+			found = true
 		}
 	}
 	return at, below

@@ -28,7 +28,8 @@ func Copy(r *load.Result, path, name string) ([]source.Edit, error) {
 	if err != nil {
 		return nil, i18n.Errorf("copy %s: %w", path, err)
 	}
-	span, end := b.span(), syntax.LineEnd(b.text[b.span().Start:])
+	span := b.span()
+	end := syntax.LineEnd(b.text[b.span().Start:])
 	text := end + b.renamed(name)
 	if !strings.HasSuffix(b.text[:span.End], "\n") {
 		text = end + text

@@ -393,7 +393,9 @@ func copyThenDelete(t *testing.T, load func(text string) *load.Result, text stri
 		if got := paths(after); !slices.Equal(got, want) {
 			t.Fatalf("copy of %s in %q\ngives %q\nwant  %q", path, text, got, want)
 		}
-		if a, b := codes(before), codes(after); !maps.Equal(a, b) {
+		a := codes(before)
+		b := codes(after)
+		if !maps.Equal(a, b) {
 			t.Fatalf("copy of %s in %q has the findings %v, before %v", path, text, b, a)
 		}
 		edits, err = refactor.Delete(after, path[:strings.LastIndexByte(path, '/')+1]+"the_copy")

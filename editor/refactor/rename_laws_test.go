@@ -77,7 +77,9 @@ func lawful(t *testing.T, files folder, o load.Options, n names.Name) (done bool
 	after := applied(t, files, r)
 	h := snapshotOf(after, o)
 	now := renamedAs(g, n, to)
-	if was, is := len(names.Uses(g, n)), len(names.Uses(h, now)); was != is {
+	was := len(names.Uses(g, n))
+	is := len(names.Uses(h, now))
+	if was != is {
 		t.Errorf("%v: %d occurrences, then %d of %v\n%s", n, was, is, now, strings.Join(differing(files, after), "\n"))
 	}
 	newFindings(t, n, g, h)
@@ -124,7 +126,8 @@ func newFindings(t *testing.T, n names.Name, g, h langquery.Snapshot) {
 		unknown = unknown || p.Level() == diag.Severe
 	}
 	for _, p := range h.Problems {
-		if times[p.Code]--; times[p.Code] < 0 && (!unknown || !slices.Contains(followers, p.Code)) {
+		times[p.Code]--
+		if times[p.Code] < 0 && (!unknown || !slices.Contains(followers, p.Code)) {
 			t.Errorf("%v: new is %s", n, p)
 		}
 	}
@@ -145,7 +148,8 @@ func TestRenamingIsLawful(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			g := snapshotOf(files, load.Options{})
-			all, did := allNames(g, files), 0
+			all := allNames(g, files)
+			did := 0
 			for _, n := range all {
 				if lawful(t, files, load.Options{}, n) {
 					did++
@@ -162,7 +166,8 @@ func TestRenamingIsLawful(t *testing.T) {
 // The examples of what is wrong are applications with every mistake that there is.
 func TestRenamingIsLawfulInExamples(t *testing.T) {
 	t.Parallel()
-	did, all := 0, slices.Collect(page.All())
+	did := 0
+	all := slices.Collect(page.All())
 	pages := seed.Sample(all, 8)
 	for _, p := range pages {
 		if len(p.Wrong) == 0 {

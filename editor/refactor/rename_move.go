@@ -45,7 +45,8 @@ func (r *renamer) moveComponent() error {
 			}
 		}
 	}
-	from, to := inProject(r.Result, "graph", r.name.Text), inProject(r.Result, "graph", r.to)
+	from := inProject(r.Result, "graph", r.name.Text)
+	to := inProject(r.Result, "graph", r.to)
 	if r.exists(to) {
 		return i18n.Errorf("there is a folder %s already: it would become the recipe of this", to)
 	}

@@ -21,7 +21,8 @@ func TestRenameReachesOtherApplications(t *testing.T) {
 		"graph/main.graph": "Vault {\n\tinstaller: target;\n\texports: gold = 1;\n}\n",
 	}
 	shop := filesOf(busyShop)
-	b, s := snapshotOf(bank, load.Options{}), snapshotOf(shop, load.Options{})
+	b := snapshotOf(bank, load.Options{})
+	s := snapshotOf(shop, load.Options{})
 	b.Beside = []langquery.Neighbour{{Dir: "/shop", Result: s.Result}}
 	s.Beside = []langquery.Neighbour{{Dir: "/bank", Result: b.Result}}
 	for _, n := range []names.Name{
@@ -54,7 +55,8 @@ func TestRenameReachesOtherApplications(t *testing.T) {
 // MOD-11: in a project of a build tool, everything stands further down.
 func TestRenameInsideABuildProject(t *testing.T) {
 	const base = "src/main/model/"
-	plain, deep := filesOf(busyShop), folder{}
+	plain := filesOf(busyShop)
+	deep := folder{}
 	for name, text := range plain {
 		if name == ".roboconf/profile" {
 			delete(plain, name)

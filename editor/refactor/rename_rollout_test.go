@@ -28,7 +28,8 @@ func TestRenameInRolloutFiles(t *testing.T) {
 		if err != nil || names.Uses(g, use.Name)[0].Role != names.Declaration {
 			t.Fatalf("%s is %v: %v", word, use, err)
 		}
-		after, want := applied(t, files, r), strings.ReplaceAll(lines, word, "other")
+		after := applied(t, files, r)
+		want := strings.ReplaceAll(lines, word, "other")
 		if after[prod] != want || after[model.RolloutFile] != want {
 			t.Errorf("%s: %v", word, differing(files, after))
 		}

@@ -153,7 +153,8 @@ func differing(before, after folder) (lines []string) {
 			lines = append(lines, "new "+name)
 			continue
 		}
-		a, b := strings.Split(old, "\n"), strings.Split(after[name], "\n")
+		a := strings.Split(old, "\n")
+		b := strings.Split(after[name], "\n")
 		for i := range a {
 			if a[i] != b[i] {
 				lines = append(lines, name+": "+strings.TrimSpace(b[i]))

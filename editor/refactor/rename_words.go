@@ -136,17 +136,20 @@ func (r *renamer) acceptableWord() error {
 	if r.to == "" {
 		return i18n.Errorf("the name is empty")
 	}
-	bad, words := "", []string(nil)
+	bad := ""
+	words := []string(nil)
 	switch r.name.Kind {
 	case names.Command:
-		bad, words = "/\\;#\"$<>:|?*", []string{"end"}
+		bad = "/\\;#\"$<>:|?*"
+		words = []string{"end"}
 	case names.Rule:
 		bad = "\""
 		if r.bears(r.name.Text) {
 			bad = "\"/\\<>:|?*"
 		}
 	case names.Event, names.Quantity:
-		bad, words = " []()@#\"{}", []string{"and", "or", "when", "then", "end", "rule"}
+		bad = " []()@#\"{}"
+		words = []string{"and", "or", "when", "then", "end", "rule"}
 		if strings.Contains(r.to, "//") || strings.Contains(r.to, "/*") {
 			bad += "/"
 		}

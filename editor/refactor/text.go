@@ -20,7 +20,8 @@ func Text(r *load.Result, path string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	own, one := indentOf(b.text, b.base+b.node.Head().Start), step(b.text)
+	own := indentOf(b.text, b.base+b.node.Head().Start)
+	one := step(b.text)
 	var out strings.Builder
 	for line := range strings.Lines(strings.Trim(b.withSurroundings().Of(b.text), "\r\n")) {
 		line = strings.TrimPrefix(strings.TrimRight(line, "\r\n"), own)

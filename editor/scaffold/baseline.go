@@ -122,27 +122,33 @@ func (b baseline) with(root string, o InitOptions) (baseline, error) {
 	b.LabDotenv = b.LabDotenv || b.Files == nil
 	b.AppendOnly = b.AppendOnly || b.Files == nil
 	if b.Format == 0 {
-		b.Balancer, b.PortRanges = compose.ProposeBalancer, true
+		b.Balancer = compose.ProposeBalancer
+		b.PortRanges = true
 	}
 	if o.Balancer != "" {
 		var err error
-		if b.Balancer, err = compose.ParseBalancer(o.Balancer); err != nil {
+		b.Balancer, err = compose.ParseBalancer(o.Balancer)
+		if err != nil {
 			return b, i18n.Errorf("--balancer: %w", err)
 		}
 	}
-	b.Port, b.App, b.Start = cmp.Or(o.Port, b.Port), cmp.Or(o.App, b.App), cmp.Or(o.Start, b.Start)
+	b.Port = cmp.Or(o.Port, b.Port)
+	b.App = cmp.Or(o.App, b.App)
+	b.Start = cmp.Or(o.Start, b.Start)
 	b.Keep = slices.Compact(slices.Sorted(slices.Values(slices.Concat(b.Keep, o.Keep))))
 	if b.Format != plainFormat || len(o.From)+len(o.Needs) > 0 || compose.Find(root) == "" {
 		b.Format = baselineFormat
 	}
 	if len(o.Needs) > 0 {
 		var err error
-		if b.Needs, err = detect.ParseNeeds(o.Needs); err != nil {
+		b.Needs, err = detect.ParseNeeds(o.Needs)
+		if err != nil {
 			return b, i18n.Errorf("--needs: %w", err)
 		}
 	}
 	if len(o.From) > 0 {
-		b.From, b.App = nil, o.App
+		b.From = nil
+		b.App = o.App
 	}
 	for _, file := range o.From {
 		if file == "-" {

@@ -50,15 +50,20 @@ func (b baseline) convert(ctx context.Context, root string, env lookup) (*compos
 		Balancer:  b.Balancer,
 		Debian:    b.debian(),
 	}
-	from.FixedPorts, from.DotenvEverywhere, from.RedisDumpsOnly = !b.PortRanges, !b.LabDotenv, !b.AppendOnly
-	names, manifest := b.From, ""
+	from.FixedPorts = !b.PortRanges
+	from.DotenvEverywhere = !b.LabDotenv
+	from.RedisDumpsOnly = !b.AppendOnly
+	names := b.From
+	manifest := ""
 	switch {
 	case len(b.listed) > 0:
-		names, from.Listed = b.listed, true
+		names = b.listed
+		from.Listed = true
 	case len(names) == 0:
 		names = strings.Fields(compose.FindUsual(root))
 	case len(names) == 1 && isManifest(names[0]):
-		names, manifest = nil, names[0]
+		manifest = names[0]
+		names = nil
 	case len(names) == 1 && isManifest(path.Base(names[0])):
 		return nil, i18n.Errorf("%s belongs to a project of its own; run: roboconf init %s",
 			names[0], filepath.Join(root, path.Dir(names[0])))
@@ -98,7 +103,8 @@ func (b baseline) describe(ctx context.Context, root, manifest, dockerfile strin
 		Needs:    b.Needs,
 		Local:    b.Local,
 	}
-	choices.Debian, choices.Volumes = b.debian(), b.volumes()
+	choices.Debian = b.debian()
+	choices.Volumes = b.volumes()
 	p := &compose.Program{Project: detect.NewProject(os.DirFS(root), names, choices), Dockerfile: dockerfile}
 	if dockerfile != "" {
 		p.Description = detect.Services(all.Languages(), p.Project)

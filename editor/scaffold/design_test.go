@@ -21,11 +21,13 @@ volumes: {data: {}}
 	} {
 		t.Run(name, func(t *testing.T) {
 			must := func(err error) {
-				if t.Helper(); err != nil {
+				t.Helper()
+				if err != nil {
 					t.Fatal(err)
 				}
 			}
-			root, ctx := filepath.Join(t.TempDir(), "shop"), t.Context()
+			root := filepath.Join(t.TempDir(), "shop")
+			ctx := t.Context()
 			initialised := func() *edit.Draft {
 				p, err := PlanInit(ctx, root, InitOptions{})
 				must(err)
@@ -49,7 +51,8 @@ volumes: {data: {}}
 			for _, n := range d.Services().Dependencies {
 				got = append(got, fmt.Sprint(n.From, ">", n.To, len(d.Services().Named(n.To).Copies)))
 			}
-			if slices.Sort(got); strings.Join(got, " ") != "haproxy>site2 worker>postgresql1 worker>redis1" {
+			slices.Sort(got)
+			if strings.Join(got, " ") != "haproxy>site2 worker>postgresql1 worker>redis1" {
 				t.Errorf("the services are %s after\n%s", got, c.Diff())
 			}
 			for _, s := range d.Services().Services {

@@ -75,24 +75,29 @@ func PlanInit(ctx context.Context, root string, o InitOptions) (*Plan, error) {
 	p := &Plan{Model: filepath.Join(root, workspace.ModelFolder), language: o.Language}
 	old, err := readBaseline(p.Model)
 	entries, listErr := os.ReadDir(p.Model)
-	switch p.New = errors.Is(listErr, fs.ErrNotExist) || listErr == nil && len(entries) == 0; {
+	p.New = errors.Is(listErr, fs.ErrNotExist) || listErr == nil && len(entries) == 0
+	switch {
 	case p.New:
 	case listErr != nil || errors.Is(err, fs.ErrNotExist):
 		return nil, i18n.Errorf("%s exists, and init did not write it; move it away first", p.Model)
 	case err != nil:
 		return nil, err
 	}
-	if p.baseline, err = old.with(root, o); err != nil {
+	p.baseline, err = old.with(root, o)
+	if err != nil {
 		return nil, err
 	}
-	if p.App, err = p.baseline.convert(ctx, root, o.LookupEnv); err != nil {
+	p.App, err = p.baseline.convert(ctx, root, o.LookupEnv)
+	if err != nil {
 		return nil, err
 	}
 	if err := o.check(p.App); err != nil {
 		return nil, err
 	}
 	p.planPackages(old)
-	p.baseline.Name, p.baseline.Balancer, p.baseline.Files = p.App.Name, p.App.Balancer, map[string][]string{}
+	p.baseline.Name = p.App.Name
+	p.baseline.Balancer = p.App.Balancer
+	p.baseline.Files = map[string][]string{}
 	for _, f := range p.App.Files {
 		p.baseline.Files[f.Name] = strings.Split(f.Text, "\n")
 	}

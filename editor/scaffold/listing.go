@@ -21,7 +21,8 @@ func (b baseline) follow(root string, listing compose.Listing) (baseline, error)
 		return b, b.checkShellFiles(root)
 	}
 
-	b.listed, b.ShellFiles = listing.Files, nil
+	b.listed = listing.Files
+	b.ShellFiles = nil
 	if listing.FromShell {
 		b.ShellFiles = listing.Files
 	}

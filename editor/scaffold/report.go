@@ -22,7 +22,8 @@ func Summary(app *compose.Application) []i18n.Text {
 	var last []i18n.Text // the last column, which is translated
 	w := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
 	for _, s := range app.Services {
-		from, details := s.Image, i18n.RawAll(s.Ports)
+		from := s.Image
+		details := i18n.RawAll(s.Ports)
 		if s.Loads != "" {
 			from = shortened(loading(s).String())
 		} else if s.Command != "" {
@@ -48,7 +49,8 @@ func Summary(app *compose.Application) []i18n.Text {
 		if last[n] == "" {
 			row = strings.TrimRight(row, " ")
 		}
-		cells, load := i18n.Raw(row), loading(app.Services[n])
+		cells := i18n.Raw(row)
+		load := loading(app.Services[n])
 		if before, after, has := strings.Cut(row, load.String()); has {
 			cells = i18n.Join("", i18n.Raw(before), load, i18n.Raw(after))
 		}
@@ -103,8 +105,8 @@ func bindings(app *compose.Application) (lines []i18n.Text) {
 	for _, b := range app.Bindings {
 		line := i18n.Raw("  " + cmp.Or(b.Server, string(b.Service)))
 		if b.Driver != "" {
-			line, title = i18n.Textf("%s, for %s in %s", line, b.Driver, b.At.File),
-				"services (to choose others, or none: --needs):"
+			line = i18n.Textf("%s, for %s in %s", line, b.Driver, b.At.File)
+			title = "services (to choose others, or none: --needs):"
 		}
 		lines = append(lines, i18n.Textf("%s: %s", line, strings.Join(slices.Concat(b.Variables, b.Addresses), ", ")))
 	}
@@ -131,7 +133,8 @@ func Findings(app *compose.Application) (lines []i18n.Text) {
 			continue
 		}
 		if at < 0 {
-			at, all = len(all), append(all, finding{Note: n})
+			at = len(all)
+			all = append(all, finding{Note: n})
 		}
 		if n.Service != "" && !slices.Contains(all[at].services, n.Service) {
 			all[at].services = append(all[at].services, n.Service)

@@ -80,7 +80,8 @@ func (b *Buffer) Text() Text { return b.text }
 // String returns the current text as a string.
 func (b *Buffer) String() string {
 	if b.wholeOf != b.version {
-		b.whole, b.wholeOf = b.text.String(), b.version
+		b.whole = b.text.String()
+		b.wholeOf = b.version
 	}
 	return b.whole
 }
@@ -110,7 +111,8 @@ func (b *Buffer) place(cursors []Cursor) {
 	}
 	all := slices.Clone(cursors)
 	for i := range all {
-		all[i].Anchor, all[i].Head = b.text.clamp(all[i].Anchor), b.text.clamp(all[i].Head)
+		all[i].Anchor = b.text.clamp(all[i].Anchor)
+		all[i].Head = b.text.clamp(all[i].Head)
 	}
 	slices.SortFunc(all, func(x, y Cursor) int {
 		return cmp.Or(cmp.Compare(x.Span().Start, y.Span().Start), cmp.Compare(x.Span().End, y.Span().End))
@@ -128,7 +130,8 @@ func (b *Buffer) place(cursors []Cursor) {
 
 // join joins two overlapping cursors.
 func join(a, c Cursor) Cursor {
-	start, end := min(a.Span().Start, c.Span().Start), max(a.Span().End, c.Span().End)
+	start := min(a.Span().Start, c.Span().Start)
+	end := max(a.Span().End, c.Span().End)
 	if a.Head < a.Anchor {
 		return Cursor{Anchor: end, Head: start}
 	}
@@ -159,10 +162,12 @@ func typed(span source.Span, with string) stroke { return stroke{span, with, len
 func (b *Buffer) each(k kind, act func(Cursor) stroke) bool {
 	var c change
 	after := make([]Cursor, 0, len(b.cursors))
-	shift, last := 0, 0
+	shift := 0
+	last := 0
 	for _, cursor := range b.cursors {
 		s := act(cursor)
-		s.span.Start, s.span.End = max(s.span.Start, last), max(s.span.End, last)
+		s.span.Start = max(s.span.Start, last)
+		s.span.End = max(s.span.End, last)
 		last = s.span.End
 		old := b.text.Slice(s.span)
 		at := s.span.Start + shift
@@ -285,7 +290,9 @@ func (b *Buffer) Past(id int) (Text, bool) {
 	if id < 0 || id >= len(b.history.all) {
 		return Text{}, false
 	}
-	way, t, at := b.history.line(id), b.text, b.history.at
+	way := b.history.line(id)
+	t := b.text
+	at := b.history.at
 	// the states are in ascending order, because a state is newer than its parent
 	step, found := slices.BinarySearch(way, at)
 	for ; !found; step, found = slices.BinarySearch(way, at) {

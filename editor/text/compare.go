@@ -15,7 +15,8 @@ type Row struct {
 
 // Compare returns the lines that differ between two texts, with some equal lines around them.
 func Compare(old, now string, around int) []Row {
-	a, b := linesOf(old), linesOf(now)
+	a := linesOf(old)
+	b := linesOf(now)
 	hunks := diff(a, b)
 	var rows []Row
 	at := 0 // the lines of b before it are already handled

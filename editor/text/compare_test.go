@@ -37,7 +37,8 @@ func FuzzCompare(f *testing.F) {
 		if len(old)+len(now) > 1<<12 || around < 0 || around > 9 || old == now {
 			return
 		}
-		lines, at := linesOf(now), 0
+		lines := linesOf(now)
+		at := 0
 		for _, r := range Compare(old, now, around) {
 			switch r.Sign {
 			case '~':

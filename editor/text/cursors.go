@@ -48,7 +48,9 @@ func (b *Buffer) selectWords() (last source.Span, ok bool) {
 	cursors := b.Cursors()
 	for i, c := range cursors {
 		if word := b.text.WordAt(c.Head); c.Empty() && word.Len() > 0 {
-			cursors[i], last, ok = Cursor{Anchor: word.Start, Head: word.End}, word, true
+			cursors[i] = Cursor{Anchor: word.Start, Head: word.End}
+			last = word
+			ok = true
 		}
 	}
 	if ok {

@@ -19,9 +19,11 @@ func Difference(a, b string) []Edit {
 	if a == b {
 		return nil
 	}
-	la, lb := linesOf(a), linesOf(b)
+	la := linesOf(a)
+	lb := linesOf(b)
 	var edits []Edit
-	at, line := 0, 0
+	at := 0
+	line := 0
 	for _, h := range diff(la, lb) {
 		for ; line < h.a0; line++ {
 			at += len(la[line])
@@ -42,7 +44,8 @@ func trim(e Edit) Edit {
 		if c != e.New[len(e.New)-1] || c >= 0x80 {
 			break
 		}
-		e.Old, e.New = e.Old[:len(e.Old)-1], e.New[:len(e.New)-1]
+		e.Old = e.Old[:len(e.Old)-1]
+		e.New = e.New[:len(e.New)-1]
 	}
 	return e
 }
@@ -64,7 +67,8 @@ type differ struct {
 // add appends a hunk. It joins it with the last one if they touch.
 func (d *differ) add(h hunk) {
 	if n := len(d.hunks) - 1; n >= 0 && d.hunks[n].a1 == h.a0 && d.hunks[n].b1 == h.b0 {
-		d.hunks[n].a1, d.hunks[n].b1 = h.a1, h.b1
+		d.hunks[n].a1 = h.a1
+		d.hunks[n].b1 = h.b1
 		return
 	}
 	d.hunks = append(d.hunks, h)
@@ -72,10 +76,12 @@ func (d *differ) add(h hunk) {
 
 func (d *differ) compare(a0, a1, b0, b1 int) {
 	for a0 < a1 && b0 < b1 && d.a[a0] == d.b[b0] {
-		a0, b0 = a0+1, b0+1
+		a0++
+		b0++
 	}
 	for a0 < a1 && b0 < b1 && d.a[a1-1] == d.b[b1-1] {
-		a1, b1 = a1-1, b1-1
+		a1--
+		b1--
 	}
 	if a0 == a1 && b0 == b1 {
 		return
@@ -94,7 +100,8 @@ func (d *differ) compare(a0, a1, b0, b1 int) {
 	}
 	for _, p := range pairs {
 		d.compare(a0, p[0], b0, p[1])
-		a0, b0 = p[0]+1, p[1]+1
+		a0 = p[0] + 1
+		b0 = p[1] + 1
 	}
 	d.compare(a0, a1, b0, b1)
 }
@@ -109,11 +116,13 @@ func (d *differ) anchors(a0, a1, b0, b1 int) [][2]int {
 			s = &seen{}
 			lines[d.a[i]] = s
 		}
-		s.inA, s.a = s.inA+1, i
+		s.inA++
+		s.a = i
 	}
 	for i := b0; i < b1; i++ {
 		if s := lines[d.b[i]]; s != nil {
-			s.inB, s.b = s.inB+1, i
+			s.inB++
+			s.b = i
 		}
 	}
 	var pairs [][2]int
@@ -130,7 +139,8 @@ func ascending(pairs [][2]int) [][2]int {
 	var tails []int // for each length, the index of the pair that ends the best sequence
 	back := make([]int, len(pairs))
 	for i, p := range pairs {
-		lo, hi := 0, len(tails)
+		lo := 0
+		hi := len(tails)
 		for lo < hi {
 			if mid := (lo + hi) / 2; pairs[tails[mid]][1] < p[1] {
 				lo = mid + 1
@@ -159,7 +169,8 @@ const commonLimit = 1 << 20
 
 // common returns a longest common subsequence of the lines; none if the table would be too large.
 func (d *differ) common(a0, a1, b0, b1 int) [][2]int {
-	n, m := a1-a0, b1-b0
+	n := a1 - a0
+	m := b1 - b0
 	if n*m > commonLimit {
 		return nil
 	}
@@ -178,7 +189,8 @@ func (d *differ) common(a0, a1, b0, b1 int) [][2]int {
 		switch {
 		case d.a[a0+i] == d.b[b0+j]:
 			pairs = append(pairs, [2]int{a0 + i, b0 + j})
-			i, j = i+1, j+1
+			i++
+			j++
 		case table[(i+1)*(m+1)+j] >= table[i*(m+1)+j+1]:
 			i++
 		default:

@@ -71,7 +71,8 @@ func fold(s string) []rune {
 	folded := make([]rune, 0, len(s))
 	for at := 0; at < len(s); {
 		r, n := fold1(s[at:])
-		folded, at = append(folded, r), at+n
+		folded = append(folded, r)
+		at += n
 	}
 	return folded
 }

@@ -37,13 +37,15 @@ func FuzzText(f *testing.F) {
 	f.Add(strings.Repeat("line of text\n", 2000), []byte{200, 100, 3, 16, 80, 20, 1, 12, 0, 0, 0, 15})
 	f.Add("\xff\xfe\r\n\r", []byte{0, 9, 1, 2, 8})
 	f.Fuzz(func(t *testing.T, start string, ops []byte) {
-		text, want := New(start), []byte(start)
+		text := New(start)
+		want := []byte(start)
 		s := &script{ops}
 		for len(s.data) > 0 {
 			from := s.next(len(want) + 1)
 			to := min(len(want), from+s.next(40)*s.next(60))
 			with := pieces[s.next(len(pieces))]
-			before, wasText := text, text.String()
+			before := text
+			wasText := text.String()
 			text = text.Replace(source.Span{Start: from, End: to}, with)
 			want = slices.Concat(want[:from], []byte(with), want[to:])
 			if before.String() != wasText {
@@ -103,7 +105,8 @@ func FuzzBuffer(f *testing.F) {
 		b := NewBuffer(start)
 		states := map[int]string{0: start}
 		for s := (&script{ops}); len(s.data) > 0; {
-			was, version := b.String(), b.Version()
+			was := b.String()
+			version := b.Version()
 			act(b, s)
 			if b.String() != b.text.String() {
 				t.Fatal("String is not the text")
@@ -237,7 +240,8 @@ func FuzzMerge(f *testing.F) {
 		if m := Merge(base, mine, mine); m.Text != mine || m.Conflicts != 0 {
 			t.Fatalf("equal sides: %+v, want %q", m, mine)
 		}
-		m, back := Merge(base, mine, theirs), Merge(base, theirs, mine)
+		m := Merge(base, mine, theirs)
+		back := Merge(base, theirs, mine)
 		if m.Conflicts != back.Conflicts || m.Conflicts == 0 && m.Text != back.Text {
 			t.Fatalf("one way %+v, the other %+v", m, back)
 		}

@@ -21,7 +21,8 @@ func (t Text) Next(offset int) int {
 	if offset >= t.Len() {
 		return t.Len()
 	}
-	a, b := t.at(offset), t.at(offset+1)
+	a := t.at(offset)
+	b := t.at(offset + 1)
 	switch {
 	case a == '\r' && b == '\n':
 		return offset + 2
@@ -38,7 +39,8 @@ func (t Text) Prev(offset int) int {
 	if offset <= 0 {
 		return 0
 	}
-	a, b := t.at(offset-2), t.at(offset-1)
+	a := t.at(offset - 2)
+	b := t.at(offset - 1)
 	switch {
 	case a == '\r' && b == '\n':
 		return offset - 2
@@ -55,7 +57,8 @@ func (t Text) Prev(offset int) int {
 
 // lastCluster returns the offset of the last grapheme of a text.
 func lastCluster(s string) int {
-	at, state := 0, -1
+	at := 0
+	state := -1
 	for {
 		var cluster, rest string
 		cluster, rest, _, state = uniseg.FirstGraphemeClusterInString(s[at:], state)
@@ -71,7 +74,8 @@ func columns(s string) int {
 	col := 0
 	for len(s) > 0 {
 		n, w := step(s, col)
-		s, col = s[n:], col+w
+		s = s[n:]
+		col += w
 	}
 	return col
 }
@@ -90,13 +94,15 @@ func step(s string, col int) (bytes, width int) {
 
 // atColumn returns the offset in a line of the character at a column. For columns beyond the line it returns the end.
 func atColumn(line string, column int) int {
-	at, col := 0, 0
+	at := 0
+	col := 0
 	for at < len(line) {
 		n, w := step(line[at:], col)
 		if col+w > column {
 			return at
 		}
-		at, col = at+n, col+w
+		at += n
+		col += w
 	}
 	return at
 }
@@ -166,7 +172,8 @@ func (t Text) runLeft(offset int) int {
 	p := t.Prev(offset)
 	c := t.classAfter(p)
 	for p < offset && c != lineEnd && t.classAfter(p) == c {
-		offset, p = p, t.Prev(p)
+		offset = p
+		p = t.Prev(p)
 	}
 	return offset
 }

@@ -24,7 +24,8 @@ func (c change) apply(t Text) Text {
 
 // inverse returns the change that undoes this one.
 func (c change) inverse() change {
-	back, shift := make(change, len(c)), 0
+	back := make(change, len(c))
+	shift := 0
 	for i, e := range c {
 		back[i] = Edit{At: e.At + shift, Old: e.New, New: e.Old}
 		shift += len(e.New) - len(e.Old)
@@ -92,7 +93,8 @@ func (h *history) record(k kind, c change, before, after []Cursor, now time.Time
 	r := &h.all[h.at]
 	if k != alone && k == h.open && r.next < 0 && now.Sub(r.When) <= groupPause && slices.Equal(r.after, before) {
 		r.changes = appendChange(r.changes, c)
-		r.after, r.When = after, now
+		r.after = after
+		r.When = now
 		return
 	}
 	id := len(h.all)
@@ -101,14 +103,16 @@ func (h *history) record(k kind, c change, before, after []Cursor, now time.Time
 		Revision: Revision{ID: id, Parent: h.at, When: now},
 		next:     -1, changes: []change{c}, before: before, after: after,
 	})
-	h.at, h.open = id, k
+	h.at = id
+	h.open = k
 }
 
 // appendChange adds a change. It joins it with the last one if it continues it.
 func appendChange(changes []change, c change) []change {
 	last := changes[len(changes)-1]
 	if len(last) == 1 && len(c) == 1 {
-		a, b := last[0], c[0]
+		a := last[0]
+		b := c[0]
 		switch {
 		case b.Old == "" && b.At == a.At+len(a.New): // more text typed
 			last[0].New += b.New

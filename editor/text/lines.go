@@ -172,22 +172,27 @@ func (b *Buffer) MoveLinesDown() bool { return b.exchange(1) }
 // exchange swaps the first range of touched lines with a neighbour line. Its cursors move with it.
 func (b *Buffer) exchange(way int) bool {
 	r := b.touched()[0]
-	upper, lower := r, run{r.last + 1, r.last + 1}
+	upper := r
+	lower := run{r.last + 1, r.last + 1}
 	if way < 0 {
-		upper, lower = run{r.first - 1, r.first - 1}, r
+		upper = run{r.first - 1, r.first - 1}
+		lower = r
 	}
 	if upper.first < 0 || lower.last >= b.text.Lines() {
 		return false
 	}
-	up, low := b.lines(upper), b.lines(lower)
-	head, tail := b.text.Slice(up), b.text.Slice(low)
+	up := b.lines(upper)
+	low := b.lines(lower)
+	head := b.text.Slice(up)
+	tail := b.text.Slice(low)
 	shift := low.Len()
 	if way < 0 {
 		shift = -up.Len()
 	}
 	if !strings.HasSuffix(tail, "\n") { // the last line has no end, so it gets that of the line above it
 		end := head[len(head)-b.endLen(upper.last):]
-		head, tail = head[:len(head)-len(end)], tail+end
+		head = head[:len(head)-len(end)]
+		tail += end
 		if way > 0 {
 			shift += len(end)
 		}

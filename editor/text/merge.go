@@ -58,14 +58,21 @@ type merger struct {
 // run goes through the base. x and y are the hunks of both sides, sx and sy the numbers of lines by which they have
 // shifted so far.
 func (m *merger) run(x, y []hunk) {
-	at, sx, sy := 0, 0, 0
+	at := 0
+	sx := 0
+	sy := 0
 	for len(x) > 0 || len(y) > 0 {
 		lo := first(x, y)
 		m.write(m.base[at:lo])
 		hi, nx, ny := region(lo, x, y)
-		ex, ey := sx+growth(x[:nx]), sy+growth(y[:ny])
+		ex := sx + growth(x[:nx])
+		ey := sy + growth(y[:ny])
 		m.join(m.base[lo:hi], m.mine[lo+sx:hi+ex], m.theirs[lo+sy:hi+ey])
-		at, sx, sy, x, y = hi, ex, ey, x[nx:], y[ny:]
+		at = hi
+		sx = ex
+		sy = ey
+		x = x[nx:]
+		y = y[ny:]
 	}
 	m.write(m.base[at:])
 }

@@ -111,7 +111,8 @@ func (t Text) clamp(offset int) int { return max(0, min(offset, t.Len())) }
 
 // Slice returns the text of a span. Parts outside of the text are left out.
 func (t Text) Slice(s source.Span) string {
-	s.Start, s.End = t.clamp(s.Start), t.clamp(s.End)
+	s.Start = t.clamp(s.Start)
+	s.End = t.clamp(s.End)
 	if s.Start >= s.End {
 		return ""
 	}
@@ -155,7 +156,8 @@ func (t Text) LineStart(n int) int {
 	if i == len(t.chunks) {
 		return 0
 	}
-	text, at := t.chunks[i].text, 0
+	text := t.chunks[i].text
+	at := 0
 	for k := t.marks[i].line; k < n; k++ {
 		at += strings.IndexByte(text[at:], '\n') + 1
 	}
@@ -203,22 +205,26 @@ func (t Text) Position(offset int) source.Position {
 // Offset is the inverse of Position. For lines and columns that do not exist it uses the nearest ones.
 func (t Text) Offset(p source.Position) int {
 	line := max(0, min(p.Line-1, t.Lines()-1))
-	at, rest := t.LineStart(line), t.Line(line)
+	at := t.LineStart(line)
+	rest := t.Line(line)
 	for col := 1; col < p.Column && len(rest) > 0; col++ {
 		_, n := utf8.DecodeRuneInString(rest)
-		at, rest = at+n, rest[n:]
+		at += n
+		rest = rest[n:]
 	}
 	return at
 }
 
 // Replace returns the text with a span replaced. The receiver does not change.
 func (t Text) Replace(s source.Span, with string) Text {
-	s.Start, s.End = t.clamp(s.Start), t.clamp(s.End)
+	s.Start = t.clamp(s.Start)
+	s.End = t.clamp(s.End)
 	s.End = max(s.Start, s.End)
 	if len(t.chunks) == 0 {
 		return New(with)
 	}
-	first, last := t.chunkAt(s.Start), t.chunkAt(s.End)
+	first := t.chunkAt(s.Start)
+	last := t.chunkAt(s.End)
 	body := t.chunks[first].text[:s.Start-t.marks[first].offset] +
 		with + t.chunks[last].text[s.End-t.marks[last].offset:]
 	for last+1 < len(t.chunks) && (len(body) < chunkSmall || body[len(body)-1] != '\n') {

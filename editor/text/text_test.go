@@ -24,7 +24,8 @@ func parse(s string) *Buffer {
 			}
 		case '|':
 			c := Cursor{Anchor: anchor, Head: plain.Len()}
-			cursors, anchor = append(cursors, c), -1
+			cursors = append(cursors, c)
+			anchor = -1
 		default:
 			plain.WriteRune(r)
 		}
@@ -141,7 +142,11 @@ func TestActs(t *testing.T) {
 		{
 			"each cursor pastes its part",
 			"^a| ^b|",
-			func(b *Buffer) { c := b.Copy(); b.Move(Right, false); b.Paste(c) },
+			func(b *Buffer) {
+				c := b.Copy()
+				b.Move(Right, false)
+				b.Paste(c)
+			},
 			"aa| bb|",
 		},
 		{"apply", "ab|cd", func(b *Buffer) {
@@ -156,20 +161,34 @@ func TestActs(t *testing.T) {
 		{
 			"the word, then the next places",
 			"on|e two one",
-			func(b *Buffer) { b.AddNext(); b.AddNext() },
+			func(b *Buffer) {
+				b.AddNext()
+				b.AddNext()
+			},
 			"^one| two ^one|",
 		},
 		{"from the last place on at the beginning", "x x ^x|", func(b *Buffer) { b.AddNext() }, "^x| x ^x|"},
 		{"no more places", "^x| ^x|", func(b *Buffer) { b.AddNext() }, "^x| ^x|"},
 		{"next places are written alike", "^x| X x", func(b *Buffer) { b.AddNext() }, "^x| X ^x|"},
-		{"every place", "a b| a b", func(b *Buffer) { b.AddAll(); b.Type("c") }, "a c| a c|"},
+		{"every place", "a b| a b", func(b *Buffer) {
+			b.AddAll()
+			b.Type("c")
+		}, "a c| a c|"},
 		{
 			"above and below",
 			"abcd\nx\nab|c\nx\nabcd",
-			func(b *Buffer) { b.AddAbove(); b.AddAbove(); b.AddBelow(); b.AddBelow() },
+			func(b *Buffer) {
+				b.AddAbove()
+				b.AddAbove()
+				b.AddBelow()
+				b.AddBelow()
+			},
 			"ab|cd\nx|\nab|c\nx|\nab|cd",
 		},
-		{"above the first line", "a|", func(b *Buffer) { b.AddAbove(); b.AddBelow() }, "a|"},
+		{"above the first line", "a|", func(b *Buffer) {
+			b.AddAbove()
+			b.AddBelow()
+		}, "a|"},
 		{"one cursor again", "a|b|", func(b *Buffer) { b.Single() }, "a|b"},
 		{"replace no match", "a^b|", func(b *Buffer) { b.ReplaceSelection(Query{Text: "B", Case: true}, "x") }, "a^b|"},
 	} {
@@ -214,16 +233,19 @@ func TestJoinedActsAreUndoneInOneGo(t *testing.T) {
 	b.Join(since)
 	b.Insert("e")
 	for _, want := range []string{"abcd|", "a|", "|"} {
-		if b.Undo(); show(b) != want {
+		b.Undo()
+		if show(b) != want {
 			t.Errorf("undone: %q, want %q", show(b), want)
 		}
 	}
 	for _, want := range []string{"a|", "abcd|", "abcde|"} {
-		if b.Redo(); show(b) != want {
+		b.Redo()
+		if show(b) != want {
 			t.Errorf("done again: %q, want %q", show(b), want)
 		}
 	}
-	if b.GoTo(since + 1); b.String() != "ab" {
+	b.GoTo(since + 1)
+	if b.String() != "ab" {
 		t.Errorf("a state in the middle: %q", b.String())
 	}
 }
@@ -462,7 +484,8 @@ func BenchmarkFindIn100000Lines(b *testing.B) {
 
 func BenchmarkMerge10000Lines(b *testing.B) {
 	base := document(10_000)
-	mine, theirs := "mine\n"+base, base+"theirs\n"
+	mine := "mine\n" + base
+	theirs := base + "theirs\n"
 	for b.Loop() {
 		if Merge(base, mine, theirs).Conflicts != 0 {
 			b.Fatal("conflict")

@@ -10,7 +10,8 @@ const around = 3
 
 // Unified returns the hunks of a unified diff, without the names of the files.
 func Unified(before, after string) string {
-	a, b := linesOf(before), linesOf(after)
+	a := linesOf(before)
+	b := linesOf(after)
 	changes := diff(a, b)
 	var out strings.Builder
 	for len(changes) > 0 {
@@ -26,8 +27,10 @@ func Unified(before, after string) string {
 
 // writeHunk writes changes that share their context.
 func writeHunk(out *strings.Builder, a, b []string, changes []hunk) {
-	first, last := changes[0], changes[len(changes)-1]
-	lead, tail := min(around, first.a0), min(around, len(a)-last.a1)
+	first := changes[0]
+	last := changes[len(changes)-1]
+	lead := min(around, first.a0)
+	tail := min(around, len(a)-last.a1)
 	fmt.Fprintf(out, "@@ -%s +%s @@\n", lineRange(first.a0-lead, last.a1+tail), lineRange(first.b0-lead, last.b1+tail))
 	at := first.a0 - lead
 	for _, k := range changes {

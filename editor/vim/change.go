@@ -71,7 +71,8 @@ func (k *Keys) differs(b *text.Buffer, c command) {
 
 // insert starts insert mode near the cursors.
 func (k *Keys) insert(b *text.Buffer, act string) {
-	cursors, g := b.Cursors(), groundOf(b)
+	cursors := b.Cursors()
+	g := groundOf(b)
 	indents := text.Clip{}
 	for i, c := range cursors {
 		line := g.LineOf(c.Head)
@@ -121,7 +122,8 @@ func (k *Keys) repeat(b *text.Buffer, c command) {
 	if last == (command{}) {
 		return
 	}
-	if k.do(b, last); k.mode == Insert {
+	k.do(b, last)
+	if k.mode == Insert {
 		b.Insert(repeated(k.typed, last.copies()))
 		k.back(b)
 	}
@@ -129,7 +131,9 @@ func (k *Keys) repeat(b *text.Buffer, c command) {
 
 // put inserts the clip after or before the cursors; whole lines go below or above.
 func (k *Keys) put(b *text.Buffer, c command) {
-	clip, g, cursors := k.Clip, groundOf(b), b.Cursors()
+	clip := k.Clip
+	g := groundOf(b)
+	cursors := b.Cursors()
 	if len(clip.Parts) != len(cursors) {
 		clip.Parts = []string{clip.String()}
 	}
@@ -160,7 +164,8 @@ func (k *Keys) put(b *text.Buffer, c command) {
 
 // putLines inserts whole lines above or below those of the cursors, and moves the cursors to the first of them.
 func (k *Keys) putLines(b *text.Buffer, clip text.Clip, above bool) {
-	cursors, g := b.Cursors(), groundOf(b)
+	cursors := b.Cursors()
+	g := groundOf(b)
 	for i, c := range cursors {
 		cursors[i] = text.At(g.lineEnd(c.Head))
 		if above {
@@ -175,7 +180,8 @@ func (k *Keys) putLines(b *text.Buffer, clip text.Clip, above bool) {
 	}
 	b.SetCursors(cursors...)
 	b.Paste(clip)
-	cursors, g = b.Cursors(), groundOf(b)
+	cursors = b.Cursors()
+	g = groundOf(b)
 	for i, c := range cursors {
 		rows := strings.Count(clip.Parts[min(i, len(clip.Parts)-1)], "\n")
 		if !above {
@@ -208,7 +214,8 @@ func (k *Keys) putOver(b *text.Buffer, clip text.Clip) {
 
 // join joins several lines, with a blank between them.
 func (k *Keys) join(b *text.Buffer, c command) {
-	g, cursors := groundOf(b), b.Cursors()
+	g := groundOf(b)
+	cursors := b.Cursors()
 	var edits []source.Edit
 	for i, cursor := range cursors {
 		first := g.LineOf(cursor.Span().Start)
@@ -257,7 +264,8 @@ func (k *Keys) rewriteUnder(b *text.Buffer, spans []source.Span, change func(str
 	cursors := make([]text.Cursor, len(spans))
 	for i, s := range spans {
 		edits = append(edits, source.Edit{Place: source.Place{Span: s}, With: change(b.Text().Slice(s))})
-		if cursors[i] = text.At(s.End); k.selecting() {
+		cursors[i] = text.At(s.End)
+		if k.selecting() {
 			cursors[i] = text.At(s.Start)
 		}
 	}
@@ -269,7 +277,8 @@ func (k *Keys) rewriteUnder(b *text.Buffer, spans []source.Span, change func(str
 // replace replaces characters by one character.
 func (k *Keys) replace(b *text.Buffer, c command) {
 	selected := k.selecting()
-	spans, g := k.under(b, c.times()), groundOf(b)
+	spans := k.under(b, c.times())
+	g := groundOf(b)
 	for _, s := range spans {
 		if !selected && len([]rune(g.Slice(s))) < c.times() {
 			return

@@ -38,7 +38,8 @@ func ReadLine(s string) (Line, bool) {
 	}
 	name, file, _ := strings.Cut(s, " ")
 	name, force := strings.CutSuffix(name, "!")
-	if file = strings.TrimSpace(file); file != "" {
+	file = strings.TrimSpace(file)
+	if file != "" {
 		return Line{File: file}, name == "e" || name == "edit" || name == "tabe" || name == "tabnew"
 	}
 	l := Line{}
@@ -48,15 +49,21 @@ func ReadLine(s string) (Line, bool) {
 	case "w", "write", "up", "update":
 		l.Save = true
 	case "wa", "wall":
-		l.Save, l.All = true, true
+		l.Save = true
+		l.All = true
 	case "q", "quit", "close", "bd":
-		l.Leave, l.Drop = true, force
+		l.Leave = true
+		l.Drop = force
 	case "qa", "qall":
-		l.Leave, l.All = true, true
+		l.Leave = true
+		l.All = true
 	case "wq", "x", "xit", "exit":
-		l.Save, l.Leave = true, true
+		l.Save = true
+		l.Leave = true
 	case "wqa", "wqall", "xa", "xall":
-		l.Save, l.Leave, l.All = true, true, true
+		l.Save = true
+		l.Leave = true
+		l.All = true
 	}
 	return l, l != Line{}
 }

@@ -92,12 +92,14 @@ func (g motionText) firstWord(line int) int { return g.LineStart(line) + len(g.I
 // search returns the n-th occurrence of a character in the line, from an offset; for t and T, the offset next to it.
 // again means that the search is repeated, so an occurrence directly next to the cursor is skipped.
 func (g motionText) search(at int, c command, again bool) (int, bool) {
-	start, end := g.lineStart(at), g.lineEnd(at)
+	start := g.lineStart(at)
+	end := g.lineEnd(at)
 	right := c.act == "f" || c.act == "t"
 	beside := c.act == "t" || c.act == "T"
 	from := at
 	if again && beside {
-		if from = g.Prev(at); right {
+		from = g.Prev(at)
+		if right {
 			from = g.Next(at)
 		}
 	}
@@ -147,7 +149,8 @@ func (g motionText) partner(at int) (int, bool) {
 		case pairs[i]:
 			depth++
 		case pairs[i^1]:
-			if depth--; depth == 0 {
+			depth--
+			if depth == 0 {
 				return n, true
 			}
 		}

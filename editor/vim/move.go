@@ -33,7 +33,8 @@ func (k *Keys) move(b *text.Buffer, c command) {
 		k.rows(b, c)
 		return
 	}
-	cursors, g := b.Cursors(), groundOf(b)
+	cursors := b.Cursors()
+	g := groundOf(b)
 	for i, cursor := range cursors {
 		at := k.On(g.Text, cursor)
 		if len(c.act) == 2 && c.act != "gg" {
@@ -58,7 +59,8 @@ func (k *Keys) move(b *text.Buffer, c command) {
 // reach moves a cursor to another character. A selection keeps its start.
 func (k *Keys) reach(g motionText, c text.Cursor, to int) text.Cursor {
 	if !k.selecting() {
-		c.Anchor, c.Head = to, to
+		c.Anchor = to
+		c.Head = to
 		return c
 	}
 	from := c.Anchor
@@ -73,27 +75,33 @@ func (k *Keys) spanning(g motionText, c text.Cursor, from, to int) text.Cursor {
 	rows := g.rows(from, to)
 	switch down := to >= from; {
 	case k.mode == Lines && down:
-		c.Anchor, c.Head = rows.Start, rows.End
+		c.Anchor = rows.Start
+		c.Head = rows.End
 	case k.mode == Lines:
-		c.Anchor, c.Head = rows.End, rows.Start
+		c.Anchor = rows.End
+		c.Head = rows.Start
 	case down:
-		c.Anchor, c.Head = from, g.Next(to)
+		c.Anchor = from
+		c.Head = g.Next(to)
 	default:
-		c.Anchor, c.Head = g.Next(from), to
+		c.Anchor = g.Next(from)
+		c.Head = to
 	}
 	return c
 }
 
 // rows moves every cursor up or down. Each keeps its column if the line is long enough.
 func (k *Keys) rows(b *text.Buffer, c command) {
-	g, before := groundOf(b), b.Cursors()
+	g := groundOf(b)
+	before := b.Cursors()
 	on := make([]text.Cursor, len(before))
 	for i, cursor := range before {
 		on[i] = cursor
 		on[i].Head = k.On(g.Text, cursor)
 		on[i].Anchor = on[i].Head
 	}
-	first, last := g.LineOf(on[0].Head), g.LineOf(on[len(on)-1].Head)
+	first := g.LineOf(on[0].Head)
+	last := g.LineOf(on[len(on)-1].Head)
 	n := min(c.times(), g.Lines()-1-last)
 	if c.act == "k" {
 		n = -min(c.times(), first)
@@ -110,7 +118,8 @@ func (k *Keys) rows(b *text.Buffer, c command) {
 	}
 	for i := range after {
 		to := after[i].Head
-		after[i].Anchor, after[i].Head = before[i].Anchor, before[i].Head
+		after[i].Anchor = before[i].Anchor
+		after[i].Head = before[i].Head
 		after[i] = k.reach(g, after[i], to)
 	}
 	b.SetCursors(after...)
@@ -122,9 +131,11 @@ func (k *Keys) selects(b *text.Buffer, mode Mode) {
 		k.single(b)
 		return
 	}
-	cursors, g := b.Cursors(), groundOf(b)
+	cursors := b.Cursors()
+	g := groundOf(b)
 	for i, c := range cursors {
-		from, to := c.Anchor, k.On(g.Text, c)
+		from := c.Anchor
+		to := k.On(g.Text, c)
 		if c.Head < c.Anchor {
 			from = g.Prev(from)
 		}

@@ -27,7 +27,8 @@ func (g motionText) object(at int, act string) (s source.Span, whole, ok bool) {
 // wordObject returns the word at an offset, or the blanks there. With around, it includes the blanks after it, or
 // before it if there are none.
 func (g motionText) wordObject(at int, big, around bool) source.Span {
-	start, end := g.lineStart(at), g.lineEnd(at)
+	start := g.lineStart(at)
+	end := g.lineEnd(at)
 	from, to := g.run(min(at, end), start, end, big)
 	if !around {
 		return source.Span{Start: from, End: to}
@@ -55,7 +56,8 @@ func (g motionText) run(at, start, end int, big bool) (from, to int) {
 
 // quoted returns the string at an offset in the line, otherwise the next one in the line.
 func (g motionText) quoted(at int, quote byte, around bool) (source.Span, bool) {
-	start, end := g.lineStart(at), g.lineEnd(at)
+	start := g.lineStart(at)
+	end := g.lineEnd(at)
 	open := -1
 	for i := start; i < end; i++ {
 		switch {
@@ -99,7 +101,8 @@ func (g motionText) bracketed(at int, open byte, around bool) (s source.Span, wh
 			if around {
 				return source.Span{Start: from, End: to + 1}, false, true
 			}
-			first, last := g.LineOf(from), g.LineOf(to)
+			first := g.LineOf(from)
+			last := g.LineOf(to)
 			own := strings.TrimSpace(g.s[from+1:g.lineEnd(from)]) == "" && g.firstWord(last) == to
 			if own && last > first+1 {
 				return source.Span{Start: g.LineStart(first + 1), End: g.LineStart(last)}, true, true

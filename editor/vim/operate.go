@@ -51,7 +51,8 @@ func (g motionText) trimmed(at, to int, change bool) int {
 
 // operate executes an operator on its texts.
 func (k *Keys) operate(b *text.Buffer, c command) Wish {
-	g, cursors := groundOf(b), b.Cursors()
+	g := groundOf(b)
+	cursors := b.Cursors()
 	var spans []text.Cursor
 	clip := text.Clip{}
 	for _, cursor := range cursors {
@@ -60,10 +61,12 @@ func (k *Keys) operate(b *text.Buffer, c command) Wish {
 			continue
 		}
 		if c.op == '<' || c.op == '>' {
-			s, lined = g.rows(s.Start, max(s.Start, g.Prev(s.End))), true
+			s = g.rows(s.Start, max(s.Start, g.Prev(s.End)))
+			lined = true
 		}
 		part := g.Slice(s)
-		if clip.Lines = lined; lined && !strings.HasSuffix(part, "\n") {
+		clip.Lines = lined
+		if lined && !strings.HasSuffix(part, "\n") {
 			part += "\n"
 		}
 		clip.Parts = append(clip.Parts, part)
@@ -109,7 +112,8 @@ func starts(spans []text.Cursor) []text.Cursor {
 
 // toWords puts cursors on the first words of their lines.
 func (k *Keys) toWords(b *text.Buffer) {
-	cursors, g := b.Cursors(), groundOf(b)
+	cursors := b.Cursors()
+	g := groundOf(b)
 	for i, c := range cursors {
 		cursors[i] = text.At(g.firstWord(g.LineOf(c.Head)))
 	}

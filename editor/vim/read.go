@@ -55,7 +55,8 @@ func read(keys string, selecting bool) (c command, s state) {
 	if keys == "" {
 		return c, unfinished
 	}
-	key, rest := keys[0], keys[1:]
+	key := keys[0]
+	rest := keys[1:]
 	switch {
 	case key == 'r':
 		return c.with("r", rest)
@@ -86,9 +87,11 @@ func (c command) about(key byte, keys string) (command, state) {
 	}
 	c.act = keys
 	if long, ok := short[key]; ok {
-		c.op, c.act = long.op, chosen
+		c.op = long.op
+		c.act = chosen
 	} else if strings.IndexByte(operators, key) >= 0 {
-		c.op, c.act = key, chosen
+		c.op = key
+		c.act = chosen
 	}
 	return c, complete
 }
@@ -113,7 +116,9 @@ func (c command) operator(op byte, keys string) (command, state) {
 }
 
 func (c command) motion(keys string) (command, state) {
-	switch key, rest := keys[:1], keys[1:]; {
+	key := keys[:1]
+	rest := keys[1:]
+	switch {
 	case strings.Contains(steps, key):
 		c.act = key
 		return c, complete
@@ -141,7 +146,8 @@ func (c command) object(keys string) (command, state) {
 
 // with returns the command with its character, or unfinished if that is missing.
 func (c command) with(act, arg string) (command, state) {
-	c.act, c.arg = act, arg
+	c.act = act
+	c.arg = arg
 	if arg == "" {
 		return c, unfinished
 	}

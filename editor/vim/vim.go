@@ -84,7 +84,8 @@ func (k *Keys) Type(b *text.Buffer, key string) Wish {
 	since := b.Revision()
 	again := c.changes() && c.act != "." && c.act != "u" && !k.selecting()
 	if again {
-		k.change, k.typed = c, ""
+		k.change = c
+		k.typed = ""
 	}
 	wish := k.do(b, c)
 	if k.mode == Insert {
@@ -130,7 +131,8 @@ func (k *Keys) leave() {
 // back ends insert mode and puts the cursor on the last typed character.
 func (k *Keys) back(b *text.Buffer) {
 	k.mode = Normal
-	cursors, g := b.Cursors(), groundOf(b)
+	cursors := b.Cursors()
+	g := groundOf(b)
 	for i, c := range cursors {
 		cursors[i] = text.At(max(g.Prev(c.Head), g.lineStart(c.Head)))
 	}
@@ -148,9 +150,12 @@ func (k *Keys) Follow(b *text.Buffer) {
 		k.leave()
 		k.adopt(b)
 	case s.version == b.Version() && s.head != head: // a new start of the typed text
-		s.from, s.head = head, head
+		s.from = head
+		s.head = head
 	default:
-		s.from, s.head, s.version = min(s.from, head), head, b.Version()
+		s.from = min(s.from, head)
+		s.head = head
+		s.version = b.Version()
 	}
 }
 
@@ -162,9 +167,11 @@ func (k *Keys) adopt(b *text.Buffer) {
 	}
 	switch {
 	case selected && k.mode == Normal:
-		k.mode, k.pending = Visual, ""
+		k.mode = Visual
+		k.pending = ""
 	case !selected && k.mode != Normal:
-		k.mode, k.pending = Normal, ""
+		k.mode = Normal
+		k.pending = ""
 	}
 	k.rest(b)
 }
@@ -176,7 +183,8 @@ func (k *Keys) Calm(b *text.Buffer) {
 		cursors[i] = text.At(c.Span().Start)
 	}
 	b.SetCursors(cursors...)
-	k.mode, k.pending = Normal, ""
+	k.mode = Normal
+	k.pending = ""
 	k.rest(b)
 }
 
@@ -185,11 +193,14 @@ func (k *Keys) rest(b *text.Buffer) {
 	if k.mode != Normal {
 		return
 	}
-	cursors, g, moved := b.Cursors(), b.Text(), false
+	cursors := b.Cursors()
+	g := b.Text()
+	moved := false
 	for i, c := range cursors {
 		if line := g.LineSpan(g.LineOf(c.Head)); c.Empty() && c.Head == line.End && line.Len() > 0 {
 			cursors[i].Head = g.Prev(c.Head)
-			cursors[i].Anchor, moved = cursors[i].Head, true
+			cursors[i].Anchor = cursors[i].Head
+			moved = true
 		}
 	}
 	if moved {

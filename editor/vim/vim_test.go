@@ -21,7 +21,8 @@ func sheet(s string) *text.Buffer {
 			if anchor >= 0 {
 				c.Anchor = anchor
 			}
-			cursors, anchor = append(cursors, c), -1
+			cursors = append(cursors, c)
+			anchor = -1
 		default:
 			plain.WriteRune(r)
 		}
@@ -37,7 +38,8 @@ func shown(b *text.Buffer) string {
 	cursors := b.Cursors()
 	for i := len(cursors) - 1; i >= 0; i-- {
 		c := cursors[i]
-		if s = s[:c.Head] + "|" + s[c.Head:]; !c.Empty() {
+		s = s[:c.Head] + "|" + s[c.Head:]
+		if !c.Empty() {
 			at := c.Anchor
 			if at > c.Head {
 				at++
@@ -233,7 +235,8 @@ func TestWishes(t *testing.T) {
 		"x":  Nothing,
 	} {
 		var k Keys
-		b, got := sheet("|ab"), Nothing
+		b := sheet("|ab")
+		got := Nothing
 		for _, r := range keys {
 			got = k.Type(b, string(r))
 		}
@@ -245,7 +248,8 @@ func TestWishes(t *testing.T) {
 
 // A locked text does not change, but it can still be read and copied.
 func TestLocked(t *testing.T) {
-	k, b := Keys{Locked: true}, sheet("|one two")
+	k := Keys{Locked: true}
+	b := sheet("|one two")
 	for _, keys := range []string{
 		"x", "dd", "ix", "p", ".", "J", "u", "rx", "vd", "vp", "vrx", "v~", "V>", "vU", "vJ", "vc",
 	} {
@@ -264,12 +268,14 @@ func TestOthersInterfere(t *testing.T) {
 	b := sheet("one |two")
 	press(&k, b, "vi")
 	b.SetCursors(text.At(0))
-	if k.Follow(b); k.Mode() != Normal || k.Pending() != "" {
+	k.Follow(b)
+	if k.Mode() != Normal || k.Pending() != "" {
 		t.Errorf("%v, %q waits", k.Mode(), k.Pending())
 	}
 	press(&k, b, "ix")
 	other := sheet("|other")
-	if k.Follow(other); k.Mode() != Normal || shown(b) != "|xone two" {
+	k.Follow(other)
+	if k.Mode() != Normal || shown(b) != "|xone two" {
 		t.Errorf("%v in another text, here %q", k.Mode(), shown(b))
 	}
 	b.Undo()
@@ -317,7 +323,8 @@ func TestSwap(t *testing.T) {
 	} {
 		b := sheet("aa A|\naa\n")
 		l, _ := ReadLine(line)
-		if l.Swap.Do(b); shown(b) != want {
+		l.Swap.Do(b)
+		if shown(b) != want {
 			t.Errorf("%s: %q, want %q", line, shown(b), want)
 		}
 	}

@@ -55,11 +55,15 @@ func (c *Changes) Watch(folders []string, interval time.Duration) (why i18n.Text
 	if c.sys == nil {
 		c.sys, err = openSystem(c.note)
 	}
-	sys, before, now := c.sys, c.folders, slices.Sorted(slices.Values(folders))
+	sys := c.sys
+	before := c.folders
+	now := slices.Sorted(slices.Values(folders))
 	c.folders = now
 	c.mu.Unlock()
 	if err != nil {
-		why, folders, before = reason(err), nil, nil
+		why = reason(err)
+		folders = nil
+		before = nil
 	}
 	for _, dir := range before { // fsnotify would report a folder whose parent has moved under its old name
 		if _, stays := slices.BinarySearch(now, dir); !stays {
@@ -76,7 +80,8 @@ func (c *Changes) Watch(folders []string, interval time.Duration) (why i18n.Text
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.polling = 0; why != "" {
+	c.polling = 0
+	if why != "" {
 		c.polling = interval
 	}
 	c.signal()
@@ -97,7 +102,8 @@ func (c *Changes) note(e fsnotify.Event) Kind {
 	if c.first.IsZero() {
 		c.first = time.Now()
 	}
-	if c.all = c.all || len(c.paths) >= mostPaths; !c.all {
+	c.all = c.all || len(c.paths) >= mostPaths
+	if !c.all {
 		c.paths[e.Name] = true
 	}
 	c.signal()
@@ -109,7 +115,8 @@ func (c *Changes) Next(ctx context.Context) (Burst, bool) {
 	pace := Pace{Quiet: debounceDelay, Brief: burstDelay, Limit: burstLimit, looked: c.scanned}
 	for k := Nothing; ; {
 		c.mu.Lock()
-		sys, pending := c.sys, len(c.paths) > 0 || c.all
+		sys := c.sys
+		pending := len(c.paths) > 0 || c.all
 		pace.Poll = c.polling
 		pace.Polling(c.polling > 0)
 		pace.Saved(c.isOneSave())
@@ -170,7 +177,9 @@ func (c *Changes) take(all bool) Burst {
 	if b.At.IsZero() {
 		b.At = time.Now()
 	}
-	c.paths, c.first, c.all = map[string]bool{}, time.Time{}, false
+	c.paths = map[string]bool{}
+	c.first = time.Time{}
+	c.all = false
 	return b
 }
 

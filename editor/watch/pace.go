@@ -44,7 +44,8 @@ func (p *Pace) Step(now time.Time, k Kind) (look bool, wait time.Duration) {
 		if !p.dirty {
 			p.first = now
 		}
-		p.dirty, p.last = true, now
+		p.dirty = true
+		p.last = now
 		p.second = p.second || k == Moved
 	}
 	due, some := p.due()
@@ -55,7 +56,8 @@ func (p *Pace) Step(now time.Time, k Kind) (look bool, wait time.Duration) {
 		return false, due.Sub(now)
 	}
 	p.second = p.second && p.dirty // there is no third look
-	p.dirty, p.saved = false, false
+	p.dirty = false
+	p.saved = false
 	p.looked = now
 	return true, 0
 }
@@ -64,7 +66,8 @@ func (p *Pace) Step(now time.Time, k Kind) (look bool, wait time.Duration) {
 func (p *Pace) due() (at time.Time, some bool) {
 	next := func(t time.Time) {
 		if !some || t.Before(at) {
-			at, some = t, true
+			at = t
+			some = true
 		}
 	}
 	if p.dirty && p.saved {

@@ -84,7 +84,8 @@ func (n *notifier) drain(kindOf func(fsnotify.Event) Kind) {
 
 func (n *notifier) note(k Kind, path string, lost bool) {
 	n.mu.Lock()
-	n.kind, n.path = max(n.kind, k), path
+	n.kind = max(n.kind, k)
+	n.path = path
 	n.lost = n.lost || lost
 	n.mu.Unlock()
 	select {

@@ -179,7 +179,8 @@ var inRecipe = regexp.MustCompile(`/graph/[^/]+/(files|scripts|templates)/`)
 // look watches all current folders, then calls changed. Watches come first, so that every later change is reported by
 // the system, and every earlier one is seen by the caller.
 func (w *watcher) look() {
-	w.known, w.touched = map[string]bool{}, map[string]bool{}
+	w.known = map[string]bool{}
+	w.touched = map[string]bool{}
 	source := w.source.Swap(false)
 	w.again = false
 	why := w.watch()

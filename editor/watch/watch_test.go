@@ -49,7 +49,8 @@ func (f *fake) take() (Kind, string, bool) {
 
 func (f *fake) say(k Kind, lost bool) {
 	f.mu.Lock()
-	f.kind, f.lost = max(f.kind, k), lost
+	f.kind = max(f.kind, k)
+	f.lost = lost
 	f.mu.Unlock()
 	select {
 	case f.wake <- struct{}{}:
@@ -179,7 +180,8 @@ func TestOnlyACompleteSaveOfARecipeIsToldAtOnce(t *testing.T) {
 }
 
 func TestALostSystemIsReplaced(t *testing.T) {
-	first, second := &fake{}, &fake{}
+	first := &fake{}
+	second := &fake{}
 	story(t, func(_ string, looks *journal) {
 		pass(time.Second, looks)
 		first.say(Nothing, true)

@@ -52,7 +52,8 @@ func (w *Workspace) Apply(c source.Change) (*Snapshot, error) {
 		if _, err := fs.Stat(snap.FS, f.Name); err == nil {
 			return snap, i18n.Errorf("make %s: %w", f.Name, errTaken)
 		}
-		a.Texts[f.Name], a.Programs[f.Name] = f.Text, f.Executable
+		a.Texts[f.Name] = f.Text
+		a.Programs[f.Name] = f.Executable
 	}
 	return w.Do(a)
 }
@@ -161,13 +162,15 @@ func (w *Workspace) join(names []string, moves []source.Move) {
 			names = append(names, m.To)
 		}
 	}
-	one, rest := act{}, []act(nil)
+	one := act{}
+	rest := []act(nil)
 	for _, other := range w.acts {
 		if !slices.ContainsFunc(names, other.about) {
 			rest = append(rest, other)
 			continue
 		}
-		one.names, one.moves = append(one.names, other.names...), append(one.moves, other.moves...)
+		one.names = append(one.names, other.names...)
+		one.moves = append(one.moves, other.moves...)
 	}
 	for _, name := range append(one.names, names...) {
 		if to := moved(name, moves); to != "" {
@@ -254,5 +257,6 @@ func (w *Workspace) pending() []source.Move {
 
 // see uses a new scan of the disk. The caller holds io and mu, so that a holder of io may read real without mu.
 func (w *Workspace) see(real *disk) {
-	w.real, w.disk = real, real.as(w.pending())
+	w.disk = real.as(w.pending())
+	w.real = real
 }

@@ -212,7 +212,8 @@ func TestApplyDoesNothingWhenAPartCannotBeDone(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			w := project(t, graph, "Tomcat {\n}\n", "instances/a.instances", "x")
 			w.Edit("graph/unsaved.graph", "soon")
-			before, snap := everything(t, w), w.Snapshot()
+			before := everything(t, w)
+			snap := w.Snapshot()
 			_, err := w.Apply(change)
 			if err == nil {
 				t.Fatalf("done: %q", everything(t, w))

@@ -52,7 +52,8 @@ func (f *file) content() (string, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if !f.read {
-		f.read, f.when = true, time.Now()
+		f.read = true
+		f.when = time.Now()
 		f.text, f.form, f.err = textfile.ReadFile(f.path)
 	}
 	return f.text, f.err
@@ -275,7 +276,8 @@ func (d *disk) reread(name, text string, form textfile.Form) *disk {
 		return next
 	}
 	for at := name; at != "."; at = path.Dir(at) {
-		parent, base := path.Dir(at), path.Base(at)
+		parent := path.Dir(at)
+		base := path.Base(at)
 		if at, found := slices.BinarySearch(next.names[parent], base); !found {
 			next.names[parent] = slices.Insert(slices.Clone(next.names[parent]), at, base)
 		}

@@ -58,7 +58,8 @@ func (d *disk) move(m source.Move) {
 // enter adds a name to its parent folders. Missing ones are created when it is saved.
 func (d *disk) enter(name string) {
 	for ; name != "."; name = path.Dir(name) {
-		parent, base := path.Dir(name), path.Base(name)
+		parent := path.Dir(name)
+		base := path.Base(name)
 		if d.dirs[parent] == nil {
 			d.dirs[parent] = info{name: path.Base(parent), mode: fs.ModeDir | 0o755}
 		}

@@ -152,8 +152,10 @@ func (w *Workspace) Settle(file string, adapt func(name, saved string) string) e
 	var changed []string
 	for _, name := range files {
 		o := texts[name]
-		if o.text = adapt(name, o.base); o.had && o.text != o.base {
-			changed, texts[name] = append(changed, name), o
+		o.text = adapt(name, o.base)
+		if o.had && o.text != o.base {
+			changed = append(changed, name)
+			texts[name] = o
 		}
 	}
 	written, left, problem := w.put(changed, texts, "")
@@ -206,7 +208,9 @@ func (w *Workspace) Delete(name string) (restore func() (string, error), err err
 func (w *Workspace) undelete(name string, files []savedFile, unsaved map[string]overlay) (string, error) {
 	var aside []source.Move
 	_, err := w.onDisk(func(s *Snapshot) error {
-		aside, files = s.aside(name), slices.Clone(files) // a failed attempt leaves the names as they were
+		// a failed attempt leaves the names as they were
+		aside = s.aside(name)
+		files = slices.Clone(files)
 		for i := range files {
 			files[i].name = moved(files[i].name, aside)
 		}
@@ -225,7 +229,10 @@ func (w *Workspace) undelete(name string, files []savedFile, unsaved map[string]
 // aside returns the move that avoids a file or folder with this name, or a file in the place of one of its folders. The
 // new name has an extension that nothing reads, so a restored rule or job does not run beside the newer one.
 func (s *Snapshot) aside(name string) []source.Move {
-	taken := func(name string) bool { _, err := fs.Stat(s.FS, name); return err == nil }
+	taken := func(name string) bool {
+		_, err := fs.Stat(s.FS, name)
+		return err == nil
+	}
 	for at := name; at != "."; at = path.Dir(at) {
 		if info, err := fs.Stat(s.FS, at); err == nil && (at == name || !info.IsDir()) {
 			wish := path.Join(path.Dir(at), strings.TrimPrefix(path.Base(at), ".")+".restored")
@@ -260,7 +267,8 @@ func (w *Workspace) backUp(name string) (files []savedFile, err error) {
 			return err
 		}
 		f := savedFile{name: name + filepath.ToSlash(strings.TrimPrefix(at, w.path(name))), mode: info.Mode()}
-		switch size += info.Size(); {
+		size += info.Size()
+		switch {
 		case size > restorable:
 			return i18n.Errorf("more than %d MiB could not be restored; delete it in a shell", restorable>>20)
 		case f.mode&fs.ModeSymlink != 0:

@@ -14,7 +14,8 @@ import (
 // linked opens a folder with a recipe that has a program, a hidden file and a link to a folder outside of it.
 func linked(t *testing.T) (w *Workspace, outside string) {
 	t.Helper()
-	dir, outside := t.TempDir(), t.TempDir()
+	dir := t.TempDir()
+	outside = t.TempDir()
 	for _, err := range []error{
 		os.MkdirAll(filepath.Join(dir, "graph/App"), 0o777),
 		os.WriteFile(filepath.Join(dir, "graph/App/start.sh"), []byte("#!/bin/sh\r\n\xff"), 0o750),

@@ -256,8 +256,10 @@ func (g *Group) publish(w *Workspace, r *load.Result, epoch int) int {
 	case m == nil || m.workspace != w: // it was closed
 		return epoch
 	}
-	was, current := m.face, g.epoch
-	m.result, m.face = r, face(r.App)
+	was := m.face
+	current := g.epoch
+	m.result = r
+	m.face = face(r.App)
 	g.turn(was, m.face)
 	if current == epoch {
 		return g.epoch

@@ -42,7 +42,10 @@ func TestPathsStayWhileNoFileComesOrGoes(t *testing.T) {
 	stays("a key in it", func() { w.Edit("graph/b.graph", "bc") })
 	stays("a key beside it", func() { w.Edit(graph, "abc") })
 	comes("its revert", two, func() { w.Revert("graph/b.graph") })
-	comes("a file of others", three, func() { put(t, w.path("graph/b.graph"), "b"); rescan(t, w) })
+	comes("a file of others", three, func() {
+		put(t, w.path("graph/b.graph"), "b")
+		rescan(t, w)
+	})
 	stays("nothing new on the disk", func() { rescan(t, w) })
 	comes("a folder without files", three, func() {
 		if err := os.Mkdir(w.path("graph/empty"), 0o755); err != nil {
@@ -82,9 +85,18 @@ func TestFindingsAreThoseOfTheFolder(t *testing.T) {
 		func() { w.Edit("graph/main.graph", "import stray.graph;\n") },
 		func() { w.Revert("graph/stray.graph") },
 		func() { w.Revert("graph/main.graph") },
-		func() { _ = os.RemoveAll(w.path("graph/Tomcat")); rescan(t, w) },
-		func() { _ = os.Mkdir(w.path("graph/Tomcat"), 0o755); rescan(t, w) },
-		func() { _ = os.Remove(w.path("instances/main.instances")); rescan(t, w) },
+		func() {
+			_ = os.RemoveAll(w.path("graph/Tomcat"))
+			rescan(t, w)
+		},
+		func() {
+			_ = os.Mkdir(w.path("graph/Tomcat"), 0o755)
+			rescan(t, w)
+		},
+		func() {
+			_ = os.Remove(w.path("instances/main.instances"))
+			rescan(t, w)
+		},
 		func() { w.Edit("instances/main.instances", "instance of VM {\n\tname: a;\n}\n") },
 	}
 	for n, step := range steps {

@@ -71,7 +71,8 @@ func (w *Workspace) include(name string) error {
 	next.files = maps.Clone(next.files)
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	next.files[name], w.above = f, append(w.above, name)
+	next.files[name] = f
+	w.above = append(w.above, name)
 	w.see(&next)
 	w.renew()
 	return nil

@@ -8,7 +8,8 @@ import (
 
 func TestReplaceFileKeepsLinksAndModes(t *testing.T) {
 	dir := t.TempDir()
-	script, link := filepath.Join(dir, "start.sh"), filepath.Join(dir, "link.sh")
+	script := filepath.Join(dir, "start.sh")
+	link := filepath.Join(dir, "link.sh")
 	if err := os.WriteFile(script, []byte("old"), 0o750); err != nil {
 		t.Fatal(err)
 	}

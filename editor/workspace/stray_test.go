@@ -35,7 +35,8 @@ func TestFilesOfEditorsAreIgnoredAndLinksAreReported(t *testing.T) {
 		t.Errorf("changes %v, files %v, findings %v", changes, w.Snapshot().Result.All, w.Snapshot().Problems)
 	}
 	link("copy")
-	if rescan(t, w); !reported() {
+	rescan(t, w)
+	if !reported() {
 		t.Errorf("findings %v", w.Snapshot().Problems)
 	}
 }

@@ -64,13 +64,15 @@ func (w *Workspace) shifted() []string {
 func (w *Workspace) begin(file string) (files []string, texts map[string]overlay) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	files, texts = w.together(file), map[string]overlay{}
+	files = w.together(file)
+	texts = map[string]overlay{}
 	for _, name := range files {
 		texts[name] = w.overlays[name]
 	}
 	for i, a := range w.acts {
 		if a.about(file) { // at most one: actions with a common file were combined
-			w.saving, w.acts = a, slices.Delete(slices.Clone(w.acts), i, i+1)
+			w.saving = a
+			w.acts = slices.Delete(slices.Clone(w.acts), i, i+1)
 			break
 		}
 	}
@@ -108,7 +110,8 @@ func (w *Workspace) end(written map[string]overlay, left act) (*Snapshot, error)
 		now, laid := overlays[name]
 		delete(overlays, name)
 		if laid && now.text != o.text { // it was edited while it was written
-			now.base, now.had = o.text, true
+			now.base = o.text
+			now.had = true
 			overlays[name] = now
 		}
 	}
@@ -122,7 +125,8 @@ func (w *Workspace) end(written map[string]overlay, left act) (*Snapshot, error)
 func (w *Workspace) put(
 	files []string, texts map[string]overlay, forced string,
 ) (written map[string]overlay, left act, err error) {
-	left, written = w.saving, map[string]overlay{}
+	left = w.saving
+	written = map[string]overlay{}
 	back, err := w.shift(left.moves)
 	if err != nil {
 		return written, left, err
@@ -137,7 +141,8 @@ func (w *Workspace) put(
 	left.moves = nil
 	for _, name := range files {
 		o := texts[name]
-		if o.form, err = w.write(name, o, name == forced); err != nil {
+		o.form, err = w.write(name, o, name == forced)
+		if err != nil {
 			return written, left, refused(name, err)
 		}
 		written[name] = o
@@ -180,7 +185,8 @@ func nothing() error { return nil }
 
 // rename moves a file or folder. If it does not exist any more, another program has moved or deleted it.
 func (w *Workspace) rename(m source.Move) (back func() error, err error) {
-	from, to := w.path(m.From), w.path(m.To)
+	from := w.path(m.From)
+	to := w.path(m.To)
 	info, err := os.Lstat(from)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nothing, nil

@@ -32,7 +32,9 @@ func over(d *disk, overlays map[string]overlay, before view) view {
 		}
 	}
 	slices.Sort(v.fresh)
-	if v.all, v.settings = before.all, before.settings; d != before.disk || !slices.Equal(v.fresh, before.fresh) {
+	v.all = before.all
+	v.settings = before.settings
+	if d != before.disk || !slices.Equal(v.fresh, before.fresh) {
 		v.all, v.settings = d.visible(v.fresh)
 	}
 	return v
@@ -122,7 +124,8 @@ func (v view) Stat(name string) (fs.FileInfo, error) {
 	if o, laid := v.overlays[name]; laid {
 		i := info{name: path.Base(name), size: int64(len(o.text)), mode: 0o644}
 		if f != nil {
-			i.mode, i.when = f.info.Mode(), f.info.ModTime()
+			i.mode = f.info.Mode()
+			i.when = f.info.ModTime()
 		}
 		return i, nil
 	}
@@ -181,7 +184,8 @@ func (v view) ReadDir(name string) ([]fs.DirEntry, error) {
 // inside returns the first name of a path below a folder.
 func inside(dir, name string) (first string, ok bool) {
 	if dir != "." {
-		if name, ok = strings.CutPrefix(name, dir+"/"); !ok {
+		name, ok = strings.CutPrefix(name, dir+"/")
+		if !ok {
 			return "", false
 		}
 	}

@@ -116,7 +116,8 @@ func (w *Workspace) renew() *Snapshot {
 	next.Settings = w.view.settings
 	var prev *load.Result
 	if w.snap != nil {
-		next.Version, prev = w.snap.Version+1, w.snap.Result
+		next.Version = w.snap.Version + 1
+		prev = w.snap.Result
 	}
 	for name := range w.overlays {
 		next.Dirty[name] = true
@@ -171,7 +172,8 @@ func (w *Workspace) Edit(file, text string) *Snapshot {
 	case !w.view.valid(file) || file == "." || laid && o.text == text || !laid && had && onDisk == text:
 		return w.snap
 	case !laid:
-		o.base, o.had = onDisk, had
+		o.base = onDisk
+		o.had = had
 	}
 	o.text = text
 	if had && onDisk == text {
@@ -220,7 +222,8 @@ func (w *Workspace) Rebase(file, base string, gone bool) *Snapshot {
 		return w.snap
 	}
 	overlays := maps.Clone(w.overlays)
-	o.base, o.had = base, !gone
+	o.base = base
+	o.had = !gone
 	overlays[file] = o
 	w.overlays = overlays // the texts are the same, so the snapshot is still valid
 	return w.snap
@@ -337,7 +340,8 @@ func (w *Workspace) Rescan() (*Snapshot, []Change, error) {
 		return w.Snapshot(), nil, err
 	}
 	w.mu.Lock()
-	was, moves := w.disk, w.pending()
+	was := w.disk
+	moves := w.pending()
 	w.mu.Unlock()
 	next := real.as(moves)
 	names, same := next.differences(was) // without mu, because it reads files and edits must not wait
@@ -354,7 +358,8 @@ func (w *Workspace) Rescan() (*Snapshot, []Change, error) {
 		if o, laid := overlays[name]; laid && !c.Removed && o.text == c.Text {
 			delete(overlays, name) // the saved text now equals the unsaved one
 		} else if laid {
-			c.Base, c.Dirty = o.base, true
+			c.Base = o.base
+			c.Dirty = true
 		}
 		changes = append(changes, c)
 	}

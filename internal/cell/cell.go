@@ -28,7 +28,8 @@ func (r Rect) Inset(n int) Rect {
 
 // Intersect returns the common part of two rectangles.
 func (r Rect) Intersect(o Rect) Rect {
-	x, y := max(r.X, o.X), max(r.Y, o.Y)
+	x := max(r.X, o.X)
+	y := max(r.Y, o.Y)
 	return Rect{x, y, max(0, min(r.X+r.W, o.X+o.W)-x), max(0, min(r.Y+r.H, o.Y+o.H)-y)}
 }
 
@@ -55,7 +56,8 @@ func (g *Grid) Observe(o Observer) { g.observer = o }
 
 // New returns an empty grid.
 func New(w, h int) *Grid {
-	w, h = max(w, 0), max(h, 0)
+	w = max(w, 0)
+	h = max(h, 0)
 	all := Rect{0, 0, w, h}
 	return &Grid{lines: uv.NewScreenBuffer(w, h).Lines, at: all, clip: all}
 }
@@ -102,7 +104,8 @@ func (g *Grid) Clear() { g.Fill(g.Bounds(), " ", Style{}) }
 
 // At returns the text and the style of a cell. The second half of a wide character returns "".
 func (g *Grid) At(x, y int) (string, Style) {
-	x, y = x+g.at.X, y+g.at.Y
+	x += g.at.X
+	y += g.at.Y
 	if !g.clip.Contains(x, y) {
 		return "", Style{}
 	}
@@ -120,7 +123,9 @@ func (g *Grid) Put(x, y int, text string, s Style) int {
 	if row < g.clip.Y || row >= g.clip.Y+g.clip.H {
 		return x + Width(text)
 	}
-	line, left, right := g.lines[row], g.clip.X, g.clip.X+g.clip.W
+	line := g.lines[row]
+	left := g.clip.X
+	right := g.clip.X + g.clip.W
 	col := x + g.at.X
 	for len(text) > 0 {
 		if b := text[0]; b >= ' ' && b < 0x7f && plainNext(text) {

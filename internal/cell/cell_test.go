@@ -46,7 +46,9 @@ func TestOverwritingHalfOfAWideCharacter(t *testing.T) {
 		g := New(4, 1)
 		g.Put(0, 0, "日z", Style{})
 		g.Put(x, 0, "a", Style{})
-		if got, want := g.Plain(), []string{"a z", " az"}[x]; got != want {
+		got := g.Plain()
+		want := []string{"a z", " az"}[x]
+		if got != want {
 			t.Errorf("at %d: %q, want %q", x, got, want)
 		}
 	}
@@ -80,7 +82,9 @@ func TestRenderIsReadBackAlike(t *testing.T) {
 	uv.NewStyledString(g.Render()).Draw(back, back.Bounds())
 	for y := range 2 {
 		for x := range 8 {
-			if want, got := &g.lines[y][x], back.CellAt(x, y); !want.Equal(got) {
+			want := &g.lines[y][x]
+			got := back.CellAt(x, y)
+			if !want.Equal(got) {
 				t.Errorf("%d,%d: %+v, want %+v", x, y, got, want)
 			}
 		}
@@ -90,7 +94,10 @@ func TestRenderIsReadBackAlike(t *testing.T) {
 func TestRestyleKeepsText(t *testing.T) {
 	g := New(4, 1)
 	g.Put(0, 0, "abcd", Style{})
-	g.Restyle(Rect{1, 0, 2, 1}, func(s Style) Style { s.Attrs |= uv.AttrReverse; return s })
+	g.Restyle(Rect{1, 0, 2, 1}, func(s Style) Style {
+		s.Attrs |= uv.AttrReverse
+		return s
+	})
 	if got := g.Styles(); got != " aa\na = reverse\n" {
 		t.Errorf("styles = %q", got)
 	}

@@ -166,10 +166,12 @@ func wrapLine(text string, w int) []string {
 	if len(indent) > w/2 {
 		indent = ""
 	}
-	lines, line := []string(nil), indent
+	lines := []string(nil)
+	line := indent
 	for i, word := range words {
 		if i > 0 && Width(line)+1+Width(word) > w {
-			lines, line = append(lines, line), indent
+			lines = append(lines, line)
+			line = indent
 		}
 		if line != indent {
 			line += " "
@@ -180,7 +182,8 @@ func wrapLine(text string, w int) []string {
 			if head == "" {
 				break
 			}
-			lines, line = append(lines, head), indent+line[len(head):]
+			lines = append(lines, head)
+			line = indent + line[len(head):]
 		}
 	}
 	return append(lines, line)

@@ -63,7 +63,8 @@ func parse(fsys fs.FS, file string) (*properties.File, error) {
 func Preferences(fsys fs.FS) (*properties.Values, error) {
 	f, err := parse(fsys, PreferencesFile)
 	if errors.Is(err, fs.ErrNotExist) {
-		f, err = properties.Parse(""), nil
+		f = properties.Parse("")
+		err = nil
 	}
 	if err != nil {
 		return nil, err
@@ -115,7 +116,8 @@ func isIgnored(name string) bool {
 func straysIn(fsys fs.FS, folder string) (found []diag.Problem) {
 	entries, _ := fs.ReadDir(fsys, folder) // an unreadable folder has no files for a push either
 	for _, e := range entries {
-		name, ext := nameOf(e), Ext
+		name := nameOf(e)
+		ext := Ext
 		if folder == Environments && path.Ext(name) != Ext && strings.Contains(strings.ToLower(name), ".rol") {
 			ext = rollout.Ext
 		}

@@ -372,7 +372,8 @@ func TestValuesOfContainers(t *testing.T) {
 func TestAnInstanceCanReplaceAWrongValue(t *testing.T) {
 	files := with(vmware, "vmware.memory = 1023")
 	files[nodes] = strings.Replace(files[nodes], "name: vm;", "name: vm;\n\tdata.vmware.memory: 1024;", 1)
-	found, err := findings(files), plan(onDisk(t, files))
+	found := findings(files)
+	err := plan(onDisk(t, files))
 	if len(found) != 1 || diag.Has(found, diag.Severe) || err != nil {
 		t.Errorf("got %v, %v", found, err)
 	}
@@ -381,7 +382,9 @@ func TestAnInstanceCanReplaceAWrongValue(t *testing.T) {
 func TestAnInstanceCanNameAVolume(t *testing.T) {
 	files := with(amazon, "ec2.ebs-size.logs = 5")
 	files[nodes] = strings.Replace(files[nodes], "name: vm;", "name: vm;\n\tdata.ec2.use-block-storage: logs;", 1)
-	if found, err := findings(files), plan(onDisk(t, files)); len(found) > 0 || err != nil {
+	found := findings(files)
+	err := plan(onDisk(t, files))
+	if len(found) > 0 || err != nil {
 		t.Errorf("got %v, %v", found, err)
 	}
 }
@@ -390,7 +393,9 @@ func TestTheModelCanNameAVolume(t *testing.T) {
 	files := with(amazon, "ec2.ebs-type.logs = gp2\nec2.ebs-type.data = gp2\nmachine.volume-size.data = 50")
 	files[vm] = "id = a\nname = a\nhandler = docker\ndocker.volumes = data:/srv\n"
 	files[nodes] = strings.Replace(files[nodes], "name: vm;", "name: vm;\n\tdata.machine.volumes: logs:/var/log/a;", 1)
-	if found, err := findings(files), plan(onDisk(t, files)); len(found) > 0 || err != nil {
+	found := findings(files)
+	err := plan(onDisk(t, files))
+	if len(found) > 0 || err != nil {
 		t.Errorf("got %v, %v", found, err)
 	}
 }
@@ -428,8 +433,10 @@ func TestTargetsThatDoNotFit(t *testing.T) {
 		{"target = other\nmanager = ssh://ops@example.org\n", "handler = local\n", "processes of the host"},
 	} {
 		files := shop()
-		files[env], files[".roboconf/targets/other.properties"] = c.environment, c.target
-		found, err := findings(files), plan(onDisk(t, files))
+		files[env] = c.environment
+		files[".roboconf/targets/other.properties"] = c.target
+		found := findings(files)
+		err := plan(onDisk(t, files))
 		if len(found) != 1 || !strings.Contains(notes(found[0]), c.note) ||
 			err == nil || !strings.Contains(err.Error(), c.note) {
 			t.Errorf("%q: got %v, %v", c.environment, found, err)
@@ -448,7 +455,9 @@ func TestFilesThatNothingReads(t *testing.T) {
 		{prices, ".roboconf/prices/AWS.properties", "iaas-ec2.properties"},
 	} {
 		files := shop()
-		files[c.to], files[".roboconf/README.md"], files[".roboconf/.gitignore"] = files[c.from], "", ""
+		files[c.to] = files[c.from]
+		files[".roboconf/README.md"] = ""
+		files[".roboconf/.gitignore"] = ""
 		delete(files, c.from)
 		found := findings(files)
 		if len(found) != 1 || found[0].Code != diag.XUnknownConfigFile || !strings.Contains(notes(found[0]), c.note) {

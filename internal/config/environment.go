@@ -67,7 +67,8 @@ func ReadEnvironment(fsys fs.FS, name string) (Environment, error) {
 		{KeyCertificate, KeyTLSKey},
 		{KeyTLSKey, KeyCertificate},
 	} {
-		value, needed := e.Valid(needs[0]), needs[1]
+		value := e.Valid(needs[0])
+		needed := needs[1]
 		if value != "" && value != "false" && e.Map[needed] == "" && !e.Wrong(needed) && !e.Misspelt(needed) {
 			e.Missing(needed)
 			break
@@ -81,7 +82,9 @@ func ReadEnvironment(fsys fs.FS, name string) (Environment, error) {
 		return e, nil
 	}
 	e.checkWithoutServer()
-	handlers, joining := map[string]string{}, map[string]bool{} // by target
+	// by target
+	handlers := map[string]string{}
+	joining := map[string]bool{}
 	for _, entry := range entries {
 		if _, read := handlers[entry.Value]; !read {
 			handlers[entry.Value], joining[entry.Value] = handlerOf(fsys, entry.Value)
@@ -112,7 +115,8 @@ func (e Environment) findTargets(known []string) (entries []properties.Entry) {
 			if bare := strings.TrimSuffix(entry.Value, Ext); slices.Contains(known, bare) {
 				names = []string{bare}
 			}
-			if e.Suggest(p, entry.Value, names); len(names) == 0 && len(known) > 0 {
+			e.Suggest(p, entry.Value, names)
+			if len(names) == 0 && len(known) > 0 {
 				e.Note(p, diag.Say("there are %s", strings.Join(known, ", ")))
 			} else if len(names) == 0 {
 				e.Note(p, diag.Say("the file %s does not exist", Path(Targets, entry.Value)))

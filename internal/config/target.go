@@ -61,7 +61,8 @@ func ReadTarget(fsys fs.FS, name string, instances func() []*model.Instance) (*p
 		})
 		schema.Unknown = diag.XEnvironmentName
 	case !slices.Contains(Handlers(), handler): // its keys are not known
-		schema.Keys, schema.Open = keysOf(targetkeys.Common), true
+		schema.Keys = keysOf(targetkeys.Common)
+		schema.Open = true
 	}
 	v := schema.Read(file, f)
 	checkHandler(v, handler)
@@ -94,7 +95,8 @@ func explainUnknown(v *properties.Values, h targetkeys.Handler) {
 	for i := range v.Problems {
 		if p := &v.Problems[i]; p.Code == diag.XEnvironmentName {
 			if _, known := targetkeys.Known(keys, p.Details[0].Text); known {
-				p.Related, p.Fixes = nil, nil
+				p.Related = nil
+				p.Fixes = nil
 				v.Note(p, diag.Say("with this handler, it belongs in the target.properties of a component"))
 			}
 		}
@@ -113,7 +115,8 @@ func checkHandler(v *properties.Values, handler string) {
 		if slices.Contains(Handlers(), "iaas-"+handler) {
 			names = []string{"iaas-" + handler}
 		}
-		if v.Suggest(p, e.Value, names); len(names) == 0 {
+		v.Suggest(p, e.Value, names)
+		if len(names) == 0 {
 			v.Note(p, diag.Say("write one of %s", strings.Join(Handlers(), ", ")))
 		}
 	}
@@ -138,7 +141,8 @@ func checkVolumes(fsys fs.FS, v *properties.Values, h targetkeys.Handler, instan
 	if v.Wrong(list) || v.Misspelt(list) || strings.Contains(v.Map[list], "${") {
 		return
 	}
-	volumes, complete := targetkeys.Items(v.Map[list]), false
+	volumes := targetkeys.Items(v.Map[list])
+	complete := false
 	for _, e := range v.File.Entries {
 		k, _ := targetkeys.Known(h.Keys, e.Key)
 		prefix, ofVolume := strings.CutSuffix(k.Name, volumeSuffix)
@@ -147,8 +151,8 @@ func checkVolumes(fsys fs.FS, v *properties.Values, h targetkeys.Handler, instan
 			continue
 		}
 		if !complete {
-			volumes, complete = slices.Concat(volumes, namedBy(instances(), list), modelVolumes(fsys, instances())),
-				true
+			volumes = slices.Concat(volumes, namedBy(instances(), list), modelVolumes(fsys, instances()))
+			complete = true
 			if slices.Contains(volumes, volume) {
 				continue
 			}

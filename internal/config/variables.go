@@ -120,9 +120,11 @@ func Line(key, value string) string {
 
 // SetVariable returns the text of a file with a value. All other lines stay.
 func SetVariable(text string, v Variable, value string) string {
-	line, end := Line(v.Key(), value), "\n"
+	line := Line(v.Key(), value)
+	end := "\n"
 	if strings.Contains(text, "\r\n") {
-		line, end = strings.TrimSuffix(line, "\n")+"\r\n", "\r\n"
+		line = strings.TrimSuffix(line, "\n") + "\r\n"
+		end = "\r\n"
 	}
 	if _, has := properties.Parse(text).Find(v.Key()); has {
 		return replaceLines(text, v.Key(), line)
@@ -144,7 +146,8 @@ func replaceLines(text, key, line string) string {
 	f := properties.Parse(text)
 	for _, e := range slices.Backward(f.Entries) {
 		if at := f.LineOf(e); e.Key == key {
-			text, line = text[:at.Start]+line+text[at.End:], ""
+			text = text[:at.Start] + line + text[at.End:]
+			line = ""
 		}
 	}
 	return text

@@ -40,7 +40,10 @@ func Open(ctx context.Context, run Transport, q Request) (*Session, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	in, toHelper := io.Pipe()
 	fromHelper, out := io.Pipe()
-	context.AfterFunc(ctx, func() { _, _ = toHelper.Close(), out.CloseWithError(ctx.Err()) })
+	context.AfterFunc(ctx, func() {
+		_ = toHelper.Close()
+		_ = out.CloseWithError(ctx.Err())
+	})
 	var complaint firstBytes
 	go func() { _ = out.CloseWithError(run(ctx, q.Command(), in, out, &complaint)) }()
 	s := &Session{Sender: Sender{To: toHelper}, frames: bufio.NewReader(fromHelper), closed: ctx.Done(), Close: cancel}
@@ -65,7 +68,8 @@ func (s *Session) awaitGreeting() (noise firstBytes, err error) {
 		if strings.HasSuffix(string(line), Greeting) {
 			return nil, nil
 		}
-		if _, _ = noise.Write(line); err != nil && err != bufio.ErrBufferFull {
+		_, _ = noise.Write(line)
+		if err != nil && err != bufio.ErrBufferFull {
 			return noise, err
 		}
 	}

@@ -144,7 +144,8 @@ func (s *Sender) Send(kind Kind, payload []byte) error {
 	for {
 		n := min(len(payload), maxPayload)
 		_, err := s.To.Write(append([]byte{byte(kind), byte(n >> 8), byte(n)}, payload[:n]...))
-		if payload = payload[n:]; err != nil || len(payload) == 0 {
+		payload = payload[n:]
+		if err != nil || len(payload) == 0 {
 			return err
 		}
 	}

@@ -31,7 +31,10 @@ type Mux struct {
 // NewMux takes over a session of the mode Multiplex.
 func NewMux(s *Session) *Mux {
 	m := &Mux{sender: &s.Sender, ended: make(chan struct{})}
-	go func() { m.receive(s.frames, nil); s.Close() }()
+	go func() {
+		m.receive(s.frames, nil)
+		s.Close()
+	}()
 	return m
 }
 
@@ -78,13 +81,17 @@ func (m *Mux) receive(in io.Reader, serve func(Request, io.ReadWriter)) {
 		if err != nil || len(payload) < idSize {
 			return
 		}
-		id, data := binary.BigEndian.Uint32(payload), payload[idSize:]
+		id := binary.BigEndian.Uint32(payload)
+		data := payload[idSize:]
 		known, _ := m.channels.Load(id)
 		switch c, open := known.(*channel); {
 		case kind == channelOpen && serve != nil:
 			q, _ := ParseRequest(strings.Split(string(data), "\x00")[1:]) // serve refuses an empty one
 			added := m.add(id)
-			go func() { serve(q, added); added.close() }()
+			go func() {
+				serve(q, added)
+				added.close()
+			}()
 		case !open:
 		case kind == channelData && len(c.inbox) == Window:
 			return
@@ -160,7 +167,8 @@ func (c *channel) Write(p []byte) (n int, err error) {
 		select {
 		case c.unanswered <- struct{}{}:
 			end := min(len(p), n+maxPayload-idSize)
-			n, err = end, c.send(channelData, p[n:end])
+			err = c.send(channelData, p[n:end])
+			n = end
 		case <-c.closed:
 		case <-c.peerGone:
 		case <-c.mux.ended:

@@ -83,7 +83,8 @@ func hasIndex(top string) bool {
 	repository := filepath.Join(top, ".git")
 	text, _ := os.ReadFile(repository) // empty for a folder
 	if named, is := strings.CutPrefix(strings.TrimSpace(string(text)), "gitdir: "); is {
-		if repository = named; !filepath.IsAbs(named) {
+		repository = named
+		if !filepath.IsAbs(named) {
 			repository = filepath.Join(top, named)
 		}
 	}

@@ -75,7 +75,8 @@ func (q Query) run(ctx context.Context) (*lister, error) {
 		return nil, err
 	}
 	l := &lister{ctx: ctx, dir: dir, also: q.Also}
-	if l.own, err = q.patterns(dir); err != nil {
+	l.own, err = q.patterns(dir)
+	if err != nil {
 		return nil, err
 	}
 	if err := l.list("."); err != nil {

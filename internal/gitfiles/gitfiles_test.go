@@ -89,7 +89,8 @@ func TestInvalidPattern(t *testing.T) {
 }
 
 func TestTrackedFiles(t *testing.T) {
-	dir, outside := t.TempDir(), t.TempDir()
+	dir := t.TempDir()
+	outside := t.TempDir()
 	write(t, outside, "a")
 	write(t, dir, ".gitignore=*.lock", "yarn.lock", "other.lock", "deleted", "moved/a", "sub/.gitignore=*.o", "sub/a.o",
 		"sub/b.o")
@@ -150,7 +151,8 @@ func TestGitignoreAboveTheFolder(t *testing.T) {
 }
 
 func TestConfigurationStartsNoProgram(t *testing.T) {
-	dir, mark := t.TempDir(), filepath.Join(t.TempDir(), "started")
+	dir := t.TempDir()
+	mark := filepath.Join(t.TempDir(), "started")
 	write(t, dir, "a")
 	runGit(t, dir, "init", "-q")
 	runGit(t, dir, "add", "a")
@@ -172,7 +174,8 @@ func TestDamagedRepository(t *testing.T) {
 
 // In a linked work tree and in a submodule, .git is a file that names the repository.
 func TestDamagedRepositoryElsewhere(t *testing.T) {
-	dir, repository := t.TempDir(), filepath.Join(t.TempDir(), "repository")
+	dir := t.TempDir()
+	repository := filepath.Join(t.TempDir(), "repository")
 	runGit(t, dir, "init", "-q", "--separate-git-dir", repository)
 	write(t, dir, "a")
 	write(t, repository, "index=damaged")

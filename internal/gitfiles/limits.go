@@ -24,9 +24,11 @@ func (e *LimitError) Error() string { return e.Words().String() }
 
 // Words returns the text of the error.
 func (e *LimitError) Words() i18n.Text {
-	limit, share := i18n.Textf("%d files", MaxFiles), i18n.Textf("%d", e.Share)
+	limit := i18n.Textf("%d files", MaxFiles)
+	share := i18n.Textf("%d", e.Share)
 	if e.BySize {
-		limit, share = i18n.Textf("%d GiB", MaxBytes>>30), i18n.Textf("%d MiB", e.Share>>20)
+		limit = i18n.Textf("%d GiB", MaxBytes>>30)
+		share = i18n.Textf("%d MiB", e.Share>>20)
 	}
 	return i18n.Textf("%s has more than %s, and %s has %s of them; list what the program does not need in %s",
 		e.Dir, limit, e.Largest, share, IgnoreFile)
@@ -66,7 +68,9 @@ func checkLimits(dir string, files []File) error {
 		if shares[largest] < e.Share*9/10 {
 			return e
 		}
-		if e.Largest, e.Share = largest, shares[largest]; !strings.HasSuffix(largest, "/") {
+		e.Largest = largest
+		e.Share = shares[largest]
+		if !strings.HasSuffix(largest, "/") {
 			return e
 		}
 	}

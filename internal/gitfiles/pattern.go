@@ -124,7 +124,8 @@ func (p pattern) inside(elements []string) patterns {
 		return patterns{p}
 	}
 	rest := p
-	switch rest.parts = p.parts[1:]; {
+	rest.parts = p.parts[1:]
+	switch {
 	case len(rest.parts) == 0:
 		return nil
 	case p.parts[0] == "**":
@@ -149,18 +150,23 @@ func (p pattern) matches(name string, folder bool) bool {
 		return matchPart(p.parts[0], name[strings.LastIndexByte(name, '/')+1:])
 	}
 	// After a mismatch, the last ** takes one more element. Earlier ones need not, so the time is not exponential.
-	next, star, afterStar := 0, -1, ""
+	next := 0
+	star := -1
+	afterStar := ""
 	for name != "" {
 		element, rest, _ := strings.Cut(name, "/")
 		switch {
 		case next < len(p.parts) && p.parts[next] == "**":
-			star, afterStar = next, name
+			star = next
+			afterStar = name
 			next++
 		case next < len(p.parts) && matchPart(p.parts[next], element):
-			next, name = next+1, rest
+			next++
+			name = rest
 		case star >= 0:
 			_, afterStar, _ = strings.Cut(afterStar, "/")
-			next, name = star+1, afterStar
+			next = star + 1
+			name = afterStar
 		default:
 			return false
 		}

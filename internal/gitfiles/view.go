@@ -25,7 +25,8 @@ func (q Query) View(ctx context.Context) (*View, error) {
 		return nil, err
 	}
 	v := &View{Files: l.files, own: l.own, ignore: map[string]patterns{}}
-	l.files, l.visited = nil, v.ignore
+	l.files = nil
+	l.visited = v.ignore
 	if err := l.walk(".", nil, state{}); err != nil {
 		return nil, err
 	}

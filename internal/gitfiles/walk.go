@@ -39,9 +39,11 @@ func readGitignores(dir, way string) (list patterns, err error) {
 		if err != nil {
 			return nil, err
 		}
-		list, dir = append(list, more...), filepath.Join(dir, name)
+		list = append(list, more...)
+		dir = filepath.Join(dir, name)
 		ignored := list.excludes(list.last(name, true))
-		if list = list.inside(name); ignored || list.excludes(list.last("*", false)) { // as by dist/*
+		list = list.inside(name)
+		if ignored || list.excludes(list.last("*", false)) { // as by dist/*
 			list = nil
 		}
 	}

@@ -25,7 +25,9 @@ func TestEnglishIsThatOfFmt(t *testing.T) {
 		"%s%s":                 {"", "100%d \x01 3:"},
 		"%v: %s":               {nil, io.EOF},
 	} {
-		if got, want := Textf(format, args...).String(), fmt.Sprintf(string(format), args...); got != want {
+		got := Textf(format, args...).String()
+		want := fmt.Sprintf(string(format), args...)
+		if got != want {
 			t.Errorf("%s: got %q, want %q", format, got, want)
 		}
 	}

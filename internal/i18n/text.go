@@ -164,7 +164,8 @@ func (t Text) unpack() (form byte, head string, parts []Text) {
 		if err != nil || n < 0 || n > len(after) {
 			return verbatim, string(t[1:]), nil
 		}
-		parts, rest = append(parts, Text(after[:n])), after[n:]
+		parts = append(parts, Text(after[:n]))
+		rest = after[n:]
 	}
 	return t[0], string(parts[0]), parts[1:]
 }

@@ -23,7 +23,8 @@ func Map[T, R any](list []T, f func(T) R) iter.Seq2[T, R] {
 		var results []chan result
 		for i, item := range list {
 			for len(results) < min(len(list), i+runtime.GOMAXPROCS(0)) {
-				next, done := list[len(results)], make(chan result, 1)
+				next := list[len(results)]
+				done := make(chan result, 1)
 				results = append(results, done)
 				running.Go(func() {
 					returned := false

@@ -15,7 +15,8 @@ func TestOrder(t *testing.T) {
 	var calls atomic.Int32
 	var got []int
 	for n, square := range Map([]int{1, 2, 3, 4, 5, 6}, func(n int) int {
-		switch calls.Add(1); n {
+		calls.Add(1)
+		switch n {
 		case 1:
 			<-second
 		case 2:
@@ -23,7 +24,8 @@ func TestOrder(t *testing.T) {
 		}
 		return n * n
 	}) {
-		if got = append(got, square); n == 3 {
+		got = append(got, square)
+		if n == 3 {
 			break
 		}
 	}

@@ -32,7 +32,10 @@ func (w *wire) Accept() (net.Conn, error) {
 	}
 }
 
-func (w *wire) Close() error   { w.once.Do(func() { close(w.closed) }); return nil }
+func (w *wire) Close() error {
+	w.once.Do(func() { close(w.closed) })
+	return nil
+}
 func (w *wire) Addr() net.Addr { return &net.UnixAddr{Name: "wire"} }
 
 // join returns a client and its server, with the link between them.
@@ -52,7 +55,8 @@ func join(t *testing.T) (k *Link, client, server net.Conn) {
 		if err := k.Close(); err != nil {
 			t.Error(err)
 		}
-		_, _ = client.Close(), server.Close()
+		_ = client.Close()
+		_ = server.Close()
 	})
 	return k, client, server
 }
@@ -60,7 +64,8 @@ func join(t *testing.T) (k *Link, client, server net.Conn) {
 // took returns the time that a message of some bytes takes.
 func took(t *testing.T, from, to net.Conn, size int) time.Duration {
 	t.Helper()
-	sent, began := make([]byte, size), time.Now()
+	sent := make([]byte, size)
+	began := time.Now()
 	for i := range sent {
 		sent[i] = byte(i)
 	}
@@ -127,7 +132,9 @@ func TestDelayedMessagesTravelTogether(t *testing.T) {
 		got := make([]byte, 1)
 		for i := range byte(10) {
 			_, err := io.ReadFull(server, got)
-			if d, want := time.Since(began), time.Second+time.Duration(i)*100*time.Millisecond; err != nil ||
+			d := time.Since(began)
+			want := time.Second + time.Duration(i)*100*time.Millisecond
+			if err != nil ||
 				got[0] != i || d != want {
 				t.Errorf("%d arrives as %d after %s, want %s: %v", i, got[0], d, want, err)
 			}
@@ -298,7 +305,8 @@ func BenchmarkMessages(b *testing.B) {
 			return c.RemoteAddr().String()
 		}
 		b.Run("stream/"+name, func(b *testing.B) {
-			c, text := dial(b, address(b)), make([]byte, size)
+			c := dial(b, address(b))
+			text := make([]byte, size)
 			b.SetBytes(size)
 			b.ResetTimer()
 			go func() {
@@ -312,7 +320,8 @@ func BenchmarkMessages(b *testing.B) {
 			b.ReportMetric(float64(b.N)/b.Elapsed().Seconds(), "messages/s")
 		})
 		b.Run("roundtrip/"+name, func(b *testing.B) {
-			c, text := dial(b, address(b)), make([]byte, size)
+			c := dial(b, address(b))
+			text := make([]byte, size)
 			for b.Loop() {
 				if _, err := c.Write(text); err != nil {
 					b.Fatal(err)

@@ -46,7 +46,9 @@ func (k *Link) pump(from, to net.Conn) {
 	if half, can := to.(interface{ CloseWrite() error }); can && err == nil && half.CloseWrite() == nil {
 		return // the other direction may continue
 	}
-	_, _ = from.Close(), to.Close() // after an error, or if one direction cannot be closed alone, both end
+	// after an error, or if one direction cannot be closed alone, both end
+	_ = from.Close()
+	_ = to.Close()
 }
 
 // next executes the next action: deliver a piece that is due, read, or wait at most until the faults change.
@@ -84,7 +86,8 @@ func (p *pump) release() {
 func (p *pump) deliver() error {
 	first := p.queue[0]
 	p.queue[0] = parcel{}
-	if p.queue = p.queue[1:]; len(p.queue) == 0 {
+	p.queue = p.queue[1:]
+	if len(p.queue) == 0 {
 		p.queue = nil // free the memory of a long delay
 	}
 	p.size -= len(first.data)
@@ -106,7 +109,8 @@ func (p *pump) ready(s *state) bool {
 	until := time.Time{}
 	p.patient = s
 	if len(p.queue) > 0 {
-		until, p.patient = p.queue[0].due, nil
+		until = p.queue[0].due
+		p.patient = nil
 	}
 	_ = p.from.SetReadDeadline(until) // if the connection has ended, the read returns the error
 	return true

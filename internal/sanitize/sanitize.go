@@ -47,10 +47,12 @@ type screen struct {
 
 func line(text string, colors bool) string {
 	var s screen
-	parser, state := ansi.NewParser(), byte(0)
+	parser := ansi.NewParser()
+	state := byte(0)
 	for text != "" {
 		part, _, n, next := ansi.DecodeSequence(text, state, parser)
-		text, state = text[n:], next
+		text = text[n:]
+		state = next
 		switch first := []rune(part)[0]; {
 		case first == '\x1b':
 			s.sequence(part, ansi.Cmd(parser.Command()), parser, colors)

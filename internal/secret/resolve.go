@@ -118,7 +118,8 @@ func output(command string) (string, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), commandTimeout)
 	defer cancel()
 	c := exec.CommandContext(ctx, "sh", "-c", command)
-	c.Dir, c.WaitDelay = daemon.Dir(), time.Second
+	c.Dir = daemon.Dir()
+	c.WaitDelay = time.Second
 	var out bytes.Buffer
 	c.Stdout = &out
 	if err := c.Run(); err != nil {

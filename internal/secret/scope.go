@@ -103,7 +103,8 @@ func (s Scope) SetRevision(name string, revision int) error {
 
 // counts returns the numbers in revisionsFolder. The map is never nil.
 func (s Store) counts() (map[string]int, error) {
-	counts, dir := map[string]int{}, filepath.Join(s.Dir, revisionsFolder)
+	counts := map[string]int{}
+	dir := filepath.Join(s.Dir, revisionsFolder)
 	if s.Dir == "" {
 		return counts, nil
 	}

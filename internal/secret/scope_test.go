@@ -14,8 +14,10 @@ func newScope(t *testing.T) Scope {
 
 // A revision never stands for two values, and only a loss of a value changes it.
 func TestRevisions(t *testing.T) {
-	s, random := newScope(t), rand.New(rand.NewPCG(1, 2))
-	value, revision := "a", 0
+	s := newScope(t)
+	random := rand.New(rand.NewPCG(1, 2))
+	value := "a"
+	revision := 0
 	if err := s.Fallback.Set("api", value); err != nil { // as earlier versions did
 		t.Fatal(err)
 	}
@@ -30,11 +32,13 @@ func TestRevisions(t *testing.T) {
 		}
 		now, _ := s.Value("api")
 		all, failed := s.Revisions()
-		lost, grew := value != "" && now != value, all["api"] > revision
+		lost := value != "" && now != value
+		grew := all["api"] > revision
 		if errors.Join(err, failed) != nil || all["api"] < revision || lost && !grew || grew && !lost && next != "" {
 			t.Fatalf("step %d: from %q, %d to %q, %v: %v, %v", step, value, revision, now, all, err, failed)
 		}
-		value, revision = now, all["api"]
+		value = now
+		revision = all["api"]
 	}
 }
 

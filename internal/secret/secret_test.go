@@ -68,7 +68,8 @@ func TestSecretsAreSealed(t *testing.T) {
 	if err := errors.Join(s.Set("a", "hunter2"), s.Set("b", "other")); err != nil {
 		t.Fatal(err)
 	}
-	file, other := filepath.Join(s.Dir, "a"), filepath.Join(s.Dir, "b")
+	file := filepath.Join(s.Dir, "a")
+	other := filepath.Join(s.Dir, "b")
 	sealed, err := os.ReadFile(file)
 	if err != nil || strings.Contains(string(sealed), "hunter2") {
 		t.Fatalf("%q, %v", sealed, err)

@@ -69,8 +69,9 @@ func TestDamagedRecord(t *testing.T) {
 // Characters that a terminal does not show cannot hide a part of a command.
 func TestUsesShowEverything(t *testing.T) {
 	u := Use{What: "run on this host: true \x1b[2K\r\u202e\u200b\u00a0; id", Line: "key = value", Where: "file"}
-	if got, want := u.String(),
-		`! run on this host: true \u001b[2K\u000d\u202e\u200b\u00a0; id  key, file`; got != want {
+	got := u.String()
+	want := `! run on this host: true \u001b[2K\u000d\u202e\u200b\u00a0; id  key, file`
+	if got != want {
 		t.Errorf("%q, want %q", got, want)
 	}
 	n := &Needed{Folder: "/app", Uses: []Use{u, u, u}}

@@ -96,7 +96,8 @@ func (q *queue) publish(prefix string, consumers []string) {
 
 func (q *queue) release(list []int) {
 	for _, k := range list {
-		if q.missing[k]--; q.missing[k] == 0 {
+		q.missing[k]--
+		if q.missing[k] == 0 {
 			q.ready = append(q.ready, k)
 		}
 	}

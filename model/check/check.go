@@ -34,7 +34,8 @@ func All(r *load.Result, fsys fs.FS) []diag.Problem { return With(r, fsys, Optio
 func With(r *load.Result, fsys fs.FS, o Options) []diag.Problem {
 	settings, mistakes := ReadSettings(fsys)
 	s := newSubject(r, fsys)
-	s.options, s.settings = o, settings
+	s.options = o
+	s.settings = settings
 	s.countMeant()
 	s.remember()
 	found := append(slices.Clone(r.Problems), mistakes...)

@@ -27,7 +27,9 @@ func (s *subject) scalings() (list []scaling) {
 		var adds, removes, machines bool
 		for _, c := range f.Rule.Commands {
 			e := command.EffectOf(commands[c.Text], commands)
-			adds, removes, machines = adds || e.Adds, removes || e.Removes, machines || e.Machines
+			adds = adds || e.Adds
+			removes = removes || e.Removes
+			machines = machines || e.Machines
 		}
 		if adds != removes {
 			list = append(list, scaling{f, adds, machines})
@@ -89,7 +91,8 @@ func closeThresholds(s *subject) (found []diag.Problem) {
 			for i := range m.Sections {
 				for _, e := range r.Awaited {
 					if t, ok := thresholdOf(&m.Sections[i], e.Text); ok {
-						t.scaling, t.probes = r, m
+						t.scaling = r
+						t.probes = m
 						list = append(list, t)
 					}
 				}
@@ -119,7 +122,8 @@ func closeThresholds(s *subject) (found []diag.Problem) {
 
 // sameValue reports whether two thresholds belong to one measured value.
 func (t threshold) sameValue(other threshold) bool {
-	a, b := t.section.Measure, other.section.Measure
+	a := t.section.Measure
+	b := other.section.Measure
 	return t.probes.Name == other.probes.Name && t.section.Handler.Text == other.section.Handler.Text &&
 		a.Source == b.Source && a.Query == b.Query && a.Name == b.Name
 }

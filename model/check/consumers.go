@@ -36,7 +36,8 @@ func consumers(s *subject) (found []diag.Problem) {
 
 // forTypes checks that each type in the property "for" of an instance exists, and imports something of it.
 func (s *subject) forTypes(k int, o *model.Override, guesses *load.Guesses) (found []diag.Problem) {
-	l, types := &s.instances[k], model.ForTypes(o.Value)
+	l := &s.instances[k]
+	types := model.ForTypes(o.Value)
 	if len(types) == 0 {
 		return []diag.Problem{onWord(diag.XForUnknownType, s.path(k), l.Place(o.Span), detail(diag.KindName, ""))}
 	}

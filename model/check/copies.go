@@ -16,7 +16,8 @@ import (
 
 // datum warns of an invalid value for a key of a target in the data of the instance at a position.
 func (s *subject) datum(k int, key string, at source.Place) []diag.Problem {
-	data, other := s.instances[k].Data, model.DockerName(key)
+	data := s.instances[k].Data
+	other := model.DockerName(key)
 	invalid := config.CheckDatum(key, data[key])
 	if other == model.DockerPorts { // keptData reports each port
 		invalid = nil
@@ -28,7 +29,8 @@ func (s *subject) datum(k int, key string, at source.Place) []diag.Problem {
 		return nil
 	}
 	p := onInstance(diag.XPropertyValue, s.path(k), s.instances[k].Instance, detail(diag.KindName, key))
-	p.Place, p.Reason = at, invalid.Reason
+	p.Place = at
+	p.Reason = invalid.Reason
 	properties.Soften(&p)
 	return []diag.Problem{p}
 }
@@ -152,7 +154,8 @@ func explosion(s *subject) (found []diag.Problem) {
 		p := onInstance(diag.XCountExplosion, s.path(k), l.copied,
 			detail(diag.KindValue, strconv.Itoa(total)), detail(diag.KindExpected, strconv.Itoa(limit)))
 		p.Place = l.copied.Place(l.copied.CountSpan)
-		if found = []diag.Problem{p}; cut {
+		found = []diag.Problem{p}
+		if cut {
 			found[0].Set = diag.SetTo(diag.Severe)
 			break
 		}

@@ -83,7 +83,8 @@ func corpusEntries(t *testing.T) []corpusEntry {
 
 // TestCorpus compares problems and facts with those of the conformance corpus, and logs the pass rate.
 func TestCorpus(t *testing.T) {
-	passed, total := map[string]int{}, map[string]int{}
+	passed := map[string]int{}
+	total := map[string]int{}
 	for _, e := range corpusEntries(t) {
 		run := map[string]func(*testing.T, corpusEntry){
 			"graph":       corpusGraph,
@@ -323,7 +324,8 @@ func allowed(p diag.Problem, want []corpusFinding, also string) bool {
 	if also == "none" || also == "" {
 		return false
 	}
-	stage, line := diag.REST, 1<<30
+	stage := diag.REST
+	line := 1 << 30
 	for _, f := range want {
 		if info := diag.Lookup(diag.Code(f.Code)); info.Level == diag.Severe {
 			stage = min(stage, info.Category)

@@ -12,7 +12,8 @@ import (
 )
 
 func corpusCommands(t *testing.T, e corpusEntry) {
-	script, name := readCorpus(t, e.Path), path.Base(e.Path)
+	script := readCorpus(t, e.Path)
+	name := path.Base(e.Path)
 	app := load.Dir(fstest.MapFS{
 		"descriptor/application.properties": {Data: []byte(descriptor)},
 		"graph/main.graph":                  {Data: []byte(e.Setup.Graph)},
@@ -32,7 +33,9 @@ func corpusCommands(t *testing.T, e corpusEntry) {
 		t.Fatalf("%d instructions, want %d", len(r.Instructions), len(e.Expected.Instructions))
 	}
 	for i, in := range r.Instructions {
-		if got, want := instructionFacts(in, lines), e.Expected.Instructions[i]; !reflect.DeepEqual(got, want) {
+		got := instructionFacts(in, lines)
+		want := e.Expected.Instructions[i]
+		if !reflect.DeepEqual(got, want) {
 			t.Errorf("got  %s\nwant %s", text(got), text(want))
 		}
 	}

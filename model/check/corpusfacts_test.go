@@ -19,7 +19,8 @@ func compareModel(t *testing.T, r *load.Result, want map[string]any) {
 	if want == nil {
 		return
 	}
-	app, g := r.App, r.App.Graph
+	app := r.App
+	g := r.App.Graph
 	got := map[string]any{
 		"name": app.Descriptor.Name, "version": app.Descriptor.Version, "dsl_id": app.Descriptor.DSL,
 		"description": app.Descriptor.Description,
@@ -30,7 +31,9 @@ func compareModel(t *testing.T, r *load.Result, want map[string]any) {
 		"root_instances": float64(len(app.Instances)),
 		"read_files":     readFiles(r), "sources": sources(r),
 	}
-	paths, exports, details := []any{}, map[string]any{}, map[string]any{}
+	paths := []any{}
+	exports := map[string]any{}
+	details := map[string]any{}
 	for p, i := range model.Walk(app.Instances) {
 		paths = append(paths, p)
 		values := map[string]any{}
@@ -278,7 +281,8 @@ func instance(i *model.Instance, exports map[string]any) map[string]any {
 	if i.State != "" {
 		facts["status"] = strings.ToUpper(i.State)
 	}
-	overridden, data := map[string]any{}, map[string]any{}
+	overridden := map[string]any{}
+	data := map[string]any{}
 	for _, o := range i.Overrides {
 		overridden[o.Name] = o.Value
 	}

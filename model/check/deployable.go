@@ -104,11 +104,13 @@ func takeInventory(project fs.FS, base string, stored func(name string, folder b
 	rules, err := recipe.ReadIgnore(fsys)
 	if invalid, ok := errors.AsType[*recipe.PatternError](err); ok {
 		p := diag.Problem{Code: diag.XIgnorePattern, Details: []diag.Detail{detail(diag.KindValue, invalid.Pattern)}}
-		p.Place, p.Range = source.Place{File: path.Join(base, invalid.File), Span: invalid.Span}, invalid.Range
+		p.Place = source.Place{File: path.Join(base, invalid.File), Span: invalid.Span}
+		p.Range = invalid.Range
 		inv.found = append(inv.found, p)
 		return inv
 	}
-	entries, bytes := 0, int64(0)
+	entries := 0
+	bytes := int64(0)
 	_ = rules.Walk(fsys, func(name string, d fs.DirEntry, err error) error { // the callback returns no error
 		switch {
 		case err != nil:

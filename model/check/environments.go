@@ -58,7 +58,8 @@ func configuration(s *subject) []diag.Problem {
 		v, err := config.ReadTarget(s.fsys, name, func() []*model.Instance { return s.app.Instances })
 		add(config.Path(config.Targets, name), v, err)
 	}
-	exports, machines := &modelKeys{list: s.exportKeys}, &modelKeys{list: s.machineKeys}
+	exports := &modelKeys{list: s.exportKeys}
+	machines := &modelKeys{list: s.machineKeys}
 	bindings := &modelKeys{list: s.bindKeys}
 	for _, name := range config.Names(s.fsys, config.Environments) {
 		e, err := config.ReadEnvironment(s.fsys, name)
@@ -108,7 +109,8 @@ type modelKeys struct {
 func (k *modelKeys) has(key string) bool {
 	if k.set == nil {
 		keys := k.list()
-		k.set, k.known = make(map[string]bool, len(keys)), near.Among(keys, nil)
+		k.set = make(map[string]bool, len(keys))
+		k.known = near.Among(keys, nil)
 		for _, key := range keys {
 			k.set[key] = true
 		}
@@ -120,9 +122,11 @@ func (k *modelKeys) has(key string) bool {
 // with all keys.
 func (k *modelKeys) unknown(e config.Environment, entry properties.Entry) *diag.Problem {
 	p := e.Add(diag.XEnvironmentName, entry.KeySpan, detail(diag.KindName, entry.Key))
-	if k.asked++; k.asked <= maxSuggestions {
+	k.asked++
+	if k.asked <= maxSuggestions {
 		names := k.known.Names(entry.Key)
-		if e.Suggest(p, entry.Key, names); len(names) == 0 {
+		e.Suggest(p, entry.Key, names)
+		if len(names) == 0 {
 			e.Note(p, diag.Suggestion(nil, k.known.All()))
 		}
 	}

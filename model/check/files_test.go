@@ -23,7 +23,8 @@ func folderOf(texts ...map[string]string) fstest.MapFS {
 	files := fstest.MapFS{}
 	for _, more := range texts {
 		for name, text := range more {
-			if delete(files, name); text != "-" {
+			delete(files, name)
+			if text != "-" {
 				files[name] = &fstest.MapFile{Data: []byte(text)}
 			}
 		}

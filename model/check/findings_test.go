@@ -50,7 +50,8 @@ func code(t *testing.T, c diag.Code, examples []finding) {
 
 func one(t *testing.T, c diag.Code, e finding) {
 	t.Helper()
-	files, want := fstest.MapFS{}, ""
+	files := fstest.MapFS{}
+	want := ""
 	given := map[string]string{
 		"descriptor/application.properties": descriptor,
 		"graph/main.graph":                  e.graph,

@@ -68,7 +68,8 @@ func (s *subject) misspeltTypes() map[string]bool {
 // unclaimed adds the types to which nothing refers, if there are unknown references or unreadable lines. Even if the
 // names are not similar, such a type may be the one that was meant, for instance after a renaming.
 func (s *subject) unclaimed() {
-	facet, child := s.result.UnreadLines(), s.result.UnreadLines()
+	facet := s.result.UnreadLines()
+	child := s.result.UnreadLines()
 	for _, u := range s.graph.Unknown() {
 		facet = facet || u.Wanted == model.WantFacet
 		child = child || u.Wanted == model.WantType

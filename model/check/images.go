@@ -74,8 +74,8 @@ func (r *recipes) namedComponents(c *model.Component, f *recipeFile) (found []di
 				continue
 			}
 			p := diag.Problem{Code: diag.XSuspiciousValue, Place: f.place(e.ValueSpan), On: c.Name}
-			p.Details, p.Reason = []diag.Detail{detail(diag.KindName, key)},
-				diag.Say("%s is no other component with an image", name)
+			p.Details = []diag.Detail{detail(diag.KindName, key)}
+			p.Reason = diag.Say("%s is no other component with an image", name)
 			p.Related = related(p.Place, diag.Suggestion(near.Names(name, images), images))
 			found = append(found, p)
 		}
@@ -131,10 +131,12 @@ func (s *subject) copyWithoutImage(machine *model.Instance, at source.Place) []d
 	if kind == nil || !s.graph.IsMachine(kind) {
 		return nil
 	}
-	allowed, held := 0, 0
+	allowed := 0
+	held := 0
 	for _, c := range s.graph.Software(kind) {
 		if s.graph.Policy(c.Name).Image {
-			allowed, held = allowed+1, held+carried(machine, c.Name)
+			allowed++
+			held += carried(machine, c.Name)
 		}
 	}
 	if allowed < 2 || held == 0 {

@@ -99,9 +99,11 @@ func TestBesideAnImport(t *testing.T) {
 	for _, p := range found {
 		if p.Code == diag.RMUnresolvableVariable {
 			on = append(on, p.On)
-			if got, want := beside(p), []string{
+			got := beside(p)
+			want := []string{
 				"graph/main.graph:11:11 did you mean MySql.port?",
-			}; !slices.Equal(got, want) {
+			}
+			if !slices.Equal(got, want) {
 				t.Errorf("%s: got %q, want %q", p.On, got, want)
 			}
 		}

@@ -160,7 +160,8 @@ func competing(exports []model.Variable, c *model.Component) (out []competition)
 			declares(c, local) {
 			continue
 		}
-		group, differ := []model.Variable{v}, false
+		group := []model.Variable{v}
+		differ := false
 		for _, other := range exports[k+1:] {
 			if p, l := model.SplitName(other.Name); l == local && p != c.Name {
 				group = append(group, other)

@@ -37,7 +37,8 @@ func UsualInstaller(word string) string {
 func installerSpelling(s *subject, c *model.Component) []diag.Problem {
 	found := s.installer(c.Name, c.Installer.Name, c.Place(c.Installer.Span))
 	if len(found) > 0 && !s.result.Recipe {
-		if s.again = true; len(rootInstaller(s, c)) > 0 {
+		s.again = true
+		if len(rootInstaller(s, c)) > 0 {
 			return nil // a root that is not a machine is reported elsewhere
 		}
 	}

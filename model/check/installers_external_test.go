@@ -52,7 +52,8 @@ func TestExternalInstallers(t *testing.T) {
 				t.Errorf("no fix renames %s: %+v", c.file, p.Fixes)
 			}
 		}
-		if slices.Sort(got); !slices.Equal(got, c.want) {
+		slices.Sort(got)
+		if !slices.Equal(got, c.want) {
 			t.Errorf("%s with %q: %v; want %v", c.file, c.text, got, c.want)
 		}
 	}

@@ -94,7 +94,9 @@ func instanceValues(s *subject) (found []diag.Problem) {
 	s.again = false
 	for k := range s.instances {
 		if l := &s.instances[k]; l.component != nil && (!known || changed[l.component]) {
-			v.at, v.located, v.exports = k, l, s.graph.Exports(l.component)
+			v.at = k
+			v.located = l
+			v.exports = s.graph.Exports(l.component)
 			found = append(found, v.overrides()...)
 			found = append(found, v.missing()...)
 		}
@@ -222,7 +224,8 @@ func (v *valueCheck) port(o *model.Override, changed []int) []diag.Problem {
 func (v *valueCheck) missing() (found []diag.Problem) {
 	open := &v.open[v.rank]
 	if !open.known {
-		open.known, open.list = true, withoutValue(v.exports)
+		open.known = true
+		open.list = withoutValue(v.exports)
 	}
 	for _, k := range open.list {
 		if _, local := model.SplitName(v.exports[k].Name); v.sets(k) || v.result.UnreadOfInstances(local) {

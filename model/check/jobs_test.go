@@ -97,8 +97,9 @@ func TestJobFixes(t *testing.T) {
 			t.Errorf("%s: got %v", name, problems)
 			continue
 		}
-		if _, found = check.Dir(fixed(t, files, found, problems[0].Code),
-			load.Options{}); len(inFolders(found, "scheduler")) > 0 {
+		_, found = check.Dir(fixed(t, files, found, problems[0].Code),
+			load.Options{})
+		if len(inFolders(found, "scheduler")) > 0 {
 			t.Errorf("%s: after the fix, %v", name, found)
 		}
 	}

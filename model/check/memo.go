@@ -79,7 +79,8 @@ func (s *subject) remember() {
 	if s.result.SameFiles(m.result) {
 		s.shared.folders = m.folders
 	}
-	if s.since, s.known = s.graph.Since(m.result.App.Graph); s.known {
+	s.since, s.known = s.graph.Since(m.result.App.Graph)
+	if s.known {
 		s.known = m.around == s.surroundings()
 	}
 }
@@ -87,8 +88,11 @@ func (s *subject) remember() {
 // keep stores the results for the next check.
 func (s *subject) keep() {
 	if m := s.options.Memo; m != nil {
-		m.result, m.fsys, m.around = s.result, s.fsys, s.surroundings()
-		m.counts, m.folders = s.counts, s.shared.folders
+		m.result = s.result
+		m.fsys = s.fsys
+		m.around = s.surroundings()
+		m.counts = s.counts
+		m.folders = s.shared.folders
 	}
 }
 
@@ -126,7 +130,8 @@ type task[T any] struct {
 
 // names runs the rules about names.
 func (s *subject) names() (found []diag.Problem) {
-	m, asked := s.options.Memo, everyRule
+	m := s.options.Memo
+	asked := everyRule
 	if s.known && !s.since.Shape && s.result.SameFiles(m.result) {
 		asked = m.names
 	}
@@ -136,7 +141,8 @@ func (s *subject) names() (found []diag.Problem) {
 			continue
 		}
 		if list := rule(s); len(list) > 0 {
-			found, had = append(found, list...), had|1<<k
+			found = append(found, list...)
+			had = had | 1<<k
 		}
 	}
 	if m != nil {
@@ -151,7 +157,8 @@ func (s *subject) declarations() []diag.Problem {
 	found, loud := ask(s, nil, components, componentRules, func(c *model.Component) string { return c.Name })
 	found, loudFacets := ask(s, found, facets, facetRules, func(f *model.Facet) string { return f.Name })
 	if m := s.options.Memo; m != nil {
-		m.loud, m.loudFacets = loud, loudFacets
+		m.loud = loud
+		m.loudFacets = loudFacets
 	}
 	return found
 }
@@ -187,21 +194,24 @@ func ask[T any](
 // that had findings last time.
 func (s *subject) worklist() (components []task[*model.Component], facets []task[*model.Facet]) {
 	m := s.options.Memo
-	names, known := []string(nil), false
+	names := []string(nil)
+	known := false
 	if s.known {
 		names, known = s.changedRecipes(m)
 	}
 	if !known {
 		return everything(s.graph.Components()), everything(s.graph.Facets())
 	}
-	components, facets = everything(s.since.Components), everything(s.since.Facets)
+	components = everything(s.since.Components)
+	facets = everything(s.since.Facets)
 	for _, name := range names {
 		for _, c := range s.readersOf(name) {
 			components = append(components, task[*model.Component]{c, -1, everyRule})
 			facets = append(facets, everything(s.graph.FacetsOf(c))...)
 		}
 	}
-	changed, changedFacets := len(components), len(facets)
+	changed := len(components)
+	changedFacets := len(facets)
 	for _, v := range m.loud {
 		if s.since.Shape || v.rank < 0 {
 			v.rank = s.graph.Rank(v.name)

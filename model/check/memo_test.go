@@ -29,12 +29,13 @@ func TestMemoChangesNothing(t *testing.T) {
 					next = damage(r, now)
 				}
 				result := load.Dir(next, load.Options{}, prev)
-				got, want := texts(check.With(result, next, o)),
-					texts(check.All(load.Dir(next, load.Options{}, nil), next))
+				got := texts(check.With(result, next, o))
+				want := texts(check.All(load.Dir(next, load.Options{}, nil), next))
 				if !slices.Equal(got, want) {
 					t.Fatalf("step %d: with a memo\n%s\nwithout\n%s", step, onlyIn(got, want), onlyIn(want, got))
 				}
-				prev, now = result, next
+				prev = result
+				now = next
 				if r.IntN(6) == 0 {
 					now = newMemory(now.files) // as if files had been added
 				}
@@ -112,8 +113,8 @@ func TestMemoOfInstances(t *testing.T) {
 			before := texts(check.With(sound, files, o))
 			next := files.with(graph, strings.Replace(files.files[graph], change[0], change[1], 1))
 			changed := load.Dir(next, load.Options{}, sound)
-			got, want := texts(check.With(changed, next, o)),
-				texts(check.All(load.Dir(next, load.Options{}, nil), next))
+			got := texts(check.With(changed, next, o))
+			want := texts(check.All(load.Dir(next, load.Options{}, nil), next))
 			if !slices.Equal(got, want) || !slices.ContainsFunc(want,
 				func(p string) bool { return !slices.Contains(before, p) && strings.Contains(p, instances) }) {
 				t.Errorf("with a memo\n%s\nwithout\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))

@@ -51,7 +51,8 @@ func (m *memory) with(name, text string) *memory {
 	c.files[name] = text
 	c.edits = maps.Clone(m.edits)
 	if c.root == nil {
-		c.root, c.edits = m, map[string]string{}
+		c.root = m
+		c.edits = map[string]string{}
 	}
 	c.edits[name] = text
 	return &c

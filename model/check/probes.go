@@ -59,7 +59,8 @@ func (s *subject) parseProbes() []measured {
 				}
 				report.Suspicious(e)
 			}
-			m.entries, m.mistakes = p.Entries, report.Problems
+			m.entries = p.Entries
+			m.mistakes = report.Problems
 		}
 		m.File = probe.Parse(f.Name, f.Text, values)
 		out = append(out, m)
@@ -128,7 +129,8 @@ func timedEvent(event string) string {
 
 // events reports events that a probe raises and no rule or rollout waits for, and the reverse.
 func events(s *subject) (found []diag.Problem) {
-	probes, rules := s.readProbes(), s.readRules()
+	probes := s.readProbes()
+	rules := s.readRules()
 	var raised []string
 	awaited := s.watchedEvents()
 	for _, m := range probes {

@@ -24,12 +24,14 @@ func procfiles(s *subject) (found []diag.Problem) {
 		read := func(name string) *recipeFile {
 			return openRecipes(s).memo.file(files, path.Join(s.result.Base, dir, name))
 		}
-		runners, procfile := s.runnersOf(dir), read(packages.Procfile)
+		runners := s.runnersOf(dir)
+		procfile := read(packages.Procfile)
 		if len(runners) == 0 || procfile.err != nil {
 			continue
 		}
 		found = append(found, s.compareProcesses(procfile, runners)...)
-		aptfile, installed := read(packages.Aptfile), strings.Fields(s.graph.Policy(runners[0].Name).Packages)
+		aptfile := read(packages.Aptfile)
+		installed := strings.Fields(s.graph.Policy(runners[0].Name).Packages)
 		for _, e := range packages.ParseAptfile(aptfile.text) {
 			if !slices.Contains(installed, e.Name) {
 				found = append(found, inSource(diag.XAptfileNew, aptfile, e.Span, e.Name, runners[0]))

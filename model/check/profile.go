@@ -81,13 +81,18 @@ func profileNames(s *subject) (found []diag.Problem) {
 
 // subjectOf returns the first word of a line without quotes; "" for an empty line or a comment.
 func subjectOf(text string, line source.Span) (source.Span, string) {
-	blank := func(r rune) bool { r = textfile.PlainRune(r); return r <= ' ' }
+	blank := func(r rune) bool {
+		r = textfile.PlainRune(r)
+		return r <= ' '
+	}
 	rest := strings.TrimLeftFunc(line.Of(text), blank)
 	ends := func(r rune) bool { return blank(r) || r == '#' }
 	if r, n := utf8.DecodeRuneInString(rest); textfile.PlainRune(r) == '"' {
-		rest, ends = rest[n:], func(r rune) bool { return textfile.PlainRune(r) == '"' }
+		rest = rest[n:]
+		ends = func(r rune) bool { return textfile.PlainRune(r) == '"' }
 	}
-	start, end := line.End-len(rest), strings.IndexFunc(rest, ends)
+	start := line.End - len(rest)
+	end := strings.IndexFunc(rest, ends)
 	if end < 0 {
 		end = len(rest)
 	}

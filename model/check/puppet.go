@@ -38,7 +38,8 @@ func (r *recipes) puppet(c *model.Component, dir string) (found []diag.Problem) 
 // manifests checks each *.pp directly in the module's folder manifests, and reports missing ones.
 func (r *recipes) manifests(c *model.Component, dir, module string) (found []diag.Problem) {
 	files := recipe.Manifests(r.files[dir], module)
-	init, update := module+"/manifests/init.pp", module+"/manifests/update.pp"
+	init := module + "/manifests/init.pp"
+	update := module + "/manifests/update.pp"
 	hasInit := slices.Contains(files, init)
 	if !slices.Contains(files, update) {
 		update = init

@@ -9,9 +9,10 @@ import (
 
 // MOD-155, MOD-156: components that wait for each other are reported.
 func TestDeadlocks(t *testing.T) {
-	a, b := []string{
+	a := []string{
 		"a {", "\tinstaller: script;", "\texports: x = 1;", "\timports: b.y;", "}",
-	}, []string{"b {", "\tinstaller: script;", "\texports: y = 1;", "\timports: a.x;", "}"}
+	}
+	b := []string{"b {", "\tinstaller: script;", "\texports: y = 1;", "\timports: a.x;", "}"}
 	circle := func(more ...string) string {
 		l := append(append([]string{"^a {"}, a[1:]...), b...)
 		return vm("a, b, c", append(l, more...)...)

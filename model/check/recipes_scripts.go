@@ -205,7 +205,8 @@ func (r *recipes) typeOf(imports []model.Import, name string) (prefix, local str
 	if slices.ContainsFunc(imports, unresolved) {
 		return "", ""
 	}
-	if prefix, local, _ = strings.Cut(name, "_0_"); r.graph.Component(prefix) == nil && r.graph.Facet(prefix) == nil {
+	prefix, local, _ = strings.Cut(name, "_0_")
+	if r.graph.Component(prefix) == nil && r.graph.Facet(prefix) == nil {
 		return "", ""
 	}
 	return prefix, local
@@ -231,7 +232,9 @@ func importedName(imports []model.Import, name string) (prefix, local string, ok
 		}
 		index, after, cut := strings.Cut(rest, "_")
 		if cut && after != "" && index != "" && (index == recipe.Any || strings.Trim(index, "0123456789") == "") {
-			prefix, local, ok = i.Prefix, after, true
+			prefix = i.Prefix
+			local = after
+			ok = true
 		}
 	}
 	return prefix, local, ok

@@ -96,7 +96,8 @@ func (r *recipes) serviceVariables(c *model.Component, dir string, f *recipeFile
 				r.setByScript(dir, u.Name) {
 				continue
 			}
-			at, m := f.place(command.Place(u.Span)), names.Decode(u.Name)
+			at := f.place(command.Place(u.Span))
+			m := names.Decode(u.Name)
 			found = append(found, r.unknownName(diag.XScriptUnknownVariable, c, u.Name, m, names.Variables(), at)...)
 		}
 	}
@@ -184,7 +185,8 @@ var needsScript = regexp.MustCompile(`(?m)^\s*(?:cd|\.|source|export|ulimit|umas
 // Otherwise the script becomes the run script.
 func (r *recipes) makeService(dir string, start *recipeFile, command recipe.Command) []diag.Fix {
 	text := command.Span.Of(start.text)
-	before, after := start.text[:command.Span.Start], start.text[command.Span.End:]
+	before := start.text[:command.Span.Start]
+	after := start.text[command.Span.End:]
 	ownLine := (before == "" || strings.HasSuffix(before, "\n")) && strings.TrimSpace(after) == ""
 	inFiles := command.Source() == "" || strings.Contains(text, "$")
 	if !ownLine || !inFiles || strings.ContainsAny(text, "\\\n") || needsScript.MatchString(start.text) ||

@@ -152,7 +152,8 @@ func sharedTargetIDs(s *subject) (found []diag.Problem) {
 	if s.fsys == nil || s.result.GraphFile == "" {
 		return nil
 	}
-	r, first := openRecipes(s), map[string]source.Place{}
+	r := openRecipes(s)
+	first := map[string]source.Place{}
 	for c, installer := range s.graph.Installers() {
 		if !strings.EqualFold(installer, model.MachineInstaller) {
 			continue

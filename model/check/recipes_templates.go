@@ -40,7 +40,8 @@ func (r *recipes) templates(c *model.Component, dir string) (found []diag.Proble
 		}
 		for _, t := range tags {
 			if partial := path.Join(recipe.ConfigTemplates, t.Name); t.Kind == recipe.TagPartial {
-				if included[r.path(dir, partial)] = true; !slices.Contains(r.files[dir], partial) {
+				included[r.path(dir, partial)] = true
+				if !slices.Contains(r.files[dir], partial) {
 					malformed(t.NameSpan, diag.Say("the recipe has no file %s", partial))
 				}
 			}

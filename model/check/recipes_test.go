@@ -326,9 +326,11 @@ func TestPuppetParser(t *testing.T) {
 		r := load.Dir(files, load.Options{}, prev)
 		found := only(check.With(r, files, o), diag.RecPuppetSyntaxError)
 		same(t, found, "", []string{"g:13:1 REC_PUPPET_SYNTAX_ERROR (pup; i.pp)"})
-		if got, want := beside(found[0]), []string{
+		got := beside(found[0])
+		want := []string{
 			"graph/pup/roboconf_p/manifests/i.pp:1:1 Puppet says: bad at line 1",
-		}; !slices.Equal(got, want) {
+		}
+		if !slices.Equal(got, want) {
 			t.Errorf("beside it %q, want %q", got, want)
 		}
 		prev = r
@@ -380,7 +382,8 @@ func changed(t *testing.T, files fstest.MapFS, c source.Change) fstest.MapFS {
 func cure(t *testing.T, files fstest.MapFS, code diag.Code) fstest.MapFS {
 	t.Helper()
 	_, before := check.Dir(files, load.Options{})
-	found, severe := before, len(severeOf(before))
+	found := before
+	severe := len(severeOf(before))
 	for range len(before) + 1 {
 		left := slices.DeleteFunc(only(found, code), func(p diag.Problem) bool { return len(p.Fixes) == 0 })
 		if len(left) == 0 {

@@ -121,9 +121,11 @@ func (s *subject) allowedTwice(owner string, o *model.Origin, list []model.Ref, 
 	}
 	own := listed[len(above)]
 	for _, ref := range list {
-		at, ok := source.Place{}, false
+		at := source.Place{}
+		ok := false
 		for _, up := range listed[:len(above)] {
-			if at, ok = up[ref.Name]; !ok {
+			at, ok = up[ref.Name]
+			if !ok {
 				at, ok = s.covered(up, ref.Name)
 			}
 			if ok {
@@ -154,10 +156,12 @@ func placesOf(up lister) map[string]source.Place {
 // that the child extends, or a facet that it has. A component hides a facet with the same name.
 func (s *subject) covered(listed map[string]source.Place, name string) (at source.Place, ok bool) {
 	look := func(other string, super bool) bool {
-		if at, ok = listed[other]; ok && other != name && (super || s.graph.Component(other) == nil) {
+		at, ok = listed[other]
+		if ok && other != name && (super || s.graph.Component(other) == nil) {
 			return true
 		}
-		at, ok = source.Place{}, false
+		at = source.Place{}
+		ok = false
 		return false
 	}
 	if c := s.graph.Component(name); c != nil {
@@ -200,7 +204,8 @@ func redundantImports(s *subject, c *model.Component) (found []diag.Problem) {
 }
 
 func sameReference(a, b model.Import) bool {
-	a.Span, b.Span = source.Span{}, source.Span{}
+	a.Span = source.Span{}
+	b.Span = source.Span{}
 	return a == b
 }
 
@@ -216,7 +221,8 @@ func importsBesideAll(s *subject, c *model.Component) (found []diag.Problem) {
 			if one.Name == "*" || c.Imports[j].Name != "*" || !sameReference(one, all) {
 				continue
 			}
-			first, second := c.Imports[min(j, k)], c.Imports[max(j, k)]
+			first := c.Imports[min(j, k)]
+			second := c.Imports[max(j, k)]
 			p := onWord(diag.XDuplicateImport, c.Name, c.Place(second.Span), detail(diag.KindVariable, one.Full()))
 			p.Set = diag.SetTo(diag.Hint)
 			p.Related = related(c.Place(first.Span), diag.Say("also imported here"))

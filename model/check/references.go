@@ -106,10 +106,12 @@ func (s *subject) unknownReferences(value, owner string, at source.Place, see fu
 		if start < 0 || end < 0 {
 			return found
 		}
-		from, end = from+start, from+start+end+1
+		end = from + start + end + 1
+		from += start
 		start = from + strings.LastIndex(value[from:end], "$(") // the innermost one
 		word := value[start:end]
-		if from = end; slices.Contains(metaNames, word) {
+		from = end
+		if slices.Contains(metaNames, word) {
 			continue
 		}
 		s.again = true // the result depends on other types and instances
@@ -144,7 +146,8 @@ func unresolvedValues(s *subject) (found []diag.Problem) {
 	check := func(on, path string, c *model.Component, i *model.Instance) {
 		for _, u := range model.UnresolvedExports(s.graph, path, i, model.FinderOf(s.app.Instances)) {
 			if p := s.unresolvedValue(on, c, i, u); !reported[p.Place] {
-				reported[p.Place], found = true, append(found, p)
+				reported[p.Place] = true
+				found = append(found, p)
 			}
 		}
 	}
@@ -175,7 +178,8 @@ func (s *subject) unresolvedValue(on string, c *model.Component, i *model.Instan
 	p := onWord(diag.XValueTooLong, on, s.localVariable(c, local),
 		detail(diag.KindVariable, local), detail(diag.KindExpected, strconv.Itoa(model.MaxValueBytes)))
 	if u.Cycle != nil {
-		p.Code, p.Details = diag.XReferenceCycle, []diag.Detail{detail(diag.KindCycle, circle(append(u.Cycle, local)))}
+		p.Code = diag.XReferenceCycle
+		p.Details = []diag.Detail{detail(diag.KindCycle, circle(append(u.Cycle, local)))}
 	}
 	for _, o := range i.Overrides {
 		if _, name := model.SplitName(o.Name); overrideRefers(o) && (name == local || slices.Contains(u.Cycle, name)) {

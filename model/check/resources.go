@@ -41,9 +41,11 @@ func openRecipes(s *subject) *recipes {
 		r.memo = &s.options.Memo.recipes
 	}
 	if r.memo.files == nil {
-		r.memo.files, r.memo.puppet = make(map[string]*recipeFile, len(s.result.All)), make(map[string]verdict)
+		r.memo.files = make(map[string]*recipeFile, len(s.result.All))
+		r.memo.puppet = make(map[string]verdict)
 	}
-	r.layered, s.shared.recipes = map[string]*recipeFile{}, r
+	r.layered = map[string]*recipeFile{}
+	s.shared.recipes = r
 	return r
 }
 

@@ -108,7 +108,8 @@ func rolloutEnvironments(s *subject) (found []diag.Problem) {
 		if !config.IsEnvironmental(f.text.Name) {
 			continue
 		}
-		name, known := bareName(f.text.Name, rollout.Ext), config.Names(s.fsys, config.Environments)
+		name := bareName(f.text.Name, rollout.Ext)
+		known := config.Names(s.fsys, config.Environments)
 		if slices.Contains(known, name) {
 			continue
 		}

@@ -87,7 +87,8 @@ func (c *rolloutChecker) conflicts(lines []rollout.Statement) map[int]bool {
 	involved := map[int]bool{}
 	for k, l := range lines {
 		if reason := selfContradiction(l.Line); reason.Text != "" {
-			c.report(diag.XRolloutLine, l.Place()).Reason, involved[k] = reason, true
+			c.report(diag.XRolloutLine, l.Place()).Reason = reason
+			involved[k] = true
 			continue
 		}
 		for n, earlier := range lines[:k] {
@@ -98,8 +99,10 @@ func (c *rolloutChecker) conflicts(lines []rollout.Statement) map[int]bool {
 			if reason.Text != "" {
 				p := c.report(diag.XRolloutConflict, l.Place(),
 					detail(diag.KindValue, l.String()), detail(diag.KindConflicting, earlier.String()))
-				p.Reason, p.Related = reason, related(earlier.Place(), diag.Say("the other line"))
-				involved[k], involved[n] = true, true
+				p.Related = related(earlier.Place(), diag.Say("the other line"))
+				p.Reason = reason
+				involved[k] = true
+				involved[n] = true
 				break
 			}
 		}
@@ -121,14 +124,16 @@ func selfContradiction(l rollout.Line) diag.Phrase {
 
 // separatesAges reports whether a line is "never old T with new T", in any order.
 func separatesAges(l *rollout.Line) bool {
-	a, b := l.Subject, l.Other
+	a := l.Subject
+	b := l.Other
 	return l.Kind == rollout.NeverWith && a.Type == b.Type && a.Age != b.Age &&
 		a.Age != rollout.AnyAge && b.Age != rollout.AnyAge
 }
 
 // contradiction returns why two lines exclude each other; the zero value if they do not. Callers try both orders.
 func (c *rolloutChecker) contradiction(a, b *rollout.Line) diag.Phrase {
-	t, u := a.Subject.Type, b.Subject.Type
+	t := a.Subject.Type
+	u := b.Subject.Type
 	orders := b.Kind != rollout.Watch && !b.Kind.Invariant()
 	switch {
 	case a.Kind == rollout.AtLeast && b.Kind == rollout.AtMost:
@@ -174,7 +179,8 @@ func (c *rolloutChecker) invariant(l rollout.Statement) {
 		slices.ContainsFunc(c.instances, func(i located) bool { return i.component == nil }) {
 		return
 	}
-	a, b := c.census.Of(l.Subject.Type), c.census.Of(l.Other.Type)
+	a := c.census.Of(l.Subject.Type)
+	b := c.census.Of(l.Other.Type)
 	resolved := l.Resolved(a)
 	if resolved.Excess(rollout.Count{Serving: a, Running: a}, rollout.Count{Serving: b, Running: b}) == 0 {
 		return
@@ -206,7 +212,8 @@ func (c *rolloutChecker) growsLater() bool {
 // amounts reports numbers of a strategy that exceed its instances, because they were probably meant as percentages.
 func (c *rolloutChecker) amounts(l rollout.Statement) {
 	const smallestShare = 5 // a smaller number is hardly meant as one
-	largest, declared := 0, c.census.Of(l.Subject.Type)
+	largest := 0
+	declared := c.census.Of(l.Subject.Type)
 	for _, a := range append([]rollout.Amount{l.Amount}, l.Stages...) {
 		if !a.Percent {
 			largest = max(largest, a.N)

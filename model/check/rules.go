@@ -98,7 +98,8 @@ func ruleCommands(s *subject) (found []diag.Problem) {
 // wrongParameters returns the finding for a known command that is followed by parameters in another form (RUL-9).
 func wrongParameters(f *rule.File, c rule.Word, known map[string]bool) (diag.Problem, bool) {
 	for at := len(c.Text) - 1; at > 0; at-- {
-		name, rest := c.Text[:at], strings.TrimSpace(c.Text[at:])
+		name := c.Text[:at]
+		rest := strings.TrimSpace(c.Text[at:])
 		first, _, _ := strings.Cut(rest, " ")
 		if c.Text[at] != ' ' && c.Text[at] != '(' || !known[name] || first != "with" && !strings.Contains(rest, "=") {
 			continue
@@ -123,7 +124,8 @@ func ruleParameters(s *subject) (found []diag.Problem) {
 		for i, c := range f.Rule.Commands {
 			if r := commands[c.Text]; r != nil {
 				for _, p := range r.Lacks(f.Rule.Passes(i)) {
-					p.Place, p.On = f.Place(c.Span), f.Rule.Name.Text
+					p.Place = f.Place(c.Span)
+					p.On = f.Rule.Name.Text
 					found = append(found, p)
 				}
 			}

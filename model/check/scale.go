@@ -29,7 +29,8 @@ func readings(f *rule.File) []rule.Reading {
 
 // quantities returns the components whose probes measure each quantity; false if a mistake in a probe may hide one.
 func (s *subject) quantities() (by map[string][]string, complete bool) {
-	by, complete = map[string][]string{}, true
+	by = map[string][]string{}
+	complete = true
 	for _, m := range s.readProbes() {
 		component := bareName(m.Name, measuresExt)
 		complete = complete && !diag.Has(m.Problems, diag.Severe)
@@ -47,7 +48,8 @@ func ruleQuantities(s *subject) (found []diag.Problem) {
 	by, complete := s.quantities()
 	for _, f := range s.readRules() {
 		for _, r := range readings(f) {
-			name, component := r.Quantity.Text, r.Component.Text
+			name := r.Quantity.Text
+			component := r.Component.Text
 			measured := slices.Contains(by[name], component) || f.Rule.Scale != nil && len(by[name]) == 1
 			if measured || !complete || s.graph.Component(component) == nil {
 				continue
@@ -131,7 +133,8 @@ func scaleRules(s *subject) (found []diag.Problem) {
 		}
 		for _, root := range s.app.Instances {
 			if n := carried(root, r.Component.Text); n > 0 {
-				r.machines, r.declared = append(r.machines, root), r.declared+n
+				r.machines = append(r.machines, root)
+				r.declared += n
 			}
 		}
 		if r.declared == 0 {
@@ -236,7 +239,8 @@ func (r scaler) bounds(reason diag.Phrase, least, most int) diag.Problem {
 // invariantBounds reports bounds that a line of a rollout file does not let the rule reach. The line may be about
 // anything on the copied machine.
 func (s *subject) invariantBounds(r scaler) (found []diag.Problem) {
-	census, step := rollout.CensusOf(s.app), carried(r.machines[0], r.Component.Text)
+	census := rollout.CensusOf(s.app)
+	step := carried(r.machines[0], r.Component.Text)
 	for _, f := range s.readRollouts() {
 		for _, l := range f.Statements {
 			if !l.Valid || l.Amount.Percent || l.Kind != rollout.AtLeast && l.Kind != rollout.AtMost {
@@ -250,7 +254,8 @@ func (s *subject) invariantBounds(r scaler) (found []diag.Problem) {
 			if each == 0 || room < 0 {
 				continue
 			}
-			least, most := r.declared+(room+each-1)/each*step, r.declared+room/each*step
+			least := r.declared + (room+each-1)/each*step
+			most := r.declared + room/each*step
 			var p diag.Problem
 			switch {
 			case l.Kind == rollout.AtMost && most+step <= r.Max:

@@ -144,7 +144,8 @@ func expectOneOfRules(t *testing.T, app fstest.MapFS, want, fix string) {
 	if want == "" || len(found) != 1 {
 		t.Fatalf("got %v", found)
 	}
-	p, with := found[0], ""
+	p := found[0]
+	with := ""
 	if len(p.Fixes) > 0 {
 		with = p.Fixes[0].Edits[0].With
 		expectOneOfRules(t, fixed(t, app, found, p.Code), "", "")

@@ -89,7 +89,8 @@ func secondSource(code diag.Code, consumer, variable string, sources []*services
 		paths = append(paths, "…")
 	}
 
-	first, second := sources[0], sources[1]
+	first := sources[0]
+	second := sources[1]
 	p := onInstance(code, second.Path(), second.Instance,
 		detail(diag.KindComponent, consumer), detail(diag.KindConflicting, strings.Join(paths, ", ")))
 	if variable != "" {

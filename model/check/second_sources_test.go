@@ -125,8 +125,10 @@ func TestVariableOfAPackageWithTwoSources(t *testing.T) {
 	postgres := func(name, accounts string) string {
 		return "instance of VM { name: " + name + "; instance of Postgres { name: server; " + accounts + "} }\n"
 	}
-	main, standby := postgres("main", account("web")), postgres("standby", account("web"))
-	maria, cache := machineWith("maria", "Maria", ""), machineWith("cache", "Memcached", "")
+	main := postgres("main", account("web"))
+	standby := postgres("standby", account("web"))
+	maria := machineWith("maria", "Maria", "")
+	cache := machineWith("cache", "Memcached", "")
 
 	for name, tt := range map[string]struct{ graph, instances, want string }{
 		"one source":   {app("postgres.*"), main, ""},

@@ -109,7 +109,8 @@ func TestServiceFindings(t *testing.T) {
 
 func TestRunOfAJobIsAnError(t *testing.T) {
 	_, found := checkWeb(map[string]string{webSettings: "job = true\nrun = migrate", webStart: ""})
-	if found = only(found, diag.XRunIgnored); len(found) != 1 || found[0].Level() != diag.Severe {
+	found = only(found, diag.XRunIgnored)
+	if len(found) != 1 || found[0].Level() != diag.Severe {
 		t.Errorf("got %v", found)
 	}
 }
@@ -117,7 +118,8 @@ func TestRunOfAJobIsAnError(t *testing.T) {
 // The folder templates/ of a recipe that is older than services may belong to another tool.
 func TestTemplatesOfOtherTools(t *testing.T) {
 	_, found := checkWeb(map[string]string{webStart: "j2 ../templates/a.conf", webTemplate: "{{ a | b }} {{"})
-	if found = only(found, diag.XTemplateSyntax, diag.XTemplateUnknownName); len(found) > 0 {
+	found = only(found, diag.XTemplateSyntax, diag.XTemplateUnknownName)
+	if len(found) > 0 {
 		t.Errorf("got %v", found)
 	}
 }
@@ -125,7 +127,8 @@ func TestTemplatesOfOtherTools(t *testing.T) {
 func TestStartInForegroundBecomesAService(t *testing.T) {
 	fix := func(start string) (string, diag.Fix) {
 		fsys, found := checkWeb(map[string]string{webStart: start, "web/files/app.py": "server.serve_forever()"})
-		if found = only(found, diag.XStartInForeground); len(found) != 1 {
+		found = only(found, diag.XStartInForeground)
+		if len(found) != 1 {
 			t.Fatalf("%q: got %v", start, found)
 		}
 		return afterFix(t, fsys, found[0], webStart), found[0].Fixes[0]
@@ -135,7 +138,8 @@ func TestStartInForegroundBecomesAService(t *testing.T) {
 		strings.TrimSpace(f.Files[0].Text) != "run = python3 $ROBOCONF_FILES_DIR/app.py" {
 		t.Errorf("got %q and %v", start, f.Files)
 	}
-	if _, f = fix("n=1\nsleep 86400 # a server\n"); len(f.Moves) != 1 || f.Moves[0].To != "graph/web/"+model.RunScript {
+	_, f = fix("n=1\nsleep 86400 # a server\n")
+	if len(f.Moves) != 1 || f.Moves[0].To != "graph/web/"+model.RunScript {
 		t.Errorf("got %v", f)
 	}
 }

@@ -81,7 +81,8 @@ func parseSettings(text string) (Settings, []diag.Problem) {
 		lines:    source.NewLines(text),
 	}
 	p, _ := load.ParseProperties(text) // the errors are reported below
-	report, seen := properties.NewReport(SettingsFile, p.File), make(map[string]bool, len(p.Entries))
+	report := properties.NewReport(SettingsFile, p.File)
+	seen := make(map[string]bool, len(p.Entries))
 	for _, e := range p.Entries {
 		if report.Punctuation(e, true) == nil {
 			r.entry(e)
@@ -126,7 +127,8 @@ func (r *settingsReader) refuse(at source.Span, word string, expected []string) 
 func (r *settingsReader) entry(e load.Entry) {
 	switch e.Key {
 	case keyProfile:
-		if r.Strict = strings.EqualFold(e.Value, valueStrict); !r.Strict {
+		r.Strict = strings.EqualFold(e.Value, valueStrict)
+		if !r.Strict {
 			r.refuse(e.ValueSpan, e.Value, []string{valueStrict})
 		}
 	case keyMaxInstances:
@@ -138,7 +140,8 @@ func (r *settingsReader) entry(e load.Entry) {
 		r.MaxInstances = n
 	case keyInstallers:
 		for name := range strings.SplitSeq(e.Value, ",") {
-			if name = strings.TrimSpace(name); name != "" {
+			name = strings.TrimSpace(name)
+			if name != "" {
 				r.Installers = append(r.Installers, name)
 			}
 		}

@@ -81,8 +81,9 @@ func TestWrongSettings(t *testing.T) {
 	if len(p.Fixes) != 1 || p.Fixes[0].Edits[0].With != "X_EMPTY_DEFAULT" {
 		t.Errorf("fixes: %v", p.Fixes)
 	}
-	if _, found = check.Dir(withSettings("X_EMPTY_DEFAULT = \\u12"),
-		load.Options{}); levels(found, diag.XSetting) != "warning" {
+	_, found = check.Dir(withSettings("X_EMPTY_DEFAULT = \\u12"),
+		load.Options{})
+	if levels(found, diag.XSetting) != "warning" {
 		t.Error("an escape that means no character is not told")
 	}
 }

@@ -116,11 +116,13 @@ func PortVariable(g *model.Graph, i *model.Instance, port int) string {
 
 // valueOf returns the value of an export for an instance: the override, else the default of the component.
 func valueOf(exports []model.Variable, i *model.Instance, at int) string {
-	value, full := exports[at].Value.Text, false
+	value := exports[at].Value.Text
+	full := false
 	for _, o := range i.Overrides {
 		m := model.Overridden(exports, o.Name)
 		if m.Full == at || !full && m.Full < 0 && slices.Contains(m.Local, at) {
-			value, full = o.Value, m.Full == at
+			value = o.Value
+			full = m.Full == at
 		}
 	}
 	return value

@@ -10,7 +10,8 @@ import (
 
 // similarTypes reports types whose names differ only in letter case.
 func similarTypes(s *subject) (found []diag.Problem) {
-	components, facets := s.graph.Components(), s.graph.Facets()
+	components := s.graph.Components()
+	facets := s.graph.Facets()
 	f := newFolding(len(components) + len(facets))
 	origin := func(k int) (string, *model.Origin) {
 		if k < len(components) {
@@ -21,7 +22,10 @@ func similarTypes(s *subject) (found []diag.Problem) {
 	}
 	for k := range len(components) + len(facets) {
 		name, o := origin(k)
-		j := f.add(name, k, func(k int) string { other, _ := origin(k); return other })
+		j := f.add(name, k, func(k int) string {
+			other, _ := origin(k)
+			return other
+		})
 		if j < 0 {
 			continue
 		}
@@ -59,7 +63,9 @@ func similarVariables(s *subject, owner string, o *model.Origin, list []model.Va
 	}
 	for k := range list {
 		for j := range k {
-			if a, b := list[j].Name, list[k].Name; len(a) == len(b) && a != b && strings.EqualFold(a, b) {
+			a := list[j].Name
+			b := list[k].Name
+			if len(a) == len(b) && a != b && strings.EqualFold(a, b) {
 				found = append(found, alikeVariables(owner, o, list[j], list[k]))
 				break
 			}
@@ -85,7 +91,9 @@ func similarSiblings(s *subject) (found []diag.Problem) {
 		if len(level) <= few {
 			for n, k := range level {
 				for _, j := range level[:n] {
-					if a, b := s.instances[j].Name, s.instances[k].Name; len(a) == len(b) &&
+					a := s.instances[j].Name
+					b := s.instances[k].Name
+					if len(a) == len(b) &&
 						a != b && strings.EqualFold(a, b) {
 						found = append(found, s.alikeInstances(j, k))
 						break
@@ -105,7 +113,8 @@ func similarSiblings(s *subject) (found []diag.Problem) {
 }
 
 func (s *subject) alikeInstances(first, second int) diag.Problem {
-	a, b := s.instances[first], s.instances[second]
+	a := s.instances[first]
+	b := s.instances[second]
 	p := alike(b.Name, b.Place(b.NameSpan), a.Name, a.Place(a.NameSpan))
 	p.On = s.path(second)
 	return p

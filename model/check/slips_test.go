@@ -66,7 +66,8 @@ func slipsOf(line, code string) (all []slip) {
 	put("a misspelt property", name, name[1:])
 	put("a property in capitals", name, strings.ToUpper(name))
 	put("no value", value, ";")
-	if value = strings.TrimSpace(strings.TrimSuffix(value, ";")); value != "" {
+	value = strings.TrimSpace(strings.TrimSuffix(value, ";"))
+	if value != "" {
 		first, _, _ := strings.Cut(value, ",")
 		put("quotes", value, `"`+value+`"`)
 		put("another value", first, "Zork")
@@ -144,14 +145,16 @@ func followers(sound, found []diag.Problem) (all []string) {
 	for _, p := range sound {
 		known[key(p)] = true
 	}
-	first, last := 9, 0
+	first := 9
+	last := 0
 	for _, p := range found {
 		if p.Level() > diag.Warning || known[key(p)] ||
 			p.Code == diag.ProjUnreachableFile || p.Code == diag.ProjNoResourceDirectory {
 			continue
 		}
 		all = append(all, short(p))
-		if last = max(last, step(p)); p.Level() == diag.Severe {
+		last = max(last, step(p))
+		if p.Level() == diag.Severe {
 			first = min(first, step(p))
 		}
 	}

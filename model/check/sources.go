@@ -105,7 +105,8 @@ func (s *subject) onSourceLine(o *load.Overlay, found []diag.Problem) []diag.Pro
 		if !there {
 			continue
 		}
-		line, end := load.KeySourceFiles+" = "+load.GitFiles, e.ValueSpan.End
+		line := load.KeySourceFiles + " = " + load.GitFiles
+		end := e.ValueSpan.End
 		lineEnd := "\n"
 		if strings.Contains(f.text, "\r\n") {
 			lineEnd = "\r\n"

@@ -65,7 +65,8 @@ type located struct {
 func newSubject(r *load.Result, fsys fs.FS) *subject {
 	s := &subject{result: r, app: r.App, graph: r.App.Graph, fsys: fsys, doubtful: make(map[string]bool)}
 	if len(s.app.Instances) > 0 {
-		s.counts, s.instances = make([]int32, s.graph.Len()), make([]located, 0, len(s.app.Instances))
+		s.counts = make([]int32, s.graph.Len())
+		s.instances = make([]located, 0, len(s.app.Instances))
 		s.list(-1, nil, s.app.Instances)
 	}
 	for _, u := range s.graph.Unknown() {
@@ -89,7 +90,8 @@ func (s *subject) list(parent int, above *model.Instance, level []*model.Instanc
 		if i.Count >= 2 {
 			copied = i
 		}
-		at, rank := len(s.instances), s.graph.Rank(i.Component)
+		at := len(s.instances)
+		rank := s.graph.Rank(i.Component)
 		s.instances = append(s.instances, located{
 			Instance:  i,
 			component: s.graph.At(rank),

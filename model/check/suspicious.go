@@ -26,7 +26,8 @@ func (v *valueCheck) suspiciousOverride(o *model.Override, m model.Match) []diag
 			k = m.Local[0]
 		}
 		if model.IsAddress(v.exports[k].Name) {
-			reason, is = ignoredAddress(), true
+			reason = ignoredAddress()
+			is = true
 		}
 	}
 	if !is {

@@ -69,7 +69,8 @@ func TestTargetIDsThatTheManagerRefuses(t *testing.T) {
 			want = []string{"graph/B/target.properties:1:6 X_TARGET_ID (" + id + ")"}
 		}
 		_, found := check.Dir(files, load.Options{})
-		if same(t, found, "X_TARGET_ID", want); check.Blocked(found) != refused {
+		same(t, found, "X_TARGET_ID", want)
+		if check.Blocked(found) != refused {
 			t.Errorf("%s: got %v", id, found)
 		}
 	}

@@ -58,14 +58,17 @@ const block = 1 << 14
 // editor changes only a small part of a long text at each keystroke.
 func difference(older, text string) string {
 	for len(older) > block && len(text) > block && older[:block] == text[:block] && text[block-1] < utf8.RuneSelf {
-		older, text = older[block:], text[block:]
+		older = older[block:]
+		text = text[block:]
 	}
 	for len(older) > block && len(text) > block {
-		o, t := len(older)-block, len(text)-block
+		o := len(older) - block
+		t := len(text) - block
 		if older[o:] != text[t:] || !utf8.RuneStart(text[t]) {
 			break
 		}
-		older, text = older[:o], text[:t]
+		older = older[:o]
+		text = text[:t]
 	}
 	return text
 }
@@ -137,7 +140,8 @@ func bytesOf(f *load.File) (found []diag.Problem) {
 func separators(f *load.File) []diag.Problem {
 	p := diag.Problem{Code: diag.XLineSeparator, Place: source.Place{File: f.Name}}
 	if f.Form.Separator != 0 {
-		p.Place.Span, p.Fixes = f.Lines.Span(1), asUTF8(f.Name)
+		p.Place.Span = f.Lines.Span(1)
+		p.Fixes = asUTF8(f.Name)
 		p.Details = []diag.Detail{detail(diag.KindName, textfile.Odd{}.Name(string(f.Form.Separator)))}
 		p.Range = f.Lines.Range(p.Place.Span)
 		return []diag.Problem{p}
@@ -154,8 +158,10 @@ func separators(f *load.File) []diag.Problem {
 		place := source.Place{File: f.Name, Span: source.Span{Start: o.Start, End: o.End}}
 		fix.Edits = append(fix.Edits, source.Edit{Place: place, With: source.LineEnd(f.Text)})
 	}
-	p.Place, p.Details = fix.Edits[0].Place, []diag.Detail{detail(diag.KindName, odds[0].Name(f.Text))}
-	p.Range, p.Fixes = f.Lines.Range(p.Place.Span), []diag.Fix{fix}
+	p.Place = fix.Edits[0].Place
+	p.Details = []diag.Detail{detail(diag.KindName, odds[0].Name(f.Text))}
+	p.Range = f.Lines.Range(p.Place.Span)
+	p.Fixes = []diag.Fix{fix}
 	if len(odds) == 1 {
 		// One of them is mostly a part of a text that was pasted into a comment or a value.
 		if rest, _, _ := strings.Cut(f.Text[odds[0].End:], "\n"); !strings.ContainsAny(rest, "{}=:/") {
@@ -261,7 +267,8 @@ func otherLineEnd(text string) (line source.Span, found bool) {
 // oneLineEnd returns the fix that gives all lines the first normal line end of the text. It removes characters that
 // are not a line end in the language of the file.
 func oneLineEnd(f *load.File) []diag.Fix {
-	text, read := f.Text, readEnds(f)
+	text := f.Text
+	read := readEnds(f)
 	wanted := ""
 	for at := 0; at < len(text) && wanted == ""; {
 		end, kind := nextEnd(text, at)

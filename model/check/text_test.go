@@ -152,7 +152,9 @@ func TestBytesAreRemembered(t *testing.T) {
 		got := check.With(r, files, o)
 		_, want := check.Dir(files, load.Options{})
 		for _, prefix := range []string{"X_M", "X_I", "X_B"} {
-			if a, b := shortAll(got, prefix), shortAll(want, prefix); !slices.Equal(a, b) {
+			a := shortAll(got, prefix)
+			b := shortAll(want, prefix)
+			if !slices.Equal(a, b) {
 				t.Errorf("text %d: remembered %q, fresh %q", i, a, b)
 			}
 		}

@@ -194,7 +194,8 @@ var everyKind = map[string]struct {
 func inUTF16(text string, bigEndian bool) string {
 	var data []byte
 	for _, u := range utf16.Encode([]rune("\ufeff" + text)) {
-		if data = append(data, byte(u), byte(u>>8)); bigEndian {
+		data = append(data, byte(u), byte(u>>8))
+		if bigEndian {
 			slices.Reverse(data[len(data)-2:])
 		}
 	}
@@ -228,7 +229,10 @@ func everyKindWith(file, text string) fstest.MapFS {
 // meaningOf describes everything that is read from the files.
 func meaningOf(files fstest.MapFS) (string, []diag.Problem) {
 	r, found := check.Dir(files, load.Options{})
-	text := func(name string) string { text, _, _ := textfile.Read(files, name); return text }
+	text := func(name string) string {
+		text, _, _ := textfile.Read(files, name)
+		return text
+	}
 	var b strings.Builder
 	say := func(values ...any) { fmt.Fprintln(&b, values...) }
 	say(r.App.Descriptor, r.App.Graph.Policy("Server"))

@@ -75,7 +75,8 @@ func codes(found []diag.Problem) (out []string) {
 
 func sampleFiles(t *testing.T, dir string) map[string]string {
 	t.Helper()
-	files, folder := map[string]string{}, os.DirFS(dir)
+	files := map[string]string{}
+	folder := os.DirFS(dir)
 	err := fs.WalkDir(folder, ".", func(name string, d fs.DirEntry, err error) error {
 		if err != nil || d.IsDir() {
 			return err

@@ -44,7 +44,8 @@ func (s *subject) unusedVariables(
 			continue
 		}
 		if family == nil {
-			if family = s.family(owner, f); family == nil {
+			family = s.family(owner, f)
+			if family == nil {
 				return nil // an orphan facet is reported itself
 			}
 		}
@@ -253,7 +254,8 @@ func (s *subject) mentions(r *recipes, dir string, m mention) bool {
 func (s *subject) opened(r *recipes, dir string, n int) (text string, ok bool) {
 	t := &s.shared
 	if t.opened != dir {
-		t.opened, t.inside = dir, t.inside[:0]
+		t.opened = dir
+		t.inside = t.inside[:0]
 	}
 	for len(t.inside) <= n {
 		text, err := s.recipeText(r.path(dir, r.files[dir][len(t.inside)]))

@@ -83,7 +83,8 @@ func (s *subject) unset(owner string, o *model.Origin, list []model.Variable, f 
 			continue
 		}
 		s.again = true // the result depends on the instances
-		full, local := model.FullName(owner, v.Name), localName(owner, v.Name)
+		full := model.FullName(owner, v.Name)
+		local := localName(owner, v.Name)
 		if s.setSomewhere(owner, local) || f != nil && !s.openInMembers(f, full) || s.toldMissing(owner, full, f) {
 			continue
 		}

@@ -28,15 +28,18 @@ func (r *runner) call(in *Instruction) {
 		return
 	}
 	c := *r.Context
-	c.Given, c.Later = in.Parameters(), nil
+	c.Given = in.Parameters()
+	c.Later = nil
 	inner := newRunner(f, c)
 	inner.calls = calls{append(slices.Clip(r.calls.names), f.Command), r.calls.nested}
-	inner.model, inner.vague = r.model, r.vague
+	inner.model = r.model
+	inner.vague = r.vague
 	inner.follow(len(f.source))
 	for _, w := range inner.Doubtful {
 		r.doubt(w.File, in)
 	}
-	r.model, r.vague = inner.model, inner.vague || diag.Has(inner.Problems, diag.Severe)
+	r.model = inner.model
+	r.vague = inner.vague || diag.Has(inner.Problems, diag.Severe)
 }
 
 // exhausted counts an instruction, and reports whether no more of executed commands are followed.

@@ -167,7 +167,8 @@ func (r *runner) message(in *Instruction) {
 func isAddress(s string) bool {
 	if name, rest, named := strings.Cut(s, "<"); named &&
 		(!strings.Contains(name, "@") || strings.HasPrefix(name, `"`)) {
-		if s, named = strings.CutSuffix(rest, ">"); !named {
+		s, named = strings.CutSuffix(rest, ">")
+		if !named {
 			return false
 		}
 	}
@@ -190,7 +191,8 @@ func (r *runner) create(in *Instruction) {
 	case c == nil:
 		r.unknownComponent(in.Component, component)
 	case in.Under.Text == "":
-		if placed = r.Graph.IsRoot(c); !placed {
+		placed = r.Graph.IsRoot(c)
+		if !placed {
 			r.report(diag.CmdMissingParentInstance, in.Component)
 		}
 	case r.Graph.IsRoot(c):

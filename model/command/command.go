@@ -72,9 +72,11 @@ func (f *File) cut(start int) int {
 	if n := strings.IndexByte(f.source[start:], '\n'); n >= 0 {
 		length = n
 	}
-	bytes, from := make([]byte, 0, length), make([]source.Span, 0, length)
+	bytes := make([]byte, 0, length)
+	from := make([]source.Span, 0, length)
 	take := func(c byte, end int) int {
-		bytes, from = append(bytes, c), append(from, source.Span{Start: end - 1, End: end})
+		bytes = append(bytes, c)
+		from = append(from, source.Span{Start: end - 1, End: end})
 		return end
 	}
 	comment := -1

@@ -502,7 +502,8 @@ func FuzzRun(f *testing.F) {
 			t.Fatalf("%q became %q", src, again)
 		}
 		c := shop()
-		c.Given, c.Later = map[string]string{"given": "/b"}, EventVariables
+		c.Given = map[string]string{"given": "/b"}
+		c.Later = EventVariables
 		c.Scripts = map[string]*File{
 			"me":    file,
 			"other": Parse("other", "other", "repeat 2 times execute me with a=$(given)\n"+src),

@@ -19,7 +19,8 @@ func read(t text) (in *Instruction, ok, known bool) {
 		if !is || len(t.s) > longest {
 			return incomplete(first.span()), false, true
 		}
-		if in, ok, known = read(r.rest); !known {
+		in, ok, known = read(r.rest)
+		if !known {
 			return nil, false, false
 		}
 		ok = ok && in.times.Text == "" && in.Kind != Define
@@ -72,7 +73,8 @@ func readCondition(first source.Span, rest text) (in *Instruction, ok bool) {
 	if !is || len(rest.s) > longest {
 		return incomplete(first), false
 	}
-	in, at := &Instruction{}, len(rest.s)
+	in = &Instruction{}
+	at := len(rest.s)
 	for i := 1; i < len(rest.s) && !ok; i++ {
 		if isBlank(rest.s[i]) || !isBlank(rest.s[i-1]) {
 			continue
@@ -80,7 +82,9 @@ func readCondition(first source.Span, rest text) (in *Instruction, ok bool) {
 		here := rest.from(i)
 		next, formed, known := read(here)
 		if known && (formed || at == len(rest.s)) {
-			in, ok, at = next, formed, i
+			in = next
+			ok = formed
+			at = i
 		}
 		if here.controls() {
 			break // otherwise the time would double with each of them
@@ -124,7 +128,8 @@ func (r *runner) often(in *Instruction) int {
 // carry checks an instruction and makes its change, as often as it says. A repetition has the same effect as several
 // lines, but each finding is reported once.
 func (r *runner) carry(in *Instruction) {
-	times, first := r.often(in), len(r.Problems)
+	times := r.often(in)
+	first := len(r.Problems)
 	var written Instruction
 	if times > 1 {
 		written = *in

@@ -218,11 +218,14 @@ func TestDeclaredParameters(t *testing.T) {
 		},
 		{"define PARAMETER = own\n" + declares, nil, "[] write own into /f"},
 	} {
-		f, c := Parse("me", "me", tt.text), shop()
-		if c.Given = tt.given; tt.given == nil {
+		f := Parse("me", "me", tt.text)
+		c := shop()
+		c.Given = tt.given
+		if tt.given == nil {
 			c.Later = KnownLater([]*File{f}, nil)["me"]
 		}
-		r, codes := Run(f, c), []diag.Code{}
+		r := Run(f, c)
+		codes := []diag.Code{}
 		for _, p := range r.Problems {
 			codes = append(codes, p.Code)
 		}

@@ -59,7 +59,8 @@ type needs struct {
 
 // substitute replaces the variables in a line (CMD-30). ok is false if the line would be too long.
 func (r *runner) substitute(t text) (out text, n needs, ok bool) {
-	length, full := len(t.s), false
+	length := len(t.s)
+	full := false
 	out = t.replace(r.longestName, func(name string, at source.Span) (value, bool) {
 		v := r.variables[name]
 		if v == nil || full {
@@ -69,9 +70,11 @@ func (r *runner) substitute(t text) (out text, n needs, ok bool) {
 		if v.later && v.place.Span.Len() == 0 {
 			r.need(name, at)
 		}
-		n.disabled, n.later = n.disabled || v.disabled, n.later || v.later
+		n.disabled = n.disabled || v.disabled
+		n.later = n.later || v.later
 		n.empty = n.empty || v.value.s == "" && v.place.Span.Len() == 0
-		if length += len(v.value.s); length > longest && v.value.s != "" {
+		length += len(v.value.s)
+		if length > longest && v.value.s != "" {
 			full = true
 			r.report(diag.XCmdTooLong, Part{Span: at},
 				detail(diag.KindVariable, "$("+strings.ToValidUTF8(name, "?")+")"))
@@ -138,7 +141,8 @@ func (r *runner) define(in *Instruction) {
 		if r.severe {
 			return
 		}
-		if in.Disabled = !found; !found {
+		in.Disabled = !found
+		if !found {
 			v = literal(stand)
 		}
 	}
@@ -166,7 +170,9 @@ func (r *runner) set(in *Instruction, value value) {
 			p.Related = append(p.Related, diag.Related{Place: v.place, Message: diag.Say("first defined here")})
 		}
 	}
-	v.value, v.disabled, v.later = value, in.Disabled, in.Later
+	v.value = value
+	v.disabled = in.Disabled
+	v.later = in.Later
 }
 
 // value returns the value of the text after the equals sign; found is false if it refers to an instance that does not
@@ -214,7 +220,8 @@ func (r *runner) time(in *Instruction, pattern text) (v value, found bool) {
 
 // existing returns the smallest or greatest index of the existing instances.
 func (r *runner) existing(in *Instruction, at int) (v value, found bool) {
-	t, end := in.value, len(in.value.s)
+	t := in.value
+	end := len(in.value.s)
 	if n := strings.IndexByte(t.s[at:], ')'); n >= 0 {
 		end = at + n + 1
 	}
@@ -226,7 +233,8 @@ func (r *runner) existing(in *Instruction, at int) (v value, found bool) {
 	if strings.Contains(t.s[end:], existingIndex) || strings.Contains(t.s, smartIndex) {
 		return r.mixed(in, t.raw)
 	}
-	prefix, suffix := r.generate(t.sub(0, at), false), r.generate(t.from(end), false)
+	prefix := r.generate(t.sub(0, at), false)
+	suffix := r.generate(t.from(end), false)
 	index, found := q.choose(r.model.indexes(in.Under.Text, prefix.raw, suffix.raw))
 	n := strconv.Itoa(index)
 	return value{prefix.s + n + suffix.s, prefix.raw + n + suffix.raw}, found
@@ -254,7 +262,8 @@ func parseIndex(s string) (q query, ok bool) {
 		return q, false
 	}
 	limit, err := strconv.Atoi(words[2])
-	q.bound, q.limit = words[1][0], limit
+	q.bound = words[1][0]
+	q.limit = limit
 	return q, err == nil
 }
 
@@ -264,7 +273,9 @@ func (q query) choose(sorted []int) (index int, found bool) {
 		if q.bound == '<' && i >= q.limit || q.bound == '>' && i <= q.limit {
 			continue
 		}
-		if index, found = i, true; !q.greatest {
+		index = i
+		found = true
+		if !q.greatest {
 			break
 		}
 	}

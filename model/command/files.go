@@ -57,13 +57,15 @@ func (in *Instruction) writes() bool {
 // writable reports whether the file of an instruction may be allowed. Of a name with a variable that has no value yet,
 // only the folder before it is known.
 func (in *Instruction) writable() bool {
-	before, open := in.File.Text, false
+	before := in.File.Text
+	open := false
 	if in.Later {
 		before, _, open = strings.Cut(before, unknown)
 	}
 	if in.Disabled {
 		if i := strings.Index(before, stand); i >= 0 {
-			before, open = before[:i], true
+			before = before[:i]
+			open = true
 		}
 	}
 	if !open {

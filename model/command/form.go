@@ -107,7 +107,8 @@ func readBulk(t text) *Instruction {
 	in := &Instruction{Kind: Bulk}
 	if slash := t.slash(); slash >= 0 {
 		if verb, ok := in.verb(t.sub(0, slash)); ok {
-			in.Verb, in.Path = verb, t.from(slash).part()
+			in.Verb = verb
+			in.Path = t.from(slash).part()
 			return in
 		}
 	}
@@ -117,7 +118,8 @@ func readBulk(t text) *Instruction {
 		second, rest, of := rest.word("of")
 		if ok && of {
 			in.words = append(in.words, first.span(), second.span())
-			in.Verb, in.Component = verb, rest.part()
+			in.Verb = verb
+			in.Component = rest.part()
 			return in
 		}
 	}
@@ -143,14 +145,17 @@ func (in *Instruction) verb(t text) (string, bool) {
 // afterVerb returns the text after a bulk verb that is not a valid path.
 func afterVerb(t text) text {
 	for _, v := range verbs {
-		rest, ok := t, true
+		rest := t
+		ok := true
 		for word := range strings.FieldsSeq(v.words) {
-			if _, rest, ok = rest.word(word); !ok {
+			_, rest, ok = rest.word(word)
+			if !ok {
 				break
 			}
 		}
 		if ok {
-			if rest = rest.trim(); slices.Contains(strings.Fields(strings.ToLower(rest.s)), "instances") {
+			rest = rest.trim()
+			if slices.Contains(strings.Fields(strings.ToLower(rest.s)), "instances") {
 				return text{}
 			}
 			return rest
@@ -211,7 +216,8 @@ func (in *Instruction) split(t text, word string, last, loose bool) (left, right
 
 // path reads a text as a path. A path without its first slash is stored separately.
 func (in *Instruction) path(t text, to *Part) bool {
-	if t = t.trim(); t.slash() == 0 {
+	t = t.trim()
+	if t.slash() == 0 {
 		*to = t.part()
 		return true
 	}
@@ -299,7 +305,8 @@ func (in *Instruction) readDefine(rest text) bool {
 			continue
 		}
 		word, after, ok := value.from(i).word("under")
-		if after = after.trim(); ok && strings.HasPrefix(after.s, "/") {
+		after = after.trim()
+		if ok && strings.HasPrefix(after.s, "/") {
 			in.words = append(in.words, word.span())
 			in.Under, value = after.part(), value.sub(0, i)
 			break

@@ -106,7 +106,8 @@ func law(t *testing.T, text string) {
 	if twice := Format(once); twice != once {
 		t.Errorf("%q\nonce  %q\ntwice %q", text, once, twice)
 	}
-	before, after := meaning(text), meaning(once)
+	before := meaning(text)
+	after := meaning(once)
 	if !slices.Equal(before, after) {
 		t.Errorf("%q became\n%q\nbefore %q\nafter  %q", text, once, before, after)
 	}
@@ -197,7 +198,8 @@ func TestFormatWords(t *testing.T) {
 			}
 			b.WriteString("\n")
 		}
-		if law(t, b.String()); t.Failed() {
+		law(t, b.String())
+		if t.Failed() {
 			return
 		}
 	}

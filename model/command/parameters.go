@@ -45,7 +45,8 @@ func (in *Instruction) readParameters(rest text) (name text) {
 		if i < 0 {
 			return rest
 		}
-		start, end := at+i, at+i+len("with")
+		start := at + i
+		end := at + i + len("with")
 		if rest.from(end).equals() < 0 {
 			at = end
 			continue
@@ -112,7 +113,9 @@ func (r *runner) declare(in *Instruction) {
 		r.report(diag.CmdUnresolvedVariable, in.Variable, detail(diag.KindVariable, "$("+in.Variable.Text+")"))
 		return
 	}
-	if in.Given, in.Later = v.value.raw, v.later; v.later {
+	in.Given = v.value.raw
+	in.Later = v.later
+	if v.later {
 		r.need(v.name, in.Variable.Span)
 	}
 }

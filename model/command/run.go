@@ -133,7 +133,8 @@ func (r *runner) follow(end int) {
 		if r.exhausted() {
 			return
 		}
-		r.line, r.severe = l, false
+		r.line = l
+		r.severe = false
 		r.step()
 	}
 }
@@ -199,7 +200,10 @@ func (r *runner) step() {
 		r.unrecognized(t)
 		return
 	}
-	in.Line, in.Text, in.Disabled, in.Later = r.line.first, strings.ToValidUTF8(t.raw, "?"), needs.disabled, needs.later
+	in.Line = r.line.first
+	in.Text = strings.ToValidUTF8(t.raw, "?")
+	in.Disabled = needs.disabled
+	in.Later = needs.later
 	in.emptyValue = needs.empty
 	r.Instructions = append(r.Instructions, in)
 	if !formed {

@@ -56,14 +56,16 @@ func (s *simulated) sorted() []string { return s.starting("") }
 // starting returns the paths with a prefix, sorted. Callers must not change them.
 func (s *simulated) starting(prefix string) []string {
 	s.list()
-	old, added := stretch(s.start, prefix), stretch(s.added, prefix)
+	old := stretch(s.start, prefix)
+	added := stretch(s.added, prefix)
 	if len(added) == 0 && len(s.gone) == 0 {
 		return old
 	}
 	all := make([]string, 0, len(old)+len(added))
 	for _, path := range old {
 		for len(added) > 0 && added[0] < path {
-			all, added = append(all, added[0]), added[1:]
+			all = append(all, added[0])
+			added = added[1:]
 		}
 		if !s.gone[path] {
 			all = append(all, path)
@@ -108,7 +110,8 @@ func (s *simulated) instancesOf(component string) (paths []string) {
 func (s *simulated) own() {
 	s.list()
 	if !s.owned {
-		s.of, s.owned = maps.Clone(s.of), true
+		s.of = maps.Clone(s.of)
+		s.owned = true
 		if s.of == nil {
 			s.of = make(Instances)
 		}
@@ -141,7 +144,8 @@ func (s *simulated) rename(path, to string) {
 	components := make([]string, len(moved))
 	deployed := make([]bool, len(moved))
 	for i, p := range moved {
-		components[i], deployed[i] = s.of[p], s.deployed[p]
+		components[i] = s.of[p]
+		deployed[i] = s.deployed[p]
 	}
 	s.remove(path)
 	for i, p := range moved {

@@ -35,7 +35,9 @@ func TestPathsAreThoseOfTheInstances(t *testing.T) {
 		case 4:
 			s.remove(at)
 		}
-		if got, want := s.sorted(), slices.Sorted(maps.Keys(s.of)); !slices.Equal(got, want) {
+		got := s.sorted()
+		want := slices.Sorted(maps.Keys(s.of))
+		if !slices.Equal(got, want) {
 			t.Fatalf("after %d instructions: %q instead of %q", n+1, got, want)
 		}
 	}

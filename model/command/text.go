@@ -76,7 +76,8 @@ func (t text) span() source.Span {
 }
 
 func (t text) trim() text {
-	start, end := 0, len(t.s)
+	start := 0
+	end := len(t.s)
 	for start < end && isBlank(t.s[start]) {
 		start++
 	}
@@ -122,7 +123,8 @@ func (t text) separator(name string, last bool) int {
 	for i := 1; i+len(name) <= len(t.s); i++ {
 		end := i + len(name)
 		if isBlank(t.s[i-1]) && strings.EqualFold(t.s[i:end], name) && (end == len(t.s) || isBlank(t.s[end])) {
-			if found = i; !last {
+			found = i
+			if !last {
 				break
 			}
 		}
@@ -200,7 +202,9 @@ func (t text) replace(most int, lookup func(name string, at source.Span) (value,
 	if at == 0 {
 		return t
 	}
-	out.s, out.raw = b.String()+t.s[at:], raw.String()+t.raw[at:]
-	out.at, out.here = append(out.at, t.at[at:]...), t.span().End
+	out.s = b.String() + t.s[at:]
+	out.raw = raw.String() + t.raw[at:]
+	out.here = t.span().End
+	out.at = append(out.at, t.at[at:]...)
 	return out
 }

@@ -73,8 +73,10 @@ func (l line) tree() Line {
 		out.Variables = append(out.Variables, l.sub(v.Start, v.End).span())
 	}
 	if in, formed, known := read(l.text); known {
-		in.Line, in.Text = l.first, l.part().Text
-		out.Instruction, out.Formed = in, formed
+		in.Text = l.part().Text
+		in.Line = l.first
+		out.Instruction = in
+		out.Formed = formed
 	}
 	return out
 }
@@ -121,7 +123,8 @@ func Before(f *File, c Context, offset int) State {
 // Allows returns the severe findings that an instruction would have in this state; none if it is valid.
 func (s State) Allows(file *File, c Context, instruction string) []diag.Code {
 	r := newRunner(file, c)
-	r.model, r.vague = simulated{of: s.Instances, start: s.Paths}, s.vague
+	r.model = simulated{of: s.Instances, start: s.Paths}
+	r.vague = s.vague
 	for _, v := range s.Variables {
 		r.variables[v.Name] = &variable{
 			name: v.Name, value: literal(v.Value), disabled: v.Disabled, later: v.Later,
@@ -137,7 +140,8 @@ func (s State) Allows(file *File, c Context, instruction string) []diag.Code {
 		if l.s == "" {
 			continue
 		}
-		r.line, r.severe = l, false
+		r.line = l
+		r.severe = false
 		r.step()
 	}
 	for _, p := range r.Problems {

@@ -82,11 +82,13 @@ func TestMeaningOfValues(t *testing.T) {
 		{"define w = $(FORMATTED_TIME $(v))\nemail with $(w)", "yyyy", "2000"},
 		{"define w = a\\nb\nemail with $(w)", "", "a\nb"},
 	} {
-		in, got := lastOf(t, tt.script, tt.v), ""
+		in := lastOf(t, tt.script, tt.v)
+		got := ""
 		for _, to := range in.To {
 			got += to.Text + " "
 		}
-		if got += in.Message.Text + in.Path.Text; got != tt.want {
+		got += in.Message.Text + in.Path.Text
+		if got != tt.want {
 			t.Errorf("%q: got %q, want %q", tt.script, got, tt.want)
 		}
 	}

@@ -88,7 +88,8 @@ func (n notation) translate(field gocron.ParseOption, text string) (string, bool
 	text = strings.Join(items, ",")
 	alone := text
 	if field == gocron.Year { // the library wants another field beside it
-		field, alone = gocron.Second|gocron.Year, "0 "+text
+		field = gocron.Second | gocron.Year
+		alone = "0 " + text
 	}
 	_, err := gocron.MustNewParser(n.options | field).Parse(alone)
 	return text, err == nil
@@ -131,10 +132,13 @@ func (n notation) weekday(item string) string {
 		if day == "" {
 			return "SAT" // the last day of the week
 		}
-		days, rank, ranked = day, "L", true
+		days = day
+		rank = "L"
+		ranked = true
 	}
 	from, to, isRange := strings.Cut(days, "-")
-	from, to = n.dayName(from), n.dayName(to)
+	from = n.dayName(from)
+	to = n.dayName(to)
 	if from == "" || isRange && to == "" {
 		return ""
 	}

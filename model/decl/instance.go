@@ -58,7 +58,8 @@ func (r *reader) instanceProperty(i *model.Instance, p property) {
 func (r *reader) named(i *model.Instance, p property) {
 	switch p.name {
 	case "name":
-		i.Name, i.NameSpan = p.value.text, p.value.all()
+		i.Name = p.value.text
+		i.NameSpan = p.value.all()
 	case "count":
 		i.Count, i.CountSpan = r.count(p)
 	case "channels":
@@ -154,7 +155,8 @@ func (r *reader) data(i *model.Instance, p property) {
 	pieces, _ := syntax.SplitList(p.value.text)
 	for _, piece := range pieces {
 		key, value, _ := strings.Cut(piece.Text, "=")
-		if key = syntax.Trim(key); key != "" {
+		key = syntax.Trim(key)
+		if key != "" {
 			setData(i, key, syntax.Trim(value))
 		}
 	}

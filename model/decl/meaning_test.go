@@ -24,7 +24,9 @@ func sameMeaning(t *testing.T, text string) {
 		if o.Strict && looseWords(text) {
 			continue // the formatter writes the current keywords, which strict reading understands
 		}
-		if before, after := meaning(text, o), meaning(formatted, o); before != after {
+		before := meaning(text, o)
+		after := meaning(formatted, o)
+		if before != after {
 			t.Fatalf("%q\nsays\n%s\nformatted %q\nit says\n%s", text, before, formatted, after)
 		}
 	}
@@ -46,7 +48,8 @@ func TestFormatKeepsTheMeaningOfSamplesAndCorpus(t *testing.T) {
 
 // sameMeaningBelow checks all graph and instances files below a folder.
 func sameMeaningBelow(t *testing.T, dir string) {
-	files, checked := os.DirFS(dir), 0
+	files := os.DirFS(dir)
+	checked := 0
 	err := fs.WalkDir(files, ".", func(path string, _ fs.DirEntry, err error) error {
 		if err == nil && (strings.HasSuffix(path, ".graph") || strings.HasSuffix(path, ".instances")) {
 			checked++

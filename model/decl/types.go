@@ -119,7 +119,8 @@ func (r *reader) notApplicable(p property, known []string) {
 	advice, foreign := Habit(p.name)
 	if _, err := strconv.Atoi(value); err == nil && syntax.IsID(p.name) && !syntax.IsInstanceProperty(p.name) {
 		export := "exports: " + p.name + " = " + value + ";"
-		advice, foreign = diag.Say("to publish a value, export it: %s", export), true
+		advice = diag.Say("to publish a value, export it: %s", export)
+		foreign = true
 		f.fix(diag.Say("Write %s", export), put(p.line, export))
 	}
 	if names := near.Names(p.name, known); len(names) == 1 && len(f.problem.Fixes) == 0 {
@@ -235,7 +236,8 @@ func (r *reader) noInstances(n syntax.Node) {
 // moveToDoc returns the fix that turns a legacy label into a comment.
 func (r *reader) moveToDoc(c *model.Component, p property) {
 	header := r.wholeLine(c.Header)
-	above, end := source.Span{Start: header.Start, End: header.Start}, "\n"
+	above := source.Span{Start: header.Start, End: header.Start}
+	end := "\n"
 	if strings.HasSuffix(header.Of(r.text), "\r\n") {
 		end = "\r\n"
 	}

@@ -23,7 +23,9 @@ func TestFrenchSentences(t *testing.T) {
 		return slices.Compact(found)
 	}
 	for _, e := range catalogue {
-		if en, fr := blanks(e.en), blanks(e.fr); !slices.Equal(en, fr) {
+		en := blanks(e.en)
+		fr := blanks(e.fr)
+		if !slices.Equal(en, fr) {
 			t.Errorf("%s: English fills in %v, French %v", e.code, en, fr)
 		}
 	}

@@ -59,7 +59,8 @@ func CompareCodes(a, b Code) int {
 	if a == b {
 		return 0
 	}
-	x, y := Lookup(a), Lookup(b)
+	x := Lookup(a)
+	y := Lookup(b)
 	return cmp.Or(cmp.Compare(x.Category, y.Category),
 		cmp.Compare(x.Number, y.Number), strings.Compare(string(a), string(b)))
 }

@@ -85,7 +85,8 @@ func Bind(app *model.Application, urls map[string]string) (with *model.Applicati
 	absent := slices.Clone(paths)
 	for _, path := range paths {
 		if top := unusedAbove(&changed, path); top != "" {
-			changed.Instances, absent = replaced(changed.Instances, top, nil), append(absent, top)
+			changed.Instances = replaced(changed.Instances, top, nil)
+			absent = append(absent, top)
 			notes = append(notes, fmt.Sprintf("= %s is left out, because it has no other binding", top))
 		}
 	}
@@ -121,7 +122,8 @@ func addStandIns(app *model.Application, path string, binding *model.Instance, v
 			Component: c.Name,
 			Overrides: overrides,
 		})
-		app.Instances, hosts[root.Component] = replaced(app.Instances, "/"+root.Name, &own), true
+		app.Instances = replaced(app.Instances, "/"+root.Name, &own)
+		hosts[root.Component] = true
 	}
 	components := append(slices.Clone(g.Components()), c)
 	for k, host := range components {
@@ -183,7 +185,8 @@ func unusedName(name string, taken func(string) bool) string {
 
 // consumerRoots returns the roots that have a consumer of a binding, or under which a command creates one.
 func consumerRoots(app *model.Application, binding *model.Instance) []*model.Instance {
-	g, needed := app.Graph, map[string]bool{}
+	g := app.Graph
+	needed := map[string]bool{}
 	mark := func(path, component string) {
 		imports := func(imp model.Import) bool { return satisfies(g, binding, imp) }
 		if c := g.Component(component); c != nil && model.MayImport(g, component, binding) &&
@@ -216,7 +219,8 @@ func satisfies(g *model.Graph, i *model.Instance, imp model.Import) bool {
 func replaced(list []*model.Instance, path string, with *model.Instance) []*model.Instance {
 	name, rest, deeper := strings.Cut(path[1:], "/")
 	at := slices.IndexFunc(list, func(i *model.Instance) bool { return i.Name == name })
-	if list = slices.Clone(list); deeper {
+	list = slices.Clone(list)
+	if deeper {
 		parent := *list[at]
 		parent.Children = replaced(parent.Children, "/"+rest, with)
 		with = &parent

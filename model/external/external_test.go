@@ -52,7 +52,8 @@ const (
 )
 
 func folder(instances string) fstest.MapFS {
-	fsys, lines := fstest.MapFS{}, strings.NewReplacer("{ ", "{\n", "; ", ";\n", "} }", "}\n}")
+	fsys := fstest.MapFS{}
+	lines := strings.NewReplacer("{ ", "{\n", "; ", ";\n", "} }", "}\n}")
 	for name, text := range map[string]string{
 		"descriptor/application.properties": "application-name = a\napplication-version = 1.0\n" +
 			"application-dsl-id = roboconf-1.0\ngraph-entry-point = main.graph\ninstance-entry-point = model.instances\n",
@@ -194,7 +195,8 @@ func TestRolloutLinesAboutExternalServicesAreSkipped(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	lines, skipped := rollout.Of(with.Scripts), strings.Count(strings.Join(notes, "\n"), "is skipped")
+	lines := rollout.Of(with.Scripts)
+	skipped := strings.Count(strings.Join(notes, "\n"), "is skipped")
 	if len(lines) != 1 || lines[0].Number != 3 || skipped != 2 || len(rollout.Of(app.Scripts)) != 3 {
 		t.Errorf("the lines are %v, the notes %q", lines, notes)
 	}

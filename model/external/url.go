@@ -22,7 +22,8 @@ var defaultPorts = map[string]string{
 // reason repeats the URL, because it may contain a password.
 func parseURL(text string, schemes []string) (values map[string]string, reason diag.Phrase) {
 	// net/url refuses braces, so a word stands for each reference to a secret meanwhile.
-	word, refs := "secret", []string(nil)
+	word := "secret"
+	refs := []string(nil)
 	for strings.Contains(text, word) {
 		word += "x"
 	}

@@ -64,7 +64,8 @@ func ParseVolume(text string) (Volume, error) {
 	if len(parts) > 3 || !path.IsAbs(v.Target) || v.Kind == Named && !volumeName.MatchString(v.Source) {
 		return Volume{}, errVolume
 	}
-	if v.Target = path.Clean(v.Target); v.Target == "/" {
+	v.Target = path.Clean(v.Target)
+	if v.Target == "/" {
 		return Volume{}, errVolume
 	}
 	if len(parts) == 3 {
@@ -75,7 +76,8 @@ func ParseVolume(text string) (Volume, error) {
 			} else if !slices.Contains(volumeOptions, option) {
 				return Volume{}, errVolume
 			}
-			v.ReadOnly, v.NoCopy = v.ReadOnly || option == "ro", v.NoCopy || option == "nocopy"
+			v.ReadOnly = v.ReadOnly || option == "ro"
+			v.NoCopy = v.NoCopy || option == "nocopy"
 		}
 	}
 	return v, nil
@@ -93,7 +95,8 @@ func ParsePorts(text string) (items []string, err error) {
 	first, last, ok := model.ParsePortRange(inner)
 	hostFirst, hostLast, hostOK := model.ParsePortRange(host)
 	if host == "" {
-		host, hostOK = "0", true
+		host = "0"
+		hostOK = true
 	}
 	if !ok || !hostOK || last-first >= mostPorts || last > first && hostFirst != 0 && hostLast-hostFirst != last-first {
 		return nil, errPorts

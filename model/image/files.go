@@ -20,7 +20,8 @@ var (
 // NamedForPlainFiles reports whether the name of a volume or of its folder says that it holds plain files, such as
 // uploads. Two containers can write those at the same time, unlike the files of a database.
 func (v Volume) NamedForPlainFiles() bool {
-	source, target := wordsOf(path.Base(v.Source)), wordsOf(path.Base(v.Target))
+	source := wordsOf(path.Base(v.Source))
+	target := wordsOf(path.Base(v.Target))
 	isDatabaseWord := func(word string) bool { return slices.Contains(databaseWords, word) }
 	if slices.ContainsFunc(slices.Concat(source, target), isDatabaseWord) {
 		return false

@@ -134,11 +134,14 @@ func SpecOf(file string, v *properties.Values) *Spec {
 	}
 	s := &Spec{File: file, Values: map[string]string{}, Lines: map[string]int{}}
 	text := v.File.Text()
-	line, counted := 1, 0
+	line := 1
+	counted := 0
 	for _, e := range v.File.Entries {
-		line, counted = line+strings.Count(text[counted:e.KeySpan.Start], "\n"), e.KeySpan.Start
+		line += strings.Count(text[counted:e.KeySpan.Start], "\n")
+		counted = e.KeySpan.Start
 		if !v.Wrong(e.Key) {
-			s.Values[e.Key], s.Lines[e.Key] = v.Valid(e.Key), line
+			s.Values[e.Key] = v.Valid(e.Key)
+			s.Lines[e.Key] = line
 			if isData(e.Key) {
 				s.Values[e.Key] = v.File.Exact(e)
 			}
@@ -174,7 +177,8 @@ func Items(value string) []string {
 	}
 	var list []string
 	for item := range strings.SplitSeq(value, ",") {
-		if item = strings.TrimSpace(item); item != "" {
+		item = strings.TrimSpace(item)
+		if item != "" {
 			list = append(list, item)
 		}
 	}

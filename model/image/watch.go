@@ -51,7 +51,8 @@ func ParseWatch(value string) (Watch, error) {
 	case w.Action.Copies() && (at < 1 || at == len(w.Path)-1):
 		return Watch{}, i18n.Errorf("needs PATH:TARGET after its action, such as ./src:/app/src")
 	case w.Action.Copies():
-		w.Path, w.Target = w.Path[:at], path.Clean(w.Path[at+1:])
+		w.Target = path.Clean(w.Path[at+1:])
+		w.Path = w.Path[:at]
 	case w.Action != WatchRestart && w.Action != WatchRebuild && w.Action != WatchNothing:
 		return Watch{}, i18n.Errorf("must begin with sync, sync+restart, sync+exec, restart, rebuild or ignore")
 	case w.Path == "":

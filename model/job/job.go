@@ -151,10 +151,12 @@ func (f *File) schedule(v *properties.Values) {
 	zone, _ := f.Keys.Find(KeyZone)
 	schedule, err := cron.Parse(expression, zone.Value)
 	if invalid := (*cron.Error)(nil); errors.As(err, &invalid) {
-		at, word := zone.ValueSpan, zone.Value
+		at := zone.ValueSpan
+		word := zone.Value
 		if !invalid.Zone {
 			e, _ := f.Keys.Find(KeyCron)
-			at, word = e.Span(invalid.Start, invalid.End), expression[invalid.Start:invalid.End]
+			at = e.Span(invalid.Start, invalid.End)
+			word = expression[invalid.Start:invalid.End]
 		}
 		f.Faults = append(f.Faults, Fault{Code: diag.XJobTime, At: at, Word: word, Reason: invalid.Reason})
 		return

@@ -13,7 +13,9 @@ import (
 // contextOf returns the context of a build that leaves out the files of the model; "" for any other.
 // It is "." for a context such as packages/web, whose files only Owns tells from those of the model.
 func contextOf(value func(key string) string) string {
-	dir, files, builder := sourceOf(value(image.KeyBuild)), value(image.KeyBuildFiles), value(image.KeyBuildBuilder)
+	dir := sourceOf(value(image.KeyBuild))
+	files := value(image.KeyBuildFiles)
+	builder := value(image.KeyBuildBuilder)
 	leavesOut := files == image.FilesGit || files == image.FilesProject ||
 		builder == image.BuilderRailpack || builder == image.BuilderPack
 	switch top, _, _ := strings.Cut(dir, "/"); {
@@ -59,7 +61,8 @@ func (r *Result) ownPaths(fsys fs.FS, dir string) (paths []string, whole bool) {
 		if own {
 			inner = []string{name}
 		}
-		paths, whole = append(paths, inner...), whole && own
+		paths = append(paths, inner...)
+		whole = whole && own
 	}
 	return paths, whole
 }

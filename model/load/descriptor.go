@@ -58,7 +58,10 @@ func (l *loader) looksLikeRecipe() bool {
 func (l *loader) describeRecipe() {
 	const generated = "generated"
 	d := &l.App.Descriptor
-	d.Name, d.DisplayName, d.Version, d.DSL = generated, generated, generated, generated
+	d.Name = generated
+	d.DisplayName = generated
+	d.Version = generated
+	d.DSL = generated
 	var entries []string
 	for _, name := range l.All {
 		if path.Dir(name) == l.folder.path(graphDir) && hasExt(name, graphLanguage.ext) {
@@ -162,7 +165,8 @@ func Describe(p *Properties) model.Descriptor {
 func tags(list string) []string {
 	var out []string
 	for piece := range strings.SplitSeq(list, ",") {
-		if piece = strings.TrimSpace(piece); piece != "" {
+		piece = strings.TrimSpace(piece)
+		if piece != "" {
 			out = append(out, piece)
 		}
 	}

@@ -12,7 +12,8 @@ import (
 func Suggest(p *diag.Problem, word string, known *near.Known, at source.Place) {
 	var names, all []string
 	if known != nil {
-		names, all = known.Names(word), known.All()
+		names = known.Names(word)
+		all = known.All()
 	}
 	propose(p, word, names, all, at)
 }
@@ -34,7 +35,8 @@ const mostGuesses = 200
 
 // Among returns the names to compare with; nil if the limit is reached.
 func (g *Guesses) Among(known *near.Known) *near.Known {
-	if g.made++; g.made > mostGuesses {
+	g.made++
+	if g.made > mostGuesses {
 		return nil
 	}
 	return known

@@ -148,7 +148,8 @@ func (f folder) list(old *listing) *listing {
 		n.all = f.walk()
 	}
 	sortByFileName(n.all)
-	n.inside, n.packaged = f.resources(n.all), f.listPackages(n.all)
+	n.inside = f.resources(n.all)
+	n.packaged = f.listPackages(n.all)
 	for dir, files := range n.inside { // sorted below
 		if slices.Contains(files, RecipeFile) || slices.Contains(files, model.RunScript) {
 			n.configured = append(n.configured, dir)

@@ -141,9 +141,13 @@ func (l *loader) reportUnknown() {
 		known := w.types
 		switch u.Wanted {
 		case model.WantComponent:
-			p.Code, p.Details[0].Kind, known = diag.COInexistingComponent, diag.KindComponent, w.components
+			p.Code = diag.COInexistingComponent
+			p.Details[0].Kind = diag.KindComponent
+			known = w.components
 		case model.WantFacet:
-			p.Code, p.Details[0].Kind, known = diag.COInexistingFacet, diag.KindFacet, w.facets
+			p.Code = diag.COInexistingFacet
+			p.Details[0].Kind = diag.KindFacet
+			known = w.facets
 		}
 		Suggest(&p, u.Ref.Name, guesses.Among(known), u.Origin.Place(u.Ref.Span))
 		l.report(p)
@@ -156,7 +160,8 @@ type words struct{ components, facets, types *near.Known }
 // knownWords returns the names of the graph. If they are the same as in the previous result, its cached suggestions are
 // reused, because an editor asks about the same mistakes at each keystroke.
 func (l *loader) knownWords() words {
-	components, facets := componentNames(l.App.Graph), facetNames(l.App.Graph)
+	components := componentNames(l.App.Graph)
+	facets := facetNames(l.App.Graph)
 	l.words = words{
 		components: near.Among(components, l.words.components),
 		facets:     near.Among(facets, l.words.facets),

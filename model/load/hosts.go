@@ -46,7 +46,8 @@ func hostsIn(variable, value string) (hosts []string) {
 		}
 		return "$"
 	})
-	before, onlyHosts := "", hostSetting.MatchString(variable) && !strings.Contains(value, "=")
+	before := ""
+	onlyHosts := hostSetting.MatchString(variable) && !strings.Contains(value, "=")
 	separates := func(r rune) bool { return strings.ContainsRune(" \t\n,;=&\"'[]()", r) }
 	for word := range strings.FieldsFuncSeq(value, separates) {
 		isOption := strings.HasPrefix(before, "-") || strings.Contains(value, before+"=")

@@ -31,7 +31,8 @@ func sameResult(t *testing.T, got, want *load.Result) {
 		!reflect.DeepEqual(got.App.Descriptor, want.App.Descriptor) {
 		t.Fatal("the instances or the descriptors differ")
 	}
-	g, w := got.App.Graph, want.App.Graph
+	g := got.App.Graph
+	w := want.App.Graph
 	for _, c := range w.Components() {
 		if !reflect.DeepEqual(g.Exports(c), w.Exports(c)) ||
 			!reflect.DeepEqual(g.Imports(c), w.Imports(c)) || g.Installer(c) != w.Installer(c) ||
@@ -118,7 +119,10 @@ func TestLocateLeavesSharedProblemsAlone(t *testing.T) {
 	}
 }
 
-var strict = func() (o load.Options) { o.Strict = true; return o }().Options
+var strict = func() (o load.Options) {
+	o.Strict = true
+	return o
+}().Options
 
 // Update returns the same graph as NewGraph after changes of values, variables, names and references.
 func TestUpdateIsNewGraph(t *testing.T) {

@@ -92,13 +92,15 @@ func (l *loader) takeInstances(from []*unit) bool {
 		!l.App.Graph.Alike(old.App.Graph) || l.App.Descriptor.Name != old.App.Descriptor.Name {
 		return false
 	}
-	l.App.Instances, l.sound = old.App.Instances, from
+	l.App.Instances = old.App.Instances
+	l.sound = from
 	return true
 }
 
 // SameInstances reports whether the instances were taken from an earlier result.
 func (r *Result) SameInstances(earlier *Result) bool {
-	now, then := r.App.Instances, earlier.App.Instances
+	now := r.App.Instances
+	then := earlier.App.Instances
 	return len(now) > 0 && len(now) == len(then) && &now[0] == &then[0]
 }
 
@@ -297,7 +299,8 @@ func (c *copier) expand(i *model.Instance) []*model.Instance {
 // bare copies a tree of instances without private data and state.
 func bare(i *model.Instance) *model.Instance {
 	c := *i
-	c.Data, c.State = nil, ""
+	c.Data = nil
+	c.State = ""
 	if len(i.Children) > 0 {
 		c.Children = make([]*model.Instance, len(i.Children))
 		for k, child := range i.Children {

@@ -152,7 +152,8 @@ func (l *loader) reportStrays() {
 
 // importIt offers to import a file from the entry file of its language, if that one can be read (DIA-51).
 func (l *loader) importIt(lang language, name string) []diag.Fix {
-	root, entry := l.folder.path(lang.dir), l.App.Descriptor.GraphEntry
+	root := l.folder.path(lang.dir)
+	entry := l.App.Descriptor.GraphEntry
 	if lang.dir == instancesDir {
 		entry = l.App.Descriptor.InstanceEntry
 	}

@@ -125,7 +125,8 @@ func Graph(fsys fs.FS, entry string, o Options) *Result {
 // of its imports (DSL-71).
 func Instances(fsys fs.FS, entry string, g *model.Graph, o Options) *Result {
 	l := newLoader(folder{fsys: fsys}, o, nil)
-	l.App.Graph, l.HasGraph = g, true
+	l.App.Graph = g
+	l.HasGraph = true
 	l.buildInstances(l.readLanguage(instancesLanguage, ".", entry))
 	return l.finish()
 }
@@ -169,7 +170,9 @@ func (l *loader) look() {
 		old = l.prev.listing
 	}
 	l.listing = l.folder.list(old)
-	l.All, l.Resources, l.Scripts = l.listing.all, l.listing.inside, l.listing.scripts
+	l.All = l.listing.all
+	l.Resources = l.listing.inside
+	l.Scripts = l.listing.scripts
 }
 
 func (l *loader) report(p diag.Problem) { l.Problems = append(l.Problems, p) }

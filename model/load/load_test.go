@@ -346,7 +346,8 @@ func TestCount(t *testing.T) {
 		got[2] != "/vm 01/a2" || got[29] != "/vm 10/a2" {
 		t.Errorf("got %q", got)
 	}
-	first, second := r.App.Instances[0], r.App.Instances[1]
+	first := r.App.Instances[0]
+	second := r.App.Instances[1]
 	if first.Data["k"] != "v" || first.State != "problem" || first.Data["application.name"] != "shop" {
 		t.Errorf("the first copy keeps data and state: %v", first)
 	}
@@ -354,7 +355,9 @@ func TestCount(t *testing.T) {
 		second.Data["application.name"] != "shop" || len(second.Overrides) != 1 {
 		t.Errorf("the second copy keeps overrides only: %v", second)
 	}
-	if a1, a2 := first.Children[0], first.Children[1]; a1.Data["x"] != "y" ||
+	a1 := first.Children[0]
+	a2 := first.Children[1]
+	if a1.Data["x"] != "y" ||
 		a2.Data != nil || second.Children[0].Data != nil {
 		t.Errorf("below: %v %v", a1.Data, a2.Data)
 	}

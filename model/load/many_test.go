@@ -32,11 +32,13 @@ func TestManyOfOneMistake(t *testing.T) {
 		{"files", imports.String() + vm, "", diag.COUnreachableFile},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			found, places := 0, 0
+			found := 0
+			places := 0
 			for _, p := range load.Dir(project("graph/main.graph", c.graph, "instances/model.instances", c.instances),
 				load.Options{}, nil).Problems {
 				if p.Code == c.code {
-					found, places = found+1, places+len(p.Related)
+					found++
+					places += len(p.Related)
 				}
 			}
 			if found != n || places > 20*n {

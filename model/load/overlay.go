@@ -97,7 +97,8 @@ func (l *loader) layersOf(c *model.Component) (folders []string, packaged bool) 
 	g := l.App.Graph
 	add := func(name string) {
 		if folder, ok := l.listing.packaged.folders[name]; ok && !slices.Contains(folders, l.inModel(folder)) {
-			folders, packaged = append(folders, l.inModel(folder)), true
+			folders = append(folders, l.inModel(folder))
+			packaged = true
 		}
 	}
 	for _, super := range g.Supers(c) {
@@ -141,7 +142,8 @@ func (l *loader) overlay(component string, folders []string, installer string) {
 				o.Settings = append(o.Settings, path.Join(folder, file))
 			}
 			if o.layers[file] == "" {
-				o.layers[file], files = folder, append(files, file)
+				o.layers[file] = folder
+				files = append(files, file)
 			}
 		}
 	}
@@ -149,10 +151,13 @@ func (l *loader) overlay(component string, folders []string, installer string) {
 		o.Settings = append(o.Settings, installer+".properties")
 	}
 	if l.Overlays == nil {
-		l.Overlays, l.Resources = map[string]*Overlay{}, maps.Clone(l.Resources) // other results share the listing
+		// other results share the listing
+		l.Overlays = map[string]*Overlay{}
+		l.Resources = maps.Clone(l.Resources)
 	}
 	sortByFileName(files)
-	l.Overlays[component], l.Resources[component] = o, files
+	l.Overlays[component] = o
+	l.Resources[component] = files
 }
 
 // MergeSettings returns the recipe.properties of an overlay from the texts of its Settings. It begins with the first
@@ -163,7 +168,8 @@ func MergeSettings(texts []string) string {
 	}
 	merged := texts[0]
 	for _, text := range texts[1:] {
-		have, lower := properties.Parse(merged), properties.Parse(text)
+		have := properties.Parse(merged)
+		lower := properties.Parse(text)
 		for _, e := range lower.Entries {
 			last, _ := lower.Find(e.Key)
 			switch upper, set := have.Find(e.Key); {

@@ -33,7 +33,8 @@ type packaged struct {
 
 // listPackages finds the packages and installers among all files.
 func (f folder) listPackages(all []string) (p packaged) {
-	root, own := f.path(packages.Dir)+"/", f.path(installersDir)+"/"
+	root := f.path(packages.Dir) + "/"
+	own := f.path(installersDir) + "/"
 	var inside []string
 	for _, name := range all {
 		if strings.HasPrefix(name, own) {
@@ -50,7 +51,8 @@ func (f folder) listPackages(all []string) (p packaged) {
 		return p
 	}
 	slices.Sort(p.dirs)
-	p.folders, p.files = map[string]string{}, map[string][]string{}
+	p.folders = map[string]string{}
+	p.files = map[string][]string{}
 	for _, name := range inside {
 		parts := strings.SplitN(name[len(root):], "/", 4)
 		switch dir := root + parts[0]; {
@@ -148,7 +150,8 @@ func (l *loader) readPackageGraphs(r reading) reading {
 		if l.Has(path.Join(p.Dir, packages.GraphFile)) {
 			more := l.readLanguage(graphLanguage,
 				path.Join(packages.Dir, p.Name, graphDir), path.Base(packages.GraphFile))
-			r.units, r.holes = append(r.units, more.units...), r.holes || more.holes
+			r.units = append(r.units, more.units...)
+			r.holes = r.holes || more.holes
 		}
 	}
 	return r

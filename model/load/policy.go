@@ -128,7 +128,8 @@ func newRecipeSchema(ofImage, ofSource bool) properties.Schema {
 	}
 	for _, name := range RecipeKeysOf(ofImage) {
 		k, ok := known[name]
-		if k.Name = name; !ok {
+		k.Name = name
+		if !ok {
 			k.Type = duration("90s", "15m")
 		}
 		s.Keys = append(s.Keys, k)
@@ -187,7 +188,8 @@ func CheckPolicy(name string, f *properties.File) (model.Policy, []diag.Problem)
 // imagePolicyOf is policyOf for an image. Its user belongs to its program, and no account is created for it.
 func imagePolicyOf(v *properties.Values, run string) model.Policy {
 	p := policyOf(v, cmp.Or(run, model.RunImage))
-	p.Image, p.User = true, ""
+	p.Image = true
+	p.User = ""
 	if v.Valid(KeyRestart) == image.RestartAlways {
 		p.Retries = model.Unlimited
 	}
@@ -200,14 +202,18 @@ func policyOf(v *properties.Values, run string) model.Policy {
 	job := v.Valid(KeyJob) == "true"
 	if run != "" && !job {
 		p = model.ServicePolicy
-		p.Run, p.Ready, p.Reload = run, readyOf(v.Valid(KeyReady)), v.Valid(KeyReload)
+		p.Run = run
+		p.Ready = readyOf(v.Valid(KeyReady))
+		p.Reload = v.Valid(KeyReload)
 	}
 	if run != "" { // a job that overlays a service keeps its account, for its start script to switch to
 		p.User = v.Valid(KeyUser)
 	}
-	p.Job, p.KeepLost = job, v.Valid(KeyOnLost) == Keep
+	p.Job = job
+	p.KeepLost = v.Valid(KeyOnLost) == Keep
 	p.KeepRunning = v.Valid(KeyOnMissing) == Keep && !job
-	p.Packages, p.Sync = v.Valid(KeyPackages), v.Valid(KeySync)
+	p.Packages = v.Valid(KeyPackages)
+	p.Sync = v.Valid(KeySync)
 	for _, e := range v.File.Entries { // the keys of timeouts have any letter case
 		if d, err := scalar.Seconds(v.Valid(e.Key)); err == nil && strings.EqualFold(e.Key, KeyDrain) {
 			p.Drain = cmp.Or(d, model.NoDrain)
@@ -250,7 +256,8 @@ func RestartValue(retries int) string {
 // component that has one (MOD-55).
 func (l *loader) readPolicies() {
 	var policies map[string]model.Policy
-	if l.Images = nil; len(l.listing.configured)+len(l.Overlays) > 0 {
+	l.Images = nil
+	if len(l.listing.configured)+len(l.Overlays) > 0 {
 		policies = l.policies()
 	}
 	l.App.Graph = l.App.Graph.WithPolicies(policies)
@@ -298,7 +305,8 @@ func (l *loader) applySettings(
 	if run == "" && l.runsScript(folder) {
 		run = model.RunScript
 	}
-	service, plain := policyOf(v, run), policyOf(v, "")
+	service := policyOf(v, run)
+	plain := policyOf(v, "")
 	var spec *image.Spec
 	if len(files) > 0 {
 		spec = image.SpecOf(l.folder.path(files[0]), v)
@@ -322,7 +330,9 @@ func (l *loader) applySettings(
 				l.overlay(c.Name, []string{path.Join(graphDir, folder)}, "")
 			}
 			o := l.Overlays[c.Name]
-			o.Source, o.Git, o.EnvFiles = dir, git, v.Valid(image.KeyEnvFiles)
+			o.Source = dir
+			o.Git = git
+			o.EnvFiles = v.Valid(image.KeyEnvFiles)
 			at := slices.IndexFunc(texts, func(text string) bool { return strings.Contains(text, image.KeyEnvFiles) })
 			o.SourceRecipe = l.folder.path(files[max(at, 0)])
 		}

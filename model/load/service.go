@@ -38,9 +38,11 @@ var (
 
 // readyOf splits a value of KeyReady.
 func readyOf(value string) model.Ready {
-	kind, arg := value, ""
+	kind := value
+	arg := ""
 	if i := strings.IndexFunc(value, unicode.IsSpace); i >= 0 {
-		kind, arg = value[:i], strings.TrimSpace(value[i:])
+		kind = value[:i]
+		arg = strings.TrimSpace(value[i:])
 	}
 	r := model.Ready{Kind: model.ReadyKind(strings.ToLower(kind)), Arg: arg}
 	if r.Kind == model.ReadyHTTP && arg == "" {

@@ -39,7 +39,10 @@ func TestServiceKeys(t *testing.T) {
 		"sync = **/*.css, ./static/**":  func(p *model.Policy) { p.Sync = "*.css static/**" },
 		"timeout.drain = 0":             func(p *model.Policy) { p.Drain = model.NoDrain },
 		"Timeout.Drain = 2m":            func(p *model.Policy) { p.Drain = 2 * time.Minute },
-		"restart = no\nrestart.delay=1": func(p *model.Policy) { p.Retries, p.Delay = 0, time.Second },
+		"restart = no\nrestart.delay=1": func(p *model.Policy) {
+			p.Retries = 0
+			p.Delay = time.Second
+		},
 	} {
 		const run = `"$x/serve" // a # b;`
 		got, problems := load.CheckPolicy("f", properties.Parse("run = "+run+"\n"+text))

@@ -71,7 +71,8 @@ func (r *Result) sources(wanted func(*Overlay) bool) (list []string) {
 // all other files are the project's, also those in graph/ or packages/.
 func (r *Result) Owns(name string) bool {
 	top, rest, _ := strings.Cut(name, "/")
-	ext, full := strings.ToLower(path.Ext(name)), path.Join(r.Base, name)
+	ext := strings.ToLower(path.Ext(name))
+	full := path.Join(r.Base, name)
 	switch top {
 	case settingsDir, StoredSources, packages.LockFile:
 		return true
@@ -113,7 +114,8 @@ func (r *Result) WritesOutput() bool {
 // Stored returns a function that reports whether a copy of the application has a file, or something in a folder. Names
 // are relative to Base. With a source that git sees, a copy has only the model, because other files may be private.
 func (r *Result) Stored() func(name string, folder bool) bool {
-	git, plain := r.projects(), r.PlainSources()
+	git := r.projects()
+	plain := r.PlainSources()
 	return func(name string, folder bool) bool {
 		top, rest, _ := strings.Cut(name, "/")
 		inPlain := func(dir string) bool {

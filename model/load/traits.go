@@ -36,12 +36,14 @@ func (l *loader) readTraits() {
 }
 
 func (l *loader) traitsOf(c *model.Component, folder string) (t model.Traits) {
-	g, files := l.App.Graph, l.Resources[folder]
+	g := l.App.Graph
+	files := l.Resources[folder]
 	if g.IsMachine(c) {
 		return l.targetTraits(folder)
 	}
 	if spec := l.Images[c.Name]; spec != nil {
-		t.Ports, t.Variables = strings.Join(spec.List(image.KeyPorts), ","), namedVariables(spec)
+		t.Ports = strings.Join(spec.List(image.KeyPorts), ",")
+		t.Variables = namedVariables(spec)
 		t.Image, t.Hosts = spec.Values[image.KeyImage], namedHosts(spec)
 		t.Aliases = strings.ToLower(strings.Join(append(spec.List(image.KeyAliases), spec.List(image.KeyHostname)...),
 			" "))

@@ -110,7 +110,9 @@ func (u *unit) cut(tree *syntax.Tree, old *unit, o Options) {
 func (p *piece) take(old *piece) {
 	p.decl = old.decl
 	if p.base == old.base {
-		p.component, p.facet, p.instance = old.component, old.facet, old.instance
+		p.component = old.component
+		p.facet = old.facet
+		p.instance = old.instance
 	}
 }
 
@@ -130,15 +132,18 @@ func (u *unit) place() {
 		switch d := p.decl; {
 		case d.Component != nil:
 			if p.component == nil {
-				p.component, copies = &copies[0], copies[1:]
+				p.component = &copies[0]
+				copies = copies[1:]
 				*p.component = *d.Component
-				p.component.File, p.component.Base = name, p.base
+				p.component.File = name
+				p.component.Base = p.base
 			}
 			u.components = append(u.components, p.component)
 		case d.Facet != nil:
 			if p.facet == nil {
 				f := *d.Facet
-				f.File, f.Base = name, p.base
+				f.File = name
+				f.Base = p.base
 				p.facet = &f
 			}
 			u.facets = append(u.facets, p.facet)
@@ -159,7 +164,8 @@ func (u *unit) place() {
 // placeInstance copies a tree of instances.
 func placeInstance(i *model.Instance, name string, base int) *model.Instance {
 	c := *i
-	c.File, c.Base = name, base
+	c.File = name
+	c.Base = base
 	if len(i.Children) > 0 {
 		c.Children = make([]*model.Instance, len(i.Children))
 		for k, child := range i.Children {

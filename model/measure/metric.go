@@ -46,22 +46,27 @@ var (
 // ParseMetric parses a metric. If it is not valid, wrong is the part of the text with the mistake.
 func ParseMetric(text string) (m Metric, wrong string, ok bool) {
 	if call := aggregateCall.FindStringSubmatch(text); call != nil {
-		m.Aggregate, text = call[1], call[2]
+		m.Aggregate = call[1]
+		text = call[2]
 	}
 	if call := functionCall.FindStringSubmatch(text); call != nil {
 		window, err := scalar.Duration(strings.Trim(call[3], "[]"))
 		if call[3] != "" && (err != nil || window <= 0) {
 			return m, call[3], false
 		}
-		m.Function, m.Window, text = call[1], window, call[2]
+		m.Function = call[1]
+		m.Window = window
+		text = call[2]
 	}
 	parts := selector.FindStringSubmatch(text)
 	if parts == nil {
 		return m, text, false
 	}
-	m.Name, text = parts[1], parts[2]
+	m.Name = parts[1]
+	text = parts[2]
 	for text != "" {
-		if parts = labelMatcher.FindStringSubmatch(text); parts == nil {
+		parts = labelMatcher.FindStringSubmatch(text)
+		if parts == nil {
 			return m, text, false
 		}
 		pattern, err := labelPattern(parts[2], parts[3])

@@ -51,7 +51,8 @@ func Among(names []string, before *Known) *Known {
 		return before
 	}
 	k := &Known{names: names, entries: make([]entry, len(names)), found: make(map[string][]string)}
-	head, tail := 0, 0
+	head := 0
+	tail := 0
 	if before != nil {
 		head, tail = shared(names, before.names)
 		copy(k.entries, before.entries[:head])
@@ -97,7 +98,8 @@ func (k *Known) Names(word string) []string {
 
 func (k *Known) search(word string) []string {
 	var found []candidate
-	limit, plain := max(1, len(word)/3), entry{bare(word), letters(word)}
+	limit := max(1, len(word)/3)
+	plain := entry{bare(word), letters(word)}
 	for i, name := range k.names {
 		if name != word && name != "" {
 			if c, ok := compare(word, name, plain, k.entries[i], limit); ok {
@@ -157,11 +159,14 @@ func Distance(a, b string, limit int) int {
 		return limit + 1
 	}
 	var room [3 * 32]int // large enough for most names, so that nothing is allocated
-	n, rows := len(b)+1, room[:]
+	n := len(b) + 1
+	rows := room[:]
 	if 3*n > len(room) {
 		rows = make([]int, 3*n)
 	}
-	before, last, row := rows[:n], rows[n:2*n], rows[2*n:3*n]
+	before := rows[:n]
+	last := rows[n : 2*n]
+	row := rows[2*n : 3*n]
 	for j := range row {
 		row[j] = j
 	}

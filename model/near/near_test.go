@@ -61,7 +61,9 @@ func FuzzFar(f *testing.F) {
 		if len(a)+len(b) > 200 {
 			return // names are short
 		}
-		if least, d := far(letters(a), letters(b)), Distance(a, b, 200); least > d {
+		least := far(letters(a), letters(b))
+		d := Distance(a, b, 200)
+		if least > d {
 			t.Errorf("%q, %q: at least %d, is %d", a, b, least, d)
 		}
 	})
@@ -105,7 +107,8 @@ func TestAmongNearlyTheSame(t *testing.T) {
 		for _, change := range [][]string{{"Postgres"}, {}, {"Postgres", "mysql-2"}} {
 			now := slices.Concat(names[:k], change, names[k+1:])
 			for _, word := range []string{"MySql", "tomcatt", "Postgre", "hapro", "apache", "x"} {
-				got, want := Among(now, before).Names(word), Names(word, now)
+				got := Among(now, before).Names(word)
+				want := Names(word, now)
 				if !slices.Equal(got, want) {
 					t.Errorf("%q among %q: got %q, want %q", word, now, got, want)
 				}

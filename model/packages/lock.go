@@ -80,7 +80,8 @@ func parseLocked(line string) (l Locked, ok bool) {
 	}
 	l = Locked{Name: m[1], Source: m[3], Commit: strings.TrimPrefix(m[4], "-"), Sum: m[5]}
 	var err error
-	if l.Version, err = ParseVersion(m[2]); err == nil && l.Source[0] == '"' {
+	l.Version, err = ParseVersion(m[2])
+	if err == nil && l.Source[0] == '"' {
 		l.Source, err = strconv.Unquote(l.Source)
 	}
 	return l, err == nil
@@ -113,7 +114,8 @@ func (lock Lock) String() string {
 		Dir)
 	fmt.Fprintf(&b, "format %d\n", lockFormat)
 	for _, l := range lock {
-		source, commit := l.Source, l.Commit
+		source := l.Source
+		commit := l.Commit
 		if quoted := strconv.Quote(source); source == "" || strings.Contains(source, " ") || quoted != `"`+source+`"` {
 			source = quoted
 		}

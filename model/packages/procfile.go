@@ -45,7 +45,8 @@ func ParseProcfile(text string) (list []Entry) {
 		}
 		e := Entry{Line: number}
 		if m := processLine.FindStringSubmatchIndex(line); m != nil {
-			e.Name, e.Command = line[m[2]:m[3]], line[m[4]:m[5]]
+			e.Name = line[m[2]:m[3]]
+			e.Command = line[m[4]:m[5]]
 			e.Span = source.Span{Start: offset + m[2], End: offset + m[3]}
 		}
 		list = append(list, e)
@@ -67,7 +68,8 @@ func ParseAptfile(text string) (list []Entry) {
 
 func eachLine(text string, do func(line string, number, offset int)) {
 	rest := strings.TrimPrefix(text, "\uFEFF")
-	offset, number := len(text)-len(rest), 0
+	offset := len(text) - len(rest)
+	number := 0
 	for line := range strings.Lines(rest) {
 		number++
 		do(line, number, offset)

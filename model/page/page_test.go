@@ -82,7 +82,8 @@ func TestAll(t *testing.T) {
 		if last != "" && diag.CompareCodes(last, p.Code) >= 0 {
 			t.Errorf("%s comes after %s", p.Code, last)
 		}
-		last, n = p.Code, n+1
+		last = p.Code
+		n++
 	}
 	files, err := pages.ReadDir("pages")
 	if err != nil || n != len(files) {

@@ -57,7 +57,8 @@ func Read(c diag.Code, text string) (Page, error) {
 			return Page{}, fmt.Errorf("read the page of %s: %w", c, err)
 		}
 	}
-	p.ShownWrong, p.ShownRight = slices.Sorted(maps.Keys(p.Wrong)), slices.Sorted(maps.Keys(p.Right))
+	p.ShownWrong = slices.Sorted(maps.Keys(p.Wrong))
+	p.ShownRight = slices.Sorted(maps.Keys(p.Right))
 	p.supply(p.Wrong, e)
 	p.supply(p.Right, e)
 	return p, nil

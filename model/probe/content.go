@@ -76,11 +76,13 @@ func (f *File) file(s *Section) bool {
 			}
 			f.report(diag.XProbeDeleteOutside, at, diag.Detail{Kind: diag.KindFile, Text: name})
 		}
-		s.Measure.Source, s.Measure.Delete = name, true
+		s.Measure.Source = name
+		s.Measure.Delete = true
 		return true
 	}
 	if name, ok := after(only.Text, "notify if not exists"); ok {
-		s.Measure.Source, s.Measure.Comparison = name, no
+		s.Measure.Source = name
+		s.Measure.Comparison = no
 		return name != "" || f.refuse(only, diag.Say("a path must follow %s", only.Text))
 	}
 	return true
@@ -122,7 +124,9 @@ func (f *File) check(s *Section) bool {
 	if _, bare := after(text, "that"); bare || text == "" {
 		return f.refuse(line, diag.Say("a source must follow Check"))
 	}
-	if s.Measure.Source, s.Measure.Name = text, obviousQuantity(s); s.Measure.Name == "" {
+	s.Measure.Source = text
+	s.Measure.Name = obviousQuantity(s)
+	if s.Measure.Name == "" {
 		return f.refuse(line, diag.Say("THAT is missing between the source and what is measured"))
 	}
 	if _, word, d := cutDuration(text); d > 0 && strings.EqualFold(word, "every") {
@@ -137,7 +141,8 @@ func (f *File) rest(s *Section) bool {
 	if !f.check(s) || !f.web(s) {
 		return false
 	}
-	m, line := &s.Measure, s.Content[0]
+	m := &s.Measure
+	line := s.Content[0]
 	switch {
 	case m.Operator == "" && !s.Gauge:
 		return f.uncompared(line, m.Name)
@@ -185,13 +190,16 @@ func (f *File) nagios(s *Section) bool {
 			if !strings.Contains(address[strings.Index(address, "]")+1:], ":") {
 				address += ":50000"
 			}
-			s.Measure.Source, query = address, query[1:]
+			s.Measure.Source = address
+			query = query[1:]
 		}
 	}
-	c, every := Condition{Name: measure.Answers}, time.Duration(0)
+	c := Condition{Name: measure.Answers}
+	every := time.Duration(0)
 	if n := len(query); n > 0 {
 		if text, ok := after(query[n-1].Text, "notify if"); ok {
-			if c, every, ok = condition(s.Handler.Text, text); !f.soundCondition(s, c, ok, query[n-1]) {
+			c, every, ok = condition(s.Handler.Text, text)
+			if !f.soundCondition(s, c, ok, query[n-1]) {
 				return false
 			}
 			if c.Operator == "" {
@@ -237,7 +245,9 @@ func (f *File) common(s *Section) bool {
 	if !f.check(s) {
 		return false
 	}
-	m, line, ok := &s.Measure, s.Content[0], true
+	m := &s.Measure
+	line := s.Content[0]
+	ok := true
 	switch s.Handler.Text {
 	case "prometheus", "jmx":
 		ok = f.web(s)
@@ -246,7 +256,8 @@ func (f *File) common(s *Section) bool {
 			f.badAddress(line, m.Source, "localhost:5432")
 	case "system":
 		what, more := cut(m.Source)
-		if ok = f.oneOf(s, what, Resources); ok && s.Gauge && what != "disk" && more != "" {
+		ok = f.oneOf(s, what, Resources)
+		if ok && s.Gauge && what != "disk" && more != "" {
 			ok = f.oneOf(s, m.Source, Resources)
 		}
 	}

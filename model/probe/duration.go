@@ -9,11 +9,13 @@ import (
 
 // cutDuration splits a text that ends with a word and a duration, such as "for 2 min". d is 0 if it ends otherwise.
 func cutDuration(text string) (rest, word string, d time.Duration) {
-	rest, before := text, text
+	rest = text
+	before := text
 	for range scalar.MaxWords {
 		rest, _ = cutLast(rest)
 		if longer, err := scalar.Duration(text[len(rest):]); err == nil {
-			d, before = longer, rest
+			d = longer
+			before = rest
 		}
 	}
 	rest, word = cutLast(before)
@@ -26,8 +28,11 @@ func joinDurations(words []Word) (joined []Word) {
 		_, n := scalar.Leading(texts)
 		n = max(n, 1)
 		w := words[0]
-		w.Text, w.Span.End = strings.Join(texts[:n], " "), words[n-1].Span.End
-		joined, words, texts = append(joined, w), words[n:], texts[n:]
+		w.Text = strings.Join(texts[:n], " ")
+		w.Span.End = words[n-1].Span.End
+		joined = append(joined, w)
+		words = words[n:]
+		texts = texts[n:]
 	}
 	return joined
 }

@@ -47,7 +47,8 @@ func (p *printer) row(i int) {
 	if opens := p.opens(i); len(p.out) > 0 && (p.blank && !p.fresh || opens) {
 		p.out = append(p.out, p.eol...)
 	}
-	p.blank, p.fresh = false, false
+	p.blank = false
+	p.fresh = false
 	switch r.Kind {
 	case Comment:
 		p.write(r.Text.Of(p.source))
@@ -88,7 +89,8 @@ func (p *printer) touches(i int) bool {
 // header writes the header of a section. Text after its bracket goes to the next line, unless it would be read
 // differently there.
 func (p *printer) header(r Row) {
-	text, rest := r.Text.Of(p.source), r.Rest.Of(p.source)
+	text := r.Text.Of(p.source)
+	rest := r.Rest.Of(p.source)
 	p.handler = strings.ToLower(r.Handler.Text)
 	if strings.Contains(text, "{{") {
 		p.handler = ""
@@ -169,7 +171,8 @@ func (f form) write(text string) (string, bool) {
 			}
 			word = f.keyword
 		}
-		out, rest = append(out, word), more
+		out = append(out, word)
+		rest = more
 	}
 	if rest != "" {
 		out = append(out, rest)

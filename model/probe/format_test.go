@@ -64,7 +64,9 @@ func law(t *testing.T, text string) {
 		t.Errorf("%q\nonce  %q\ntwice %q", text, once, twice)
 	}
 	for _, parameters := range []map[string]string{nil, {"a": "x y", "h": "file", "c": "# no comment"}} {
-		if before, after := meaning(text, parameters), meaning(once, parameters); !slices.Equal(before, after) {
+		before := meaning(text, parameters)
+		after := meaning(once, parameters)
+		if !slices.Equal(before, after) {
 			t.Errorf("%q became\n%q\nbefore %q\nafter  %q", text, once, before, after)
 		}
 	}

@@ -25,7 +25,9 @@ func obviousQuantity(s *Section) string {
 // onlyMeasures reports whether a section with VALUE has a name of its own, and nothing that belongs to events.
 func (f *File) onlyMeasures(s *Section) bool {
 	var at Word
-	switch m, header := &s.Measure, (Word{Span: s.Header}); {
+	m := &s.Measure
+	header := (Word{Span: s.Header})
+	switch {
 	case !s.Gauge:
 		return true
 	case slices.ContainsFunc(f.Sections, func(o Section) bool { return o.Gauge && o.Event.Text == s.Event.Text }):

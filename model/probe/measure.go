@@ -51,7 +51,8 @@ func condition(handler, text string) (c Condition, every time.Duration, complete
 	for options := map[string]*time.Duration{"for": &c.For, "every": &every, "within": &c.Within}; ; {
 		rest, word, d := cutDuration(text)
 		if into := options[strings.ToLower(word)]; into != nil && *into == 0 && d > 0 {
-			*into, text = d, rest
+			*into = d
+			text = rest
 			continue
 		}
 		rest, last := cutLast(text)
@@ -60,7 +61,8 @@ func condition(handler, text string) (c Condition, every time.Duration, complete
 		if !strings.EqualFold(clear, "clear") || !slices.Contains(operators, word) || c.Clear.Operator != "" {
 			break
 		}
-		c.Clear, text = Comparison{Operator: word, Value: unquote(last)}, rest
+		c.Clear = Comparison{Operator: word, Value: unquote(last)}
+		text = rest
 	}
 	c.Name = unquote(text)
 	at := 0
@@ -72,7 +74,9 @@ func condition(handler, text string) (c Condition, every time.Duration, complete
 	for at < len(text) {
 		word, rest := cut(text[at:])
 		if name := strings.TrimSpace(text[:at]); name != "" && slices.Contains(operators, word) {
-			c.Name, c.Operator, c.Value = unquote(name), word, unquote(rest)
+			c.Name = unquote(name)
+			c.Operator = word
+			c.Value = unquote(rest)
 			if rest == "" {
 				return c, every, false
 			}

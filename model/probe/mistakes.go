@@ -75,7 +75,8 @@ func (f *File) oneOf(s *Section, word string, known []string) bool {
 func (f *File) web(s *Section) bool {
 	m := &s.Measure
 	if address, last := cutLast(m.Source); address != "" && strings.EqualFold(last, "insecure") {
-		m.Source, m.Insecure = address, true
+		m.Source = address
+		m.Insecure = true
 	}
 	return isWeb(m.Source) || f.badAddress(s.Content[0], m.Source, "http://localhost:8080/status")
 }
@@ -86,7 +87,9 @@ func (f *File) badAddress(line Word, address, example string) bool {
 
 // knownName reports whether a handler that only this tool has can measure the quantity of a section.
 func (f *File) knownName(s *Section) bool {
-	handler, name, line := s.Handler.Text, s.Measure.Name, s.Content[0]
+	handler := s.Handler.Text
+	name := s.Measure.Name
+	line := s.Content[0]
 	glued := s.Measure.Operator == "" && strings.ContainsAny(name[strings.LastIndex(name, "}")+1:], "<>=")
 	switch {
 	case handler == "log":

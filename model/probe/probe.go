@@ -93,7 +93,8 @@ func (l line) whole() Word { return l.word(0, len(l.text)) }
 
 // trim removes blanks at both ends.
 func (l line) trim() line {
-	start, end := 0, len(l.text)
+	start := 0
+	end := len(l.text)
 	for start < end && isBlank(l.text[start]) {
 		start++
 	}
@@ -186,7 +187,8 @@ func (f *File) lines(text string, parameters map[string]string) (out []line) {
 			f.canvas.Paint(l.span, syntax.ClassComment)
 		} else {
 			for _, piece := range f.replace(l, parameters) {
-				if piece = piece.trim(); piece.text != "" && !strings.HasPrefix(piece.text, "#") {
+				piece = piece.trim()
+				if piece.text != "" && !strings.HasPrefix(piece.text, "#") {
 					out = append(out, piece)
 				}
 			}

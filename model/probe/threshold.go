@@ -14,7 +14,8 @@ import (
 // threshold reports whether an agent can compare with the value of a condition in a line. Only numbers have a size,
 // and a number never equals a text.
 func (f *File) threshold(handler string, m Measure, line Word) bool {
-	c, check := m.Comparison, measure.Check{Handler: handler, Measure: m}
+	c := m.Comparison
+	check := measure.Check{Handler: handler, Measure: m}
 	text := strings.TrimSpace(c.Value)
 	if c.Operator == "" || strings.Contains(text, "{{") {
 		return true

@@ -17,9 +17,12 @@ func TestThresholds(t *testing.T) {
 		"tcp e]\nCheck h:1 THAT latency_ms": true, "log e]\nCheck /l THAT ERROR": true,
 		"exec e]\nCheck ./x THAT exit": true, "rest e]\nCheck http://h THAT status": true,
 	} {
-		word, digits, negative := diag.Code(""), text, diag.Code("")
+		word := diag.Code("")
+		digits := text
+		negative := diag.Code("")
 		if numeric {
-			word, digits = invalid, invalid
+			word = invalid
+			digits = invalid
 		}
 		if numeric && !strings.HasPrefix(section, "prometheus") {
 			negative = diag.XProbeRange
@@ -34,10 +37,12 @@ func TestThresholds(t *testing.T) {
 			operator, value, _ := strings.Cut(condition, " ")
 			for _, written := range []string{value, "{{ limit }}"} {
 				f := Parse("p", "[EVENT "+section+" "+operator+" "+written, map[string]string{"limit": value})
-				got, at := diag.Code(""), written
+				got := diag.Code("")
+				at := written
 				for _, p := range f.Problems {
 					if p.Code != diag.XProbeExtension {
-						got, at = p.Code, p.Place.Span.Of(f.Text())
+						got = p.Code
+						at = p.Place.Span.Of(f.Text())
 					}
 				}
 				if got != want || strings.Trim(at, `"`) != strings.Trim(written, `"`) ||
@@ -64,7 +69,8 @@ func TestThresholdsOutOfRange(t *testing.T) {
 		"process e]\nCheck java THAT memory > 2048 clear < 1024": "",
 		"rest e]\nCheck http://h THAT status = 0":                "",
 	} {
-		f, got := Parse("p", "[EVENT "+section, nil), ""
+		f := Parse("p", "[EVENT "+section, nil)
+		got := ""
 		for _, p := range f.Problems {
 			if p.Code == diag.XProbeRange {
 				got += p.Place.Span.Of(f.Text())

@@ -29,7 +29,8 @@ func Parse(text string) *File {
 			l.Kind = Comment
 		default:
 			r := reader{text: text, at: start, file: f}
-			l.Kind, l.Entry = Property, r.entry()
+			l.Kind = Property
+			l.Entry = r.entry()
 			l.Span.End = nextLine(text, r.at)
 			f.Entries = append(f.Entries, l.Entry)
 		}
@@ -51,7 +52,8 @@ func (r *reader) entry() (e Entry) {
 	start := r.at
 	key := r.read(func(c byte) bool { return c == '=' || c == ':' || isBlank(c) })
 	key.plain()
-	e.Key, e.KeySpan = key.text(), source.Span{Start: start, End: r.at}
+	e.Key = key.text()
+	e.KeySpan = source.Span{Start: start, End: r.at}
 	r.skipBlanks()
 	e.Separator = source.Span{Start: r.at, End: r.at}
 	if r.at < len(r.text) && (r.text[r.at] == '=' || r.text[r.at] == ':') {
@@ -64,7 +66,8 @@ func (r *reader) entry() (e Entry) {
 	e.rest.End = r.at
 	value.trimRight()
 	value.plain()
-	e.Value, e.at = value.text(), value.places()
+	e.Value = value.text()
+	e.at = value.places()
 	e.ValueSpan = value.span()
 	return e
 }
@@ -169,7 +172,8 @@ func (d *decoded) trimRight() {
 		n--
 		d.end = d.at[n]
 	}
-	d.bytes, d.at = d.bytes[:n], d.at[:n]
+	d.bytes = d.bytes[:n]
+	d.at = d.at[:n]
 }
 
 // plain removes the characters that textfile.Trim removes, written as escape sequences too.
@@ -180,13 +184,16 @@ func (d *decoded) plain() {
 	d.escape()
 	kept := decoded{at: make([]int, 0, len(d.at)), end: d.start}
 	for start, end := range textfile.Kept(string(d.bytes)) {
-		kept.bytes, kept.at = append(kept.bytes, d.bytes[start:end]...), append(kept.at, d.at[start:end]...)
+		kept.bytes = append(kept.bytes, d.bytes[start:end]...)
+		kept.at = append(kept.at, d.at[start:end]...)
 		kept.end = d.end
 		if end < len(d.at) {
 			kept.end = d.at[end]
 		}
 	}
-	d.bytes, d.at, d.end = kept.bytes, kept.at, kept.end
+	d.bytes = kept.bytes
+	d.at = kept.at
+	d.end = kept.end
 }
 
 // read decodes the text up to the end of the logical line, or to a character for which stop returns true.

@@ -105,7 +105,8 @@ func (f *File) Value(key string) string {
 // Room returns the place for a missing key, with the text to insert. It is below the first property, so that no comment
 // is separated from its property.
 func (f *File) Room(key, value string) (at int, text string) {
-	text, end := key+" = "+value, lineEnd(f.text)
+	text = key + " = " + value
+	end := lineEnd(f.text)
 	at = len(f.text)
 	for _, l := range f.Lines {
 		if l.Kind == Property {

@@ -108,7 +108,9 @@ func TestFaults(t *testing.T) {
 	if got := p.Faults[0].Span.Of(text); got != `\u12` {
 		t.Errorf("the fault stands at %q", got)
 	}
-	if got, want := p.Err().Error(), `decode \u12: four hexadecimal digits expected`; got != want {
+	got := p.Err().Error()
+	want := `decode \u12: four hexadecimal digits expected`
+	if got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
@@ -224,7 +226,8 @@ func checkPlaces(t *testing.T, text string, p *properties.File) {
 		if l.Kind != properties.Property {
 			continue
 		}
-		e, last := l.Entry, l.Span.Start
+		e := l.Entry
+		last := l.Span.Start
 		for _, s := range []source.Span{e.KeySpan, e.Separator, e.ValueSpan} {
 			if s.Start < last || s.End < s.Start || s.End > l.Span.End {
 				t.Fatalf("%q: %+v stands at %v", text, e, s)

@@ -127,7 +127,8 @@ func (r *Report) overridden(l Line, winner Entry) *diag.Problem {
 // unlike in most other files. A backslash before the character says that it is meant. The finding does not contain
 // the value, which may be a password. It is nil if there is neither; for prose, #1 and #fff it is a warning.
 func (r *Report) Punctuation(e Entry, prose bool) (p *diag.Problem) {
-	written, start := e.ValueSpan.Of(r.File.text), e.ValueSpan.Start
+	written := e.ValueSpan.Of(r.File.text)
+	start := e.ValueSpan.Start
 	edit := func(from, to int, with string) source.Edit {
 		return source.Edit{Place: source.Place{File: r.Name, Span: source.Span{Start: from, End: to}}, With: with}
 	}
@@ -159,7 +160,8 @@ func commentIn(written string) int {
 	if strings.HasPrefix(written, "# ") {
 		return 0
 	}
-	blank, reference := false, false
+	blank := false
+	reference := false
 	for at, c := range written {
 		switch {
 		case c == '#' && blank && !reference:
@@ -252,7 +254,8 @@ func (f *findings) in(lang diag.Language) string {
 
 // Message returns the text of any error. The findings of Err that it wraps or joins are in a language.
 func Message(err error, lang diag.Language) string {
-	text, parts := err.Error(), []error{errors.Unwrap(err)}
+	text := err.Error()
+	parts := []error{errors.Unwrap(err)}
 	switch e := err.(type) {
 	case *findings:
 		return e.in(lang)

@@ -77,11 +77,13 @@ func (s Schema) Read(name string, f *File) *Values {
 		switch winner := last[e.Key]; {
 		case winner.KeySpan != e.KeySpan:
 			if p := v.overridden(l, winner); k.Switch && !strings.EqualFold(e.Value, winner.Value) {
-				p.Set, p.Fixes = diag.SetTo(diag.Severe), nil
+				p.Set = diag.SetTo(diag.Severe)
+				p.Fixes = nil
 				v.errors[e.Key] = *p
 			}
 		case known:
-			if v.Map[e.Key] = s.value(v, k, e); k.Command {
+			v.Map[e.Key] = s.value(v, k, e)
+			if k.Command {
 				v.suspiciousCommand(e)
 			} else if !v.Wrong(e.Key) {
 				v.Suspicious(e)
@@ -135,7 +137,8 @@ func (s Schema) find(name string) (found Key, known bool) {
 		case name == k.Name, name == k.Legacy && name != "", anyCase && strings.EqualFold(name, k.Name):
 			return k, true
 		case open && !known && len(name) > len(prefix) && strings.HasPrefix(name, prefix):
-			found, known = k, true
+			found = k
+			known = true
 		}
 	}
 	return found, known
@@ -152,7 +155,8 @@ func (s Schema) names() []string {
 // value checks the value of a known key, and returns it in the spelling of its type.
 func (s Schema) value(v *Values, k Key, e Entry) string {
 	if k.Strict && s.Lenient {
-		s.Lenient, v.lenient = false, false
+		s.Lenient = false
+		v.lenient = false
 		defer func() { v.lenient = true }()
 	}
 	if !k.Command {
@@ -206,7 +210,8 @@ func (s Schema) unknown(v *Values, e Entry, missing *near.Known) {
 	var p *diag.Problem
 	switch {
 	case s.Unknown != "":
-		if p = v.Add(s.Unknown, e.KeySpan, detail(diag.KindName, e.Key)); len(names) == 0 {
+		p = v.Add(s.Unknown, e.KeySpan, detail(diag.KindName, e.Key))
+		if len(names) == 0 {
 			v.Note(p, diag.Suggestion(nil, s.names()))
 		}
 	case len(names) > 0 && !s.Lenient:
@@ -234,7 +239,8 @@ func (s Schema) meant(key string, missing *near.Known) (names []string, exact bo
 			return []string{k.Name}, true
 		}
 	}
-	if names = missing.Names(key); len(names) == 0 {
+	names = missing.Names(key)
+	if len(names) == 0 {
 		names = s.family(key)
 	}
 	if len(names) > 0 {
@@ -251,7 +257,9 @@ func (s Schema) meant(key string, missing *near.Known) (names []string, exact bo
 
 // family returns the most similar key with a variable part: "ec2.ebs-size.data" for "ec2.ebs-sise.data".
 func (s Schema) family(key string) []string {
-	best, least := "", 3 // more than two edits of the fixed part are not a slip
+	// more than two edits of the fixed part are not a slip
+	best := ""
+	least := 3
 	for _, k := range s.Keys {
 		prefix, _, open := strings.Cut(k.Name, "<")
 		if !open {
@@ -262,7 +270,8 @@ func (s Schema) family(key string) []string {
 		}
 		for n := max(len(prefix)-2, 1); n <= len(prefix)+2 && n < len(key); n++ {
 			if d := near.Distance(strings.ToLower(key[:n]), prefix, least); d < least {
-				best, least = prefix+key[n:], d
+				best = prefix + key[n:]
+				least = d
 			}
 		}
 	}

@@ -34,7 +34,8 @@ func ForeignComment(value string) int {
 // Suspicious warns of the punctuation of other languages in a value: a comment after //, a semicolon at the end, the
 // backslashes of a path. The finding does not contain the value, which may be a password.
 func (r *Report) Suspicious(e Entry) {
-	written, start := e.ValueSpan.Of(r.File.text), e.ValueSpan.Start
+	written := e.ValueSpan.Of(r.File.text)
+	start := e.ValueSpan.Start
 	warn := func(from, to int, reason diag.Phrase) *diag.Problem {
 		p := r.Add(diag.XSuspiciousValue, source.Span{
 			Start: start + from,
@@ -68,7 +69,8 @@ func (r *Report) Suspicious(e Entry) {
 // suspiciousCommand warns of what a properties file does to a shell command: it removes single backslashes, and keeps
 // quotes around the whole value.
 func (r *Report) suspiciousCommand(e Entry) {
-	written, start := e.rest.Of(r.File.text), e.rest.Start
+	written := e.rest.Of(r.File.text)
+	start := e.rest.Start
 	for at := 0; at < len(written)-1; at++ {
 		if written[at] != '\\' {
 			continue

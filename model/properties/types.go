@@ -103,7 +103,8 @@ func List(item Type) Type {
 			return "", &Invalid{Reason: diag.Say("separate the items with commas")}
 		}
 		for text := range strings.SplitSeq(value, ",") {
-			if text = strings.TrimSpace(text); text != "" && item != nil {
+			text = strings.TrimSpace(text)
+			if text != "" && item != nil {
 				if _, invalid := item(text); invalid != nil {
 					return "", invalid
 				}

@@ -80,7 +80,8 @@ func readList(fsys fs.FS, dir string) (Ignore, error) {
 		if line == "" || line[0] == '#' {
 			continue
 		}
-		p, written := pattern{dir: dir}, line
+		p := pattern{dir: dir}
+		written := line
 		line, p.keeps = strings.CutPrefix(line, "!")
 		p.glob, p.folders = strings.CutSuffix(line, "/")
 		p.whole = strings.Contains(p.glob, "/")
@@ -107,7 +108,8 @@ func (list Ignore) Skips(name string, folder bool) bool {
 		if p.folders && !folder {
 			continue
 		}
-		subject, below := name, true
+		subject := name
+		below := true
 		if p.dir != "." {
 			subject, below = strings.CutPrefix(name, p.dir+"/")
 		}

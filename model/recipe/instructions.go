@@ -55,7 +55,9 @@ func ReadInstructions(f *properties.File) (list []Instruction) {
 			if !taken {
 				first[at] = len(list)
 			} else if i.Flaw == Sound {
-				i.Flaw, i.At, i.Other = SamePosition, e.KeySpan, other
+				i.Flaw = SamePosition
+				i.At = e.KeySpan
+				i.Other = other
 			}
 		}
 		list = append(list, i)
@@ -79,18 +81,23 @@ func instructionOf(e properties.Entry) Instruction {
 	if start-1 != e.KeySpan.End { // a key with escapes has other offsets
 		spans = [3]source.Span{e.KeySpan, e.KeySpan, e.KeySpan}
 	}
-	i.Action, i.Verb = strings.ToLower(words[0]), strings.ToLower(words[2])
+	i.Action = strings.ToLower(words[0])
+	i.Verb = strings.ToLower(words[2])
 	n, err := strconv.Atoi(words[1])
 	i.Position = n
 	switch {
 	case !slices.Contains(Actions, i.Action):
-		i.Flaw, i.At = NoAction, spans[0]
+		i.Flaw = NoAction
+		i.At = spans[0]
 	case err != nil || n < 1:
-		i.Flaw, i.At = NoPosition, spans[1]
+		i.Flaw = NoPosition
+		i.At = spans[1]
 	case !slices.Contains(Verbs, i.Verb):
-		i.Flaw, i.At = NoVerb, spans[2]
+		i.Flaw = NoVerb
+		i.At = spans[2]
 	case !fits(i.Verb, e.Value):
-		i.Flaw, i.At = BadParameter, e.ValueSpan
+		i.Flaw = BadParameter
+		i.At = e.ValueSpan
 		if e.Value == "" {
 			i.At = e.KeySpan
 		}
@@ -101,7 +108,8 @@ func instructionOf(e properties.Entry) Instruction {
 // fits reports whether a value is valid for a verb.
 func fits(verb, value string) bool {
 	from, to, arrow := strings.Cut(value, "->")
-	from, to = strings.TrimSpace(from), strings.TrimSpace(to)
+	from = strings.TrimSpace(from)
+	to = strings.TrimSpace(to)
 	switch verb {
 	case "delete":
 		return value != ""

@@ -73,7 +73,8 @@ func commented(text string, at int) bool {
 // readParameters parses up to the closing parenthesis. Commas inside brackets, quotes or comments are not separators.
 func (c *Class) readParameters(text string, start int) bool {
 	c.Inside = source.Span{Start: start, End: start}
-	depth, piece := 0, start
+	depth := 0
+	piece := start
 	for at := start; at < len(text); {
 		switch text[at] {
 		case '#':
@@ -92,7 +93,8 @@ func (c *Class) readParameters(text string, start int) bool {
 				piece = at + 1
 			}
 		case ')':
-			if depth--; depth < 0 {
+			depth--
+			if depth < 0 {
 				c.Inside.End = at
 				c.add(text, piece, at)
 				return true

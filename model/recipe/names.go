@@ -116,7 +116,10 @@ func (n Names) Decode(name string) Meaning {
 
 // exports reports whether a variable is an export, by its local name or with a prefix.
 func (n Names) exports(name string) bool {
-	own := func(local string) bool { _, ok := find(n.Own, local); return ok }
+	own := func(local string) bool {
+		_, ok := find(n.Own, local)
+		return ok
+	}
 	return own(name) || slices.ContainsFunc(n.Prefixes, func(prefix string) bool {
 		return own(strings.TrimPrefix(name, Mangle(prefix)+"_"))
 	})
@@ -130,7 +133,8 @@ func (n Names) imported(name string) (best Meaning, found bool) {
 		}
 		if m, ok := afterPrefix(rest, locals); ok {
 			m.Prefix = prefix
-			best, found = m, true
+			best = m
+			found = true
 		}
 	}
 	return best, found
@@ -150,7 +154,8 @@ func afterPrefix(rest string, locals []string) (Meaning, bool) {
 	}
 	m := Meaning{Role: Imported, Index: index, Local: local}
 	if exported, ok := find(locals, local); ok {
-		m.Local, m.Known = exported, true
+		m.Local = exported
+		m.Known = true
 	}
 	return m, true
 }
@@ -172,7 +177,8 @@ func (n Names) changed(rest string) Meaning {
 	m := Meaning{Role: Changed, Local: rest}
 	for _, locals := range n.Imports { // any order: the smallest name is used
 		if local, ok := find(locals, rest); ok && (!m.Known || local < m.Local) {
-			m.Local, m.Known = local, true
+			m.Local = local
+			m.Known = true
 		}
 	}
 	return m

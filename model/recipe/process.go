@@ -56,7 +56,8 @@ func Commands(text string) (list []Command) {
 			}
 		case *syntax.CallExpr:
 			c.Span = source.Span{Start: int(cmd.Pos().Offset()), End: int(cmd.End().Offset())}
-			if c.Words = unwrapped(text, cmd.Args); len(c.Words) > 0 {
+			c.Words = unwrapped(text, cmd.Args)
+			if len(c.Words) > 0 {
 				list = append(list, c)
 			}
 		}

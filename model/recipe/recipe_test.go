@@ -85,7 +85,9 @@ func TestShell(t *testing.T) {
 // If no shell can parse a script, its text is searched for names.
 func TestBrokenShell(t *testing.T) {
 	s := recipe.Read(recipe.Shell, "if [ $a = ${b} ]; then\n # $no\n  x=Tomcat_${i}_ip \\$no \\${no}\n\"$c\n")
-	if got, want := names(s.Uses), []string{"a", "b", "i", "Tomcat_*_ip", "c"}; !s.Guessed || !slices.Equal(got, want) {
+	got := names(s.Uses)
+	want := []string{"a", "b", "i", "Tomcat_*_ip", "c"}
+	if !s.Guessed || !slices.Equal(got, want) {
 		t.Errorf("guessed %v: %q, want %q", s.Guessed, got, want)
 	}
 }

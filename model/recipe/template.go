@@ -52,7 +52,8 @@ func Tags(text string) (tags []Tag, ok bool) {
 
 // ParseTemplate is Tags with the first error; nil if there is none.
 func ParseTemplate(text string) (tags []Tag, fault *TemplateFault) {
-	open, shut := "{{", "}}"
+	open := "{{"
+	shut := "}}"
 	var inside []string
 	var opened []source.Span
 	fail := func(at source.Span, reason diag.Phrase) { fault = cmp.Or(fault, &TemplateFault{at, reason}) }
@@ -81,7 +82,8 @@ func ParseTemplate(text string) (tags []Tag, fault *TemplateFault) {
 		case t.Kind == TagComment:
 		case t.Kind == TagDelimiters:
 			if words := strings.Fields(strings.Trim(t.Name, "=")); len(words) == 2 {
-				open, shut = words[0], words[1]
+				open = words[0]
+				shut = words[1]
 			} else {
 				fail(t.Span, diag.Say("write two delimiters, as in %s", "{{=<% %>=}}"))
 			}
@@ -93,12 +95,14 @@ func ParseTemplate(text string) (tags []Tag, fault *TemplateFault) {
 		case last < 0 || inside[last] != t.Name:
 			fail(t.Span, diag.Say("%s is not the section that is open here", t.Name))
 		default:
-			inside, opened = inside[:last], opened[:last]
+			inside = inside[:last]
+			opened = opened[:last]
 		}
 		t.Inside = append([]string(nil), inside...)
 		tags = append(tags, t)
 		if t.Kind == TagSection || t.Kind == TagInverted {
-			inside, opened = append(inside, t.Name), append(opened, t.Span)
+			inside = append(inside, t.Name)
+			opened = append(opened, t.Span)
 		}
 		at = end
 	}
@@ -131,7 +135,8 @@ func tagOf(text string, whole source.Span, open, shut int) Tag {
 	for name.End > name.Start && text[name.End-1] <= ' ' {
 		name.End--
 	}
-	t.Name, t.NameSpan = name.Of(text), name
+	t.Name = name.Of(text)
+	t.NameSpan = name
 	return t
 }
 
@@ -144,9 +149,11 @@ func ImportedNames(text string) (uses []Use) {
 			continue
 		}
 		scope := strings.Join(append(append([]string{""}, t.Inside...), ""), ".")
-		name, at := t.Name, t.NameSpan.Start
+		name := t.Name
+		at := t.NameSpan.Start
 		if rest, ok := strings.CutPrefix(name, "vars."); ok && ofImports(scope) {
-			name, at = rest, at+len("vars.")
+			name = rest
+			at += len("vars.")
 		} else if !ofVars(scope) {
 			continue
 		}

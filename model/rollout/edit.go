@@ -29,7 +29,8 @@ func Disable(name, text string, unwanted func(Line) bool) (changed string, disab
 	for _, s := range Parse(name, text).Statements {
 		if at := s.Place(); s.Valid && unwanted(s.Line) {
 			at.Span.End = at.Span.Start
-			edits, disabled = append(edits, source.Edit{Place: at, With: "# "}), append(disabled, s.Line)
+			edits = append(edits, source.Edit{Place: at, With: "# "})
+			disabled = append(disabled, s.Line)
 		}
 	}
 	return source.Apply(text, edits), disabled
@@ -37,7 +38,8 @@ func Disable(name, text string, unwanted func(Line) bool) (changed string, disab
 
 // Gone returns a function that reports whether a change has removed a type of a line, or its last instance.
 func Gone(before, after *model.Application) func(Line) bool {
-	had, has := CensusOf(before), CensusOf(after)
+	had := CensusOf(before)
+	has := CensusOf(after)
 	declares := func(g *model.Graph, typ string) bool { return g.Component(typ) != nil || g.Facet(typ) != nil }
 	gone := func(typ string) bool {
 		return had.Of(typ) > 0 && has.Of(typ) == 0 || declares(before.Graph, typ) && !declares(after.Graph, typ)

@@ -111,7 +111,8 @@ func Parse(name, text string) *File {
 			continue
 		}
 		p := parse(r.words)
-		p.File, p.Number = name, r.number
+		p.File = name
+		p.Number = r.number
 		if len(f.Statements) == MaxLines {
 			f.Problems = append(f.Problems, diag.Problem{
 				Code: diag.XRolloutLine, Place: p.Place(),
@@ -138,14 +139,16 @@ type row struct {
 // rows yields the lines of a text. A lone CR ends a line too, but lines are numbered by LF, as in findings.
 func rows(text string) iter.Seq[row] {
 	return func(yield func(row) bool) {
-		start, number := 0, 1
+		start := 0
+		number := 1
 		for line := range strings.Lines(textfile.EndLines(text)) {
 			code, _, _ := strings.Cut(line, "#")
 			comment := source.Span{Start: start + len(code), End: start + len(line)}.Trim(text)
 			if !yield(row{number, split(code, start), comment}) {
 				return
 			}
-			if start += len(line); text[start-1] == '\n' {
+			start += len(line)
+			if text[start-1] == '\n' {
 				number++
 			}
 		}
@@ -157,7 +160,8 @@ const maxWords = 4 * MaxStages
 
 // split returns the words of a line that starts at an offset. It ignores invisible characters.
 func split(line string, offset int) (words []Word) {
-	start, end := 0, 0
+	start := 0
+	end := 0
 	flush := func() {
 		if end > start {
 			text := strings.Map(textfile.PlainRune, line[start:end])
@@ -168,7 +172,8 @@ func split(line string, offset int) (words []Word) {
 	for at := 0; at < len(line); {
 		r, size := utf8.DecodeRuneInString(line[at:])
 		r = textfile.PlainRune(r)
-		blank, sign := unicode.IsSpace(r), r == ',' || r == '%'
+		blank := unicode.IsSpace(r)
+		sign := r == ',' || r == '%'
 		if (blank || sign) && len(words) < maxWords {
 			flush()
 		}
@@ -178,7 +183,8 @@ func split(line string, offset int) (words []Word) {
 			}
 			end = at + size
 		}
-		if at += size; sign && len(words) < maxWords {
+		at += size
+		if sign && len(words) < maxWords {
 			flush()
 		}
 	}

@@ -58,7 +58,8 @@ func (p *parser) guesses() [][]string {
 		return list
 	}
 	replace := func(n int, with ...string) { list = append(list, slices.Concat(words[:p.at], with, words[p.at+n:])) }
-	word, keywords := strings.ToLower(words[p.at]), p.expected.Keywords
+	word := strings.ToLower(words[p.at])
+	keywords := p.expected.Keywords
 	for n := 1; p.at == 0 && n <= min(2, len(words)); n++ {
 		start := strings.NewReplacer("-", "", "_", "").Replace(strings.ToLower(strings.Join(words[:n], "")))
 		if known := otherStarts[start]; known != "" {

@@ -12,7 +12,8 @@ import (
 // empty line in a row. Invalid lines only lose their indentation. All lines get the line end of the first one.
 func Format(text string) string {
 	var b strings.Builder
-	eol, gap := source.LineEnd(text), false
+	eol := source.LineEnd(text)
+	gap := false
 	for r := range rows(text) {
 		var parts []string
 		if p := parse(r.words); p.Valid {
@@ -58,7 +59,8 @@ func Tokens(text string) []syntax.Token {
 	c := tint.New(text)
 	for r := range rows(text) {
 		for _, w := range parse(r.words).Words {
-			if c.Paint(w.Span, classes[w.Role]); w.Text == "," {
+			c.Paint(w.Span, classes[w.Role])
+			if w.Text == "," {
 				c.Paint(w.Span, syntax.ClassPunct)
 			}
 		}

@@ -58,7 +58,8 @@ func parse(words []Word) *parser {
 		p.duration()
 		p.event()
 	case p.accept("blue-green"):
-		p.Kind, p.Subject.Type = BlueGreen, p.typeName()
+		p.Kind = BlueGreen
+		p.Subject.Type = p.typeName()
 	default:
 		p.fail(diag.Say("a line starts with at least, at most, never, roll, surge, canary, watch or blue-green"))
 	}
@@ -83,7 +84,8 @@ func (p *parser) peek(ahead int) string {
 func (p *parser) take(role Role) string {
 	word := p.peek(0)
 	if word != "" {
-		p.Words[p.at].Role, p.expected = role, Expected{}
+		p.Words[p.at].Role = role
+		p.expected = Expected{}
 		p.at++
 	}
 	return word
@@ -94,7 +96,8 @@ func (p *parser) fail(reason diag.Phrase) {
 	if !p.Valid {
 		return
 	}
-	p.Valid, p.problem = false, diag.Problem{Code: diag.XRolloutLine, Reason: reason}
+	p.Valid = false
+	p.problem = diag.Problem{Code: diag.XRolloutLine, Reason: reason}
 	if len(p.Words) > 0 {
 		p.problem.Place = source.Place{Span: p.Words[min(p.at, len(p.Words)-1)].Span}
 	}
@@ -131,7 +134,8 @@ func (p *parser) either(a string, ifA Kind, b string, ifB Kind) Kind {
 
 func (p *parser) bound() {
 	maxPercent := 100
-	if p.Kind = p.either("least", AtLeast, "most", AtMost); p.Kind == AtMost {
+	p.Kind = p.either("least", AtLeast, "most", AtMost)
+	if p.Kind == AtMost {
 		maxPercent = 200 // a surge can double the instances
 	}
 	p.Amount = p.amount(0, 0, maxPercent)
@@ -139,7 +143,8 @@ func (p *parser) bound() {
 }
 
 func (p *parser) strategy(kind Kind, keyword string) {
-	p.Kind, p.Subject.Type = kind, p.typeName()
+	p.Kind = kind
+	p.Subject.Type = p.typeName()
 	if !p.accept(keyword) {
 		p.fail(diag.Say(`expected "%s"`, keyword))
 	}
@@ -190,7 +195,8 @@ func (p *parser) amount(minNumber, minPercent, maxPercent int) Amount {
 	case !a.Percent && (n < minNumber || n > MaxNumber):
 		p.fail(diag.Say("the number must be from %s to %s", strconv.Itoa(minNumber), strconv.Itoa(MaxNumber)))
 	}
-	if p.take(Number); a.Percent {
+	p.take(Number)
+	if a.Percent {
 		p.take(Number)
 	}
 	return a

@@ -48,7 +48,9 @@ func TestSpellingsMeanTheSame(t *testing.T) {
 		{"1h30m", "1 hour 30 minutes"},
 	} {
 		text := strings.ReplaceAll(everyLine, pair[0], pair[1])
-		if got, found := meaning(text), rollout.Parse("f", text).Problems; got != everyLine || found != nil {
+		got := meaning(text)
+		found := rollout.Parse("f", text).Problems
+		if got != everyLine || found != nil {
 			t.Errorf("%q: %v\n%s", pair, found, got)
 		}
 	}
@@ -98,7 +100,8 @@ func TestMistakes(t *testing.T) {
 			t.Errorf("%s: %v", c.text, found)
 			continue
 		}
-		p, fixed := found[0], ""
+		p := found[0]
+		fixed := ""
 		if p.Fixes != nil {
 			fixed = source.Apply(c.text, p.Fixes[0].Edits)
 		}
@@ -155,7 +158,9 @@ func FuzzParse(f *testing.F) {
 		f.Add(c.text)
 	}
 	f.Fuzz(func(t *testing.T, text string) {
-		lines, formatted, found := meaning(text), rollout.Format(text), rollout.Parse("f", text).Problems
+		lines := meaning(text)
+		formatted := rollout.Format(text)
+		found := rollout.Parse("f", text).Problems
 		if meaning(lines) != lines || meaning(formatted) != lines {
 			t.Errorf("%q is not read back, or differs from %q", lines, formatted)
 		}

@@ -101,7 +101,8 @@ func (p *parser) untilAttribute(at, to int) int {
 func (p *parser) attribute(at, to int) (a *attribute, n, end int) {
 	for i := range attributes {
 		a = &attributes[i]
-		if end = p.words(at, to, a.name); end < 0 {
+		end = p.words(at, to, a.name)
+		if end < 0 {
 			continue
 		}
 		if !a.number {
@@ -138,7 +139,8 @@ func (p *parser) period(a *attribute, at, to int) (seconds, end int) {
 	var words []string
 	var ends []int
 	for s := p.word(at); a.unit != "" && s.Len() > 0 && s.End <= to && len(words) < scalar.MaxWords; s = p.word(s.End) {
-		words, ends = append(words, p.said(s)), append(ends, s.End)
+		words = append(words, p.said(s))
+		ends = append(ends, s.End)
 	}
 	d, n := scalar.Leading(words)
 	if n == 0 || d%time.Second != 0 || d/time.Second > math.MaxInt32 || words[0][0] == '+' {

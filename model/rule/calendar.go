@@ -27,7 +27,8 @@ func (l *line) clock() int {
 		words++
 	}
 	w := l.take(words, syntax.ClassValue)
-	minutes, right := 0, ""
+	minutes := 0
+	right := ""
 	if m := anyClock().FindStringSubmatch(strings.ToLower(w.Text)); m != nil {
 		hour, _ := strconv.Atoi(m[1])
 		minute, _ := strconv.Atoi(m[2]) // 0 if there is none
@@ -36,7 +37,8 @@ func (l *line) clock() int {
 		} else if m[3] == "pm" && hour < 12 {
 			hour += 12
 		}
-		if minutes = hour*60 + minute; minutes <= minutesPerDay {
+		minutes = hour*60 + minute
+		if minutes <= minutesPerDay {
 			right = fmt.Sprintf("%02d:%02d", hour, minute)
 		}
 	}
@@ -62,7 +64,8 @@ func (l *line) days() (days [7]bool) {
 		if !isRange {
 			to = from
 		}
-		day, last := l.day(w, from), l.day(w, to)
+		day := l.day(w, from)
+		last := l.day(w, to)
 		for ; day != last; day = (day + 1) % 7 {
 			days[day] = true
 		}

@@ -35,7 +35,8 @@ func ConditionOf(event string) (c Condition, ok bool) {
 	if n < 2 {
 		return c, false
 	}
-	switch c.Aggregation = Aggregation(strings.ToLower(words[0])); c.Aggregation {
+	c.Aggregation = Aggregation(strings.ToLower(words[0]))
+	switch c.Aggregation {
 	case All:
 		c.Event = words[1]
 		return c, n == 2 && !IsPlatform(c.Event)
@@ -44,8 +45,10 @@ func ConditionOf(event string) (c Condition, ok bool) {
 			return c, false
 		}
 		threshold, err := strconv.ParseFloat(words[n-1], 64)
-		c.Quantity, c.Component, c.Operator, c.Threshold = words[1],
-			strings.Join(words[3:n-2], " "), words[n-2], threshold
+		c.Quantity = words[1]
+		c.Component = strings.Join(words[3:n-2], " ")
+		c.Operator = words[n-2]
+		c.Threshold = threshold
 		return c, err == nil && !math.IsNaN(threshold) && slices.Contains([]string{"<", "<=", ">", ">="}, c.Operator)
 	}
 	return c, false

@@ -67,7 +67,8 @@ func (p *parser) joined(at, to int) (by string, ok bool) {
 				if len(p.Rule.Events) > 0 && by == "" {
 					by = and
 				}
-				name.Start, joint = s.Start, source.Span{}
+				name.Start = s.Start
+				joint = source.Span{}
 			}
 			name.End = s.End
 			continue
@@ -77,7 +78,8 @@ func (p *parser) joined(at, to int) (by string, ok bool) {
 			p.broken(s)
 			return by, false
 		}
-		by, joint = word, s
+		by = word
+		joint = s
 		p.paint(s, syntax.ClassKeyword)
 		p.part(Joint, s, word)
 	}

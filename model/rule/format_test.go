@@ -82,7 +82,9 @@ func law(t *testing.T, text string) {
 	if twice := Format(once); twice != once {
 		t.Errorf("%q\nonce  %q\ntwice %q", text, once, twice)
 	}
-	if before, after := meaning(text), meaning(once); !slices.Equal(before, after) {
+	before := meaning(text)
+	after := meaning(once)
+	if !slices.Equal(before, after) {
 		t.Errorf("%q became\n%q\nbefore %q\nafter  %q", text, once, before, after)
 	}
 }

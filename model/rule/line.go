@@ -37,7 +37,8 @@ func (l *line) fail(w Word, reason diag.Phrase, correction string) {
 	if l.failed {
 		return
 	}
-	l.failed, l.left = true, nil
+	l.failed = true
+	l.left = nil
 	l.paint(w.Span, syntax.ClassBad)
 	found := l.report(l.code, w.Span)
 	found.Reason = reason
@@ -68,7 +69,8 @@ func (l *line) take(n int, class syntax.Class) Word {
 	}
 	n = min(max(n, 1), len(l.left))
 	span := source.Span{Start: l.left[0].Span.Start, End: l.left[n-1].Span.End}
-	l.last, l.left = Word{strings.Join(texts(l.left[:n]), " "), span}, l.left[n:]
+	l.last = Word{strings.Join(texts(l.left[:n]), " "), span}
+	l.left = l.left[n:]
 	l.formatted = append(l.formatted, l.last.Text)
 	l.paint(span, class)
 	return l.last
@@ -147,7 +149,10 @@ func (l *line) number() float64 {
 	}
 	w := l.take(words, syntax.ClassValue)
 	n, err := scalar.Number(w.Text)
-	isNumber := func(text string) bool { _, err := scalar.Number(text); return err == nil }
+	isNumber := func(text string) bool {
+		_, err := scalar.Number(text)
+		return err == nil
+	}
 	whole, fraction, comma := strings.Cut(w.Text, ",")
 	switch bare := strings.TrimRight(w.Text, " %;,"); {
 	case err == nil:

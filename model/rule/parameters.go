@@ -57,12 +57,14 @@ func inValue(commands []byte) bool {
 
 // command parses one command: NAME, or NAME with NAME=VALUE, NAME=VALUE (RUL-9).
 func (p *parser) command(s source.Span) {
-	r, name := &p.Rule, s
+	r := &p.Rule
+	name := s
 	var parameters map[string]string
 	if m := firstParameter().FindStringSubmatchIndex(s.Of(p.bare)); m != nil && !slices.Contains(p.known, p.plain(s)) {
 		with := source.Span{Start: s.Start + m[2], End: s.Start + m[3]}
 		list := p.trim(with.End, s.End)
-		if parameters = command.ParseParameters(strings.ReplaceAll(p.plain(list), `\#`, "#")); parameters != nil {
+		parameters = command.ParseParameters(strings.ReplaceAll(p.plain(list), `\#`, "#"))
+		if parameters != nil {
 			name = p.trim(s.Start, with.Start)
 			p.paint(with, syntax.ClassKeyword)
 			p.paint(list, syntax.ClassValue)

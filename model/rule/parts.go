@@ -103,12 +103,14 @@ func (p *parser) finish() {
 	order := func(a, b Part) int { return a.Span.Start - b.Span.Start }
 	slices.SortStableFunc(p.parts, order)
 	all := make([]Part, 0, len(p.parts)+len(p.comments))
-	end, next := 0, 0
+	end := 0
+	next := 0
 	for _, x := range p.parts {
 		for ; next < len(p.comments) && p.comments[next].Start < x.Span.Start; next++ {
 			all = p.between(all, p.comments[next], end)
 		}
-		all, end = append(all, x), max(end, x.Span.End)
+		all = append(all, x)
+		end = max(end, x.Span.End)
 	}
 	for ; next < len(p.comments); next++ {
 		all = p.between(all, p.comments[next], end)

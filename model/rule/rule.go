@@ -111,7 +111,8 @@ func ParseAmong(name, text string, commands []string) *File { return parse(name,
 
 func parse(name, text string, commands []string) *parser {
 	p := &parser{File: &File{Name: name, canvas: tint.New(text), rest: -1}, text: textfile.Script(text)}
-	p.known, p.Rule.TimeWindow = commands, -1
+	p.known = commands
+	p.Rule.TimeWindow = -1
 	p.file()
 	p.finish()
 	for _, c := range p.comments {

@@ -182,7 +182,9 @@ func TestMeaning(t *testing.T) {
 	for _, w := range slices.Concat(r.Events, r.Commands) {
 		words = append(words, w.Text)
 	}
-	if got, want := strings.Join(words, "|"), "a|b c|stop   it|start it|mail"; got != want {
+	got := strings.Join(words, "|")
+	want := "a|b c|stop   it|start it|mail"
+	if got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
 	if r.Name.Text != "my rule" || r.SleepPeriod != 8 || r.TimeWindow != 60 ||

@@ -54,7 +54,8 @@ func (p *parser) scales(from int) bool {
 
 // keyOf returns the kind of line that a first word probably begins; "" if there is none.
 func keyOf(first string) string {
-	switch first = strings.ToLower(first); {
+	first = strings.ToLower(first)
+	switch {
 	case first == "at":
 		return KeyMinimum
 	case first == "scale" || first == "autoscale" || similar(first, "scale") != "":
@@ -77,9 +78,11 @@ func (p *parser) bareScale(from int) {
 func (p *parser) namedScale(from int) {
 	end, ok := p.end(from)
 	if !ok {
-		if p.scale(from, len(p.bare)); p.Loadable() {
+		p.scale(from, len(p.bare))
+		if p.Loadable() {
 			last := p.lastWord()
-			l, w := p.line(last, diag.XRuleScaleLine), Word{p.plain(last), last}
+			l := p.line(last, diag.XRuleScaleLine)
+			w := Word{p.plain(last), last}
 			l.fail(w, diag.Say(`"end" must follow, because the file begins with "rule"`), "")
 		}
 		return
@@ -97,7 +100,8 @@ func (p *parser) scale(from, to int) {
 	var minimums []*line
 	for _, s := range p.lines(from, to) {
 		l := p.line(s, diag.XRuleScaleLine)
-		first, whole := l.peek(0), Word{p.plain(s), s}
+		first := l.peek(0)
+		whole := Word{p.plain(s), s}
 		key := keyOf(first)
 		switch {
 		case first == "when" || first == "then":
@@ -158,7 +162,8 @@ func (l *line) scaleLine() {
 	s.Quantity = l.name(1, syntax.ClassVariable)
 	l.Readings = append(l.Readings, Reading{s.Quantity, s.Component})
 	l.expect("at", "to", "near", "around", "below", "under", "<", "<=", "=", "==")
-	if s.Target = l.number(); s.Target <= 0 {
+	s.Target = l.number()
+	if s.Target <= 0 {
 		l.fail(l.last,
 			diag.Say("the target must be above 0, not %s, because the load is divided by it", l.last.Text), "")
 	}
@@ -193,7 +198,9 @@ func (l *line) bounds() {
 			l.last.Text+" and "+first.Text)
 	}
 	if !l.failed {
-		l.Rule.Scale.Min, l.Rule.Scale.Max, l.Bounds = least, most, both
+		l.Rule.Scale.Min = least
+		l.Rule.Scale.Max = most
+		l.Bounds = both
 	}
 }
 
@@ -234,7 +241,8 @@ func (l *line) minimumLine() {
 	if from, to, _ := strings.Cut(l.peek(0), "-"); anyClock().MatchString(from) && anyClock().MatchString(to) {
 		l.fail(l.left[0], diag.Say(`expected "%s", not "%s"`, from+" to "+to, l.left[0].Text), from+" to "+to)
 	}
-	if m.From = l.clock(); m.From == minutesPerDay {
+	m.From = l.clock()
+	if m.From == minutesPerDay {
 		l.fail(l.last, diag.Say(`expected "%s", not "%s"`, "00:00", l.last.Text), "")
 	}
 	l.expect("to", "and", "until", "till", "-")

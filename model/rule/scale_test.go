@@ -65,7 +65,8 @@ func (c slip) test(t *testing.T, valid string) {
 		t.Errorf("%q: got %v", c.wrong, found)
 		return
 	}
-	p, fix := found[0], ""
+	p := found[0]
+	fix := ""
 	for _, f := range p.Fixes {
 		fix = f.Edits[0].With
 		if left := withoutHints(source.Apply(text, f.Edits)); len(left) > 0 {
@@ -155,7 +156,8 @@ func TestMinimumsByTimeOfDay(t *testing.T) {
 		now, _ := time.Parse(time.DateOnly, "2027-"+c.start)
 		var got []string
 		for len(got) <= strings.Count(c.want, ",") {
-			least, next := s.Least(now), s.NextChange(now)
+			least := s.Least(now)
+			next := s.NextChange(now)
 			if !next.After(now) {
 				t.Fatalf("%s: after %s comes %s", c.lines, now, next)
 			}

@@ -60,10 +60,12 @@ func duration(text string) (sum time.Duration, cause Cause) {
 	}
 	for first := true; first || rest != ""; first = false {
 		var d time.Duration
-		if d, rest, cause = cutTerm(rest); cause != 0 {
+		d, rest, cause = cutTerm(rest)
+		if cause != 0 {
 			return 0, cause
 		}
-		if sum += d; sum < 0 {
+		sum += d
+		if sum < 0 {
 			return 0, TooLong
 		}
 	}

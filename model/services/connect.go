@@ -40,7 +40,8 @@ func rolesOf(g *model.Graph, members []member) (roles []*role) {
 
 // connect finds the dependencies and the missing imports, by the rules of bind.Links.
 func (m *Map) connect(g *model.Graph, members []member) {
-	roles, exporters := rolesOf(g, members), map[string][]*role{}
+	roles := rolesOf(g, members)
+	exporters := map[string][]*role{}
 	for _, r := range roles {
 		for _, prefix := range bind.Prefixes(g, r.component) {
 			exporters[prefix] = append(exporters[prefix], r)
@@ -78,7 +79,8 @@ func (m *Map) depend(index map[[2]int]int, from, to int, need bind.Need) {
 		m.Dependencies = append(m.Dependencies, d)
 	}
 	d := &m.Dependencies[k]
-	if d.Optional = d.Optional && need.Optional; !slices.Contains(d.Prefixes, need.Prefix) {
+	d.Optional = d.Optional && need.Optional
+	if !slices.Contains(d.Prefixes, need.Prefix) {
 		d.Prefixes = append(d.Prefixes, need.Prefix)
 	}
 }

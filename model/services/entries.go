@@ -39,7 +39,8 @@ func Entries(app *model.Application) (paths []string) {
 	}
 	for path, i := range model.Walk(app.Instances) {
 		if (roots[path] || roots[model.Parent(path)]) && Callable(app.Graph, i) {
-			roots[path], paths = true, append(paths, path)
+			roots[path] = true
+			paths = append(paths, path)
 		}
 	}
 	return paths
@@ -79,7 +80,8 @@ func listeners(g *model.Graph, path string, machine *model.Instance, port uint16
 		if !Callable(g, i) {
 			continue
 		}
-		if all = append(all, path+below); slices.ContainsFunc(model.EffectiveExports(g, path+below, i, ""), matches) {
+		all = append(all, path+below)
+		if slices.ContainsFunc(model.EffectiveExports(g, path+below, i, ""), matches) {
 			paths = append(paths, path+below)
 		}
 	}
@@ -90,7 +92,9 @@ func listeners(g *model.Graph, path string, machine *model.Instance, port uint16
 }
 
 func outermost(app *model.Application) map[string]bool {
-	g, found, called := app.Graph, map[string]bool{}, map[string]bool{}
+	g := app.Graph
+	found := map[string]bool{}
+	called := map[string]bool{}
 	for path, i := range model.Walk(app.Instances) {
 		c := g.Component(i.Component)
 		if !Callable(g, i) || !found[model.Parent(path)] && !slices.ContainsFunc(g.Exports(c), isPort) {
@@ -101,7 +105,10 @@ func outermost(app *model.Application) map[string]bool {
 			called[imp.Prefix] = called[imp.Prefix] || Follows(g, c.Name, imp.Prefix)
 		}
 	}
-	isCalled := func(v model.Variable) bool { prefix, _ := model.SplitName(v.Name); return called[prefix] }
+	isCalled := func(v model.Variable) bool {
+		prefix, _ := model.SplitName(v.Name)
+		return called[prefix]
+	}
 	behind := map[string]bool{}
 	for path, i := range model.Walk(app.Instances) {
 		if !found[path] ||

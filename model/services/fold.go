@@ -52,14 +52,16 @@ type place struct {
 func (f *folder) walk(list []*model.Instance, up place) {
 	for _, i := range list {
 		at := up
-		at.path, at.server = up.path+"/"+i.Name, i
+		at.path = up.path + "/" + i.Name
+		at.server = i
 		if f.seen[at.path] {
 			continue
 		}
 		f.seen[at.path] = true
 		switch {
 		case f.isMachine(i), up.path == "" && f.g.Component(i.Component) == nil:
-			at.machine, at.server = at.path, nil
+			at.machine = at.path
+			at.server = nil
 			if len(i.Children) == 0 {
 				f.m.Idle = append(f.m.Idle, at.path)
 			}
@@ -69,11 +71,13 @@ func (f *folder) walk(list []*model.Instance, up place) {
 		default:
 			at.service = f.serviceOf(i, up.service)
 			s := &f.m.Services[at.service]
-			at.copy, s.Copies = len(s.Copies), append(s.Copies, Copy{Path: at.path, Machine: at.machine})
+			at.copy = len(s.Copies)
+			s.Copies = append(s.Copies, Copy{Path: at.path, Machine: at.machine})
 		}
 		own := member{i, -1}
 		if at.server != nil {
-			f.m.byPath[at.path], own.service = at.service, at.service
+			f.m.byPath[at.path] = at.service
+			own.service = at.service
 		}
 		f.members = append(f.members, own)
 		f.walk(i.Children, at)
@@ -108,11 +112,13 @@ func (f *folder) serviceOf(i *model.Instance, host int) int {
 		k, found = f.known[byValues]
 	}
 	if !found {
-		k, f.hosts = len(f.m.Services), append(f.hosts, host)
+		k = len(f.m.Services)
+		f.hosts = append(f.hosts, host)
 		s := Service{Component: i.Component, Job: f.g.Policy(i.Component).Job, External: model.IsStandIn(i)}
 		f.m.Services = append(f.m.Services, s)
 	}
-	f.known[byName], f.known[byValues] = k, k
+	f.known[byName] = k
+	f.known[byValues] = k
 	return k
 }
 

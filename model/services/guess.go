@@ -70,7 +70,8 @@ func (m *Map) describe(app *model.Application) {
 
 // guess finds the services that name the host of another one: one of its aliases, or its machine.
 func (m *Map) guess(traits map[string]model.Traits) {
-	bearers, known := map[string][]string{}, map[[2]string]bool{}
+	bearers := map[string][]string{}
+	known := map[[2]string]bool{}
 	for _, s := range m.Services {
 		if s.Job || s.External {
 			continue
@@ -90,7 +91,8 @@ func (m *Map) guess(traits map[string]model.Traits) {
 		for host := range strings.FieldsSeq(traits[s.Component].Hosts) {
 			for _, to := range bearers[host] {
 				if pair := [2]string{s.Name, to}; !known[pair] && !slices.Contains(bearers[host], s.Name) {
-					known[pair], m.Guessed = true, append(m.Guessed, Dependency{From: s.Name, To: to})
+					known[pair] = true
+					m.Guessed = append(m.Guessed, Dependency{From: s.Name, To: to})
 				}
 			}
 		}

@@ -29,7 +29,9 @@ func letters(name string) string {
 // usualName returns the name of the instances if the component was named after it, as FrontEnd after front-end, or
 // ShopWeb, which extends Shop, after web. Otherwise it returns the component in lower case.
 func usualName(g *model.Graph, s *Service) string {
-	own, whole, family := path.Base(s.Copies[0].Path), letters(s.Component), ""
+	own := path.Base(s.Copies[0].Path)
+	whole := letters(s.Component)
+	family := ""
 	if c := g.Component(s.Component); c != nil {
 		family = letters(c.Extends.Name)
 	}
@@ -57,7 +59,8 @@ func (m *Map) name(g *model.Graph) {
 	for k := range m.Services {
 		s := &m.Services[k]
 		s.Name = usualName(g, s)
-		if bearers[s.Name] = append(bearers[s.Name], s); len(bearers[s.Name]) == 2 {
+		bearers[s.Name] = append(bearers[s.Name], s)
+		if len(bearers[s.Name]) == 2 {
 			ambiguous = append(ambiguous, s.Name)
 		}
 	}

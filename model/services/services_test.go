@@ -93,7 +93,9 @@ func TestWorkGrowsWithTheCopies(t *testing.T) {
 		app := application(fmt.Sprintf("VM a { count: %d; Peer p {} ShopWeb web {} Account x {} }", n))
 		return testing.AllocsPerRun(1, func() { services.Of(app) })
 	}
-	if few, many := work(100), work(1000); many > 12*few {
+	few := work(100)
+	many := work(1000)
+	if many > 12*few {
 		t.Errorf("%v allocations for 100 copies, %v for 1000", few, many)
 	}
 }

@@ -15,7 +15,8 @@ func Apply(text string, edits []Edit) string {
 	var b strings.Builder
 	at := 0
 	for _, e := range edits {
-		start, end := min(e.Place.Span.Start, len(text)), min(e.Place.Span.End, len(text))
+		start := min(e.Place.Span.Start, len(text))
+		end := min(e.Place.Span.End, len(text))
 		if start < at || end < start {
 			continue
 		}

@@ -33,7 +33,8 @@ func (s Span) Trim(text string) Span {
 
 // Of returns the text in the span. Parts outside of the text are left out.
 func (s Span) Of(text string) string {
-	start, end := max(0, min(s.Start, len(text))), max(0, min(s.End, len(text)))
+	start := max(0, min(s.Start, len(text)))
+	end := max(0, min(s.End, len(text)))
 	if start >= end {
 		return ""
 	}
@@ -121,7 +122,8 @@ func (l *Lines) Start(line int) int {
 
 // Span returns the span of a line, counted from 1, without its line end.
 func (l *Lines) Span(line int) Span {
-	start, end := l.Start(line), len(l.text)
+	start := l.Start(line)
+	end := len(l.text)
 	if line < len(l.starts) {
 		end = l.starts[max(line, 1)] - 1
 	}

@@ -105,7 +105,8 @@ func TestEditedLines(t *testing.T) {
 			}
 			for h := range head + 1 {
 				for e := range tail + 1 {
-					got, want := NewLines(old).Edited(text, h, e), NewLines(text)
+					got := NewLines(old).Edited(text, h, e)
+					want := NewLines(text)
 					if !reflect.DeepEqual(got, want) {
 						t.Fatalf("%q to %q with %d and %d bytes in common: %v, want %v", old, text, h, e, got, want)
 					}

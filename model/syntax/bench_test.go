@@ -45,7 +45,8 @@ func BenchmarkReparse(b *testing.B) {
 		b.Run(fmt.Sprintf("%dlines", lines), func(b *testing.B) {
 			text := ofLines(lines)
 			at := len(text)/2 + strings.Index(text[len(text)/2:], "script;")
-			tree, typed := Parse(text), text[:at]+"x"+text[at:]
+			tree := Parse(text)
+			typed := text[:at] + "x" + text[at:]
 			b.ReportAllocs()
 			for b.Loop() {
 				tree = tree.Reparse(typed)

@@ -30,10 +30,12 @@ func (t *Tree) Fixes(e Error) []diag.Fix {
 	case diag.POneBlockPerLine:
 		title, edits = t.splitLine(span)
 	case diag.PCCBracketMissing:
-		title, edits = diag.Say("Close the block"), t.closeBlocks(c, len(t.text))
+		title = diag.Say("Close the block")
+		edits = t.closeBlocks(c, len(t.text))
 	case diag.PInvalidProperty, diag.PInvalidPropertyOrInstance:
 		if end := at + len(c.text); span.Start >= end {
-			title, edits = diag.Say("Close the block before this one"), t.closeBlocks(c, end)
+			title = diag.Say("Close the block before this one")
+			edits = t.closeBlocks(c, end)
 		}
 	}
 	if edits == nil || !t.better(at, c, edits) {
@@ -82,7 +84,8 @@ func (t *Tree) endLine(line source.Span) (diag.Phrase, []source.Edit) {
 			}
 		}
 		joints = append(joints, replace(source.Span{Start: end, End: start}, " "))
-		if end = start + len(next); strings.HasSuffix(next, ";") {
+		end = start + len(next)
+		if strings.HasSuffix(next, ";") {
 			return diag.Say("Write the list on one line"), joints
 		}
 	}
@@ -119,13 +122,15 @@ func (t *Tree) addBracket(c *Chunk, at int, header source.Span) (diag.Phrase, []
 
 // openAlone moves the text after an opening bracket to the next line, and a closing bracket to the line after that.
 func (t *Tree) openAlone(header source.Span) (diag.Phrase, []source.Edit) {
-	text, indent := header.Of(t.text), t.indent(header.Start)
+	text := header.Of(t.text)
+	indent := t.indent(header.Start)
 	bracket := strings.IndexByte(text, '{')
 	rest := Trim(text[bracket+1:])
 	body, closes := strings.CutSuffix(rest, "}")
 	end := LineEnd(t.text[header.End:])
 	var b strings.Builder
-	if body = Trim(body); body != "" {
+	body = Trim(body)
+	if body != "" {
 		b.WriteString(end + indent + "\t" + body)
 	}
 	if closes {
@@ -222,8 +227,10 @@ func firstSemicolon(line string) int {
 // new error on a valid line.
 func (t *Tree) better(at int, c *Chunk, edits []source.Edit) bool {
 	end := t.Settled(at + len(c.text))
-	before, after := Parse(t.text[at:end]), Parse(withEdits(t.text[at:end], at, edits))
-	was, now := before.faults(), after.faults()
+	before := Parse(t.text[at:end])
+	after := Parse(withEdits(t.text[at:end], at, edits))
+	was := before.faults()
+	now := after.faults()
 	// The order does not matter, because one additional error is enough.
 	for code, lines := range now {
 		if len(lines) > len(was[code]) && !stood(was, lines) {
@@ -258,7 +265,8 @@ func withEdits(text string, at int, edits []source.Edit) string {
 // mixes reports whether edits turn the file into a mixture of both languages, because text after an error was ignored
 // before (DEV-7).
 func (t *Tree) mixes(part *Tree, edits []source.Edit) bool {
-	has, more := kindsOf(t.entries), kindsOf(part.entries)
+	has := kindsOf(t.entries)
+	more := kindsOf(part.entries)
 	graph := has[Component] || has[Facet] || more[Component] || more[Facet]
 	if !graph || !has[Instance] && !more[Instance] {
 		return false

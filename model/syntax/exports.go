@@ -108,12 +108,14 @@ func (s *exportScanner) defaultValue(e *Export) {
 	stop := s.until(`,"`)
 	start, end := trim(s.value, s.at, stop)
 	if stop == len(s.value) || s.value[stop] == ',' {
-		e.Value, e.ValueSpan = s.value[start:end], source.Span{Start: start, End: end}
+		e.Value = s.value[start:end]
+		e.ValueSpan = source.Span{Start: start, End: end}
 		e.HasValue = start < end
 		s.at = stop
 		return
 	}
-	e.HasValue, e.Quoted = true, true
+	e.HasValue = true
+	e.Quoted = true
 	s.at = stop + 1
 	if start < end {
 		s.broken(e, start, stop)
@@ -126,7 +128,8 @@ func (s *exportScanner) defaultValue(e *Export) {
 func (s *exportScanner) quoted(e *Export) {
 	open := s.at
 	shut := s.until(`"`)
-	e.Value, e.ValueSpan = s.value[open:shut], source.Span{Start: open, End: shut}
+	e.Value = s.value[open:shut]
+	e.ValueSpan = source.Span{Start: open, End: shut}
 	s.at = shut
 	if shut == len(s.value) {
 		s.broken(e, open-1, shut)
@@ -144,7 +147,8 @@ func (s *exportScanner) quoted(e *Export) {
 // broken reports a value with wrong quotes.
 func (s *exportScanner) broken(e *Export, start, end int) {
 	if e.ValueSpan == (source.Span{}) {
-		e.Value, e.ValueSpan = s.value[start:end], source.Span{Start: start, End: end}
+		e.Value = s.value[start:end]
+		e.ValueSpan = source.Span{Start: start, End: end}
 	}
 	s.fault(diag.PMInvalidExportComplexValue, e.Name, source.Span{Start: start, End: end})
 }

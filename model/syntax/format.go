@@ -56,7 +56,8 @@ func sections(t *Tree) []section {
 func (s *section) split() {
 	for n := range s.chunk.Nodes() {
 		if n.Kind() != Blank && n.Kind() != Comment {
-			s.item, s.hasItem = n, true
+			s.item = n
+			s.hasItem = true
 			return
 		}
 		s.lead = append(s.lead, n)
@@ -130,7 +131,8 @@ func WithoutComments(text string) string {
 
 // dropComment copies the lines before a node that close blocks, then the first line of the node without its comment.
 func dropComment(b *strings.Builder, n Node, at int) int {
-	text, end := n.chunk.text, n.lineEnd()
+	text := n.chunk.text
+	end := n.lineEnd()
 	dropClosingComments(b, text[at:n.node().start])
 	switch n.Kind() {
 	case Comment:

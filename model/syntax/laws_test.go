@@ -33,7 +33,9 @@ func TestReparseEqualsParseForMesses(t *testing.T) {
 		for range 6 {
 			next := edited(r, tree.Text())
 			again := tree.Reparse(next)
-			if got, want := dump(again), dump(Parse(next)); got != want {
+			got := dump(again)
+			want := dump(Parse(next))
+			if got != want {
 				t.Fatalf("seed=%d: from %q to %q\nreparsed\n%s\nparsed\n%s", seed, tree.Text(), next, got, want)
 			}
 			unique(t, again)
@@ -67,7 +69,9 @@ func FuzzReparse(f *testing.F) {
 		gone = max(0, min(gone, len(text)-at))
 		next := text[:at] + put + text[at+gone:]
 		again := Parse(text).Reparse(next)
-		if got, want := dump(again), dump(Parse(next)); got != want {
+		got := dump(again)
+		want := dump(Parse(next))
+		if got != want {
 			t.Fatalf("from %q to %q\nreparsed\n%s\nparsed\n%s", text, next, got, want)
 		}
 		unique(t, again)
@@ -235,7 +239,9 @@ func formatLaws(t *testing.T, text string) {
 	if twice := Format(once); twice != once {
 		t.Fatalf("%q becomes\n%q, then\n%q", text, once, twice)
 	}
-	if before, after := len(commentsOf(text)), len(commentsOf(once)); before != after {
+	before := len(commentsOf(text))
+	after := len(commentsOf(once))
+	if before != after {
 		t.Fatalf("%d comments of %q became %d in %q", before, text, after, once)
 	}
 	bare := WithoutComments(text)

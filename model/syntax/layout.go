@@ -4,7 +4,8 @@ import "strings"
 
 // property writes "name: value;". It keeps words before the name.
 func (p *printer) property(n Node) {
-	text, name := p.chunk.text, Clean(n.Name().Of(p.chunk.text))
+	text := p.chunk.text
+	name := Clean(n.Name().Of(p.chunk.text))
 	inInstance := p.chunk.nodes[p.chunk.item].kind == Instance
 	if before := n.Before(); before.Len() > 0 {
 		p.span(before)
@@ -47,7 +48,8 @@ func (p *printer) typeValue(name, value string) {
 	case "imports":
 		p.imports(value)
 	case "installer":
-		if value = Trim(value); strings.EqualFold(value, "iaas") {
+		value = Trim(value)
+		if strings.EqualFold(value, "iaas") {
 			value = "target" // never a legacy form (DSL-92)
 		}
 		p.text(value)

@@ -14,13 +14,15 @@ var byteClasses = classes()
 
 func classes() (c [256]uint8) {
 	for b := 'a'; b <= 'z'; b++ {
-		c[b], c[b-'a'+'A'] = letterByte, letterByte
+		c[b] = letterByte
+		c[b-'a'+'A'] = letterByte
 	}
 	c['_'] = letterByte
 	for b := '0'; b <= '9'; b++ {
 		c[b] = digitByte
 	}
-	c['-'], c['.'] = joinByte, joinByte
+	c['-'] = joinByte
+	c['.'] = joinByte
 	for _, b := range " \t\n\v\f\r" {
 		c[b] = spaceByte
 	}

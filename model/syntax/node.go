@@ -109,7 +109,9 @@ func (n Node) Name() source.Span {
 
 // Bracket returns the span of the opening brackets of a header; empty if they are missing.
 func (n Node) Bracket() source.Span {
-	text, head, at := n.chunk.text, n.Head(), int(n.node().nameEnd)
+	text := n.chunk.text
+	head := n.Head()
+	at := int(n.node().nameEnd)
 	if !n.Opens() {
 		return source.Span{Start: head.End, End: head.End}
 	}
@@ -134,7 +136,8 @@ func (n Node) CutShort() bool { return n.node().flags&cutShort != 0 }
 
 // Close returns the span of the closing bracket of a block; an empty span at the end of the block if it is missing.
 func (n Node) Close() source.Span {
-	text, end := n.chunk.text, int(n.node().limit)
+	text := n.chunk.text
+	end := int(n.node().limit)
 	if n.node().flags&(closed|emptied) != closed {
 		return source.Span{Start: end, End: end}
 	}
@@ -148,7 +151,8 @@ func (n Node) Close() source.Span {
 // Value returns the value of a property: from the first non-blank character after the colon up to the last semicolon,
 // including blanks before it (DSL-11).
 func (n Node) Value() source.Span {
-	text, d := n.chunk.text, n.node()
+	text := n.chunk.text
+	d := n.node()
 	end := int(d.tail)
 	if d.kind != Property {
 		return source.Span{Start: end, End: end}
@@ -179,13 +183,16 @@ func (n Node) Before() source.Span {
 
 // Comment returns the comment of the first line, from its # to the last non-blank character; empty if there is none.
 func (n Node) Comment() source.Span {
-	text, d := n.chunk.text, n.node()
+	text := n.chunk.text
+	d := n.node()
 	return commentAfter(text, int(d.tail), n.lineEnd())
 }
 
 // CloseComment returns the comment after the closing bracket of a block; empty if there is none.
 func (n Node) CloseComment() source.Span {
-	text, at, end := n.chunk.text, n.Close(), int(n.node().limit)
+	text := n.chunk.text
+	at := n.Close()
+	end := int(n.node().limit)
 	if at.Len() == 0 {
 		return at
 	}

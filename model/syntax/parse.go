@@ -39,8 +39,12 @@ type parser struct {
 
 // chunk parses the chunk that starts at an offset: blank lines and comments, then one construct.
 func (p *parser) chunk(at int) *Chunk {
-	p.base, p.next, p.reach = at, at, at
-	p.nodes, p.errs, p.stack = p.nodes[:0], nil, p.stack[:0]
+	p.base = at
+	p.next = at
+	p.reach = at
+	p.nodes = p.nodes[:0]
+	p.errs = nil
+	p.stack = p.stack[:0]
 	bom := at == 0 && strings.HasPrefix(p.text, byteOrderMark)
 	if bom {
 		p.next = len(byteOrderMark)
@@ -60,7 +64,8 @@ func (p *parser) chunk(at int) *Chunk {
 	if item < 0 {
 		p.reach = len(p.text) + 1
 		if len(p.nodes) == 0 {
-			p.line, p.shape = p.next, shape{}
+			p.line = p.next
+			p.shape = shape{}
 			p.push()
 		}
 		item = len(p.nodes) - 1
@@ -124,12 +129,14 @@ func (s *shape) spread(line string) {
 	}
 	s.end = end(s.name, s.end)
 	s.tail = end(s.head, s.tail)
-	s.name, s.head = at[s.name], at[s.head]
+	s.name = at[s.name]
+	s.head = at[s.head]
 }
 
 // push adds the node of the current line. Its faults become errors.
 func (p *parser) push() {
-	s, at := &p.shape, p.line-p.base
+	s := &p.shape
+	at := p.line - p.base
 	p.nodes = append(p.nodes, node{
 		kind: s.kind, flags: s.flags,
 		start: uint32(at), limit: uint32(p.next - p.base), next: uint32(len(p.nodes) + 1),
@@ -237,7 +244,8 @@ func (p *parser) block() {
 
 // shut ends a block at an offset of the text.
 func (p *parser) shut(i, at int) {
-	p.nodes[i].limit, p.nodes[i].next = uint32(at-p.base), uint32(len(p.nodes))
+	p.nodes[i].limit = uint32(at - p.base)
+	p.nodes[i].next = uint32(len(p.nodes))
 }
 
 // shutAll ends every open block at an offset.
@@ -291,7 +299,8 @@ func (p *parser) giveBack() {
 func (p *parser) finish(item int, bom bool) *Chunk {
 	c := Chunk{text: p.text[p.base:p.next], errs: p.errs, item: int32(item), ahead: max(0, p.reach-p.next), bom: bom}
 	if p.own {
-		c.text, c.nodes = strings.Clone(c.text), slices.Clone(p.nodes)
+		c.text = strings.Clone(c.text)
+		c.nodes = slices.Clone(p.nodes)
 		own := new(Chunk)
 		*own = c
 		return own
@@ -301,7 +310,8 @@ func (p *parser) finish(item int, bom bool) *Chunk {
 		p.nodeRoom = make([]node, max(min(nodeSlab, rest/4), len(p.nodes)))
 	}
 	n := len(p.nodes)
-	c.nodes, p.nodeRoom = p.nodeRoom[:n:n], p.nodeRoom[n:]
+	c.nodes = p.nodeRoom[:n:n]
+	p.nodeRoom = p.nodeRoom[n:]
 	copy(c.nodes, p.nodes)
 	if len(p.chunkRoom) == 0 {
 		p.chunkRoom = make([]Chunk, min(chunkSlab, 1+rest/16))

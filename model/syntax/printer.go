@@ -26,7 +26,9 @@ func (p *printer) section(s section) {
 	p.chunk = s.chunk
 	if s.verbatim {
 		p.out = append(p.out, s.chunk.text...)
-		p.fresh, p.blank, p.afterBlock = false, false, false
+		p.fresh = false
+		p.blank = false
+		p.afterBlock = false
 		return
 	}
 	p.blank = p.blank || p.afterBlock
@@ -60,7 +62,8 @@ func (p *printer) begin() {
 	if p.blank && !p.fresh {
 		p.text(p.eol)
 	}
-	p.blank, p.fresh = false, false
+	p.blank = false
+	p.fresh = false
 	for range p.depth {
 		p.out = append(p.out, '\t')
 	}
@@ -117,7 +120,8 @@ func (p *printer) node(n Node) {
 
 // faulty reports whether the line of a node has an error. Errors of a chunk are in the order of its lines.
 func (p *printer) faulty(n Node) bool {
-	errs, start := p.chunk.errs, n.Head().Start
+	errs := p.chunk.errs
+	start := n.Head().Start
 	i := sort.Search(len(errs), func(i int) bool { return errs[i].Span.Start >= start })
 	return i < len(errs) && errs[i].Span.Start == start
 }
@@ -144,7 +148,9 @@ func readsAsKeyword(name string) bool {
 // body writes the content of a block and its closing bracket.
 func (p *printer) body(n Node) {
 	owner := p.owner
-	p.owner, p.fresh, p.blank = n, true, false
+	p.owner = n
+	p.fresh = true
+	p.blank = false
 	p.depth++
 	inRun := false
 	for child := range n.Children() {
@@ -155,7 +161,9 @@ func (p *printer) body(n Node) {
 		p.node(child)
 	}
 	p.depth--
-	p.owner, p.fresh, p.blank = owner, false, false
+	p.owner = owner
+	p.fresh = false
+	p.blank = false
 	p.begin()
 	p.text("}")
 	p.end(n.Close().End, n.CloseComment())

@@ -40,7 +40,9 @@ func (s *shape) fault(code diag.Code) {
 
 // bad marks the line as one that cannot be parsed.
 func (s *shape) bad(code diag.Code) {
-	s.kind, s.name, s.end = Bad, s.tail, s.tail
+	s.kind = Bad
+	s.name = s.tail
+	s.end = s.tail
 	s.fault(code)
 }
 
@@ -52,11 +54,13 @@ func scanTrivia(line string, s *shape) bool {
 	case s.head == s.tail:
 		s.kind = Blank
 	case line[s.head] == '#':
-		s.kind, s.tail = Comment, s.head
+		s.kind = Comment
+		s.tail = s.head
 	default:
 		return false
 	}
-	s.name, s.end = s.head, s.head
+	s.name = s.head
+	s.end = s.head
 	return true
 }
 
@@ -68,7 +72,8 @@ func scanTop(line string, s *shape) {
 	s.dropComment(line)
 	kind, after := keyword(line[s.head:s.tail])
 	if after < 0 {
-		kind, after = Component, 0
+		kind = Component
+		after = 0
 	}
 	if kind == Import {
 		s.importLine(line, s.head+after)
@@ -223,7 +228,9 @@ func (s *shape) nested(line string) bool {
 // close parses a line that starts with a closing bracket.
 func (s *shape) close(line string) {
 	s.dropComment(line)
-	s.kind, s.name, s.end = closing, s.head, s.head+1
+	s.kind = closing
+	s.name = s.head
+	s.end = s.head + 1
 	if s.tail > s.head+1 {
 		s.fault(diag.PCCBracketExtraCharacters)
 	}
@@ -250,7 +257,9 @@ func (s *shape) property(line string, owner Kind) bool {
 			start--
 		}
 		if start < end {
-			s.kind, s.name, s.end = Property, start, end
+			s.kind = Property
+			s.name = start
+			s.end = end
 			s.value(line, colon+1, quotingOf(owner, line[start:end]))
 			return true
 		}

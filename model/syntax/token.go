@@ -44,7 +44,8 @@ func (t *Tree) Tokens(span source.Span) iter.Seq[Token] {
 				return
 			}
 			p := painter{text: e.chunk.text, base: e.start, window: span.Shift(-e.start), yield: yield}
-			if p.chunk(e.chunk); p.done {
+			p.chunk(e.chunk)
+			if p.done {
 				return
 			}
 		}
@@ -137,7 +138,8 @@ func (p *painter) rest(at, end, punctuation int) {
 }
 
 func (p *painter) property(n Node) {
-	name, value := n.Name(), n.Value()
+	name := n.Name()
+	value := n.Value()
 	inInstance := n.chunk.nodes[n.chunk.item].kind == Instance
 	word := Clean(name.Of(p.text))
 	p.span(n.Before(), ClassBad)

@@ -36,7 +36,8 @@ func (e entry) end() int { return e.start + len(e.chunk.text) }
 
 // Parse parses a text. It never fails: text that cannot be parsed becomes Bad nodes and Errors.
 func Parse(text string) *Tree {
-	clean, read := textfile.Clean(text), text
+	clean := textfile.Clean(text)
+	read := text
 	if !clean {
 		read = textfile.Level(text, filler)
 	}
@@ -120,7 +121,8 @@ func (c *Chunk) fits(text string, at int) bool {
 const stride = 1 << 12
 
 func commonPrefix(a, b string) int {
-	n, limit := 0, min(len(a), len(b))
+	n := 0
+	limit := min(len(a), len(b))
 	for n+stride <= limit && a[n:n+stride] == b[n:n+stride] {
 		n += stride
 	}
@@ -131,7 +133,8 @@ func commonPrefix(a, b string) int {
 }
 
 func commonSuffix(a, b string) int {
-	n, limit := 0, min(len(a), len(b))
+	n := 0
+	limit := min(len(a), len(b))
 	for n+stride <= limit && a[len(a)-n-stride:len(a)-n] == b[len(b)-n-stride:len(b)-n] {
 		n += stride
 	}

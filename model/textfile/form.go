@@ -77,7 +77,8 @@ func Decode(data []byte) (string, Form) {
 		return text, Form{Encoding: Binary}
 	case utf8.Valid(data):
 	case isWindows1252(data):
-		text, form.Encoding = decode1252(data), Windows1252
+		text = decode1252(data)
+		form.Encoding = Windows1252
 	default:
 		return text, Form{Encoding: Unknown}
 	}
@@ -104,9 +105,11 @@ func newLines(text string) (string, bool) {
 func (f Form) Encode(text string) (data []byte, as Form) {
 	written := text
 	if f.Separator != 0 {
-		body, end := text, ""
+		body := text
+		end := ""
 		if f.FinalLF && strings.HasSuffix(text, "\n") {
-			body, end = text[:len(text)-1], "\n"
+			body = text[:len(text)-1]
+			end = "\n"
 		}
 		written = strings.ReplaceAll(body, "\n", string(f.Separator)) + end
 	}
@@ -143,13 +146,15 @@ func decodeUTF16(data []byte) (string, Form, bool) {
 		return "", Form{}, false
 	case bytes.HasPrefix(data, []byte{0xFF, 0xFE}):
 	case bytes.HasPrefix(data, []byte{0xFE, 0xFF}):
-		order, form.Encoding = binary.BigEndian, UTF16BE
+		order = binary.BigEndian
+		form.Encoding = UTF16BE
 	default:
 		return "", Form{}, false
 	}
 	units := make([]uint16, len(data)/2-1)
 	for i := range units {
-		if units[i] = order.Uint16(data[2*i+2:]); units[i] == 0 || i == 0 && units[i] == 0xFEFF {
+		units[i] = order.Uint16(data[2*i+2:])
+		if units[i] == 0 || i == 0 && units[i] == 0xFEFF {
 			return "", Form{}, false // UTF-32, or not a text
 		}
 	}

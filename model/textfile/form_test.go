@@ -67,7 +67,8 @@ func TestDecode(t *testing.T) {
 
 // A text that the form of its file cannot represent is saved as UTF-8, and the caller learns this.
 func TestEncodeWhatDoesNotFit(t *testing.T) {
-	latin, mac := textfile.Form{Encoding: textfile.Windows1252}, textfile.Form{OldMac: true}
+	latin := textfile.Form{Encoding: textfile.Windows1252}
+	mac := textfile.Form{OldMac: true}
 	for _, c := range []struct {
 		form textfile.Form
 		text string

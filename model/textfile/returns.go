@@ -14,11 +14,16 @@ func EndLines(text string) string {
 // EndConstructs is EndLines for graphs and instances, where a CR inside a construct is ignored (DSL-3). It ends a line
 // only after a comment and after a construct, because two constructs cannot share a line (DSL-7).
 func EndConstructs(text string) string {
-	seen, last, commented := 0, byte(0), false // the text before the CR in its line
+	// the text before the CR in its line
+	seen := 0
+	last := byte(0)
+	commented := false
 	return endLines(text, func(text string, start, end int) bool {
 		before := text[seen:start]
 		if n := strings.LastIndexByte(before, '\n'); n >= 0 {
-			before, last, commented = before[n+1:], 0, false
+			before = before[n+1:]
+			last = 0
+			commented = false
 		}
 		seen = end
 		commented = commented || strings.IndexByte(before, '#') >= 0
@@ -27,7 +32,8 @@ func EndConstructs(text string) string {
 		}
 		ends := commented || strings.IndexByte(";{}", last) >= 0
 		if ends {
-			last, commented = 0, false
+			last = 0
+			commented = false
 		}
 		return ends
 	})

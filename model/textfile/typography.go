@@ -55,7 +55,8 @@ func (o Odd) Name(text string) string {
 func Odds(text string) (found []Odd) {
 	text = EndConstructs(text)
 	for at := firstSuspect(text, 0); at < len(text); at = firstSuspect(text, at) {
-		start, end := strings.LastIndexByte(text[:at], '\n')+1, len(text)
+		start := strings.LastIndexByte(text[:at], '\n') + 1
+		end := len(text)
 		if n := strings.IndexByte(text[at:], '\n'); n >= 0 {
 			end = at + n
 		}
@@ -150,7 +151,8 @@ func Kept(s string) iter.Seq2[int, int] {
 		at := len(s) - len(strings.TrimLeftFunc(s, blank))
 		end := max(at, len(strings.TrimRightFunc(s, blank)))
 		for i, r := range s[at:end] {
-			if i += at; isInvisible(r) && !joins(r, s[:i], s[i+utf8.RuneLen(r):]) {
+			i += at
+			if isInvisible(r) && !joins(r, s[:i], s[i+utf8.RuneLen(r):]) {
 				if i > at && !yield(at, i) {
 					return
 				}
@@ -231,12 +233,14 @@ func oddsOfLine(text string, start, end int, found []Odd) []Odd {
 			}
 			shut += next
 			r, n = utf8.DecodeRuneInString(text[shut:end])
-			if next = shut + n; r != '"' {
+			next = shut + n
+			if r != '"' {
 				found = append(found, Odd{Start: shut, End: next, With: `"`, Closes: true})
 			}
 		case r == '«' && !unpaired && opensValue(text[start:at]):
 			if pair := guillemets(text[:end], at); pair != nil {
-				found, next = append(found, pair...), pair[1].End
+				found = append(found, pair...)
+				next = pair[1].End
 			}
 		case isBlank(r):
 			o := Odd{Start: at, End: next, With: " "}

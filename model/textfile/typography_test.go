@@ -62,8 +62,9 @@ func TestTrim(t *testing.T) {
 }
 
 func TestPlain(t *testing.T) {
-	if got, want := textfile.Plain("\uFEFF“/vm/my\u00a0server”\u202fstart\u200b 5m\n"),
-		"\"/vm/my server\" start 5m\n"; got != want {
+	got := textfile.Plain("\uFEFF“/vm/my\u00a0server”\u202fstart\u200b 5m\n")
+	want := "\"/vm/my server\" start 5m\n"
+	if got != want {
 		t.Errorf("%q, want %q", got, want)
 	}
 }
@@ -105,7 +106,8 @@ func BenchmarkOdds(b *testing.B) {
 func TestCleanAtEachOffset(t *testing.T) {
 	for n := range 50 {
 		for at := range n {
-			before, after := strings.Repeat("a", at), strings.Repeat("b", n-at)
+			before := strings.Repeat("a", at)
+			after := strings.Repeat("b", n-at)
 			if !textfile.Clean(before + "é" + after) {
 				t.Errorf("a letter at %d of %d is odd", at, n)
 			}

@@ -59,7 +59,8 @@ func isWindows1252(data []byte) bool {
 		if r, n := utf8.DecodeRune(data[i:]); r != utf8.RuneError || n > 1 {
 			return false
 		}
-		start, end := i, i+1
+		start := i
+		end := i + 1
 		for start > 0 && isLetter(data[start-1]) {
 			start--
 		}
@@ -83,7 +84,8 @@ const (
 // isWord reports whether the byte at an offset can be part of the letters from start to end.
 func isWord(data []byte, start, at, end int) bool {
 	c := data[at]
-	before, after := at > start, at+1 < end
+	before := at > start
+	after := at+1 < end
 	switch {
 	case c < 0xA0 && high[c-0x80] == 0:
 		return false
@@ -93,10 +95,12 @@ func isWord(data []byte, start, at, end int) bool {
 	case before && isUpper(c) && isLower(data[at-1]):
 		return false
 	}
-	plain, run := 0, 0
+	plain := 0
+	run := 0
 	for _, other := range data[start:end] {
 		if other < utf8.RuneSelf {
-			plain, run = plain+1, 0
+			plain++
+			run = 0
 		} else if run++; run > 2 {
 			return false
 		}

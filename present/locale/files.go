@@ -15,7 +15,8 @@ var frenchLines = sync.OnceValues(func() (patterns, map[string]string) {
 	var formats []i18n.Text
 	translations := map[string]string{}
 	for english, french := range entriesOf(lineFiles) {
-		formats, translations[english] = append(formats, i18n.FromKey(english)), french
+		formats = append(formats, i18n.FromKey(english))
+		translations[english] = french
 	}
 	return newPatterns(formats), translations
 })

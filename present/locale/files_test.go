@@ -36,7 +36,8 @@ func TestTranslatedCommentsAreStillWritten(t *testing.T) {
 func TestSamplesAndExercisesHaveFrenchComments(t *testing.T) {
 	model := regexp.MustCompile(`(\.(graph|instances|commands|drl|measures|rollout)|` +
 		`/(application|recipe|target)\.properties)$`)
-	other, comment := regexp.MustCompile(`/(packages|samplestest)/`), regexp.MustCompile(`(?m)# .*|^description.*`)
+	other := regexp.MustCompile(`/(packages|samplestest)/`)
+	comment := regexp.MustCompile(`(?m)# .*|^description.*`)
 	root := os.DirFS("../..")
 	for _, folder := range []string{"samples", "course/exercises"} {
 		err := fs.WalkDir(root, folder, func(name string, _ fs.DirEntry, err error) error {

@@ -36,7 +36,8 @@ var (
 
 // checkScreens checks the texts of the terminal and the console, among all texts with their places.
 func checkScreens(t *testing.T, texts map[string]string) {
-	screen, aboutSamples := regexp.MustCompile(`/(tui|present|console|explain)/`), regexp.MustCompile(`tour\.go`)
+	screen := regexp.MustCompile(`/(tui|present|console|explain)/`)
+	aboutSamples := regexp.MustCompile(`tour\.go`)
 	sample := regexp.MustCompile(`(?i)tomcat|mysql|haproxy|guestbook|/app1`)
 	var shown []string
 	for text, place := range texts {
@@ -67,7 +68,8 @@ func checkNumbers(t *testing.T, shown []string, texts map[string]string) {
 			slices.Contains([]string{"is", "has", "removes"}, english[m[6]:m[7]]) {
 			continue
 		}
-		before, noun := english[:m[3]], english[m[6]:m[7]]
+		before := english[:m[3]]
+		noun := english[m[6]:m[7]]
 		stem := regexp.QuoteMeta(strings.TrimSuffix(strings.TrimSuffix(noun, "s"), "ie"))
 		before = strings.ReplaceAll(regexp.QuoteMeta(before), "s ", "s? ")
 		singular := regexp.MustCompile(`^` + before + `(1|%(\[1\])?d) ` + stem + `y?\b`)

@@ -43,7 +43,8 @@ func (list patterns) find(sentence string, convert func(arg string) i18n.Text) i
 		}
 		args := make([]any, len(found))
 		for i, arg := range found {
-			if args[i] = finished(arg); strings.ContainsAny(p.verbs[i], "svw") {
+			args[i] = finished(arg)
+			if strings.ContainsAny(p.verbs[i], "svw") {
 				args[i] = convert(arg)
 			}
 		}
@@ -63,7 +64,8 @@ func (p pattern) match(sentence string) (args []string, matches bool) {
 			arg, matches = strings.CutSuffix(rest, p.literals[i+1])
 			rest = ""
 		}
-		if matches = matches && (p.verbs[i] != "%d" || strings.Trim(arg, "-0123456789") == ""); matches {
+		matches = matches && (p.verbs[i] != "%d" || strings.Trim(arg, "-0123456789") == "")
+		if matches {
 			args = append(args, arg)
 		}
 	}

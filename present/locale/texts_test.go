@@ -159,7 +159,8 @@ func (k typed) misusedCall(call *ast.CallExpr) string {
 	if at < 0 || at >= len(call.Args) || f.Params().At(at+1).Type().String() != "[]any" {
 		return ""
 	}
-	format, given := k.constant(call.Args[at]), len(call.Args)-at-1
+	format := k.constant(call.Args[at])
+	given := len(call.Args) - at - 1
 	wanted := slices.Max(append(i18n.Arguments(format), -1)) + 1
 	plural := at > 0 && isText(f.Params().At(at-1).Type()) // its number is an argument too
 	if format != "" && wanted != given && (!plural || wanted != given+1) {

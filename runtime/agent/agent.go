@@ -161,7 +161,9 @@ func (a *Agent) Step(now time.Time, ev fsm.Event) []fsm.Effect {
 		return nil
 	}
 	clear(a.out)
-	a.now, a.dirty, a.out = now, false, append(a.out[:0], fsm.Save{})
+	a.now = now
+	a.dirty = false
+	a.out = append(a.out[:0], fsm.Save{})
 	runs := a.runs
 	if a.ends() {
 		a.takeEnding(ev)
@@ -171,7 +173,8 @@ func (a *Agent) Step(now time.Time, ev fsm.Event) []fsm.Effect {
 	if a.ends() {
 		a.proceedEnding()
 	} else {
-		if a.proceed(); a.runs != runs {
+		a.proceed()
+		if a.runs != runs {
 			a.supersedeByQueue()
 		}
 		if !a.restored && !a.gone {
@@ -285,7 +288,9 @@ func (a *Agent) fill(e *message.Envelope, body message.Body, seq uint64) {
 		From: message.From{Kind: message.FromAgent, App: a.cfg.App, Scope: a.cfg.Scope, Epoch: a.cfg.Epoch, Seq: seq},
 	}
 	if c := a.current; c != nil {
-		e.Corr, e.Cause, e.Trace = c.Corr, c.ID, c.Trace
+		e.Corr = c.Corr
+		e.Cause = c.ID
+		e.Trace = c.Trace
 	}
 }
 
@@ -335,7 +340,9 @@ func (a *Agent) heartbeat() {
 	a.toManager++
 	e := new(message.Envelope)
 	a.fill(e, a.beat, a.toManager)
-	e.Corr, e.Cause, e.Trace = "", "", ""
+	e.Corr = ""
+	e.Cause = ""
+	e.Trace = ""
 	e.Expires = a.now.Add(2 * a.cfg.Heartbeat)
 	a.do(fsm.Publish{To: a.unicast, Msg: e})
 	a.purge()
@@ -350,7 +357,8 @@ func (a *Agent) busy() *message.Busy {
 
 // connected binds the queue, sends a heartbeat, then sends what others may have missed (MS-76, LC-104).
 func (a *Agent) connected() {
-	a.online, a.offline = true, nil
+	a.online = true
+	a.offline = nil
 	a.do(fsm.Bind{To: message.Agent(a.cfg.App, a.cfg.Scope)})
 	for _, to := range sortedTargets(a.binds) {
 		a.do(fsm.Bind{To: to})

@@ -53,7 +53,9 @@ func (a *Agent) postponeResult() bool {
 	}
 	m := a.current
 	w := awaited{Path: a.result.Path, ID: m.ID, Corr: m.Corr, Trace: m.Trace, Began: a.began}
-	a.awaited, a.current, a.dirty = append(slices.Clip(a.awaited), w), nil, true
+	a.awaited = append(slices.Clip(a.awaited), w)
+	a.current = nil
+	a.dirty = true
 	return true
 }
 
@@ -75,7 +77,8 @@ func (a *Agent) answerAwaited() {
 			continue
 		}
 		w := a.awaited[k]
-		a.awaited, a.dirty = slices.Delete(slices.Clone(a.awaited), k, k+1), true
+		a.awaited = slices.Delete(slices.Clone(a.awaited), k, k+1)
+		a.dirty = true
 		r := a.startResult(w)
 		a.conclude(w.ID, r)
 		a.reply(w.envelope(), r)
@@ -92,7 +95,8 @@ func (a *Agent) startResult(w awaited) *message.RequestResult {
 	switch f := in.problem; {
 	case in.state == lifecycle.DeployedStarted:
 	case in.failedIn(lifecycle.Start.String()) && f.Time.Equal(a.now):
-		r.Outcome, r.ExitCode = message.Failed, f.ExitCode
+		r.Outcome = message.Failed
+		r.ExitCode = f.ExitCode
 		r.SetReason(i18n.Join("; ", failureOf(w.Path, f), f.Retry(a.now)))
 	case in.process == processUnready:
 		r.Outcome = message.Failed

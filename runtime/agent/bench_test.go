@@ -99,7 +99,8 @@ func BenchmarkImportChanges(b *testing.B) {
 		Vars:   []model.Variable{{Name: "Db.ip"}},
 	})
 	x.all(lifecycle.DeployedStarted)
-	seq, events := uint64(1), 0
+	seq := uint64(1)
+	events := 0
 	b.ReportAllocs()
 	for b.Loop() {
 		seq++

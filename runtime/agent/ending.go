@@ -55,7 +55,9 @@ func (a *Agent) stopFor(reason string) {
 // replace ends an agent for good. Its withdrawals are of its own generation, so those of its successor stay.
 func (a *Agent) replace() {
 	if !a.replaced {
-		a.replaced, a.online, a.dirty = true, false, true
+		a.replaced = true
+		a.online = false
+		a.dirty = true
 		a.beginEnding()
 		a.do(Disconnect{})
 	}
@@ -67,7 +69,10 @@ func (a *Agent) beginEnding() {
 		return
 	}
 	a.stopping()
-	a.ending, a.work, a.pause, a.dirty = halting, nil, pause{}, true
+	a.ending = halting
+	a.work = nil
+	a.pause = pause{}
+	a.dirty = true
 	if r := &a.running; r.id != 0 && r.op != lifecycle.Stop && !r.cancelled {
 		a.cancelRecipe(byStop)
 	}
@@ -76,7 +81,8 @@ func (a *Agent) beginEnding() {
 	}
 	for _, i := range a.order {
 		if in := &a.insts[i]; in.live && (a.replaced || !a.policy(i).Job) { // what a job has done stays valid
-			if a.withdraw(i); a.online {
+			a.withdraw(i)
+			if a.online {
 				a.ending = dropping
 			}
 		}
@@ -136,7 +142,8 @@ func (a *Agent) proceedEnding() {
 		a.work = a.work[:last]
 		a.perform(next)
 	default:
-		a.bootID, a.dirty = allStopped, true
+		a.bootID = allStopped
+		a.dirty = true
 		a.leave(message.Ended)
 	}
 }

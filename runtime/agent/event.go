@@ -58,7 +58,8 @@ func AppendEvent(b []byte, ev fsm.Event, raw []byte) ([]byte, error) {
 	case Switched:
 		form := switchedForm{Error: ev.Error}
 		var err error
-		if form.For, err = encodeMessage(ev.For); err != nil {
+		form.For, err = encodeMessage(ev.For)
+		if err != nil {
 			return b, err
 		}
 		return appendForm(b, 's', form)

@@ -19,7 +19,8 @@ const failingVariable = BackendPrefix + ".failing"
 
 // servesFailing reports whether balancers have the exports of an instance that is not ready.
 func (a *Agent) servesFailing(i int32) bool {
-	in, early := &a.insts[i], a.policy(i).EarlyFor
+	in := &a.insts[i]
+	early := a.policy(i).EarlyFor
 	return in.process == processUnready && in.live && slices.ContainsFunc(in.sent, func(p publication) bool {
 		return p.add.Prefix == BackendPrefix && (early == "" || strings.Join(p.add.For, " ") != early)
 	})
@@ -35,7 +36,8 @@ func (a *Agent) offerFailing(i int32, listens bool) {
 		return
 	}
 	a.computeExports(i)
-	in, isBackend := &a.insts[i], func(g group) bool { return g.prefix == BackendPrefix }
+	in := &a.insts[i]
+	isBackend := func(g group) bool { return g.prefix == BackendPrefix }
 	at := slices.IndexFunc(in.groups, isBackend)
 	if at < 0 || a.hidden(i) || a.stopsSoon(i) {
 		return

@@ -11,11 +11,13 @@ func firstProtocol(m *message.Envelope) *message.Envelope {
 	read := *m
 	switch b := m.Body.(type) {
 	case *message.ModelSet:
-		set, policies := *b, map[string]model.Policy{}
+		set := *b
+		policies := map[string]model.Policy{}
 		for component, p := range b.Graph.Policies() {
 			policies[component] = model.Policy{Job: p.Job, Retries: p.Retries, Delay: p.Delay, KeepLost: p.KeepLost}
 		}
-		set.KeepVersions, set.Graph = false, b.Graph.WithPolicies(policies)
+		set.KeepVersions = false
+		set.Graph = b.Graph.WithPolicies(policies)
 		read.Body = &set
 	case *message.InstanceRequest:
 		read.Body = &message.InstanceRequest{

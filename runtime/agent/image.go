@@ -41,10 +41,14 @@ func (a *Agent) Image() *Journal {
 // that came after the image.
 func Resume(c Config, j *Journal) *Agent {
 	a := New(c, nil)
-	a.memory, a.firstRules = j.kept.clone(), j.firstRules
+	a.memory = j.kept.clone()
+	a.firstRules = j.firstRules
 	if m := j.mid; m != nil {
 		from := m.Clone()
-		from.cfg, from.unicast, from.memory, from.firstRules = a.cfg, a.unicast, a.memory, j.firstRules
+		from.cfg = a.cfg
+		from.unicast = a.unicast
+		from.memory = a.memory
+		from.firstRules = j.firstRules
 		from.ids = message.NewIDs(a.cfg.Epoch, from.ids.Given())
 		return from
 	}
@@ -71,15 +75,18 @@ func (a *Agent) Counts() Counts { return Counts{IDs: a.ids.Given(), ToManager: a
 // Recount sets the counters. A replay needs it because heartbeats are not in the journal although they were numbered.
 func (a *Agent) Recount(c Counts) {
 	if c != a.Counts() {
-		a.ids, a.toManager = message.NewIDs(a.cfg.Epoch, c.IDs), c.ToManager
+		a.ids = message.NewIDs(a.cfg.Epoch, c.IDs)
+		a.toManager = c.ToManager
 	}
 }
 
 // EncodeJournal returns the JSON form of a journal or an image.
 func EncodeJournal(j *Journal) ([]byte, error) {
-	w, format := jsoncodec.NewWriter(journalRules), imageFormat
+	w := jsoncodec.NewWriter(journalRules)
+	format := imageFormat
 	jsoncodec.Int(&w, "Format", &format, jsoncodec.Optional)
-	if j.kept.walk(&w); j.mid != nil {
+	j.kept.walk(&w)
+	if j.mid != nil {
 		w.Object("Mid", jsoncodec.Optional, func() { j.mid.walk(&w) })
 	}
 	if err := w.Err(); err != nil {
@@ -95,8 +102,10 @@ func DecodeJournal(data []byte) (*Journal, error) {
 	if err != nil {
 		return nil, fmt.Errorf("read the journal of an agent: %w", err)
 	}
-	format, j := 0, &Journal{}
-	if jsoncodec.Int(&r, "Format", &format, jsoncodec.Optional); format > imageFormat {
+	format := 0
+	j := &Journal{}
+	jsoncodec.Int(&r, "Format", &format, jsoncodec.Optional)
+	if format > imageFormat {
 		return nil, fmt.Errorf("%w: format %d, this version reads up to %d", ErrNewer, format, imageFormat)
 	}
 	j.firstRules = format < 2
@@ -152,9 +161,11 @@ func (m *memory) walkModel(c *jsoncodec.Coder) {
 	if m.model != nil {
 		e = &message.Envelope{ID: noID, Domain: "-", From: noSender, Body: m.model}
 	}
-	if walkMessage(c, "Model", &e); c.Reading && e != nil {
+	walkMessage(c, "Model", &e)
+	if c.Reading && e != nil {
 		var ok bool
-		if m.model, ok = e.Body.(*message.ModelSet); !ok {
+		m.model, ok = e.Body.(*message.ModelSet)
+		if !ok {
 			c.Fail("Model", "unexpected message type %s", e.Type)
 		}
 	}
@@ -263,8 +274,10 @@ func walkMessage(c *jsoncodec.Coder, name string, e **message.Envelope) {
 			c.Refuse(err)
 		}
 	}
-	if c.Raw(name, &text); c.Reading && text != nil {
-		if *e, err = unlimitedCodec.Decode(text); err != nil {
+	c.Raw(name, &text)
+	if c.Reading && text != nil {
+		*e, err = unlimitedCodec.Decode(text)
+		if err != nil {
 			c.Fail(name, "%w", err)
 		}
 	}
@@ -284,7 +297,8 @@ func (m *memory) walkInstances(c *jsoncodec.Coder) {
 		}
 	}
 	jsoncodec.List(c, "Kinds", &kinds, omitempty, func(k **kind) { jsoncodec.New(c, k).walk(c) })
-	if c.Any("Current", &current); c.Reading && len(current) > 0 {
+	c.Any("Current", &current)
+	if c.Reading && len(current) > 0 {
 		m.kinds = map[string]*kind{}
 		for _, n := range current {
 			if n < 0 || n >= len(kinds) {
@@ -311,7 +325,8 @@ func (k *kind) walk(c *jsoncodec.Coder) {
 }
 
 func (in *instance) walk(c *jsoncodec.Coder, kinds []*kind) {
-	if c.Opt("Path", &in.path); in.path == "" {
+	c.Opt("Path", &in.path)
+	if in.path == "" {
 		return // a free slot
 	}
 	rank := slices.Index(kinds, in.kind)
@@ -321,7 +336,8 @@ func (in *instance) walk(c *jsoncodec.Coder, kinds []*kind) {
 			c.Fail("Kind", "component %d does not exist", rank)
 			return
 		}
-		in.kind, in.decl = kinds[rank], &model.Instance{Name: in.path[strings.LastIndexByte(in.path, '/')+1:]}
+		in.kind = kinds[rank]
+		in.decl = &model.Instance{Name: in.path[strings.LastIndexByte(in.path, '/')+1:]}
 	}
 	walkDeclaration(c, in.decl)
 	jsoncodec.Int(c, "Parent", &in.parent, jsoncodec.Optional)
@@ -367,13 +383,15 @@ func (in *instance) walk(c *jsoncodec.Coder, kinds []*kind) {
 
 func (change *Change) walk(c *jsoncodec.Coder) {
 	walkImport(c, &change.Import.Prefix, &change.App, &change.Path, &change.Vars)
-	if walkState(c, "Status", &change.Status); c.Reading {
+	walkState(c, "Status", &change.Status)
+	if c.Reading {
 		change.Prefix = change.Import.Prefix
 	}
 }
 
 func (s *service) walk(c *jsoncodec.Coder) {
-	if jsoncodec.Int(c, "Process", &s.process, omitempty); s.process > processLeft {
+	jsoncodec.Int(c, "Process", &s.process, omitempty)
+	if s.process > processLeft {
 		c.Fail("Process", "state %d is unknown", s.process)
 	}
 	c.Flag("FollowUp", &s.followUp, omitempty)
@@ -397,9 +415,11 @@ func (r *pendingRestart) walk(c *jsoncodec.Coder) {
 
 func walkVersion(c *jsoncodec.Coder, name string, v *message.InstanceVersion) {
 	text := v.String()
-	if c.Opt(name, &text); c.Reading {
+	c.Opt(name, &text)
+	if c.Reading {
 		var err error
-		if *v, err = message.ParseInstanceVersion(text); err != nil {
+		*v, err = message.ParseInstanceVersion(text)
+		if err != nil {
 			c.Fail(name, "%w", err)
 		}
 	}
@@ -420,7 +440,8 @@ func walkDeclaration(c *jsoncodec.Coder, d *model.Instance) {
 	for _, o := range d.Overrides {
 		overrides = append(overrides, [2]string{o.Name, o.Value})
 	}
-	if c.Any("Overrides", &overrides); c.Reading {
+	c.Any("Overrides", &overrides)
+	if c.Reading {
 		for _, o := range overrides {
 			d.Overrides = append(d.Overrides, model.Override{Name: o[0], Value: o[1]})
 		}

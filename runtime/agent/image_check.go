@@ -10,7 +10,8 @@ var errTree = errors.New("the instances do not form a tree")
 // coherent checks that the instances form a tree: one root, every other instance a child of its parent. It computes
 // what is not stored.
 func (m *memory) coherent() error {
-	used, root := 0, int32(-1)
+	used := 0
+	root := int32(-1)
 	m.paths = map[string]int32{}
 	for i := range m.insts {
 		in := &m.insts[i]
@@ -20,7 +21,10 @@ func (m *memory) coherent() error {
 		used++
 		m.paths[in.path] = int32(i)
 		if in.parent < 0 {
-			root, in.former, in.service = int32(i), nil, service{} // a machine has no start recipe
+			// a machine has no start recipe
+			root = int32(i)
+			in.former = nil
+			in.service = service{}
 		}
 		m.followUps = m.followUps || in.followUp
 		if at := in.retry; !at.IsZero() && (m.nextRetry.IsZero() || at.Before(m.nextRetry)) {

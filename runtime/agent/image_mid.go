@@ -15,7 +15,8 @@ import (
 // it.
 func (a *Agent) walk(c *jsoncodec.Coder) {
 	ids := a.ids.Given()
-	if c.Count("IDs", &ids, omitempty); c.Reading {
+	c.Count("IDs", &ids, omitempty)
+	if c.Reading {
 		a.ids = message.NewIDs("", ids)
 	}
 	c.Count("ToManager", &a.toManager, omitempty)
@@ -81,7 +82,8 @@ func walkCounts[N int | uint64](c *jsoncodec.Coder, name string, counts *map[mes
 	for _, to := range slices.SortedFunc(maps.Keys(*counts), message.Target.Compare) {
 		list = append(list, count{to, (*counts)[to]})
 	}
-	if c.Any(name, &list); c.Reading {
+	c.Any(name, &list)
+	if c.Reading {
 		*counts = make(map[message.Target]N, len(list))
 		for _, one := range list {
 			(*counts)[one.To] = one.N

@@ -91,7 +91,8 @@ func lasting(effects []fsm.Effect) (ids []string) {
 func tellTwice(t *testing.T, seed uint64) {
 	p := newTeller(t, seed)
 	twin := Resume(p.cfg, through(t, p.a.Image()))
-	image, since := through(t, p.a.Image()), []noted(nil)
+	image := through(t, p.a.Image())
+	since := []noted(nil)
 	chance := rand.New(rand.NewPCG(seed, 9))
 	p.each = func(before Counts, ev fsm.Event, effects []fsm.Effect) {
 		saves := false
@@ -105,7 +106,9 @@ func tellTwice(t *testing.T, seed uint64) {
 		if one, two := describeAll(t, effects), describeAll(t, twin.Step(p.now, ev)); one != two {
 			t.Errorf("%T: a restored agent returns other effects:\n%s\n\n%s", ev, one, two)
 		}
-		if one, two := dump(p.a), dump(twin); one != two {
+		one := dump(p.a)
+		two := dump(twin)
+		if one != two {
 			t.Errorf("%T: a restored agent has another state:\n%s\n\n%s", ev, one, two)
 		}
 		if !Volatile(ev, saves) {
@@ -117,13 +120,15 @@ func tellTwice(t *testing.T, seed uint64) {
 		}
 		if chance.IntN(20) == 0 {
 			replay(t, p, image, since)
-			image, since = through(t, p.a.Image()), nil
+			image = through(t, p.a.Image())
+			since = nil
 		}
 	}
 	p.again = func() { // another process
 		replay(t, p, image, since)
 		twin = New(p.cfg, through(t, twin.Journal()))
-		image, since = through(t, p.a.Image()), nil
+		image = through(t, p.a.Image())
+		since = nil
 	}
 	p.generate(80)
 }
@@ -318,8 +323,18 @@ func dump(a *Agent) string {
 			fmt.Fprintf(&b, " owes %+v", *in.owed)
 		}
 		fmt.Fprintf(&b, " keeps %+v %+v", in.policy, in.former)
-		in.decl, in.kind, in.problem, in.owed, in.policy, in.former = nil, nil, nil, nil, nil, nil
-		in.sent, in.listed, in.vars, in.groups, in.above, in.known = nil, nil, nil, nil, nil, false
+		in.decl = nil
+		in.kind = nil
+		in.problem = nil
+		in.owed = nil
+		in.policy = nil
+		in.former = nil
+		in.sent = nil
+		in.listed = nil
+		in.vars = nil
+		in.groups = nil
+		in.above = nil
+		in.known = false
 		for k := range in.imports {
 			in.imports[k] = slices.Clone(in.imports[k])
 		}
@@ -350,11 +365,23 @@ func dump(a *Agent) string {
 		}
 	}
 	fmt.Fprintln(&b, c.ids.Given(), len(c.seen), len(c.past), slices.Sorted(maps.Keys(c.kinds)), c.byPref)
-	c.ids, c.model, c.kinds, c.insts, c.queue, c.current, c.seen, c.past, c.byPref, c.digest = message.IDs{},
-		nil, nil, nil, nil, nil, nil, nil, nil, ""
+	c.ids = message.IDs{}
+	c.model = nil
+	c.kinds = nil
+	c.insts = nil
+	c.queue = nil
+	c.current = nil
+	c.seen = nil
+	c.past = nil
+	c.byPref = nil
+	c.digest = ""
 	fmt.Fprintf(&b, "%+v", c.sync)
 	c.sync = nil
-	c.out, c.beat, c.now, c.dirty, c.followUps = nil, nil, time.Time{}, false, false
+	c.out = nil
+	c.beat = nil
+	c.now = time.Time{}
+	c.dirty = false
+	c.followUps = false
 	fmt.Fprintf(&b, "%+v", *c)
 	return b.String()
 }
@@ -371,11 +398,16 @@ func TestImageKeepsTheRare(t *testing.T) {
 	if x.a.running.id == 0 {
 		t.Fatal("no recipe runs")
 	}
-	x.a.insts[1].tried, x.a.pubSeqs, x.a.running.outputBytes, x.a.running.cancelled, x.a.resetting = true,
-		7, 3, true, true
+	x.a.insts[1].tried = true
+	x.a.pubSeqs = 7
+	x.a.running.outputBytes = 3
+	x.a.running.cancelled = true
+	x.a.resetting = true
 	x.a.queue = append(x.a.queue, item{forget: &source{"a", "p", "/x"}})
 	x.a.heard = map[source]heard{{"a", "p", "/x"}: {gen: 2, seq: 9, gone: true, final: true}}
-	if one, two := dump(x.a), dump(Resume(x.a.cfg, through(t, x.a.Image()))); one != two {
+	one := dump(x.a)
+	two := dump(Resume(x.a.cfg, through(t, x.a.Image())))
+	if one != two {
 		t.Errorf("something is lost:\n%s\n\n%s", one, two)
 	}
 }

@@ -205,7 +205,8 @@ func (a *Agent) record(i int32, n *news) (change message.Import, why message.Why
 			list = append(list, change)
 		}
 	}
-	in.imports[k], in.listed = list, nil
+	in.imports[k] = list
+	in.listed = nil
 	in.tried = false // its own imports changed: it may be started again
 	if in.process == noProcess && !in.pausing() {
 		in.fails = 0
@@ -257,7 +258,8 @@ func (a *Agent) changeBinding(m *message.BindingChange) {
 func (a *Agent) rebind(prefix string, before, after []string) {
 	var lost, found []step
 	for _, from := range a.cached(prefix) {
-		was, is := slices.Contains(before, from.app), slices.Contains(after, from.app)
+		was := slices.Contains(before, from.app)
+		is := slices.Contains(after, from.app)
 		switch {
 		case was && !is:
 			lost = append(lost, step{what: stepImport, news: &news{source: from, lost: true}})

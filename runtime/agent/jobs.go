@@ -47,8 +47,10 @@ func (a *Agent) importJobs(i int32) {
 
 // skipJob makes a job started without its recipe, and without its imports (LC-177).
 func (a *Agent) skipJob(i int32) {
-	in, why := &a.insts[i], message.Why{Kind: message.WhyDoneBefore}
-	in.skip, in.problem = false, nil
+	in := &a.insts[i]
+	why := message.Why{Kind: message.WhyDoneBefore}
+	in.skip = false
+	in.problem = nil
 	a.beginStart(i, why)
 	a.endStart(i, why)
 }

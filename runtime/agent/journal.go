@@ -27,7 +27,8 @@ func (j *Journal) Empty() bool {
 
 // restore continues with the state saved by an earlier process (LC-104).
 func (a *Agent) restore(j *Journal) {
-	if a.memory = j.kept.clone(); a.replaced {
+	a.memory = j.kept.clone()
+	if a.replaced {
 		return
 	}
 	a.restored = a.model != nil
@@ -35,7 +36,8 @@ func (a *Agent) restore(j *Journal) {
 	a.distrustImports()
 	if a.fetching {
 		a.queue = append([]item{{msg: a.current}}, a.queue...)
-		a.current, a.fetching = nil, false
+		a.current = nil
+		a.fetching = false
 	}
 	if len(a.order) > 0 {
 		a.settleMachine()
@@ -43,18 +45,23 @@ func (a *Agent) restore(j *Journal) {
 	a.bootID = a.cfg.BootID
 	for _, i := range a.order {
 		in := &a.insts[i]
-		in.requestBindings, in.known, in.above = nil, false, nil // the address may have changed
+		// the address may have changed
+		in.requestBindings = nil
+		in.known = false
+		in.above = nil
 		in.keepsExports = in.keepsExports && !reboot
 		if in.state == lifecycle.Stopping && in.parent >= 0 && a.stopsAgain(i) {
 			in.process = processLeft
 		}
-		if a.normalise(i, reboot); !in.active() {
+		a.normalise(i, reboot)
+		if !in.active() {
 			in.owed = nil // the next start uses the current imports
 		}
 		a.normaliseProcess(i, reboot)
 	}
 	if a.current != nil && !a.postponeResult() {
-		a.result.Outcome, a.result.Interrupted = message.Failed, true
+		a.result.Outcome = message.Failed
+		a.result.Interrupted = true
 		a.result.SetReason("interrupted: the agent process ended")
 	}
 	if reboot && !a.awaitsBroker() {
@@ -84,7 +91,8 @@ func (a *Agent) dropImports() {
 	maps.DeleteFunc(a.heard, func(_ source, h heard) bool { return !h.gone })
 	for _, i := range a.order {
 		in := &a.insts[i]
-		in.imports, in.listed = make([][]message.Import, len(in.kind.prefixes)), nil
+		in.imports = make([][]message.Import, len(in.kind.prefixes))
+		in.listed = nil
 	}
 }
 
@@ -106,14 +114,16 @@ func (a *Agent) normalise(i int32, reboot bool) {
 	switch {
 	case in.state == lifecycle.Starting && in.process != noProcess: // a service, which does not end with the agent
 	case in.state == lifecycle.Stopping && in.resumes:
-		in.state, in.resumes = lifecycle.WaitingForAncestor, false
+		in.state = lifecycle.WaitingForAncestor
+		in.resumes = false
 	case in.halfUpgraded && (in.problem == nil || in.failedIn(lifecycle.Stop.String())):
 		in.problem = interruption(lifecycle.Deploy.String())
 		in.state = lifecycle.DeployedStopped
 		return
 	case in.state.Transitive():
 		in.problem = interruption(interruptedOperation(in.state))
-		if in.state = in.state.Settled(); in.state == lifecycle.NotDeployed {
+		in.state = in.state.Settled()
+		if in.state == lifecycle.NotDeployed {
 			in.version = message.InstanceVersion{}
 		}
 		return
@@ -140,7 +150,8 @@ func (a *Agent) normaliseProcess(i int32, reboot bool) {
 	in := &a.insts[i]
 	switch {
 	case reboot:
-		if in.service = (service{crashes: in.crashes, failing: in.failing}); in.failedIn(lifecycle.Unready) {
+		in.service = (service{crashes: in.crashes, failing: in.failing})
+		if in.failedIn(lifecycle.Unready) {
 			in.problem = nil
 		}
 	case in.process != noProcess && !in.active():
@@ -164,7 +175,8 @@ func interruptedOperation(s lifecycle.State) string {
 // announceRestored announces a restored agent on its first connection, or when it starts without one (LC-104, steps 4
 // and 5).
 func (a *Agent) announceRestored() {
-	a.restored, a.dirty = false, true
+	a.restored = false
+	a.dirty = true
 	a.finish() // of what was interrupted
 	for _, i := range a.order {
 		a.restoreOne(i)

@@ -136,10 +136,12 @@ func (in *instance) flat() []message.Import {
 	if in.listed != nil {
 		return in.listed
 	}
-	filled, last := 0, -1
+	filled := 0
+	last := -1
 	for k := range in.imports {
 		if len(in.imports[k]) > 0 {
-			filled, last = filled+1, k
+			filled++
+			last = k
 		}
 	}
 	switch filled {
@@ -155,12 +157,14 @@ func (in *instance) flat() []message.Import {
 
 func (m *memory) clone() memory {
 	c := *m
-	c.bindings, c.kinds = maps.Clone(m.bindings), maps.Clone(m.kinds)
+	c.bindings = maps.Clone(m.bindings)
+	c.kinds = maps.Clone(m.kinds)
 	c.insts = slices.Clone(m.insts)
 	c.free = slices.Clone(m.free)
 	c.paths = maps.Clone(m.paths)
 	c.heard = maps.Clone(m.heard)
-	c.seen, c.past = maps.Clone(m.seen), maps.Clone(m.past)
+	c.seen = maps.Clone(m.seen)
+	c.past = maps.Clone(m.past)
 	c.queue = slices.Clone(m.queue)
 	c.again = slices.Clone(m.again)
 	for i := range c.insts {
@@ -178,9 +182,11 @@ func (m *memory) clone() memory {
 func (a *Agent) Clone() *Agent {
 	c := *a
 	c.memory = a.memory.clone()
-	c.seqs, c.binds = maps.Clone(a.seqs), maps.Clone(a.binds)
+	c.seqs = maps.Clone(a.seqs)
+	c.binds = maps.Clone(a.binds)
 	c.work = slices.Clone(a.work)
-	c.answered, c.unanswered = maps.Clone(a.answered), slices.Clone(a.unanswered)
+	c.answered = maps.Clone(a.answered)
+	c.unanswered = slices.Clone(a.unanswered)
 	c.out = nil
 	return &c
 }
@@ -195,7 +201,8 @@ func (m *memory) remember(id string) bool {
 	}
 	m.seen[id] = nil
 	if len(m.seen) >= remembered {
-		m.seen, m.past = nil, m.seen
+		m.past = m.seen
+		m.seen = nil
 	}
 	return true
 }

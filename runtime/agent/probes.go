@@ -64,7 +64,8 @@ func (a *Agent) probesRead(e ProbesRead) {
 	if e.ID != a.pause.id || a.pause.what != forReading {
 		return
 	}
-	switch a.endPause(); {
+	a.endPause()
+	switch {
 	case !e.Measured:
 		a.refuse(e.Reason)
 	case e.Holds:

@@ -74,7 +74,8 @@ func TestProbed(t *testing.T) {
 	}
 	busy := Probed{Path: "/vm", Event: "busy", Handler: "rest", Info: "body", Value: "7"}
 	changed := busy
-	changed.Once, changed.Event = true, "full"
+	changed.Once = true
+	changed.Event = "full"
 	if x.a.insts[x.a.order[0]].state != lifecycle.DeployedStarted {
 		t.Fatal("the machine is not started")
 	}
@@ -103,7 +104,8 @@ func TestProbeQuery(t *testing.T) {
 		through(t, x.a.Image())
 		x.replace("b")
 		x.do(fsm.Connected{})
-		read.ID, read.Reason = effect[ReadProbes](x).ID, "why"
+		read.ID = effect[ReadProbes](x).ID
+		read.Reason = "why"
 		x.do(read)
 		if r := x.result(id); r.Outcome != want || r.Reason != "why" || r.Path != server {
 			t.Errorf("%+v gives %+v", read, r)

@@ -99,7 +99,8 @@ func (a *Agent) execute(i int32, r *message.InstanceRequest, action lifecycle.Ac
 		a.push(step{what: stepThenStart, inst: i, why: onRequest})
 		a.deploy(i, r.Version)
 	case lifecycle.DoStart, lifecycle.DoRetry:
-		in.crashes, in.drained = 0, false
+		in.crashes = 0
+		in.drained = false
 		a.start(i, onRequest)
 	case lifecycle.DoStop:
 		a.stop(i, onRequest)
@@ -117,7 +118,8 @@ func (a *Agent) execute(i int32, r *message.InstanceRequest, action lifecycle.Ac
 func (a *Agent) forgetCrashes(i int32) {
 	in := &a.insts[i]
 	if in.failedIn(lifecycle.Crashed, lifecycle.Unready, lifecycle.Finished) {
-		if in.problem = nil; in.state == lifecycle.DeployedStopped {
+		in.problem = nil
+		if in.state == lifecycle.DeployedStopped {
 			a.notify(i, onRequest)
 		}
 	}
@@ -192,9 +194,12 @@ func (a *Agent) beginStart(i int32, why message.Why) {
 		a.setRetryTimer()
 	}
 	in.takeWrittenFiles()
-	in.owed, in.missed, in.restart = nil, nil, nil
+	in.owed = nil
+	in.missed = nil
+	in.restart = nil
 	if a.policy(i).Service() {
-		in.process, in.since = processStarting, a.now
+		in.process = processStarting
+		in.since = a.now
 	}
 	a.move(i, lifecycle.Starting, why)
 }
@@ -243,7 +248,8 @@ func (a *Agent) started(r running, e Ended) {
 
 // endStart makes an instance started, and publishes its exports.
 func (a *Agent) endStart(i int32, why message.Why) {
-	a.insts[i].tried, a.insts[i].fails = false, 0
+	a.insts[i].tried = false
+	a.insts[i].fails = 0
 	a.move(i, lifecycle.DeployedStarted, why)
 	if in := &a.insts[i]; in.keepsExports {
 		in.keepsExports = false
@@ -361,7 +367,9 @@ func (a *Agent) rewrite(i int32, next func(d int32, s lifecycle.State) lifecycle
 	for _, d := range a.below(i) {
 		in := &a.insts[d]
 		if s := next(d, in.state); s != in.state {
-			in.state, in.tried, in.resumes = s, false, false
+			in.state = s
+			in.tried = false
+			in.resumes = false
 			changed = append(changed, d)
 		}
 	}

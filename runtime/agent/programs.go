@@ -64,7 +64,9 @@ func (a *Agent) servicePatched(path string) {
 		return
 	}
 	if in := &a.insts[i]; a.done(i) && in.failedIn(lifecycle.Finished) {
-		in.process, in.problem, in.since = processReady, nil, a.now
+		in.process = processReady
+		in.problem = nil
+		in.since = a.now
 		a.notify(i, onRequest)
 	} else if a.mayRepeat(i) {
 		in.retry = a.now
@@ -84,7 +86,8 @@ func (a *Agent) dueStart(i int32) step {
 	if !a.mayRepeat(i) {
 		return step{what: stepStart, inst: i, why: message.Why{Kind: message.WhyRetry}}
 	}
-	if a.keepExports(i, true); !a.insts[i].keepsExports {
+	a.keepExports(i, true)
+	if !a.insts[i].keepsExports {
 		a.unlisten(i)
 	}
 	a.insts[i].state = lifecycle.DeployedStopped

@@ -75,7 +75,8 @@ func newTeller(t *testing.T, seed uint64) *storyGenerator {
 	if seed%2 == 1 {
 		p.services = &serviceStory{processes: map[string]bool{}, open: map[string]bool{}}
 	}
-	p.a, p.before = New(p.cfg, nil), p.cfg
+	p.a = New(p.cfg, nil)
+	p.before = p.cfg
 	p.step(fsm.Connected{})
 	p.send(p.world())
 	for p.a.model == nil || p.a.order == nil || p.a.pause.id != 0 {
@@ -169,7 +170,8 @@ func (p *storyGenerator) path() string {
 
 // gossip lets an exporter on another machine publish or withdraw, sometimes with a delay.
 func (p *storyGenerator) gossip() {
-	prefix, path := p.prefix(), fmt.Sprintf("/other/%d", p.chance.IntN(2))
+	prefix := p.prefix()
+	path := fmt.Sprintf("/other/%d", p.chance.IntN(2))
 	key := prefix + path
 	seq := p.seqs[key] + 1
 	if p.chance.IntN(6) == 0 && seq > 2 {
@@ -252,7 +254,8 @@ func (p *storyGenerator) answerPause() {
 	case at.what != forFiles:
 		e := Written{ID: at.id}
 		if p.chance.IntN(4) == 0 {
-			e.ExitCode, e.Error = 1, "exit code 1"
+			e.ExitCode = 1
+			e.Error = "exit code 1"
 		}
 		p.step(e)
 	case at.missing == nil:
@@ -282,7 +285,8 @@ func (p *storyGenerator) copy() {
 	c := p.a.Clone()
 	ev := fsm.Delivered{Msg: p.wrap(&message.InstancesSend{})}
 	before := p.a.Counts()
-	one, two := p.a.Step(p.now, ev), c.Step(p.now, ev)
+	one := p.a.Step(p.now, ev)
+	two := c.Step(p.now, ev)
 	if !reflect.DeepEqual(one, two) {
 		p.t.Errorf("a copy does something else: %v, %v", one, two)
 	}

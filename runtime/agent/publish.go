@@ -106,7 +106,8 @@ func (a *Agent) publish(i int32, only string) {
 // currentGroups returns the publications of an instance. While it starts, they are only for the components that do not
 // wait until it is ready.
 func (a *Agent) currentGroups(i int32) (groups []group) {
-	in, early := &a.insts[i], a.policy(i).EarlyFor
+	in := &a.insts[i]
+	early := a.policy(i).EarlyFor
 	if in.state != lifecycle.Starting || early == "" {
 		return in.groups
 	}
@@ -167,10 +168,12 @@ func (a *Agent) keepExports(i int32, keep bool) {
 // renewKept publishes the exports that a job keeps in a new generation, because the manager has closed the last one.
 func (a *Agent) renewKept(i int32) {
 	in := &a.insts[i]
-	in.pubSeq, in.sent = 1, slices.Clone(in.sent)
+	in.pubSeq = 1
+	in.sent = slices.Clone(in.sent)
 	for k := range in.sent {
 		add := *in.sent[k].add
-		add.Gen, add.Seq = a.gen, in.pubSeq
+		add.Gen = a.gen
+		add.Seq = in.pubSeq
 		in.sent[k].add = &add
 	}
 	a.publish(i, "")

@@ -45,7 +45,9 @@ func (a *Agent) noteRestart(i int32, needed bool) (changed bool) {
 	if needed {
 		next.change = in.owed
 	}
-	in.restart, a.restarts, a.dirty = &next, true, true
+	in.restart = &next
+	a.restarts = true
+	a.dirty = true
 	if !needed && !next.withdrawn {
 		in.restart = nil
 	}
@@ -110,7 +112,8 @@ func (a *Agent) overdueRestart() (i int32, found bool) {
 			}
 		}
 	}
-	a.restarts, a.dirty = some, a.dirty || !some
+	a.restarts = some
+	a.dirty = a.dirty || !some
 	return 0, false
 }
 

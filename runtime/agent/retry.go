@@ -29,7 +29,8 @@ func (a *Agent) done(i int32) bool {
 // scheduleRetry counts the last failure of an instance, and schedules the next try if it is wanted and one is left. It
 // returns a description of what follows.
 func (a *Agent) scheduleRetry(i int32, wanted bool) i18n.Text {
-	in, p := &a.insts[i], a.policy(i)
+	in := &a.insts[i]
+	p := a.policy(i)
 	in.fails++
 	f := *in.problem
 	f.Tries = in.fails
@@ -63,7 +64,8 @@ func (in *instance) pausing() bool { return !in.retry.IsZero() && in.failedIn(li
 
 // setRetryTimer sets the timer for the earliest pending retry.
 func (a *Agent) setRetryTimer() {
-	next, endless := time.Time{}, true
+	next := time.Time{}
+	endless := true
 	for _, i := range a.order {
 		in := &a.insts[i]
 		if in.retry.IsZero() {
@@ -77,8 +79,10 @@ func (a *Agent) setRetryTimer() {
 	if next.IsZero() && a.nextRetry.IsZero() {
 		return
 	}
-	a.nextRetry, a.dirty = next, true
-	name, other := timerRetry, timerEndless
+	a.nextRetry = next
+	a.dirty = true
+	name := timerRetry
+	other := timerEndless
 	if endless {
 		name, other = other, name
 	}
@@ -119,7 +123,8 @@ func (a *Agent) cancelRetries(i int32, stops bool) {
 		if in.retry.IsZero() {
 			continue
 		}
-		in.retry, changed = time.Time{}, true
+		in.retry = time.Time{}
+		changed = true
 		if in.problem != nil {
 			f := *in.problem
 			f.Next = time.Time{}
@@ -138,7 +143,9 @@ func (a *Agent) cancelRetries(i int32, stops bool) {
 func (a *Agent) resetTries(i int32) {
 	in := &a.insts[i]
 	if in.failedToRun() {
-		in.fails, in.retry, in.tried = 0, a.now, false
+		in.fails = 0
+		in.retry = a.now
+		in.tried = false
 		a.setRetryTimer()
 	}
 }

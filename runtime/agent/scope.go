@@ -62,14 +62,18 @@ func (a *Agent) depthFirst(list []int32, i int32) []int32 {
 // adopt stores the parts of a model other than its instances.
 func (a *Agent) adopt(m *message.ModelSet) {
 	a.dirty = true
-	a.model, a.revision, a.gen, a.bootID = m, m.Revision, m.Gen, a.cfg.BootID
+	a.model = m
+	a.revision = m.Revision
+	a.gen = m.Gen
+	a.bootID = a.cfg.BootID
 	a.bindings = map[string][]string{}
 	for _, b := range m.Bindings {
 		a.bindings[b.Prefix] = b.Apps
 	}
 	a.kinds = map[string]*kind{}
 	for i := range a.insts {
-		a.insts[i].known, a.insts[i].above = false, nil
+		a.insts[i].known = false
+		a.insts[i].above = nil
 	}
 }
 
@@ -151,10 +155,12 @@ func (a *Agent) slot() int32 {
 
 // index sorts the instances again, breadth first, after an addition or a removal.
 func (a *Agent) index() {
-	a.digest, a.dirty = "", true
+	a.digest = ""
+	a.dirty = true
 	root, ok := a.paths[a.cfg.Scope]
 	if !ok {
-		a.order, a.byPref = nil, nil
+		a.order = nil
+		a.byPref = nil
 		return
 	}
 	a.order = a.below(root)
@@ -263,7 +269,8 @@ func (a *Agent) removeTree(i int32, below []int32) {
 // reconcile applies a newer model. It keeps all states, and what instances keep of their versions.
 func (a *Agent) reconcile(m *message.ModelSet) {
 	fresh := m.Gen != a.gen
-	before, values := a.bindings, a.keepVersions(m)
+	before := a.bindings
+	values := a.keepVersions(m)
 	a.adopt(m)
 	a.redeclare(m.Root, a.cfg.Scope)
 	a.keepValues(values)
@@ -274,7 +281,8 @@ func (a *Agent) reconcile(m *message.ModelSet) {
 		if in := &a.insts[i]; fresh && in.keepsExports {
 			a.renewKept(i)
 		} else if fresh {
-			in.pubSeq, in.live = 0, false
+			in.pubSeq = 0
+			in.live = false
 		}
 		a.republish(i)
 	}
@@ -309,7 +317,8 @@ func (a *Agent) redeclare(node *model.Instance, path string) {
 		return
 	}
 	in := &a.insts[i]
-	if in.decl = node; in.policy == nil {
+	in.decl = node
+	if in.policy == nil {
 		a.rekind(i, k)
 	}
 	for _, child := range node.Children {
@@ -320,8 +329,11 @@ func (a *Agent) redeclare(node *model.Instance, path string) {
 // rekind changes the component of an instance. It keeps the imports of the prefixes that are still declared.
 func (a *Agent) rekind(i int32, k *kind) {
 	in := &a.insts[i]
-	old, held := in.kind, in.imports
-	in.kind, in.imports, in.listed = k, make([][]message.Import, len(k.prefixes)), nil
+	old := in.kind
+	held := in.imports
+	in.kind = k
+	in.imports = make([][]message.Import, len(k.prefixes))
+	in.listed = nil
 	for _, p := range k.prefixes {
 		a.bind(message.Importers(a.cfg.App, p.name, p.external))
 		if was := old.index(p.name); was >= 0 {
@@ -371,7 +383,8 @@ func (a *Agent) reset(m *message.AgentReset) {
 	if m.Epoch != "" && m.Epoch != a.cfg.Epoch {
 		return // meant for the agent of an earlier machine
 	}
-	a.queue, a.resetting = nil, true
+	a.queue = nil
+	a.resetting = true
 	var steps []step
 	if a.model != nil {
 		for _, i := range a.deepestFirst(a.order[0]) {

@@ -63,13 +63,16 @@ func (a *Agent) serviceChanged(e ServiceChanged) {
 	case e.State == ServiceUnready && (a.policy(i).Image || e.Listens || a.servesFailing(i)) &&
 		(in.process == processStarting || in.otherwiseUnready(e)):
 		// It goes on, because an interrupted first start of a database leaves data that count as initialised.
-		in.process, in.problem, a.dirty = processUnready, a.serviceFailure(lifecycle.Unready, e), true
+		in.problem = a.serviceFailure(lifecycle.Unready, e)
+		in.process = processUnready
+		a.dirty = true
 		a.offerFailing(i, e.Listens)
 		a.notify(i, message.Why{Kind: message.WhyUnready, Detail: in.problem.Message, DetailText: in.problem.Text})
 	case e.State == ServiceExited, e.State == ServiceUnready && in.process == processStarting:
 		a.serviceFailed(i, e)
 	case e.State == ServiceUnready && in.process == processReady:
-		in.process, in.problem = processUnready, a.serviceFailure(lifecycle.Unready, e)
+		in.problem = a.serviceFailure(lifecycle.Unready, e)
+		in.process = processUnready
 		if e.Listens {
 			a.keepFailing(i)
 		} else {
@@ -108,7 +111,8 @@ func (a *Agent) serviceReady(i int32, note string) {
 // serviceFinished handles the expected end of a program. Its instance is then like a job that has succeeded.
 func (a *Agent) serviceFinished(i int32) {
 	in := &a.insts[i]
-	in.process, in.missed = noProcess, nil
+	in.process = noProcess
+	in.missed = nil
 	in.problem = lifecycle.Failure{Time: a.now, Operation: lifecycle.Finished}.Because(i18n.Textf("exit %d", 0))
 	a.serve(i, message.Why{Kind: message.WhyFinished})
 }
@@ -118,7 +122,8 @@ func (a *Agent) serve(i int32, why message.Why) {
 	in := &a.insts[i]
 	in.tried = false
 	a.move(i, lifecycle.DeployedStarted, why)
-	if a.listen(i); in.live { // so far only for those that do not wait until it is ready
+	a.listen(i)
+	if in.live { // so far only for those that do not wait until it is ready
 		a.publish(i, "")
 	}
 	a.needFollowUp(i)
@@ -133,9 +138,11 @@ func (a *Agent) serviceFailed(i int32, e ServiceChanged) {
 		if a.now.Sub(in.since) >= stableAfter {
 			in.fails = 0
 		}
-		operation, in.since = lifecycle.Crashed, a.now
+		operation = lifecycle.Crashed
+		in.since = a.now
 	}
-	in.process, in.problem = processLeft, a.serviceFailure(operation, e)
+	in.problem = a.serviceFailure(operation, e)
+	in.process = processLeft
 	if e.State == ServiceExited {
 		in.crashes++
 		if !a.runsRecipe(i, lifecycle.Update) { // an update may start another process
@@ -145,7 +152,9 @@ func (a *Agent) serviceFailed(i int32, e ServiceChanged) {
 	why := message.Why{Kind: message.WhyFailed, Detail: operation}
 	why.Then, why.ThenText = i18n.Split(a.scheduleRetry(i, !e.Final))
 	if operation == lifecycle.Crashed {
-		why.Kind, why.Detail, why.DetailText = message.WhyCrashed, in.problem.Message, in.problem.Text
+		why.Kind = message.WhyCrashed
+		why.Detail = in.problem.Message
+		why.DetailText = in.problem.Text
 	}
 	a.serviceDown(i, why)
 }
@@ -188,7 +197,11 @@ func (a *Agent) abort(i int32) {
 	a.move(i, lifecycle.DeployedStopped, onRequest)
 }
 
-func (a *Agent) needFollowUp(i int32) { a.insts[i].followUp, a.followUps, a.dirty = true, true, true }
+func (a *Agent) needFollowUp(i int32) {
+	a.insts[i].followUp = true
+	a.followUps = true
+	a.dirty = true
+}
 
 // nextFollowUp returns an instance that needs followUp, parents first.
 func (a *Agent) nextFollowUp() (i int32, found bool) {
@@ -218,10 +231,12 @@ func (a *Agent) followUp(i int32) {
 		in.missed = nil
 	case len(in.missed) > 0:
 		c := in.missed[0]
-		in.owed, in.missed = &c, in.missed[1:]
+		in.owed = &c
+		in.missed = in.missed[1:]
 		a.run(i, lifecycle.Update, &c)
 	default:
-		if in.followUp = false; a.coordinated() && !in.live { // see usesLostImport
+		in.followUp = false
+		if a.coordinated() && !in.live { // see usesLostImport
 			a.publish(i, "")
 		}
 		a.startChildren(i)
@@ -231,7 +246,8 @@ func (a *Agent) followUp(i int32) {
 // usesLostImport reports whether a service has just become ready with an import that was withdrawn during its start. It
 // would pass requests on to that exporter, so it publishes only after its update.
 func (a *Agent) usesLostImport(i int32) bool {
-	in, lost := &a.insts[i], func(c Change) bool { return c.Status == lifecycle.DeployedStopped }
+	in := &a.insts[i]
+	lost := func(c Change) bool { return c.Status == lifecycle.DeployedStopped }
 	return in.followUp && !in.live && a.coordinated() &&
 		(slices.ContainsFunc(in.missed, lost) || in.owed != nil && lost(*in.owed))
 }

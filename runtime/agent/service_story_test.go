@@ -36,7 +36,8 @@ func (p *storyGenerator) policies() map[string]model.Policy {
 	all := map[string]model.Policy{}
 	for k := range 6 {
 		policy := model.ServicePolicy
-		policy.Run, policy.Retries = "serve", []int{0, 2, model.Unlimited}[p.chance.IntN(3)]
+		policy.Run = "serve"
+		policy.Retries = []int{0, 2, model.Unlimited}[p.chance.IntN(3)]
 		if p.chance.IntN(3) > 0 {
 			all[fmt.Sprintf("C%d", k)] = policy
 		}
@@ -64,8 +65,11 @@ func (p *storyGenerator) serviceMove() {
 		p.send(&message.InstanceDrain{Path: p.path(), Undo: p.chance.IntN(3) == 0})
 	case n == 13:
 		next := *p.a.model
-		next.Graph, next.Revision = p.world().Graph, p.a.revision+1
-		next.KeepValues, next.KeepVersions, next.Coordinated = true, true, true
+		next.Graph = p.world().Graph
+		next.Revision = p.a.revision + 1
+		next.KeepValues = true
+		next.KeepVersions = true
+		next.Coordinated = true
 		p.send(&next)
 	case n == 14 && len(p.a.awaited) > 0:
 		p.send(&message.OperationCancel{Request: p.a.awaited[0].ID})
@@ -97,7 +101,8 @@ func (s *serviceStory) before(a *Agent, ev fsm.Event) {
 			s.processes[path] = false
 		}
 	case ServiceChanged:
-		if s.processes[ev.Path] = ev.State == ServiceReady; ev.State == ServiceExited {
+		s.processes[ev.Path] = ev.State == ServiceReady
+		if ev.State == ServiceExited {
 			delete(s.processes, ev.Path)
 		}
 	case fsm.Delivered:

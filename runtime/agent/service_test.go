@@ -125,7 +125,9 @@ func (x *carrier) wantOutcome(id string, want message.Outcome) {
 // wantExports checks the numbers of publications and withdrawals among the effects, and clears these.
 func (x *carrier) wantExports(published, withdrawn int) {
 	x.t.Helper()
-	if p, w := len(sent[*message.ImportAdd](x)), len(sent[*message.ImportRemove](x)); p != published || w != withdrawn {
+	p := len(sent[*message.ImportAdd](x))
+	w := len(sent[*message.ImportRemove](x))
+	if p != published || w != withdrawn {
 		x.t.Fatalf("%d publications and %d withdrawals, want %d and %d", p, w, published, withdrawn)
 	}
 	x.taken()
@@ -134,7 +136,8 @@ func (x *carrier) wantExports(published, withdrawn int) {
 // replace ends the process of the agent and starts another one, without a connection.
 func (x *carrier) replace(boot string) {
 	c := x.a.cfg
-	c.Epoch, c.BootID = c.Epoch+"'", boot
+	c.Epoch += "'"
+	c.BootID = boot
 	x.a = New(c, through(x.t, x.a.Journal()))
 	x.effects = x.a.Start(x.now)
 }
@@ -148,7 +151,8 @@ func (x *carrier) exportDb(seq uint64) {
 // LC-150: a service is started when it is ready. Other requests do not wait for that; its children and results do.
 func TestServiceIsStartedWhenReady(t *testing.T) {
 	x := newSite(t, site(1, "serve", "80"))
-	first, child := x.request(server, lifecycle.DeployedStarted), x.request(page, lifecycle.DeployedStarted)
+	first := x.request(server, lifecycle.DeployedStarted)
+	child := x.request(page, lifecycle.DeployedStarted)
 	x.request(other, lifecycle.DeployedStopped)
 	x.wantRuns("initialize /vm/s, deploy /vm/s, start /vm/s, initialize /vm/s/page, deploy /vm/s/page, " +
 		"initialize /vm/other, deploy /vm/other")
@@ -365,8 +369,10 @@ func TestFinalEndIsNotTriedAgain(t *testing.T) {
 }
 
 func TestImageTellsEachNewReasonOnce(t *testing.T) {
-	m, p := site(1, "", "80"), model.ServicePolicy
-	p.Run, p.Image = model.RunImage, true
+	m := site(1, "", "80")
+	p := model.ServicePolicy
+	p.Run = model.RunImage
+	p.Image = true
 	m.Graph = m.Graph.WithPolicies(map[string]model.Policy{"Server": p})
 	x := newSite(t, m)
 	x.request(server, lifecycle.DeployedStarted)

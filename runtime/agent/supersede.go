@@ -153,7 +153,8 @@ func changesRecipe(files, has []message.File) bool {
 // superseded continues after a deploy, start or update recipe was ended by a later message. The instance keeps a
 // failure only if that message has to repeat the recipe.
 func (a *Agent) superseded(r running) {
-	i, in := r.inst, &a.insts[r.inst]
+	i := r.inst
+	in := &a.insts[r.inst]
 	a.dirty = true
 	repeated := r.superseded == byFiles && a.requeue(i)
 	if a.currentRequest(i) != nil {
@@ -171,7 +172,9 @@ func (a *Agent) superseded(r running) {
 	case lifecycle.Update:
 		a.notify(i, why)
 	case lifecycle.Start:
-		in.process, in.fails, in.tried = processLeft, 1, r.back == lifecycle.WaitingForAncestor
+		in.process = processLeft
+		in.fails = 1
+		in.tried = r.back == lifecycle.WaitingForAncestor
 		a.needFollowUp(i) // the script may have left a daemon
 		a.move(i, r.back, why)
 	default:
@@ -190,8 +193,10 @@ func (a *Agent) requeue(i int32) bool {
 	if current == nil {
 		return false
 	}
-	envelope, request := *a.current, *current
-	envelope.Body, request.Files = &request, slices.Clone(request.Files)
+	envelope := *a.current
+	request := *current
+	envelope.Body = &request
+	request.Files = slices.Clone(request.Files)
 	var first, rest []item
 	for _, next := range a.queue {
 		var set *message.ProbesSet
@@ -212,7 +217,8 @@ func (a *Agent) requeue(i int32) bool {
 			request.Version = set.Version
 		}
 	}
-	a.queue, a.current = slices.Concat(first, []item{{msg: &envelope}}, rest), nil
+	a.queue = slices.Concat(first, []item{{msg: &envelope}}, rest)
+	a.current = nil
 	return true
 }
 

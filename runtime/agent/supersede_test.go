@@ -24,14 +24,18 @@ func hanging(t *testing.T, op lifecycle.Operation) (*carrier, string) {
 }
 
 func (x *carrier) cancelled() bool {
-	return slices.ContainsFunc(x.effects, func(e fsm.Effect) bool { _, is := e.(Cancel); return is })
+	return slices.ContainsFunc(x.effects, func(e fsm.Effect) bool {
+		_, is := e.(Cancel)
+		return is
+	})
 }
 
 // LC-133: a later message ends a recipe that hangs. No try follows but the one that the message asks for.
 func TestRecipeIsEnded(t *testing.T) {
 	stop := &message.InstanceRequest{Path: server, Status: lifecycle.DeployedStopped}
-	start, drain, undeploy := lifecycle.Start,
-		&message.InstanceDrain{Path: server}, &message.InstanceRequest{Path: server}
+	start := lifecycle.Start
+	drain := &message.InstanceDrain{Path: server}
+	undeploy := &message.InstanceRequest{Path: server}
 	files := &message.ProbesSet{Path: server, Files: recipe("scripts/a.sh")}
 	upgrade := &message.InstanceRequest{
 		Path: server, Status: lifecycle.DeployedStarted, Upgrade: true, Version: after(message.Restart),
@@ -119,7 +123,8 @@ func TestRecipeIsNotEnded(t *testing.T) {
 		"other epoch": &message.AgentReset{Epoch: "earlier"},
 	} {
 		x, _ := hanging(t, lifecycle.Start)
-		if x.ask(b); x.cancelled() {
+		x.ask(b)
+		if x.cancelled() {
 			t.Errorf("%s: the recipe is ended", name)
 		}
 	}
@@ -136,7 +141,8 @@ func TestSequencesAreKept(t *testing.T) {
 	}
 	x.wait(stopGrace / 2)
 	x.request(server, lifecycle.NotDeployed)
-	if x.wait(time.Hour); x.cancelled() {
+	x.wait(time.Hour)
+	if x.cancelled() {
 		t.Fatal("a recipe is ended")
 	}
 	x.request(server, lifecycle.NotDeployed)
@@ -170,7 +176,8 @@ func TestFirstLogIsReplayed(t *testing.T) {
 		x.wait(time.Minute)
 		x.request(tomcat, lifecycle.DeployedStopped)
 	}
-	if startThenStop(true); x.cancelled() {
+	startThenStop(true)
+	if x.cancelled() {
 		t.Error("the replay ends a recipe")
 	}
 	x.wantRuns("start " + tomcat + ", stop " + tomcat)

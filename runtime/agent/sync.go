@@ -47,7 +47,8 @@ func (a *Agent) answerSync() {
 			})
 		}
 	}
-	a.sync, a.dirty = nil, true
+	a.sync = nil
+	a.dirty = true
 	a.send(answer)
 }
 

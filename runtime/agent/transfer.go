@@ -75,7 +75,8 @@ func (a *Agent) await(files []message.File) bool {
 	if len(files) == 0 || !a.cfg.Transfer || a.have {
 		return false
 	}
-	a.fetching, a.dirty = true, true
+	a.fetching = true
+	a.dirty = true
 	a.hold(forFiles)
 	a.do(CheckFiles{ID: a.pause.id, Files: files})
 	return true
@@ -130,7 +131,8 @@ func window(files []message.File, missing []string) []string {
 	}
 	var total int64
 	for n, digest := range missing {
-		if total += sizes[digest]; total > message.Window {
+		total += sizes[digest]
+		if total > message.Window {
 			return missing[:max(1, n)]
 		}
 	}
@@ -175,7 +177,9 @@ func (a *Agent) endPause() {
 	if a.pause.what == forFiles {
 		a.do(fsm.Wait{Timer: timerFiles, After: -1})
 	}
-	a.pause, a.fetching, a.dirty = pause{}, false, true
+	a.pause = pause{}
+	a.fetching = false
+	a.dirty = true
 }
 
 // abandon ends the current message because its files are not available.

@@ -20,7 +20,10 @@ type carrier struct {
 }
 
 func newCarrier(t *testing.T, c Config) *carrier {
-	c.App, c.Scope, c.Epoch, c.Transfer = "app", "/vm", "e", true
+	c.App = "app"
+	c.Scope = "/vm"
+	c.Epoch = "e"
+	c.Transfer = true
 	x := &carrier{
 		t:     t,
 		bench: &bench{ids: message.NewIDs("carrier", 0), now: time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)},
@@ -150,8 +153,12 @@ func TestFilesArrive(t *testing.T) {
 		t.Errorf("the later one ended %+v", r)
 	}
 	x.taken()
-	if x.ask(deploy(files)); slices.ContainsFunc(x.effects,
-		func(e fsm.Effect) bool { _, looks := e.(CheckFiles); return looks }) {
+	x.ask(deploy(files))
+	if slices.ContainsFunc(x.effects,
+		func(e fsm.Effect) bool {
+			_, looks := e.(CheckFiles)
+			return looks
+		}) {
 		t.Error("PL-13: files are looked for though nothing is deployed")
 	}
 }
@@ -249,7 +256,8 @@ func TestFilesRefused(t *testing.T) {
 		many[k] = message.File{Name: fmt.Sprint("f", k), SHA256: digest(1), Mode: "0644"}
 	}
 	big := recipe("a", "b")
-	big[0].Size, big[1].Size = message.MaxRequestSize/2, message.MaxRequestSize/2+1
+	big[0].Size = message.MaxRequestSize / 2
+	big[1].Size = message.MaxRequestSize/2 + 1
 	setuid := recipe("a")
 	setuid[0].Mode = "4755"
 	tests := map[string][]message.File{
@@ -319,7 +327,8 @@ func TestScriptsOfTheTarget(t *testing.T) {
 		}
 		e := Written{ID: scripts.ID}
 		if fails {
-			e.ExitCode, e.Error = 3, "agent.script.sh: exit code 3"
+			e.ExitCode = 3
+			e.Error = "agent.script.sh: exit code 3"
 		}
 		x.do(e)
 		changed := sent[*message.InstanceChanged](x)
@@ -334,8 +343,12 @@ func TestScriptsOfTheTarget(t *testing.T) {
 		}
 		x.taken()
 		x.a = New(x.a.cfg, through(t, x.a.Journal()))
-		if x.do(fsm.Connected{}); slices.ContainsFunc(x.effects,
-			func(e fsm.Effect) bool { _, runs := e.(RunScripts); return runs }) {
+		x.do(fsm.Connected{})
+		if slices.ContainsFunc(x.effects,
+			func(e fsm.Effect) bool {
+				_, runs := e.(RunScripts)
+				return runs
+			}) {
 			t.Error("scripts run again after a restart")
 		}
 		c := x.a.cfg

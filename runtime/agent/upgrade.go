@@ -14,7 +14,8 @@ func (in *instance) upgrades(r *message.InstanceRequest) bool {
 
 // need returns the version that an instance has, and what brings it to that of a request.
 func (in *instance) need(r *message.InstanceRequest) (from message.InstanceVersion, need message.Upgrade) {
-	if from = in.version; from.IsZero() {
+	from = in.version
+	if from.IsZero() {
 		from = r.From
 	}
 	if from.IsZero() && !r.Version.IsZero() && in.state != lifecycle.DeployedStarted {
@@ -43,7 +44,8 @@ func (a *Agent) requestUpgrade(i int32, r *message.InstanceRequest) {
 			a.abort(i)
 		}
 		a.cancelRetries(i, false)
-		in.crashes, in.drained = 0, false
+		in.crashes = 0
+		in.drained = false
 		a.push(step{what: stepUpgrade, inst: i})
 		if in.followUp {
 			a.followUp(i)
@@ -58,7 +60,8 @@ func (a *Agent) upgradeStarted(i int32, r *message.InstanceRequest) {
 	if a.modelPolicy(i).Service() == a.policy(i).Service() {
 		in.policy = nil
 	}
-	in.version, a.dirty = from.Interrupted(need), true
+	in.version = from.Interrupted(need)
+	a.dirty = true
 	a.launch(i, Run{Op: lifecycle.Update, Replace: true, CopyOnly: need == message.Copy})
 	a.running.upgrade = need
 }
@@ -66,7 +69,8 @@ func (a *Agent) upgradeStarted(i int32, r *message.InstanceRequest) {
 // upgrade brings an instance that does not run to the version of the current request, then starts it. It is stopped
 // or deploying meanwhile, so that nothing starts it with a part of the files.
 func (a *Agent) upgrade(i int32) {
-	in, r := &a.insts[i], a.currentRequest(i)
+	in := &a.insts[i]
+	r := a.currentRequest(i)
 	if r == nil {
 		return
 	}
@@ -75,7 +79,8 @@ func (a *Agent) upgrade(i int32) {
 	a.takeModel(i)
 	if need == message.UpToDate {
 		if !r.Version.IsZero() {
-			in.version, in.next = r.Version, message.InstanceVersion{}
+			in.version = r.Version
+			in.next = message.InstanceVersion{}
 		}
 		if outdated {
 			a.notify(i, message.Why{Kind: message.WhyModel})
@@ -83,7 +88,8 @@ func (a *Agent) upgrade(i int32) {
 		a.start(i, onRequest)
 		return
 	}
-	in.version, in.halfUpgraded = from.Interrupted(need), true
+	in.version = from.Interrupted(need)
+	in.halfUpgraded = true
 	// After a failed stop, the former program may still run. An interrupted one was repeated.
 	if !in.failedIn(lifecycle.Stop.String()) || in.problem.Kind == lifecycle.Interrupted {
 		in.problem = nil
@@ -100,7 +106,8 @@ func (a *Agent) upgrade(i int32) {
 
 // upgraded continues after a recipe of an upgrade.
 func (a *Agent) upgraded(r running, e Ended) {
-	i, in := r.inst, &a.insts[r.inst]
+	i := r.inst
+	in := &a.insts[r.inst]
 	request := a.currentRequest(i)
 	switch {
 	case e.Failed() && r.op == lifecycle.Update:
@@ -113,7 +120,9 @@ func (a *Agent) upgraded(r running, e Ended) {
 		a.run(i, lifecycle.Deploy, nil)
 		a.running.upgrade = r.upgrade
 	default:
-		in.version, in.next, in.halfUpgraded = request.Version, message.InstanceVersion{}, false
+		in.version = request.Version
+		in.next = message.InstanceVersion{}
+		in.halfUpgraded = false
 		why := message.Why{Kind: message.WhyUpgrade, Detail: r.upgrade.String()}
 		if r.op == lifecycle.Update {
 			a.notify(i, why)
@@ -148,14 +157,19 @@ func (a *Agent) filesWritten(i int32, m *message.ProbesSet) {
 // takeWrittenFiles completes the version of filesWritten at a start.
 func (in *instance) takeWrittenFiles() {
 	if !in.next.IsZero() {
-		in.version.Start, in.version.Config, in.next = in.next.Start, in.next.Config, message.InstanceVersion{}
+		in.version.Start = in.next.Start
+		in.version.Config = in.next.Config
+		in.next = message.InstanceVersion{}
 	}
 }
 
 // forgetVersion clears what an instance had while it was deployed.
 func (a *Agent) forgetVersion(i int32) {
 	in := &a.insts[i]
-	in.version, in.next, in.halfUpgraded = message.InstanceVersion{}, message.InstanceVersion{}, false
-	in.service, in.drained = service{}, false
+	in.version = message.InstanceVersion{}
+	in.next = message.InstanceVersion{}
+	in.halfUpgraded = false
+	in.service = service{}
+	in.drained = false
 	a.takeModel(i)
 }

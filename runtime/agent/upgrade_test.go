@@ -80,7 +80,10 @@ func TestUpgrade(t *testing.T) {
 func TestUpgradeFails(t *testing.T) {
 	for name, end := range map[string]func(x *carrier){
 		"failure": (*carrier).fail,
-		"reboot":  func(x *carrier) { x.replace("next boot"); x.do(fsm.Connected{}) },
+		"reboot": func(x *carrier) {
+			x.replace("next boot")
+			x.do(fsm.Connected{})
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			x := newSite(t, site(1, "serve", "80")).started(server)
@@ -184,12 +187,14 @@ func TestWrittenFilesHaveAVersion(t *testing.T) {
 	next := message.InstanceVersion{Deploy: 20, Start: 20, Run: 10, Imports: 20, Config: 20, Files: 20}
 	x.ask(&message.ProbesSet{Path: server, Files: recipe("scripts/start.sh"), Version: next})
 	want := version1
-	want.Files, want.Imports = 20, 20
+	want.Files = 20
+	want.Imports = 20
 	if got := x.status(server, lifecycle.DeployedStarted).Version; got != want {
 		t.Errorf("the version is %+v", got)
 	}
 	x.stopped().request(server, lifecycle.DeployedStarted)
-	want.Start, want.Config = 20, 20
+	want.Start = 20
+	want.Config = 20
 	if got := x.status(server, lifecycle.Starting).Version; got != want {
 		t.Errorf("after a start the version is %+v", got)
 	}

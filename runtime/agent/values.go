@@ -47,7 +47,8 @@ func (a *Agent) keeps(i int32, m *message.ModelSet) bool {
 func (a *Agent) keepVersions(m *message.ModelSet) []*message.Values {
 	list := make([]*message.Values, len(a.insts))
 	for _, i := range a.order[1:] {
-		in, keeps := &a.insts[i], a.keeps(i, m)
+		in := &a.insts[i]
+		keeps := a.keeps(i, m)
 		switch {
 		case in.former != nil:
 			list[i] = in.former
@@ -70,13 +71,15 @@ func (a *Agent) takeModel(i int32) {
 	if in.former != nil {
 		a.dropValues(i)
 	}
-	in.policy, a.dirty = nil, true
+	in.policy = nil
+	a.dirty = true
 	k := a.kindOf(in.decl.Component)
 	if k == nil || k == in.kind || a.firstRules {
 		return
 	}
 	same := slices.EqualFunc(k.prefixes, in.kind.prefixes, prefix.equal)
-	if a.rekind(i, k); same {
+	a.rekind(i, k)
+	if same {
 		return
 	}
 	for at := range k.prefixes {
@@ -132,7 +135,8 @@ func (a *Agent) holdsValues(i int32) bool {
 }
 
 func (a *Agent) dropValues(i int32) {
-	a.insts[i].former, a.insts[i].known = nil, false
+	a.insts[i].former = nil
+	a.insts[i].known = false
 	for _, d := range a.below(i) {
 		a.insts[d].above = nil
 	}
@@ -142,7 +146,8 @@ func (a *Agent) dropValues(i int32) {
 // model are left out, because the manager could not withdraw them if the machine died.
 func (a *Agent) useFormerValues(in *instance) {
 	current := in.groups
-	if in.vars = in.former.Own; !model.IsStandIn(in.decl) {
+	in.vars = in.former.Own
+	if !model.IsStandIn(in.decl) {
 		in.vars = model.WithAddress(in.former.Own, a.address())
 	}
 	in.groups = slices.DeleteFunc(a.groupsOf(in, in.vars), func(g group) bool {

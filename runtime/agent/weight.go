@@ -14,8 +14,10 @@ func (a *Agent) setWeight(m *message.InstanceWeight) {
 		return
 	}
 	in := &a.insts[i]
-	in.weight, in.known = m.Value(), false
-	if a.computeExports(i); in.state == lifecycle.DeployedStarted && in.live {
+	in.weight = m.Value()
+	in.known = false
+	a.computeExports(i)
+	if in.state == lifecycle.DeployedStarted && in.live {
 		a.publish(i, "")
 	}
 }

@@ -22,7 +22,8 @@ func weighted(revision int, own string) *message.ModelSet {
 		}
 	}
 	m.Graph = model.NewGraph(components, nil).WithPolicies(m.Graph.Policies())
-	m.ExternalPrefix, m.ExternalExports = "Site", []model.Export{{Variable: "Server.weight", Alias: "share"}}
+	m.ExternalPrefix = "Site"
+	m.ExternalExports = []model.Export{{Variable: "Server.weight", Alias: "share"}}
 	return m
 }
 

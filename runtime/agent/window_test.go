@@ -10,8 +10,11 @@ import (
 // MS-65, MS-67: large files are requested a window at a time, and a fetch ends without a recipe.
 func TestLargeFilesComeInWindows(t *testing.T) {
 	const w = message.Window
-	x, files := newCarrier(t, Config{}), recipe("files/a", "files/b", "files/c")
-	files[0].Size, files[1].Size, files[2].Size = w/2, w/2, message.MaxFileSize
+	x := newCarrier(t, Config{})
+	files := recipe("files/a", "files/b", "files/c")
+	files[0].Size = w / 2
+	files[1].Size = w / 2
+	files[2].Size = message.MaxFileSize
 	wants := func(want message.BlobWant) {
 		t.Helper()
 		if got := sent[*message.BlobWant](x); len(got) != 1 || !reflect.DeepEqual(*got[0], want) {

@@ -198,7 +198,9 @@ func (a *Agent) begin(next item) {
 		return
 	}
 	m := next.msg
-	a.current, a.began, a.have = m, a.now, false
+	a.current = m
+	a.began = a.now
+	a.have = false
 	a.result = message.RequestResult{Request: m.ID, Outcome: message.Done}
 	a.dispatch()
 }
@@ -253,7 +255,8 @@ func (a *Agent) dispatchRare(m *message.Envelope) {
 			a.notify(i, message.Why{Kind: message.WhyReport})
 		}
 	case *message.ExportsResync:
-		if a.publishStarted(); b.Imports {
+		a.publishStarted()
+		if b.Imports {
 			a.confirmImports()
 		}
 	case *message.AgentReset:
@@ -313,7 +316,9 @@ func (a *Agent) run(i int32, op lifecycle.Operation, change *Change) {
 func (a *Agent) launch(i int32, r Run) {
 	a.runs++
 	a.running = running{id: a.runs, inst: i, op: r.Op, since: a.now}
-	r.ID, r.View, r.For = a.runs, a.view(i), a.current
+	r.ID = a.runs
+	r.View = a.view(i)
+	r.For = a.current
 	a.do(r)
 }
 
@@ -342,7 +347,8 @@ func (a *Agent) ended(e Ended) {
 	in := &a.insts[r.inst]
 	if r.op == lifecycle.Stop && in.process != noProcess {
 		left := in.process == processLeft
-		in.process, a.dirty = noProcess, true
+		in.process = noProcess
+		a.dirty = true
 		if e.Failed() && a.leaving { // the shutdown may have interrupted the recipe
 			in.process = processLeft
 			a.needFollowUp(r.inst)
@@ -509,14 +515,16 @@ func (a *Agent) cancel(request string) {
 
 // cancelRecipe kills the running recipe.
 func (a *Agent) cancelRecipe(by supersession) {
-	a.running.cancelled, a.running.superseded = true, by
+	a.running.cancelled = true
+	a.running.superseded = by
 	a.do(Cancel{ID: a.running.id})
 }
 
 // dequeue answers the message at a position of the queue without handling it.
 func (a *Agent) dequeue(k int, o message.Outcome, reason i18n.Text) {
 	m := a.queue[k].msg
-	a.queue, a.dirty = slices.Delete(slices.Clone(a.queue), k, k+1), true
+	a.queue = slices.Delete(slices.Clone(a.queue), k, k+1)
+	a.dirty = true
 	r := &message.RequestResult{Request: m.ID, Outcome: o}
 	r.SetReason(reason)
 	if b, ok := m.Body.(*message.InstanceRequest); ok {

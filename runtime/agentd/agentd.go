@@ -249,7 +249,8 @@ func open(c Config) (*effectHandler, journal.Recovered, error) {
 		setup: setupState{deadline: time.Now().Add(deviceTimeout)}, conflicts: make(chan struct{}, 1),
 		betweenRecipes: make(chan func()), usageQueries: make(chan *message.Envelope, 1),
 	}
-	if h.secrets.kept, err = readSecrets(c.path(secretsFile)); err != nil {
+	h.secrets.kept, err = readSecrets(c.path(secretsFile))
+	if err != nil {
 		c.Log.Warn("read the secrets of an earlier process: the manager is asked again", "error", err)
 	}
 	h.probes = &probes{tasks: newTasks(), h: h}
@@ -290,7 +291,8 @@ func (h *effectHandler) serve(ctx context.Context, left journal.Recovered) (err 
 		h.loop.Post(h.resetItself())
 	}
 	if !h.watched.a.IsReplaced() {
-		if h.bus, err = h.dial(); err != nil {
+		h.bus, err = h.dial()
+		if err != nil {
 			return fmt.Errorf("open the bus of %s: %w", h.c.Scope, err)
 		}
 		for _, p := range left.Outbox {

@@ -384,7 +384,8 @@ func TestManyAgents(t *testing.T) {
 	b, c := site(t)
 	var turn sync.Mutex
 	var mu sync.Mutex
-	inside, most := 0, 0
+	inside := 0
+	most := 0
 	c.Plugins = nil
 	c.Any = watcher{mock.New("any", mock.Options{}), func(d int) {
 		mu.Lock()
@@ -396,7 +397,9 @@ func TestManyAgents(t *testing.T) {
 	root := t.TempDir()
 	for k := range n {
 		one := c
-		one.Scope, one.Dir, one.Log = fmt.Sprintf("/vm%d", k), filepath.Join(root, fmt.Sprint(k)), nil
+		one.Scope = fmt.Sprintf("/vm%d", k)
+		one.Dir = filepath.Join(root, fmt.Sprint(k))
+		one.Log = nil
 		agentdtest.Run(t, one)
 	}
 	for k := range n {

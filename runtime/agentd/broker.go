@@ -13,7 +13,8 @@ import (
 
 // dial opens the bus. If the agent can change its broker, the bus supports that (MS-40).
 func (h *effectHandler) dial() (bus.Bus, error) {
-	id, l := bus.Identity{Domain: h.c.Domain, App: h.c.App, Scope: h.c.Scope}, listener{h}
+	id := bus.Identity{Domain: h.c.Domain, App: h.c.App, Scope: h.c.Scope}
+	l := listener{h}
 	if h.c.Switch == nil {
 		return h.c.Bus(id, l)
 	}

@@ -59,7 +59,8 @@ type reaper struct {
 func (r *reaper) at(kind string) (count int) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.count[kind]++; kind == r.Kind && r.count[kind] == r.N {
+	r.count[kind]++
+	if kind == r.Kind && r.count[kind] == r.N {
 		_ = syscall.Kill(os.Getpid(), syscall.SIGKILL)
 		select {} // block forever, with the lock held
 	}

@@ -19,7 +19,8 @@ import (
 func TestEndAndReplacement(t *testing.T) {
 	b, c := site(t)
 	c.EndsWithMachine = true
-	r, log := started(t, b, c), filepath.Join(t.TempDir(), "log")
+	r := started(t, b, c)
+	log := filepath.Join(t.TempDir(), "log")
 	request := &message.InstanceRequest{Path: "/vm/server", Status: lifecycle.DeployedStarted}
 	for _, op := range []string{"start", "stop", "undeploy"} {
 		request.Files = append(request.Files, b.File("scripts/"+op+".sh", sh("echo %s >>%s", op, log)))
@@ -58,7 +59,8 @@ func TestSecondConsumer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b, c := site(t)
 		c.EndsWithMachine = true
-		first, next := started(t, b, c), c
+		first := started(t, b, c)
+		next := c
 		next.Dir = t.TempDir()
 		successor := agentdtest.Run(t, next)
 		time.Sleep(time.Minute)

@@ -201,7 +201,8 @@ func keep(o orders, plan []death, life <-chan struct{}) (deaths int, err error) 
 	for turn := 0; ; turn++ {
 		o.Kind = ""
 		if turn < len(plan) {
-			o.Kind, o.N = plan[turn].kind, plan[turn].n
+			o.Kind = plan[turn].kind
+			o.N = plan[turn].n
 		}
 		out, err := onePass(o, life)
 		switch {
@@ -223,7 +224,8 @@ func onePass(o orders, life <-chan struct{}) (out string, err error) {
 	cmd := exec.Command(os.Args[0])
 	cmd.Env = append(os.Environ(), childEnv+"="+string(text))
 	var all bytes.Buffer
-	cmd.Stdout, cmd.Stderr = &all, &all
+	cmd.Stdout = &all
+	cmd.Stderr = &all
 	in, err := cmd.StdinPipe() // also closed when this process crashes
 	if err != nil {
 		return "", err
@@ -300,10 +302,14 @@ func live(t *testing.T, plan []death) (deaths int) {
 			c.got.End(failure)
 		}
 	})
-	end := sync.OnceFunc(func() { close(life); running.Wait() })
+	end := sync.OnceFunc(func() {
+		close(life)
+		running.Wait()
+	})
 	defer end()
 	c.story()
-	if end(); failure != nil {
+	end()
+	if failure != nil {
 		t.Fatalf("%s: %v", c.about, failure)
 	}
 	c.judge(o.Marks, plan, deaths)
@@ -318,11 +324,13 @@ func (c *fakeManager) judge(marks string, plan []death, deaths int) {
 		c.t.Errorf("%s: %v", c.about, err)
 	}
 	c.judgeUpdates(strings.Split(string(text), "\n"), plan[:deaths])
-	lines, recipes := map[string]int{}, map[string]int{}
+	lines := map[string]int{}
+	recipes := map[string]int{}
 	for line := range strings.Lines(string(text)) {
 		line = strings.TrimSpace(line)
 		// only updates run again by themselves
-		if lines[line]++; lines[line] > 1 && !strings.HasPrefix(line, "update") {
+		lines[line]++
+		if lines[line] > 1 && !strings.HasPrefix(line, "update") {
 			c.t.Errorf("%s: a recipe ran twice for one request: %s", c.about, line)
 		}
 		recipe := strings.Join(strings.Fields(line)[:2], " ")
@@ -386,7 +394,8 @@ func TestTheAgentIsKilledAtEveryMoment(t *testing.T) {
 			}
 			cuts := 0
 			for n := 1; !t.Failed() && live(t, []death{{kind, n}}) > 0; n += stride {
-				if cuts++; n > 500 {
+				cuts++
+				if n > 500 {
 					t.Fatal("a small story takes more than 500 moments")
 				}
 			}

@@ -40,7 +40,8 @@ func (h *effectHandler) execContext(ctx context.Context, path string) (none serv
 	if path == h.c.Scope { // only its ports are of use
 		return service.ExecContext{Address: h.c.Address}, nil
 	}
-	q, r := viewRequest{path, make(chan agent.View, 1)}, agent.Run{Op: lifecycle.Start}
+	q := viewRequest{path, make(chan agent.View, 1)}
+	r := agent.Run{Op: lifecycle.Start}
 	h.loop.Post(q)
 	select {
 	case r.View = <-q.view:

@@ -141,7 +141,9 @@ func TestOwnEnviron(t *testing.T) {
 
 // A boot ID changes with the first process of the machine.
 func TestSystemBoot(t *testing.T) {
-	if a, b := systemBoot(), systemBoot(); a != b {
+	a := systemBoot()
+	b := systemBoot()
+	if a != b {
 		t.Errorf("%q, then %q", a, b)
 	}
 }

@@ -45,7 +45,8 @@ func (p *probes) follow(e agent.Monitor) {
 		p.places = map[string]agent.Monitor{}
 		p.monitor.Mask = func(text string) string { return process.Mask(text, p.h.masked()) }
 	}
-	switch p.places[path] = e; e.State {
+	p.places[path] = e
+	switch e.State {
 	case lifecycle.DeployedStarted:
 		p.reload(path)
 	case lifecycle.NotDeployed:
@@ -110,7 +111,8 @@ func (p *probes) begin(ctx context.Context) {
 }
 
 func (p *probes) instance(path string) handler.Instance {
-	c, e := &p.h.c, p.places[path]
+	c := &p.h.c
+	e := p.places[path]
 	on := handler.Instance{
 		Path:      path,
 		Component: e.Component,

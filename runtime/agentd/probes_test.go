@@ -34,7 +34,8 @@ func raised(t *testing.T, b *agentdtest.Manager, event string) *message.ProbeEve
 
 func probing(t *testing.T) (*agentdtest.Manager, agentd.Config, string) {
 	b, c := site(t)
-	c.Probes, c.ProbeEvery = true, 5*time.Millisecond
+	c.Probes = true
+	c.ProbeEvery = 5 * time.Millisecond
 	flag := filepath.Join(t.TempDir(), "flag")
 	if err := os.WriteFile(flag, nil, 0o600); err != nil {
 		t.Fatal(err)
@@ -153,7 +154,9 @@ func TestProbeReports(t *testing.T) {
 		{Quantity: "odd", Failure: "output is not a number: 0,95"},
 		{Event: "sick", Quantity: "exit", Value: "124", Holds: true},
 	} {
-		want.Path, want.Check, want.Every = "/vm", i, time.Hour
+		want.Path = "/vm"
+		want.Check = i
+		want.Every = time.Hour
 		got := agentdtest.Message(b, "a report", func(_ *message.Envelope, r *message.ProbeReport) bool {
 			return r.Check == i
 		})

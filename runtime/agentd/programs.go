@@ -61,7 +61,8 @@ func (p *programs) Programs(ctx context.Context) (list []patch.Program, err erro
 		v := one.View
 		found := patch.Program{Path: v.Path, Component: v.Component, Job: v.Policy.Job}
 		if !v.Policy.Image {
-			found.Source, found.Owner = filepath.Join(p.callOf(one).Dir, "files"), v.Policy.User
+			found.Source = filepath.Join(p.callOf(one).Dir, "files")
+			found.Owner = v.Policy.User
 		}
 		list = append(list, found)
 	}
@@ -77,7 +78,9 @@ func (p *programs) Restart(ctx context.Context, paths []string) (patch.Outcome, 
 	if first.State >= o.State && len(jobs) > 0 {
 		o = first
 	}
-	o.Revived, o.Killed, o.GaveUp = revived, stopped.Killed, stopped.GaveUp
+	o.Revived = revived
+	o.Killed = stopped.Killed
+	o.GaveUp = stopped.GaveUp
 	return o, nil
 }
 
@@ -103,7 +106,8 @@ func (p *programs) restart(paths []string, jobs bool) (_ []agent.Program, revive
 		restarts.Go(func() {
 			var restarted bool
 			var stopped service.Stopped
-			if p.h.awaitRespawn(one.View.Path); one.Phase == agent.ProgramStarted {
+			p.h.awaitRespawn(one.View.Path)
+			if one.Phase == agent.ProgramStarted {
 				restarted, stopped = p.services.Restart(p.work, p.callOf(one))
 			}
 			anyKilled.CompareAndSwap(false, stopped.Killed)
@@ -122,7 +126,8 @@ func (p *programs) restart(paths []string, jobs bool) (_ []agent.Program, revive
 func (p *programs) await(ctx context.Context, all []agent.Program, checked bool) (worst patch.Outcome) {
 	for k, one := range all {
 		o := p.outcome(ctx, one, checked)
-		if o.Path = one.View.Path; o.Failed() {
+		o.Path = one.View.Path
+		if o.Failed() {
 			if lines := p.services.LastLines(p.callOf(one)); len(lines) > 0 {
 				o.Lines = lines
 			}

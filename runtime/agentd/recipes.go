@@ -32,7 +32,8 @@ func (h *effectHandler) begin(r agent.Run) {
 	}
 	h.begun = r.ID
 	h.mu.Lock()
-	h.running, h.cancelled = r.ID, nil
+	h.running = r.ID
+	h.cancelled = nil
 	h.mu.Unlock()
 	h.runs <- r // does not block: the agent requests one recipe at a time
 }
@@ -70,7 +71,8 @@ func (h *effectHandler) one(ctx context.Context, r agent.Run) {
 	h.awaitRespawn(r.View.Path)
 	result := h.recipe(work, r)
 	h.mu.Lock()
-	h.cancel, h.running = nil, 0
+	h.cancel = nil
+	h.running = 0
 	h.mu.Unlock()
 	h.loop.Post(agent.Ended{
 		ID: r.ID, ExitCode: result.ExitCode, Error: result.Reason(), Took: time.Since(begun), Cause: result.Cause,
@@ -166,7 +168,8 @@ func (h *effectHandler) shareFiles(c *plugin.Call) error {
 
 // newCall returns the call for a recipe with the values of its secrets, without functions for its output.
 func (h *effectHandler) newCall(r agent.Run) *plugin.Call {
-	c, path := &h.c, r.View.Path
+	c := &h.c
+	path := r.View.Path
 	r = replaceSecrets(c.App, r, h.secrets.kept.value)
 	dataOf := path
 	if r.Op != lifecycle.Undeploy { // that script may delete the data
@@ -233,7 +236,8 @@ func (h *effectHandler) limit(dir string, r agent.Run) (time.Duration, error) {
 func (h *effectHandler) call(ctx context.Context, p plugin.Plugin, c *plugin.Call, r agent.Run) plugin.Result {
 	log := h.c.Log.With("path", r.View.Path, "operation", r.Op.String())
 	file := &lateLog{folder: logfile.Folder{Path: h.c.path("logs")}, view: r.View, op: r.Op}
-	c.Log, c.Warn = file.line, func(text string) { log.Warn(process.Mask(text, c.Secrets)) }
+	c.Log = file.line
+	c.Warn = func(text string) { log.Warn(process.Mask(text, c.Secrets)) }
 	result := h.execute(ctx, p, c, r)
 	result = result.Because(process.MaskText(result.Reason(), c.Secrets))
 	if err := file.close(result); err != nil {
@@ -283,7 +287,8 @@ func explain(p plugin.Plugin, c *plugin.Call, r plugin.Result, output *cause.Out
 	}
 	found := output.Cause(cause.Folders{Recipe: c.Dir, Config: c.ConfigDir, Work: filepath.Join(c.Dir, "scripts")})
 	if found.File == "" && strings.EqualFold(c.View.Installer, script.Name) {
-		found.File, found.Line = script.File(c.Dir, c.Op), r.Cause.Line
+		found.File = script.File(c.Dir, c.Op)
+		found.Line = r.Cause.Line
 	}
 	return found
 }

@@ -150,8 +150,11 @@ func TestBadRecipes(t *testing.T) {
 
 // begin runs an agent for the recipe and requests a start.
 func (p *patient) begin(t *testing.T, b *agentdtest.Manager, c agentd.Config, number int) {
-	p.scope, p.mark, p.warned = fmt.Sprintf("/vm%d", number), rand.Text(), &loud{}
-	c.Scope, c.Dir = p.scope, filepath.Join(t.TempDir(), "agent")
+	p.scope = fmt.Sprintf("/vm%d", number)
+	p.mark = rand.Text()
+	p.warned = &loud{}
+	c.Scope = p.scope
+	c.Dir = filepath.Join(t.TempDir(), "agent")
 	c.Environ = append([]string{"BAD_RECIPE=" + p.mark}, c.Environ...)
 	c.Log = slog.New(slog.NewTextHandler(p.warned, nil))
 	c.Drain = 200 * time.Millisecond

@@ -110,7 +110,8 @@ func (h *effectHandler) receiveSecrets(
 	ctx, cancel := context.WithTimeoutCause(ctx, limit, i18n.Errorf("timeout after %v", limit))
 	defer cancel()
 	given, err := h.askForSecrets(ctx, r, &message.SecretWant{Key: key.Public(), Secrets: ids}, out)
-	values, refused = map[message.SecretID]string{}, map[message.SecretID]string{}
+	values = map[message.SecretID]string{}
+	refused = map[message.SecretID]string{}
 	for _, s := range given {
 		if s.Refused != "" {
 			refused[s.SecretID] = s.Refused
@@ -125,7 +126,8 @@ func (h *effectHandler) receiveSecrets(
 func (h *effectHandler) askForSecrets(
 	ctx context.Context, r agent.Run, want *message.SecretWant, out *outputSender,
 ) ([]message.SealedSecret, error) {
-	s, began := &h.secrets, time.Now()
+	s := &h.secrets
+	began := time.Now()
 	missing := refsOf(s.kept.missing(want.Secrets))
 	if missing == "" && !h.online.Load() || h.bus == nil { // a replaced agent has no bus
 		return nil, nil
@@ -208,7 +210,9 @@ func replaceSecrets(app string, r agent.Run, value func(message.SecretID) string
 	v.Policy.Variables = v.Policy.Variables.WithSecrets(func(ref model.SecretRef) string {
 		return value(message.SecretID{App: app, Ref: ref.String()})
 	})
-	v.Exports, v.Ancestors, v.Imports = replace(app, v.Exports), slices.Clone(v.Ancestors), slices.Clone(v.Imports)
+	v.Exports = replace(app, v.Exports)
+	v.Ancestors = slices.Clone(v.Ancestors)
+	v.Imports = slices.Clone(v.Imports)
 	for k := range v.Ancestors {
 		v.Ancestors[k].Exports = replace(app, v.Ancestors[k].Exports)
 	}

@@ -89,7 +89,8 @@ func (k *keptSecrets) missing(ids []message.SecretID) []message.SecretID {
 func (k *keptSecrets) update(path string, ids []message.SecretID, values map[message.SecretID]string) error {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	list, changed := slices.Clone(k.list), false
+	list := slices.Clone(k.list)
+	changed := false
 	for _, id := range ids {
 		value, given := values[id]
 		at := indexOf(list, id)
@@ -97,14 +98,18 @@ func (k *keptSecrets) update(path string, ids []message.SecretID, values map[mes
 			continue
 		}
 		if at < 0 {
-			at, list = len(list), append(list, keptSecret{App: id.App, Ref: id.Ref, Value: []byte(value)})
+			at = len(list)
+			list = append(list, keptSecret{App: id.App, Ref: id.Ref, Value: []byte(value)})
 		}
 		s := &list[at]
 		if given && string(s.Value) != value {
-			s.Former, s.Value, changed = append(s.Former, s.Value), []byte(value), true
+			s.Former = append(s.Former, s.Value)
+			s.Value = []byte(value)
+			changed = true
 		}
 		if !slices.Contains(s.Users, path) {
-			s.Users, changed = append(s.Users, path), true
+			s.Users = append(s.Users, path)
+			changed = true
 		}
 	}
 	if !changed {
@@ -129,10 +134,12 @@ func (k *keptSecrets) usedBy(path string) (ids []message.SecretID) {
 func (k *keptSecrets) release(path string, ids []message.SecretID) error {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	list, changed := slices.Clone(k.list), false
+	list := slices.Clone(k.list)
+	changed := false
 	for n, s := range list {
 		if at := slices.Index(s.Users, path); at >= 0 && slices.Contains(ids, s.id()) {
-			list[n].Users, changed = slices.Delete(slices.Clone(s.Users), at, at+1), true
+			list[n].Users = slices.Delete(slices.Clone(s.Users), at, at+1)
+			changed = true
 		}
 	}
 	if !changed {

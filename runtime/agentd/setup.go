@@ -33,7 +33,8 @@ type setupState struct {
 // setUp does what is left of the Setup before a recipe. What fails is tried again before the next one. Packages are
 // only installed for a deployment, so that a machine starts again without a mirror.
 func (h *effectHandler) setUp(ctx context.Context, r agent.Run, out *outputSender) plugin.Result {
-	s, want := &h.setup, h.c.Setup
+	s := &h.setup
+	want := h.c.Setup
 	install := !s.installed && len(want.Packages) > 0 && (r.Op == lifecycle.Initialize || r.Op == lifecycle.Deploy)
 	if !install && (s.mounted || len(want.Volumes)+len(want.Folders) == 0) {
 		return plugin.Result{}
@@ -56,7 +57,8 @@ func (h *effectHandler) setUp(ctx context.Context, r agent.Run, out *outputSende
 	}
 	if err == nil && !s.mounted {
 		err = mounts.Mount(ctx, want.Volumes, time.Until(s.deadline), c.Print)
-		if s.mounted = err == nil; s.mounted {
+		s.mounted = err == nil
+		if s.mounted {
 			makeFolders(c, want.Folders)
 		}
 	}

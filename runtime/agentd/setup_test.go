@@ -15,7 +15,8 @@ import (
 func TestNoRecipeRunsWithoutItsVolume(t *testing.T) {
 	b, c := site(t)
 	dir := t.TempDir()
-	mark, noDevice := filepath.Join(dir, "mark"), t.TempDir()
+	mark := filepath.Join(dir, "mark")
+	noDevice := t.TempDir()
 	c.Setup.Volumes = []mounts.Volume{{Name: "data", Folder: filepath.Join(dir, "data"), Devices: []string{noDevice}}}
 	started(t, b, c)
 	files := []message.File{b.File("scripts/deploy.sh", sh("touch %s", mark))}
@@ -35,7 +36,8 @@ func TestNoRecipeRunsWithoutItsVolume(t *testing.T) {
 func TestWhatAHostDoesNotAllowIsAWarning(t *testing.T) {
 	b, c := site(t)
 	folder := filepath.Join(t.TempDir(), "srv", "data")
-	c.SharedHost, c.Setup.Packages = true, []string{"no-such-package"}
+	c.SharedHost = true
+	c.Setup.Packages = []string{"no-such-package"}
 	c.Setup.Folders = []string{filepath.Join(os.DevNull, "data"), folder}
 	started(t, b, c)
 	r := b.Result(b.Send("/vm", &message.InstanceRequest{

@@ -51,7 +51,8 @@ func (a App) All(state lifecycle.State) bool {
 
 // Stored returns the snapshot for a reader that hears no agent: the states on all existing machines are Unknown.
 func (a App) Stored() App {
-	a.Statuses, a.Barrier = slices.Clone(a.Statuses), barrier.Because(barrier.Unheard, "")
+	a.Statuses = slices.Clone(a.Statuses)
+	a.Barrier = barrier.Because(barrier.Unheard, "")
 	exists := map[string]bool{} // whether the machine of an instance does, by path
 	for i := range a.Statuses {
 		st := &a.Statuses[i]
@@ -78,7 +79,8 @@ func (a App) Info() (count map[lifecycle.State]int, worst i18n.Text) {
 			serious = 1
 		}
 		if serious > rank {
-			rank, worst = serious, i18n.Raw(s.Path)
+			rank = serious
+			worst = i18n.Raw(s.Path)
 			if s.Failure != nil {
 				worst = i18n.Textf("%s: %s: %s", s.Path, s.Failure.Operation, s.Failure.Reason())
 			}

@@ -87,7 +87,8 @@ func (c Caller) Header() http.Header {
 // ReadCaller is the inverse of Caller.Header. A value that cannot be read counts as none.
 func ReadCaller(h http.Header) Caller {
 	c := Caller{Interactive: h.Get(HeaderInteractive) == "true", Protected: h.Get(HeaderProtected) == "true"}
-	c.Texts, c.Origin = h.Get(HeaderTexts) == "true", h.Get(HeaderOrigin)
+	c.Texts = h.Get(HeaderTexts) == "true"
+	c.Origin = h.Get(HeaderOrigin)
 	c.Name, _ = url.QueryUnescape(h.Get(HeaderBy))
 	c.Folder, _ = url.QueryUnescape(h.Get(HeaderFolder))
 	c.Confirmed, _ = url.QueryUnescape(h.Get(HeaderConfirm))

@@ -22,7 +22,8 @@ func (c Caller) Confirm(environment string, action i18n.Text) error {
 
 // CheckName returns ErrWrongName unless an answer is the name of an environment.
 func CheckName(answer, environment string) error {
-	if answer = strings.TrimSpace(answer); answer == environment {
+	answer = strings.TrimSpace(answer)
+	if answer == environment {
 		return nil
 	}
 	return ErrWrongName.With("environment", environment).Errorf(

@@ -93,7 +93,8 @@ func document(s *schemas) *openapi3.T {
 
 // describeTexts adds the schemas of the member that i18n.Marshal writes.
 func describeTexts(s *schemas, all openapi3.Schemas) {
-	text, fields := &jsonschema.Schema{Ref: "#/$defs/Text"}, jsonschema.NewProperties()
+	text := &jsonschema.Schema{Ref: "#/$defs/Text"}
+	fields := jsonschema.NewProperties()
 	fields.Set("format", &jsonschema.Schema{
 		Type:        "string",
 		Description: "An English format, whose verbs stand for `args`.",
@@ -159,7 +160,8 @@ func meaning(k ErrorKind) string {
 
 // headers returns a parameter for each field of Caller: the header that changes with that field.
 func headers(s *schemas) (list []*openapi3.Parameter) {
-	caller, unset := reflect.TypeFor[Caller](), Caller{}.Header()
+	caller := reflect.TypeFor[Caller]()
+	unset := Caller{}.Header()
 	for f := range caller.Fields() {
 		var c Caller
 		schema := openapi3.NewStringSchema()
@@ -207,7 +209,8 @@ func describe(s *schemas, e Endpoint, named bool) *openapi3.Operation {
 		op.OperationID += capital(word)
 	}
 	if named {
-		op.OperationID, op.Tags = op.OperationID+"OfApplication", op.Tags[:1]
+		op.OperationID += "OfApplication"
+		op.Tags = op.Tags[:1]
 	}
 	if e.Role == Anyone {
 		op.Security = openapi3.NewSecurityRequirements()
@@ -215,7 +218,8 @@ func describe(s *schemas, e Endpoint, named bool) *openapi3.Operation {
 	if e.Request == none {
 		return op
 	}
-	name, parameters := s.name(e.Request), s.parameters(e.Request)
+	name := s.name(e.Request)
+	parameters := s.parameters(e.Request)
 	if reflect.PointerTo(e.Request).Implements(reflect.TypeFor[Streamer]()) {
 		bytes := openapi3.Content{"application/octet-stream": openapi3.NewMediaType()}
 		op.RequestBody = &openapi3.RequestBodyRef{Value: openapi3.NewRequestBody().WithContent(bytes)}
@@ -244,9 +248,12 @@ func success(s *schemas, e Endpoint) *openapi3.Response {
 		return openapi3.NewResponse().WithDescription("The document.").
 			WithContent(openapi3.Content{e.Media: openapi3.NewMediaType()})
 	}
-	media, text, line := "application/json", "One value.", s.value(e.Response)
+	media := "application/json"
+	text := "One value."
+	line := s.value(e.Response)
 	if e.Traits&Stream != 0 {
-		media, text = ndjson, "One value per line. If the request fails after the first one, the last line is an error."
+		media = ndjson
+		text = "One value per line. If the request fails after the first one, the last line is an error."
 		line = &jsonschema.Schema{AnyOf: []*jsonschema.Schema{line, {Ref: "#/$defs/Error"}}}
 	}
 	return openapi3.NewResponse().WithDescription(text).
@@ -259,7 +266,8 @@ func TestFreshAPIPage(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s, page := newSchemas(t), string(text)
+	s := newSchemas(t)
+	page := string(text)
 	for head, rows := range map[string][][]string{
 		"Request | Purpose | Parameters | Response | Role | Answered by": routeRows(s),
 		"Header | Meaning":                    headerRows(s),

@@ -99,7 +99,10 @@ type PlanImage struct {
 }
 
 // SetLines sets the lines, also for clients that read only their English.
-func (p *Plan) SetLines(lines []planline.Line) { p.Lines, p.English = lines, planline.Strings(lines) }
+func (p *Plan) SetLines(lines []planline.Line) {
+	p.English = planline.Strings(lines)
+	p.Lines = lines
+}
 
 // Is returns ErrOtherPlan if the plan has another digest. "" stands for any plan.
 func (p Plan) Is(digest string) error {

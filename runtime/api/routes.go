@@ -242,7 +242,8 @@ func route[Q, V any](request string, role Role, traits Traits, summary string) R
 // withMedia sets the media type of a route whose response is a document.
 func withMedia[Q any](media string, r Route[Q, Bytes]) Route[Q, Bytes] {
 	at := slices.Index(table, r.Endpoint)
-	r.Media, table[at].Media = media, media
+	r.Media = media
+	table[at].Media = media
 	return r
 }
 

@@ -134,7 +134,8 @@ func (s *schemas) value(t reflect.Type) *jsonschema.Schema {
 		allowNull(s.types[name], schema)
 		s.named[name] = schema
 	}
-	root.Version, root.Definitions = "", nil
+	root.Version = ""
+	root.Definitions = nil
 	return root
 }
 
@@ -144,14 +145,16 @@ func allowNull(t reflect.Type, schema *jsonschema.Schema) {
 		return
 	}
 	for _, f := range reflect.VisibleFields(t) {
-		kinds, name := []reflect.Kind{reflect.Slice, reflect.Map, reflect.Pointer}, jsonName(f)
+		kinds := []reflect.Kind{reflect.Slice, reflect.Map, reflect.Pointer}
+		name := jsonName(f)
 		property, there := schema.Properties.Get(name)
 		if !there || property.AnyOf != nil || !slices.Contains(kinds, f.Type.Kind()) ||
 			!slices.Contains(schema.Required, name) {
 			continue
 		}
 		nullable := &jsonschema.Schema{Description: property.Description}
-		nullable.AnyOf, property.Description = []*jsonschema.Schema{property, {Type: "null"}}, ""
+		nullable.AnyOf = []*jsonschema.Schema{property, {Type: "null"}}
+		property.Description = ""
 		schema.Properties.Set(name, nullable)
 	}
 }
@@ -160,7 +163,8 @@ func allowNull(t reflect.Type, schema *jsonschema.Schema) {
 func (s *schemas) parameters(t reflect.Type) *jsonschema.Schema {
 	s.value(t)
 	schema := *s.named[s.name(t)]
-	schema.Required, schema.AdditionalProperties = nil, jsonschema.FalseSchema
+	schema.Required = nil
+	schema.AdditionalProperties = jsonschema.FalseSchema
 	return &schema
 }
 

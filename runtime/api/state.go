@@ -57,7 +57,8 @@ func (v View) Since(last View) StateChange {
 
 // SinceExcept is Since for a caller that knows of statuses, by their index, that they have not changed.
 func (v View) SinceExcept(last View, unchanged func(int) bool) (c StateChange) {
-	a, b := v.App, last.App
+	a := v.App
+	b := last.App
 	if a.Graph != b.Graph || !sameList(a.Instances, b.Instances) || !sameList(a.Recipes, b.Recipes) ||
 		a.Damaged != b.Damaged || !reflect.DeepEqual(a.Summary, b.Summary) {
 		c.Model = &Model{
@@ -71,12 +72,16 @@ func (v View) SinceExcept(last View, unchanged func(int) bool) (c StateChange) {
 	c.All = len(a.Statuses) != len(b.Statuses)
 	var changed []int
 	for i := 0; i < len(a.Statuses) && !c.All; i++ {
-		if x, y := &a.Statuses[i], &b.Statuses[i]; !unchanged(i) && !reflect.DeepEqual(x, y) {
-			c.All, changed = x.Path != y.Path, append(changed, i)
+		x := &a.Statuses[i]
+		y := &b.Statuses[i]
+		if !unchanged(i) && !reflect.DeepEqual(x, y) {
+			c.All = x.Path != y.Path
+			changed = append(changed, i)
 		}
 	}
 	if c.All {
-		c.Statuses, changed = a.Statuses, nil
+		c.Statuses = a.Statuses
+		changed = nil
 	}
 	c.Statuses = slices.Grow(c.Statuses, len(changed))
 	for _, i := range changed {
@@ -101,8 +106,15 @@ func (v View) SinceExcept(last View, unchanged func(int) bool) (c StateChange) {
 func (v View) With(c StateChange) View {
 	a := &v.App
 	if m := c.Model; m != nil {
-		a.Name, a.Description, a.ExportsPrefix, a.Exports = m.Name, m.Description, m.ExportsPrefix, m.Exports
-		a.Template, a.Graph, a.Instances, a.Recipes, a.Damaged = m.Template, nil, m.Instances, m.Recipes, m.Damaged
+		a.Name = m.Name
+		a.Description = m.Description
+		a.ExportsPrefix = m.ExportsPrefix
+		a.Exports = m.Exports
+		a.Template = m.Template
+		a.Graph = nil
+		a.Instances = m.Instances
+		a.Recipes = m.Recipes
+		a.Damaged = m.Damaged
 		if g := m.Graph; g != nil {
 			a.Graph = model.NewGraph(g.Components, g.Facets).WithPolicies(g.Policies)
 		}

@@ -30,7 +30,8 @@ type Sample struct {
 // Gaps returns the types that serve, then do not, then serve again.
 func (r Rehearsal) Gaps() (gaps []Gap) {
 	for _, s := range r.Serving {
-		gap, served := Gap{Type: s.Type}, false
+		gap := Gap{Type: s.Type}
+		served := false
 		for k, now := range s.Samples {
 			if served && s.Samples[k-1].Serving == 0 {
 				gap.Lasts += now.At - s.Samples[k-1].At

@@ -32,7 +32,8 @@ func (u Usage) Sum(paths ...string) (sum Figures) {
 
 // Plus returns the sum of two figures, and changes neither.
 func (f Figures) Plus(o Figures) Figures {
-	if f.Restarts += o.Restarts; f.Load == nil {
+	f.Restarts += o.Restarts
+	if f.Load == nil {
 		f.Load = o.Load
 	} else if o.Load != nil {
 		f.Load = &Load{f.Load.MilliCPU + o.Load.MilliCPU, f.Load.Memory + o.Load.Memory}

@@ -57,7 +57,9 @@ type export struct {
 // Clone returns an independent copy.
 func (b *Barrier) Clone() Barrier {
 	c := *b
-	c.members, c.changed, c.open = maps.Clone(b.members), maps.Clone(b.changed), maps.Clone(b.open)
+	c.members = maps.Clone(b.members)
+	c.changed = maps.Clone(b.changed)
+	c.open = maps.Clone(b.open)
 	return c
 }
 
@@ -65,7 +67,8 @@ func (b *Barrier) Clone() Barrier {
 // counts.
 func (b *Barrier) Changed(a Agent) {
 	if m := b.members[a]; m.match != 0 {
-		m.match, m.misses = 0, 0
+		m.match = 0
+		m.misses = 0
 		b.members[a] = m
 	}
 }
@@ -154,13 +157,19 @@ func (b *Barrier) Ask(a Agent, id string, topics []Topic) {
 	m := b.members[a]
 	delete(b.open, m.question)
 	b.clock++
-	m.question, m.asked, m.topics = id, b.clock, topics
-	b.members[a], b.open[id], b.last = m, a, id
+	m.question = id
+	m.asked = b.clock
+	m.topics = topics
+	b.members[a] = m
+	b.open[id] = a
+	b.last = id
 }
 
 func (b *Barrier) allocate() {
 	if b.members == nil {
-		b.members, b.changed, b.open = map[Agent]member{}, map[Topic]uint64{}, map[string]Agent{}
+		b.members = map[Agent]member{}
+		b.changed = map[Topic]uint64{}
+		b.open = map[string]Agent{}
 	}
 }
 
@@ -174,7 +183,9 @@ func (b *Barrier) Answer(answer *message.ImportsSynced) {
 	m := b.members[a]
 	b.advanceOthers(m.exports, answer.Exports)
 	b.advanceOthers(answer.Exports, m.exports)
-	m.question, m.match, m.exports = "", m.asked, answer.Exports
+	m.question = ""
+	m.match = m.asked
+	m.exports = answer.Exports
 	m.misses++
 	if len(answer.Missing) == 0 {
 		m.misses = 0

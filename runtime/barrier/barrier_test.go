@@ -44,10 +44,12 @@ func TestAnswerCountsForTheVersionsOfItsQuestion(t *testing.T) {
 		if err := b.UnmarshalJSON(data); err != nil {
 			t.Fatal(err)
 		}
-		if b.Answer(&message.ImportsSynced{Request: "web"}); b.Current(web) != c.current {
+		b.Answer(&message.ImportsSynced{Request: "web"})
+		if b.Current(web) != c.current {
 			t.Errorf("after %s: current is %v", name, !c.current)
 		}
-		if b.Changed(web); b.Current(web) {
+		b.Changed(web)
+		if b.Current(web) {
 			t.Errorf("after %s: a later report does not count", name)
 		}
 	}
@@ -81,7 +83,8 @@ func TestJudge(t *testing.T) {
 	now := time.Unix(1000, 0)
 	endless := &lifecycle.Failure{Time: now, Next: now, Operation: "start", Tries: 6, Persistent: true}
 	earlier := &lifecycle.Failure{Time: now.Add(-time.Hour), Next: now, Operation: "start", Tries: 6, Persistent: true}
-	started, waits := Instance{State: lifecycle.DeployedStarted}, Instance{State: lifecycle.Unresolved}
+	started := Instance{State: lifecycle.DeployedStarted}
+	waits := Instance{State: lifecycle.Unresolved}
 	for name, c := range map[string]struct {
 		list  []Instance
 		state State
@@ -127,7 +130,8 @@ func FuzzUnmarshal(f *testing.F) {
 		if again, err := b.MarshalJSON(); err != nil || bytes.Equal(data, seed) && !bytes.Equal(again, seed) {
 			t.Errorf("%v: %s", err, again)
 		}
-		if publish(&b, 2); b.Question(db) != "" {
+		publish(&b, 2)
+		if b.Question(db) != "" {
 			t.Error("the answer is ignored")
 		}
 	})

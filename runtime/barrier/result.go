@@ -89,7 +89,8 @@ func Judge(instances iter.Seq[Instance], lastStart func() time.Time) Result {
 	var path string
 	for i := range instances {
 		if c := i.cause(lastStart); c.before(cause) {
-			cause, path = c, i.Path
+			cause = c
+			path = i.Path
 		}
 		if cause == Working {
 			break

@@ -55,7 +55,8 @@ func (b *Barrier) UnmarshalJSON(data []byte) error {
 		return nil
 	}
 	b.allocate()
-	b.clock, b.last = s.Clock, s.Last
+	b.clock = s.Clock
+	b.last = s.Last
 	for _, m := range s.Members {
 		b.members[m.Agent] = member{m.Question, m.Asked, m.Match, m.Topics, m.Exports, m.Misses}
 		if m.Question != "" {

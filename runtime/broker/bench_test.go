@@ -81,7 +81,8 @@ func newLine(b *testing.B, s served, queue string, mode uint8) *line {
 // publish keeps at most 256 messages unconfirmed.
 func (l *line) publish(b *testing.B, n int) {
 	body := make([]byte, 1024)
-	sent, confirmed := 0, 0
+	sent := 0
+	confirmed := 0
 	for confirmed < n {
 		for sent < n && sent-confirmed < 256 {
 			if err := l.out.PublishWithContext(b.Context(), "", l.queue, false, false, amqp.Publishing{

@@ -133,5 +133,8 @@ func TestMessageGoesThrough(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	wait.True(t, "an empty queue", func() bool { st := s.Status(); return st.Messages == 0 && st.Bytes == 0 })
+	wait.True(t, "an empty queue", func() bool {
+		st := s.Status()
+		return st.Messages == 0 && st.Bytes == 0
+	})
 }

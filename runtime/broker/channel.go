@@ -87,7 +87,8 @@ func (l *unackedList) push(h held) {
 	if l.head > 64 && l.head > len(l.list)/2 {
 		n := copy(l.list, l.list[l.head:])
 		clear(l.list[n:])
-		l.list, l.head = l.list[:n], 0
+		l.list = l.list[:n]
+		l.head = 0
 	}
 	l.list = append(l.list, h)
 	l.n++
@@ -121,7 +122,8 @@ func (l *unackedList) trim() {
 		l.head++
 	}
 	if l.head == len(l.list) {
-		l.list, l.head = l.list[:0], 0
+		l.list = l.list[:0]
+		l.head = 0
 		if cap(l.list) > 1024 {
 			l.list = nil
 		}
@@ -168,7 +170,8 @@ func (ch *channel) end(now int64) {
 
 // drop removes a consumer. An auto-delete queue is deleted with its last consumer.
 func (ch *channel) drop(c *consumer) {
-	b, q := ch.conn.b, c.queue
+	b := ch.conn.b
+	q := c.queue
 	delete(ch.consumers, c.tag)
 	q.ready.Leave(c)
 	if q.only == c {
@@ -222,7 +225,8 @@ func (ch *channel) finish(id wire.ID, err error) error {
 	}
 	c := ch.conn
 	c.log.Info("a channel is closed", "user", c.userName, "channel", ch.number, "err", e)
-	ch.method, ch.body = nil, nil
+	ch.method = nil
+	ch.body = nil
 	ch.closing = true
 	c.b.do(func(now int64) {
 		ch.sendConfirms()

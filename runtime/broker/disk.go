@@ -46,8 +46,10 @@ func (d *disk) add(m *message, segment uint64, size int) {
 		l = newLiving()
 		d.live[segment] = l
 	}
-	m.segment, m.recorded = segment, size
-	m.prev, m.next = l.root.prev, &l.root
+	m.segment = segment
+	m.recorded = size
+	m.next = &l.root
+	m.prev = l.root.prev
 	m.prev.next, m.next.prev = m, m
 	l.n++
 	d.alive += int64(size)
@@ -55,10 +57,12 @@ func (d *disk) add(m *message, segment uint64, size int) {
 
 func (d *disk) drop(m *message) {
 	m.prev.next, m.next.prev = m.next, m.prev
-	m.prev, m.next = nil, nil
+	m.prev = nil
+	m.next = nil
 	d.alive -= int64(m.recorded)
 	l := d.live[m.segment]
-	if l.n--; l.n == 0 {
+	l.n--
+	if l.n == 0 {
 		delete(d.live, m.segment)
 	}
 }

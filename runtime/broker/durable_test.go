@@ -92,7 +92,9 @@ func (c child) kill() {
 func TestKilledBrokerLosesNothingThatItConfirmed(t *testing.T) {
 	chance := seed.Rand(t)
 	dir := t.TempDir()
-	sent, confirmed := 0, map[int]bool{} // numbers of messages
+	// numbers of messages
+	sent := 0
+	confirmed := map[int]bool{}
 	for round := range 4 {
 		c := startChild(t, dir)
 		conn := dial(t, c.served)
@@ -203,7 +205,8 @@ func TestRestartKeepsEverythingDurable(t *testing.T) {
 	}
 	publishAll(t, ch, "x", amqp.Table{"a": "b"}, "0", "1", "2", "3")
 	got := must(ch.Consume("q", "", false, false, false, false, nil))(t)
-	first, second := next(t, got), next(t, got)
+	first := next(t, got)
+	second := next(t, got)
 	if err := first.Ack(false); err != nil {
 		t.Fatal(err)
 	}

@@ -174,7 +174,9 @@ func (c *conn) authenticate() error {
 		return c.refuseLogin(name, m)
 	}
 	c.b.mu.Lock()
-	c.userName, c.user, c.rightsOf = name, user, c.b.rights-1
+	c.userName = name
+	c.user = user
+	c.rightsOf = c.b.rights - 1
 	c.b.mu.Unlock()
 	return nil
 }
@@ -187,7 +189,8 @@ func (c *conn) understand(properties wire.Table) {
 		v, _ := can.Find(name)
 		return v == true
 	}
-	c.able.blocked, c.able.cancel = able("connection.blocked"), able("consumer_cancel_notify")
+	c.able.blocked = able("connection.blocked")
+	c.able.cancel = able("consumer_cancel_notify")
 	c.able.refusals = able("authentication_failure_close")
 	if name, _ := properties.Find("connection_name"); name != nil {
 		if text, ok := name.(string); ok {
@@ -207,7 +210,8 @@ func (c *conn) credentials(m *wire.ConnectionStartOk) (name string, user *accoun
 		name = string(parts[1])
 		return name, c.b.login(name, string(parts[2])), nil
 	case "EXTERNAL":
-		if name = c.certified(); name == "" {
+		name = c.certified()
+		if name == "" {
 			return "", nil, nil
 		}
 		return name, c.b.known(name), nil
@@ -254,7 +258,8 @@ func (c *conn) tune() error {
 		return wire.Errorf(wire.NotAllowed, "negotiated channel_max = %d is higher than the maximum allowed value (%d)",
 			m.ChannelMax, channelMax)
 	}
-	c.maxFrame, c.maxChannel = int(m.FrameMax), m.ChannelMax
+	c.maxFrame = int(m.FrameMax)
+	c.maxChannel = m.ChannelMax
 	c.beat = time.Duration(m.Heartbeat) * time.Second
 	return nil
 }

@@ -43,7 +43,8 @@ func TestRightsOfConnectedUsersChange(t *testing.T) {
 		if _, _, err := channel(t, conn).Get("q", true); code(err) != amqp.AccessRefused {
 			t.Errorf("reading before it may: %v", err)
 		}
-		agent.Read, agent.Configure = "q", ""
+		agent.Read = "q"
+		agent.Configure = ""
 		if err := s.Ensure(t.Context(), agent); err != nil {
 			t.Fatal(err)
 		}
@@ -92,7 +93,8 @@ func TestNoDefaultAccount(t *testing.T) {
 // affected.
 func TestLimitsOfSizeAndNumber(t *testing.T) {
 	s := serve(t, broker.Config{MaxBody: 1000, MaxConnections: 2})
-	conn, other := dial(t, s), dial(t, s)
+	conn := dial(t, s)
+	other := dial(t, s)
 	ch := channel(t, conn)
 	closed := ch.NotifyClose(make(chan *amqp.Error, 1))
 	if err := ch.PublishWithContext(t.Context(), "", "q", false,

@@ -103,7 +103,8 @@ func (d *declaration) argument(f wire.Field) (err error) {
 		d.deadKey, err = text(f)
 	case "x-single-active-consumer":
 		is, ok := f.Value.(bool)
-		if d.settings.SingleActive = is; !ok {
+		d.settings.SingleActive = is
+		if !ok {
 			err = refusal(f.Name, f.Value, "it is true or false")
 		}
 	default:
@@ -121,7 +122,8 @@ func (d *declaration) overflow(f wire.Field) error {
 		return nil
 	case "reject-publish-dlx":
 		if !d.quorum {
-			d.settings.Reject, d.rejectDead = true, true
+			d.settings.Reject = true
+			d.rejectDead = true
 			return nil
 		}
 	}

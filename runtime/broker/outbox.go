@@ -112,7 +112,8 @@ func (o *outbox) take(last []item) (items []item, done bool) {
 	if cap(last) > 1024 {
 		last = nil
 	}
-	items, o.items = o.items, last[:0]
+	items = o.items
+	o.items = last[:0]
 	return items, o.closed && len(items) == 0
 }
 
@@ -128,7 +129,8 @@ func (o *outbox) sent(bytes int) (relief bool) {
 		default:
 		}
 	}
-	if relief = o.paused && o.size < relieved; relief {
+	relief = o.paused && o.size < relieved
+	if relief {
 		o.paused = false
 	}
 	return relief
@@ -165,7 +167,8 @@ func (w *writer) run() error {
 	var done bool
 	idle := true
 	for {
-		if items, done = w.out.take(items); done {
+		items, done = w.out.take(items)
+		if done {
 			return nil
 		}
 		if len(items) > 0 {

@@ -62,7 +62,8 @@ func (ch *channel) header(payload []byte) error {
 	// A small message needs only one allocation.
 	room := make([]byte, len(props)+int(min(size, atFirst)))
 	copy(room, props)
-	ch.headed, ch.size = true, size
+	ch.headed = true
+	ch.size = size
 	ch.props = room[:len(props):len(props)]
 	ch.body = room[len(props):len(props)]
 	return nil
@@ -78,9 +79,11 @@ func (ch *channel) part(payload []byte) error {
 
 // received handles a complete message.
 func (ch *channel) received(m *wire.BasicPublish) error {
-	c, b := ch.conn, ch.conn.b
+	c := ch.conn
+	b := ch.conn.b
 	msg, err := newMessage(m.Exchange, m.RoutingKey, ch.props, ch.body)
-	ch.props, ch.body = nil, nil
+	ch.props = nil
+	ch.body = nil
 	if err != nil {
 		return err
 	}
@@ -93,7 +96,8 @@ func (ch *channel) received(m *wire.BasicPublish) error {
 
 // route adds a message to its queues. The broker's lock is held.
 func (ch *channel) route(msg *message, mandatory bool, now int64) error {
-	c, b := ch.conn, ch.conn.b
+	c := ch.conn
+	b := ch.conn.b
 	x := b.router.Exchange(msg.exchange)
 	if err := c.may(write, "exchange", msg.exchange); err != nil {
 		return err

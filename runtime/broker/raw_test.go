@@ -35,7 +35,10 @@ func (p *pipes) Accept() (net.Conn, error) {
 	}
 }
 
-func (p *pipes) Close() error   { close(p.ended); return nil }
+func (p *pipes) Close() error {
+	close(p.ended)
+	return nil
+}
 func (p *pipes) Addr() net.Addr { return &net.UnixAddr{Name: "pipe", Net: "pipe"} }
 
 func (p *pipes) dial() net.Conn {
@@ -170,7 +173,8 @@ func TestHeartbeatsBothWays(t *testing.T) {
 // A client that sends heartbeats stays connected. A client that wants no heartbeats gets none and stays, too.
 func TestQuietClientsStay(t *testing.T) {
 	inMemory(t, broker.Config{}, func(t *testing.T, b *broker.Broker, p *pipes) {
-		beating, silent := newRaw(p.dial()), newRaw(p.dial())
+		beating := newRaw(p.dial())
+		silent := newRaw(p.dial())
 		beating.greet(t, 10)
 		silent.greet(t, 0)
 		for _, c := range []*raw{beating, silent} {
@@ -267,7 +271,8 @@ func TestConsumerThatDoesNotReadBlocksNoOtherClient(t *testing.T) {
 		n := 0
 		for range b.Status().Queues[0].Ready + 1 {
 			<-got
-			if n++; n == 160 {
+			n++
+			if n == 160 {
 				break
 			}
 		}

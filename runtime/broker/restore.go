@@ -48,7 +48,8 @@ func (r *restoring) apply(segment uint64, rec any, size int) {
 		}
 	case record.Returned:
 		if e := r.places[rec.Queue][rec.Pos]; e != nil {
-			e.Delivered, e.Returns = true, rec.Returns
+			e.Delivered = true
+			e.Returns = rec.Returns
 		}
 	}
 }
@@ -80,7 +81,8 @@ func (r *restoring) queue(rec record.Queue) {
 		r.b.log.Error("ignoring a stored queue", "queue", rec.Name, "err", err)
 		return
 	}
-	decl.durable, decl.autoDelete = true, rec.AutoDelete
+	decl.durable = true
+	decl.autoDelete = rec.AutoDelete
 	q := newMailbox(rec.Name, rec.Number, decl)
 	q.kept = true
 	r.byNumber[rec.Number] = q
@@ -128,7 +130,8 @@ func (r *restoring) message(segment uint64, rec *record.Message, size int) {
 	}
 	m.props = slices.Clone(m.props)
 	for _, f := range rec.Refs {
-		q, places := r.byNumber[f.Queue], r.places[f.Queue]
+		q := r.byNumber[f.Queue]
+		places := r.places[f.Queue]
 		if q == nil {
 			continue
 		}

@@ -88,7 +88,8 @@ func (b *Broker) deliver(q *mailbox, e *entry, c *consumer) {
 
 // markUnacked records a message as unacknowledged.
 func (b *Broker) markUnacked(ch *channel, h held) {
-	q, e := h.queue, h.entry
+	q := h.queue
+	e := h.entry
 	q.unacked++
 	q.unackedBytes += e.Size
 	ch.lent.push(h)
@@ -164,7 +165,8 @@ func (b *Broker) enqueue(m *message, queues []*mailbox, now int64) (refused bool
 }
 
 func (b *Broker) hold(m *message) {
-	if m.refs++; m.refs == 1 {
+	m.refs++
+	if m.refs == 1 {
 		b.held += m.cost()
 	}
 }
@@ -190,7 +192,8 @@ func (b *Broker) letGo(q *mailbox, e *entry) {
 			break
 		}
 	}
-	if m.refs--; m.refs == 0 {
+	m.refs--
+	if m.refs == 0 {
 		b.held -= m.cost()
 	}
 }
@@ -198,7 +201,8 @@ func (b *Broker) letGo(q *mailbox, e *entry) {
 // requeue returns a message to its queue.
 func (b *Broker) requeue(ch *channel, h held, now int64) {
 	b.unmarkUnacked(ch, h)
-	q, e := h.queue, h.entry
+	q := h.queue
+	e := h.entry
 	if q.gone {
 		b.letGo(q, e)
 		return

@@ -165,9 +165,11 @@ func (b *Broker) exchangesGone(gone []*route.Exchange) (batch uint64) {
 // ends checks the source and destination of a binding. needed says that both must exist.
 func (ch *channel) ends(to *binding, needed bool) (found bool, err error) {
 	b := ch.conn.b
-	what, there := "queue", false
+	what := "queue"
+	there := false
 	if to.toExchange {
-		what, there = "exchange", b.router.Exchange(to.destination) != nil
+		what = "exchange"
+		there = b.router.Exchange(to.destination) != nil
 	} else {
 		name, err := ch.named(to.destination)
 		if err != nil {
@@ -291,7 +293,9 @@ func (ch *channel) declare(m *wire.QueueDeclare, q *mailbox) (*mailbox, uint64, 
 	if err != nil {
 		return nil, 0, err
 	}
-	d.durable, d.exclusive, d.autoDelete = m.Durable, m.Exclusive, m.AutoDelete
+	d.durable = m.Durable
+	d.exclusive = m.Exclusive
+	d.autoDelete = m.AutoDelete
 	if q != nil {
 		if err := ch.mayUse(q); err != nil {
 			return nil, 0, err
@@ -313,7 +317,8 @@ func (ch *channel) declare(m *wire.QueueDeclare, q *mailbox) (*mailbox, uint64, 
 		q.owner = ch.conn
 		ch.conn.exclusives[q] = struct{}{}
 	}
-	if q.kept = d.durable && !d.exclusive && b.disk != nil; q.kept {
+	q.kept = d.durable && !d.exclusive && b.disk != nil
+	if q.kept {
 		return q, b.disk.define(q.record()), nil
 	}
 	return q, 0, nil

@@ -68,7 +68,8 @@ func (a *account) compile() error {
 		a.may[i] = re
 	}
 	var err error
-	if a.keys, err = regexp.Compile("^(?:" + a.keysText + ")$"); err != nil {
+	a.keys, err = regexp.Compile("^(?:" + a.keysText + ")$")
+	if err != nil {
 		return fmt.Errorf("make the user %q: the keys that it may bind: %w", a.name, err)
 	}
 	return nil

@@ -26,13 +26,15 @@ func (j *job) chooseBases(ctx context.Context) error {
 		return b.Fallback == nil || docker.CheckName(b.Image) != nil || j.Contexts[b.Image] != "" ||
 			strings.HasPrefix(b.Image, StepPrefix)
 	})
-	missing, language := map[string]bool{}, false
+	missing := map[string]bool{}
+	language := false
 	for _, b := range bases {
 		there, err := j.pullBase(ctx, b)
 		if err != nil {
 			return err
 		}
-		missing[b.Image], language = !there, language || !there && len(b.Fallback) > 0
+		missing[b.Image] = !there
+		language = language || !there && len(b.Fallback) > 0
 	}
 	replaced := map[int]string{}
 	for _, b := range bases {

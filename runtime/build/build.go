@@ -128,7 +128,8 @@ func Run(ctx context.Context, e Engine, q Request) (template.Lock, error) {
 		c.noteLacking()
 		c.noteCopiedDotenv()
 	}
-	lock.Variables, lock.EnvFiles = p.sealedSources(), p.envFiles
+	lock.Variables = p.sealedSources()
+	lock.EnvFiles = p.envFiles
 	p.noteHiddenSource(ctx)
 	p.noteDeletions()
 	if q.Environment != "" {
@@ -216,7 +217,8 @@ func (p *project) add(name string, path []string) *component {
 		return c
 	}
 	c := p.newComponent(name, p.Template.Images[name])
-	p.components[name], path = c, append(path, name)
+	p.components[name] = c
+	path = append(path, name)
 	for _, n := range c.readImage() {
 		switch {
 		case p.Template.Images[n.component] == nil:
@@ -225,7 +227,8 @@ func (p *project) add(name string, path []string) *component {
 			c.fail(n.key, "the builds of %s and %s need each other", name, n.component)
 		default:
 			other := p.add(n.component, path)
-			c.needs, c.buildReads = append(c.needs, other), append(c.buildReads, other.buildReads...)
+			c.needs = append(c.needs, other)
+			c.buildReads = append(c.buildReads, other.buildReads...)
 		}
 	}
 	return c

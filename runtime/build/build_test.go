@@ -42,7 +42,8 @@ func TestTheCommandIsMergedWithTheImage(t *testing.T) {
 		"entrypoint = []":                {[]string{"serve"}, false},
 	} {
 		f := newFixture(t, texts{"web": "image = a\n" + keys}, nil)
-		f.engine.config.Entrypoint, f.engine.config.Exposed = []string{"entry"}, []string{"53/udp", "80/tcp"}
+		f.engine.config.Entrypoint = []string{"entry"}
+		f.engine.config.Exposed = []string{"53/udp", "80/tcp"}
 		p, sealed := f.program()
 		if !slices.Equal(p.Args, want.args) || slices.Equal(p.Ports, []uint16{80}) != want.exposed || sealed {
 			t.Errorf("%q: %q, ports %v, sealed %v", keys, p.Args, p.Ports, sealed)
@@ -59,7 +60,8 @@ func TestVariablesComeFromAllSourcesAndAreSealed(t *testing.T) {
 		".env": "A=dotenv\nB=dotenv\nD=d\n", "a.env": "A=lost\nAPI_TOKEN=\"long-$B\"\n",
 		"b.env": "RAW=\"$B\"\n", "db": "password1\n",
 	})
-	f.shell["A"], f.engine.config.Env = "shell", []string{"GONE=1", "PATH=/bin"}
+	f.shell["A"] = "shell"
+	f.engine.config.Env = []string{"GONE=1", "PATH=/bin"}
 	p, sealed := f.program()
 	same(t, "program", p, program.Program{
 		Args: []string{"serve"}, Unset: []string{"GONE"}, Secrets: []string{"long-dotenv", "password1"},
@@ -146,7 +148,8 @@ func TestBuildsAreSharedAndOrdered(t *testing.T) {
 		"unused-base": "build = .\nbuild.target = base",
 		"unused-tool": "build = .\nbuild.target = ${A:?}",
 	}, nil)
-	lock, e := f.lock(), f.engine
+	lock := f.lock()
+	e := f.engine
 	if len(e.builds) != 2 || e.builds[0].Target != "base" ||
 		e.builds[1].Contexts["base"] != "docker-image://"+e.tags[0] {
 		t.Fatalf("builds: %+v", e.builds)
@@ -204,7 +207,10 @@ func TestFailuresAreSaidInWords(t *testing.T) {
 		t.Errorf("a failed step: %v", err)
 	}
 	ctx, cancel := context.WithCancel(t.Context())
-	f.engine.during = func(ctx context.Context) error { cancel(); return ctx.Err() }
+	f.engine.during = func(ctx context.Context) error {
+		cancel()
+		return ctx.Err()
+	}
 	if _, err := Run(ctx, f.engine, f.Request); !errors.Is(err, ErrInterrupted) {
 		t.Errorf("Ctrl-C: %v", err)
 	}

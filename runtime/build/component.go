@@ -94,7 +94,8 @@ func (c *component) value(key string) string { return c.interpolate(key, c.spec.
 // list returns the interpolated items of a key, without empty ones.
 func (c *component) list(key string) (items []string) {
 	for _, item := range c.spec.List(key) {
-		if item = c.interpolate(key, item); item != "" {
+		item = c.interpolate(key, item)
+		if item != "" {
 			items = append(items, item)
 		}
 	}

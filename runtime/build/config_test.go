@@ -35,7 +35,8 @@ func TestOnlyTheLabReadsDotenv(t *testing.T) {
 	f := newFixture(t, texts{"web": "image = a\nenv.PORT = 80\nenv-files = lab:.env"}, texts{".env": privateDotenv})
 	p, _ := f.program()
 	same(t, "the lab", p.Env, []string{"API_KEY=hunter2-hunter2", "MODE=development", "PORT=80"})
-	f.Environment, f.Variables = "prod", config.Variables{{Name: "MODE"}: "production"}
+	f.Environment = "prod"
+	f.Variables = config.Variables{{Name: "MODE"}: "production"}
 	p, _ = f.program()
 	same(t, "an environment", p.Env, []string{"PORT=80"})
 	same(t, "its own", f.configured(), texts{"MODE": "production"})
@@ -116,7 +117,8 @@ func TestASourceGetsTheVariablesButNotTheFile(t *testing.T) {
 
 func TestAPulledImageOnlyGetsWhatItAsksFor(t *testing.T) {
 	f := newFixture(t, texts{"web": "image = a\ncommand = db --password $PW\nenv.URL = ${HOST:?}/${PW:?}"}, nil)
-	f.Environment, f.shell["HOST"] = "prod", "shell"
+	f.Environment = "prod"
+	f.shell["HOST"] = "shell"
 	f.Variables = config.Variables{{Name: "PW"}: "${secret:PW}", {Name: "HOST"}: "h", {Name: "OTHER"}: "${secret:o}"}
 	p, _ := f.program()
 	given := f.configured()

@@ -24,7 +24,8 @@ var hostName = regexp.MustCompile(`^\w[\w.-]*$`)
 
 // readContainer reads the keys of the container.
 func (c *component) readContainer() {
-	hostname, aliases := c.value(image.KeyHostname), c.list(image.KeyAliases)
+	hostname := c.value(image.KeyHostname)
+	aliases := c.list(image.KeyAliases)
 	if hostname != "" && !hostName.MatchString(hostname) {
 		c.fail(image.KeyHostname, "%q is no host name", hostname)
 	}
@@ -71,7 +72,8 @@ func (c *component) readPorts() {
 		}
 		for _, item := range items {
 			if p, _ := model.ParsePublishedPort(item); p.Protocol == "tcp" { // ParsePorts has checked it
-				c.program.Ports, c.ports = append(c.program.Ports, p.Machine), append(c.ports, p.Machine)
+				c.program.Ports = append(c.program.Ports, p.Machine)
+				c.ports = append(c.ports, p.Machine)
 			}
 			if !slices.Contains(all, item) {
 				all = append(all, item)
@@ -92,7 +94,8 @@ func (c *component) readVolumes() {
 		}
 	}
 	for folder, v := range volumes {
-		if c.covered = append(c.covered, folder); v.Kind == image.Anonymous {
+		c.covered = append(c.covered, folder)
+		if v.Kind == image.Anonymous {
 			c.folders = append(c.folders, folder)
 			continue
 		}
@@ -100,7 +103,8 @@ func (c *component) readVolumes() {
 			c.named = append(c.named, folder)
 			c.defineVolume(v.Source)
 		} else {
-			if v.Source = c.absolute(v.Source); strings.Contains(v.Source, ":") {
+			v.Source = c.absolute(v.Source)
+			if strings.Contains(v.Source, ":") {
 				c.fail(image.KeyVolumes, "the path %s has a colon, so it cannot be mounted", v.Source)
 			}
 			c.binds = append(c.binds, v)
@@ -141,7 +145,8 @@ func (c *component) readOption(name string) {
 func (c *component) machineVolumes() string {
 	folders := slices.Clone(c.folders)
 	for _, folder := range c.config.Volumes {
-		if folder = path.Join("/", folder); !slices.Contains(c.covered, folder) {
+		folder = path.Join("/", folder)
+		if !slices.Contains(c.covered, folder) {
 			folders = append(folders, folder)
 		}
 	}
@@ -165,8 +170,10 @@ func (c *component) properties() map[string]string {
 		encoded = c.sealed(image.KeyEnvFiles, encoded)
 	}
 	all := maps.Clone(c.container)
-	all[model.DockerImage], all[model.DockerImageID] = c.tag, c.config.ID
-	all[model.DockerVolumes], all[model.DockerReads] = c.machineVolumes(), c.allReads()
+	all[model.DockerImage] = c.tag
+	all[model.DockerImageID] = c.config.ID
+	all[model.DockerVolumes] = c.machineVolumes()
+	all[model.DockerReads] = c.allReads()
 	all[template.VariablesKey+"_FILES"] = c.labDigest()
 	all[variablePrefix+program.Variable(c.name)] = encoded
 	all[variablePrefix+program.HeldVariable] = c.heldPorts().String()

@@ -74,18 +74,24 @@ func (c *component) noteCopiedDotenv() {
 	if c.build == nil || !filepath.IsAbs(c.build.Context) {
 		return
 	}
-	file, ignore := filepath.Join(c.build.Context, dotenvFile), gitfiles.IgnoreFile
+	file := filepath.Join(c.build.Context, dotenvFile)
+	ignore := gitfiles.IgnoreFile
 	values := peek(file)
-	if maps.DeleteFunc(values,
-		func(name, value string) bool { return !secret.IsLikely(name, value) }); len(values) == 0 {
+	maps.DeleteFunc(values,
+		func(name, value string) bool { return !secret.IsLikely(name, value) })
+	if len(values) == 0 {
 		return
 	}
 	_, copied := c.withDotenv.Load(c.build.Context)
 	if !c.options.git {
 		files, err := dockerfile.Open(c.build.Context, c.build.Dockerfile, c.build.Hidden...)
-		copied, ignore = err == nil && takenFiles(files, []string{dotenvFile}) != nil, ".dockerignore"
+		copied = err == nil && takenFiles(files, []string{dotenvFile}) != nil
+		ignore = ".dockerignore"
 	}
 	if copied {
-		c.noteEnvFile(file, func(f *template.EnvFile) { f.CopiedBy, f.IgnoreFile = c.name, ignore })
+		c.noteEnvFile(file, func(f *template.EnvFile) {
+			f.CopiedBy = c.name
+			f.IgnoreFile = ignore
+		})
 	}
 }

@@ -64,7 +64,8 @@ func (e *fakeEngine) Build(
 func (e *fakeEngine) Pull(_ context.Context, name, _ string, _ docker.Progress) error {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	if e.pulls = append(e.pulls, name); e.pullErr == nil {
+	e.pulls = append(e.pulls, name)
+	if e.pullErr == nil {
 		e.images[name] = name
 	} else if e.images[name] != "" {
 		return nil // the real one asks no registry then
@@ -101,7 +102,8 @@ func (e *fakeEngine) PrepareFallback(
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	name := "fallback:" + append(f.Packages, "plain")[0]
-	e.fallbacks, e.images[name] = append(e.fallbacks, f), name
+	e.fallbacks = append(e.fallbacks, f)
+	e.images[name] = name
 	return name, "Debian " + strings.Join(f.Packages, " "), nil
 }
 
@@ -141,10 +143,12 @@ func newFixture(t testing.TB, recipes, files texts) *fixture {
 		}
 		all["roboconf/graph/"+name+"/recipe.properties"] = recipes[name]
 	}
-	all["roboconf/graph/main.graph"], all["roboconf/instances/main.instances"] = graph, instances
+	all["roboconf/graph/main.graph"] = graph
+	all["roboconf/instances/main.instances"] = instances
 	all["roboconf/descriptor/application.properties"] = "name = shop\nversion = 1.0\ndsl-id = roboconf-1.0\n" +
 		"graph-entry-point = main.graph\ninstance-entry-point = main.instances\n"
-	dir, fsys := realPath(t.TempDir()), fstest.MapFS{}
+	dir := realPath(t.TempDir())
+	fsys := fstest.MapFS{}
 	for name, text := range all {
 		fsys[filepath.Join("shop", name)] = &fstest.MapFile{Data: []byte(text)}
 	}
@@ -153,13 +157,17 @@ func newFixture(t testing.TB, recipes, files texts) *fixture {
 	f.store = secret.Store{Dir: filepath.Join(dir, "secrets"), Key: filepath.Join(dir, "key")}
 	f.Request = Request{
 		Project: filepath.Join(dir, "shop"), Source: filepath.Join(dir, "shop/roboconf"), Seal: f.store.Seal,
-		Shell:    func(name string) (string, bool) { value, set := f.shell[name]; return value, set },
+		Shell: func(name string) (string, bool) {
+			value, set := f.shell[name]
+			return value, set
+		},
 		Allow:    func(uses []trust.Use) error { return &trust.Needed{Uses: uses} },
 		Progress: func(i18n.Text) {}, Cache: filepath.Join(dir, "cache"), Mirrors: mirrors.Host{Root: dir},
 	}
 	written := os.CopyFS(dir, fsys)
 	var err error
-	if f.Template, err = template.Read(f.Source); errors.Join(written, err) != nil {
+	f.Template, err = template.Read(f.Source)
+	if errors.Join(written, err) != nil {
 		t.Fatal(written, err)
 	}
 	return f

@@ -31,7 +31,8 @@ func fallbackFor(b dockerfile.Base) docker.Fallback {
 		release := `1\.[0-9]+\.[0-9]+`
 		if found := goTag.FindStringSubmatch(tag); found != nil {
 			minor, _ := strconv.Atoi(found[1]) // a number that is too large is in no list
-			if release = `1\.` + found[1] + regexp.QuoteMeta(found[2]); minor < firstToolchain || found[2] == "" {
+			release = `1\.` + found[1] + regexp.QuoteMeta(found[2])
+			if minor < firstToolchain || found[2] == "" {
 				release = fmt.Sprintf(`1\.%d\.[0-9]+`, max(minor, firstToolchain))
 			}
 		}

@@ -104,7 +104,8 @@ func (c *component) readOptions() {
 	c.options.mirrors = choice(image.KeyBuildMirrors, "false", "true") == "true"
 	builder := choice(image.KeyBuildBuilder, image.BuilderDockerfile, image.BuilderRailpack, image.BuilderPack)
 	if builder != image.BuilderDockerfile {
-		c.build.Program, c.options = builder, options{git: true}
+		c.build.Program = builder
+		c.options = options{git: true}
 		for _, key := range slices.Sorted(maps.Keys(c.spec.Values)) {
 			if key == image.KeyTarget || key == image.KeyBuildNetwork && builder == image.BuilderRailpack ||
 				strings.HasPrefix(key, image.KeyBuildSecret) || strings.HasPrefix(key, image.KeyBuildContext) {
@@ -135,9 +136,11 @@ func (c *component) readDockerfile() {
 	if b.Program != "" {
 		return
 	}
-	key, names := image.KeyDockerfile, []string{b.Dockerfile}
+	key := image.KeyDockerfile
+	names := []string{b.Dockerfile}
 	if b.Dockerfile == "" { // the defaults of Docker, then of Podman
-		key, names = image.KeyBuild, []string{"Dockerfile", "dockerfile", "Containerfile"}
+		key = image.KeyBuild
+		names = []string{"Dockerfile", "dockerfile", "Containerfile"}
 	}
 	for n, name := range names {
 		if !filepath.IsAbs(name) {
@@ -172,7 +175,8 @@ func (c *component) readContexts() (needs []need) {
 	for _, name := range c.names(image.KeyBuildContext) {
 		value := c.value(image.KeyBuildContext + name)
 		if other, is := strings.CutPrefix(value, image.FromComponent); is {
-			c.contexts[name], needs = other, append(needs, need{image.KeyBuildContext + name, other})
+			c.contexts[name] = other
+			needs = append(needs, need{image.KeyBuildContext + name, other})
 		} else if folder, is := strings.CutPrefix(value, layout); is {
 			value = layout + c.path(folder, &c.buildReads)
 		} else if !remoteContext.MatchString(value) {
@@ -226,7 +230,8 @@ func (p *project) groups() (groups [][]*component) {
 			}
 		}
 		if _, has := known[identity]; !has {
-			known[identity], groups = len(groups), append(groups, nil)
+			known[identity] = len(groups)
+			groups = append(groups, nil)
 		}
 		groups[known[identity]] = append(groups[known[identity]], c)
 	}
@@ -272,7 +277,9 @@ func (p *project) getImage(ctx context.Context, e Engine, group []*component) (e
 		}
 		return err
 	case len(c.needs) > 0:
-		c.tag, c.config, c.built = c.needs[0].tag, c.needs[0].config, true
+		c.tag = c.needs[0].tag
+		c.config = c.needs[0].config
+		c.built = true
 		return nil
 	}
 	if err := e.Pull(ctx, c.image, c.platform, p.Progress); err != nil {
@@ -297,7 +304,9 @@ func (p *project) buildImage(ctx context.Context, e Engine, group []*component) 
 	for _, c := range group {
 		names = append(names, c.name)
 	}
-	first, label, begun := group[0], strings.Join(names, ", "), time.Now()
+	first := group[0]
+	label := strings.Join(names, ", ")
+	begun := time.Now()
 	for name, other := range first.contexts {
 		first.build.Contexts[name] = "docker-image://" + p.components[other].tag
 	}
@@ -305,7 +314,8 @@ func (p *project) buildImage(ctx context.Context, e Engine, group []*component) 
 	j.progress = func(text i18n.Text) { p.Progress(i18n.Textf("%s%s: %s", indent, first.name, text)) }
 	j.tags = func(id string) (tags []string) {
 		for _, c := range group {
-			if tags = append(tags, c.tagFor(id), withID(c.ownPrefix(), id)); c.image != "" {
+			tags = append(tags, c.tagFor(id), withID(c.ownPrefix(), id))
+			if c.image != "" {
 				tags = append(tags, c.image)
 			}
 		}
@@ -326,7 +336,10 @@ func (p *project) buildImage(ctx context.Context, e Engine, group []*component) 
 	}
 	hasTriggers := j.baseHasTriggers(ctx)
 	for _, c := range group {
-		c.tag, c.config, c.built, c.buildNotes = c.tagFor(id), config, true, j.notes
+		c.tag = c.tagFor(id)
+		c.config = config
+		c.built = true
+		c.buildNotes = j.notes
 		c.baseHasTriggers = hasTriggers
 		err := cmp.Or(e.KeepTags(ctx, c.tagPrefix(), KeptImages), e.KeepTags(ctx, c.ownPrefix(), KeptImages))
 		if err != nil && ctx.Err() == nil {

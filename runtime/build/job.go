@@ -48,7 +48,8 @@ func (j *job) run(ctx context.Context) (id string, err error) {
 		if err != nil {
 			return "", err
 		}
-		if j.Text = string(text); j.Text == "" {
+		j.Text = string(text)
+		if j.Text == "" {
 			return "", &docker.BuildError{Line: 1, Reason: "the Dockerfile is empty"}
 		}
 		j.resume(ctx)
@@ -112,7 +113,8 @@ func (j *job) buildSnapshot(ctx context.Context) (id string, err error) {
 		return id, err
 	}
 	b := j.Build
-	b.Context, b.Whole = s.Dir(), true
+	b.Context = s.Dir()
+	b.Whole = true
 	if id, err = j.build(ctx, b); err != nil {
 		return "", err
 	}
@@ -207,7 +209,9 @@ func (j *job) addMirrors(ctx context.Context, b *docker.Build, dir string) error
 	if j.engine.IsClassic(ctx) {
 		j.warn("your proxy applies, but not your mirrors and certificates, because the classic builder has no " +
 			"secrets; install the docker command with buildx")
-		b.Text, b.Args = dockerfile.WithoutCacheMounts(b.Text), s.Proxy // no history has these ("Build variables")
+		// no history has these ("Build variables")
+		b.Text = dockerfile.WithoutCacheMounts(b.Text)
+		b.Args = s.Proxy
 		maps.Copy(b.Args, j.Args)
 		return nil
 	}
@@ -216,9 +220,11 @@ func (j *job) addMirrors(ctx context.Context, b *docker.Build, dir string) error
 		return err
 	}
 	b.Secrets = maps.Clone(b.Secrets)
-	flags, command := "", ". "+mountDir+"/"+mirrors.Script+"; "
+	flags := ""
+	command := ". " + mountDir + "/" + mirrors.Script + "; "
 	for _, name := range mirrors.Names() {
-		id, file := "roboconf-"+name, filepath.Join(dir, name)
+		id := "roboconf-" + name
+		file := filepath.Join(dir, name)
 		b.Secrets[id] = docker.BuildSecret{File: file}
 		flags += fmt.Sprintf(" --mount=type=secret,id=%s,target=%s/%s,mode=0444", id, mountDir, name)
 		if err := os.WriteFile(file, files[name], 0o600); err != nil {
@@ -229,7 +235,8 @@ func (j *job) addMirrors(ctx context.Context, b *docker.Build, dir string) error
 	for _, line := range skipped {
 		j.warn("your mirrors do not apply in line %d, because no shell reads that RUN", line)
 	}
-	b.Text, b.Replace = text, append([]string{flags, "", command, ""}, b.Replace...)
+	b.Text = text
+	b.Replace = append([]string{flags, "", command, ""}, b.Replace...)
 	return nil
 }
 

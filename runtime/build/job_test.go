@@ -91,7 +91,8 @@ func TestTheBuilderRunsOnlyAfterAChange(t *testing.T) {
 		{"a base that only the builder has", func() { f.write("roboconf/Dockerfile", "FROM other\n") }, 1},
 		{"nothing, with that base", func() {}, 1},
 	} {
-		f.engine.builds, f.engine.tags = nil, nil
+		f.engine.builds = nil
+		f.engine.tags = nil
 		c.change()
 		f.lock()
 		same(t, "builds and tags after "+c.what, []int{len(f.engine.builds), len(f.engine.tags)}, []int{c.builds, 2})
@@ -110,7 +111,8 @@ func TestThePlanNamesTheBase(t *testing.T) {
 
 func TestDebianReplacesTheBaseWhereNoRegistryAnswers(t *testing.T) {
 	f := newFixture(t, texts{"web": "build = ."}, texts{"Dockerfile": twoStages})
-	f.engine.pullErr, f.engine.images = errors.New("no such host"), texts{"python:3-slim": "1", "debian": "2"}
+	f.engine.pullErr = errors.New("no such host")
+	f.engine.images = texts{"python:3-slim": "1", "debian": "2"}
 	same(t, "notes", f.lock().Notes, []string{
 		"web is built on Debian python3 gcc in place of python:3, because no registry answers",
 		"web is built on Debian python3 in place of python:3-slim, because no registry answers",
@@ -140,7 +142,8 @@ func TestTheFallbackOfGoHasItsVersion(t *testing.T) {
 	}) {
 		f := newFixture(t, texts{"web": "build = ."}, texts{"Dockerfile": "# fallback: git\nFROM " + image})
 		f.engine.pullErr = errors.New("no such host")
-		if f.lock(); !strings.Contains(f.engine.fallbacks[0].Script, want) {
+		f.lock()
+		if !strings.Contains(f.engine.fallbacks[0].Script, want) {
 			t.Errorf("%s: no %s in %s", image, want, f.engine.fallbacks[0].Script)
 		}
 	}
@@ -169,7 +172,8 @@ func TestMirrorsAreOnlyInSecrets(t *testing.T) {
 func TestAFallbackShowsNoCredentials(t *testing.T) {
 	f := newFixture(t, texts{"web": "build = ."}, texts{"Dockerfile": "# fallback: git\nFROM golang"})
 	f.Mirrors.Env = []string{"GOPROXY=https://token@go.corp"}
-	f.engine.pullErr, f.engine.fallbackFailure = errors.New("no such host"), "reading https://token@go.corp/list: 401"
+	f.engine.pullErr = errors.New("no such host")
+	f.engine.fallbackFailure = "reading https://token@go.corp/list: 401"
 	f.Progress = func(text i18n.Text) {
 		if strings.Contains(text.String(), "token") {
 			t.Errorf("the progress is %q", text)
@@ -182,7 +186,8 @@ func TestTheClassicBuilderGetsTheProxy(t *testing.T) {
 	f := newFixture(t, texts{"web": generated}, texts{
 		"roboconf/Dockerfile": "FROM a\nRUN --mount=type=cache,target=/c make\n",
 	})
-	f.engine.classic, f.Mirrors.Env = true, []string{"https_proxy=http://proxy:1"}
+	f.engine.classic = true
+	f.Mirrors.Env = []string{"https_proxy=http://proxy:1"}
 	f.lock()
 	b := f.engine.builds[0]
 	same(t, "the build", []any{b.Text, b.Args, len(b.Secrets)},

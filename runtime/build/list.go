@@ -52,12 +52,15 @@ func List(q Request) (list []Variable, err error) {
 }
 
 func (c *component) listed() []Variable {
-	all, g := map[string]Variable{}, c.Template.App.Graph
-	secrets, interpolated := c.outsideSecrets(), c.spec.InterpolatedNames()
+	all := map[string]Variable{}
+	g := c.Template.App.Graph
+	secrets := c.outsideSecrets()
+	interpolated := c.spec.InterpolatedNames()
 	add := func(name, value, origin string, fixed bool) {
 		v := Variable{Component: c.name, Name: name, Value: value, Origin: origin, Fixed: fixed || all[name].Fixed}
 		if isSecret(name, value, secrets) {
-			v.Value, v.Secret = "", true
+			v.Value = ""
+			v.Secret = true
 		}
 		all[name] = v
 	}

@@ -24,7 +24,8 @@ func TestAModelInTheContextIsLeftOut(t *testing.T) {
 		})
 		f.Project = f.Source
 		var err error
-		if f.Template, err = template.Read(f.Source); err != nil {
+		f.Template, err = template.Read(f.Source)
+		if err != nil {
 			t.Fatal(err)
 		}
 		var names []string

@@ -67,7 +67,8 @@ func (p *project) replaceMounts(ctx context.Context, e Engine) error {
 func (c *component) projectMounts() (list []image.Volume) {
 	for _, folder := range slices.Sorted(slices.Values(c.covered)) {
 		v, err := image.ParseVolume(c.container[model.DockerMountPrefix+folder])
-		if v.Source = realPath(v.Source); err == nil && v.Kind == image.Bind && isBelow(c.tree, v.Source) {
+		v.Source = realPath(v.Source)
+		if err == nil && v.Kind == image.Bind && isBelow(c.tree, v.Source) {
 			list = append(list, v)
 		}
 	}
@@ -94,7 +95,8 @@ func (c *component) planLayer(ctx context.Context, all []gitfiles.File) mountLay
 	c.copied = map[string]bool{}
 	for _, v := range c.projectMounts() {
 		name, _ := filepath.Rel(c.tree, v.Source) // it is below
-		key, files := model.DockerMountPrefix+v.Target, c.filesAt(v.Source, all)
+		key := model.DockerMountPrefix + v.Target
+		files := c.filesAt(v.Source, all)
 		ownData := c.CopiesMounts && !v.ReadOnly
 		if ownData {
 			files = slices.DeleteFunc(files, isLabDatabase)
@@ -111,7 +113,8 @@ func (c *component) planLayer(ctx context.Context, all []gitfiles.File) mountLay
 			c.copied[v.Target] = false
 			volume := "project-" + slug(name)
 			_, rest, _ := strings.Cut(c.container[key], ":")
-			c.container[key], c.named = volume+":"+rest, append(c.named, v.Target)
+			c.container[key] = volume + ":" + rest
+			c.named = append(c.named, v.Target)
 			layer.copies = append(layer.copies, [2]string{emptyFolder, v.Target})
 			c.notes = append(c.notes, c.volumeNote(v, volume))
 		default:
@@ -184,7 +187,8 @@ func (l mountLayer) dockerfile(from, user string) string {
 	}
 	word := strings.NewReplacer(`\`, `\\`, `$`, `\$`, `'`, `\'`, `"`, `\"`).Replace
 	pattern := strings.NewReplacer("[", "[[]", "*", "[*]", "?", "[?]").Replace
-	text, user := "FROM "+from+"\n", cmp.Or(user, "0")
+	text := "FROM " + from + "\n"
+	user = cmp.Or(user, "0")
 	if l.hidden != nil {
 		text += "USER 0\nRUN " + list(append([]string{"rm", "-rf", "--"}, l.hidden...)...) + "USER " + user + "\n"
 	}
@@ -224,7 +228,8 @@ func (c *component) addLayer(ctx context.Context, e Engine, l mountLayer) error 
 	if err != nil {
 		return err
 	}
-	c.tag, c.config.ID = j.tags(id)[0], id
+	c.tag = j.tags(id)[0]
+	c.config.ID = id
 	err = errors.Join(s.Remember(fingerprint, id), snapshot.RemoveUnused(root),
 		e.KeepTags(ctx, ownName(c.tagPrefix()), KeptImages), e.KeepTags(ctx, ownName(c.ownPrefix()), KeptImages))
 	if err != nil {

@@ -59,7 +59,9 @@ func TestAnIgnoredFileIsNotCopiedIntoAnImage(t *testing.T) {
 func TestAReleaseHasTheMountedCodeAndNoDataOfTheLab(t *testing.T) {
 	recipes := texts{"web": "image = a\nvolumes = ./src:/app, ./uploads:/up, ./pg:/pg"}
 	f := newFixture(t, recipes, texts{"src/a.py": "a", "src/db.sqlite3": "lab", "uploads/a.png": "lab", "pg/1": "lab"})
-	f.Environment, f.CopiesMounts, f.engine.config.Volumes = "prod", true, []string{"/pg"}
+	f.Environment = "prod"
+	f.CopiesMounts = true
+	f.engine.config.Volumes = []string{"/pg"}
 	f.engine.inspect = func(b docker.Build) {
 		names, _ := fs.Glob(os.DirFS(b.Context), "*/*")
 		same(t, "the files", names, []string{"src/a.py"})
@@ -75,7 +77,9 @@ func TestAReleaseHasTheMountedCodeAndNoDataOfTheLab(t *testing.T) {
 func TestAClusterWarnsOfAWritableCopy(t *testing.T) {
 	for mount, want := range map[string]bool{"./src:/app": true, "./src:/app:ro": false} {
 		f := newFixture(t, texts{"web": "image = a\nvolumes = " + mount}, texts{"src/a.py": "a"})
-		f.Environment, f.CopiesMounts, f.LosesWrites = "prod", true, true
+		f.Environment = "prod"
+		f.CopiesMounts = true
+		f.LosesWrites = true
 		same(t, mount, strings.Contains(fmt.Sprint(f.lock()), "ends with its container"), want)
 	}
 }

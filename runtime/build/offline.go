@@ -19,7 +19,8 @@ import (
 
 // loadImages is load for the images alone, which need no variables of their programs.
 func loadImages(q Request) (*project, error) {
-	q.Project, q.Source = realPath(q.Project), realPath(q.Source)
+	q.Project = realPath(q.Project)
+	q.Source = realPath(q.Source)
 	p := &project{Request: q, tree: gitfiles.WorkTree(q.Project), components: map[string]*component{}}
 	if err := p.readDotenv(); err != nil {
 		return nil, err
@@ -75,7 +76,8 @@ func Lacks(ctx context.Context, e Engine, q Request) (list []string, err error) 
 			}
 			original := j.Text
 			r := j.resumed(ctx, steps)
-			j.Text, j.left = r.Text, r.Left
+			j.Text = r.Text
+			j.left = r.Left
 			doubtful := func(l dockerfile.Left) bool { return l.Downloads || j.Text == original }
 			if at := slices.IndexFunc(j.left, doubtful); at >= 0 {
 				list = append(list, fmt.Sprintf("%s:%d", p.shown(j.Dockerfile), j.left[at].Line))
@@ -141,7 +143,9 @@ func (to Collection) addBuild(ctx context.Context, e Engine, c *component) error
 		return err
 	}
 	text := j.Text
-	j.Target, j.Contexts, j.tags = "", nil, func(id string) []string { return []string{to.Draft(id)} }
+	j.Target = ""
+	j.Contexts = nil
+	j.tags = func(id string) []string { return []string{to.Draft(id)} }
 	for _, point := range steps.Checkpoints() {
 		if to.Images[StepPrefix+point.Key] != "" {
 			continue

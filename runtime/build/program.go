@@ -37,7 +37,9 @@ var (
 // readProgram reads the keys of the program.
 func (c *component) readProgram() {
 	defer func() { c.inProgram = false }()
-	c.outside, c.inProgram = nil, true // those of the build are not for the program
+	// those of the build are not for the program
+	c.outside = nil
+	c.inProgram = true
 	c.entrypoint, c.command = c.words(image.KeyEntrypoint), c.words(image.KeyCommand)
 	p := &c.program
 	p.Dir, p.User, p.StopSignal = c.value(image.KeyWorkdir), c.user(image.KeyUser), c.value(image.KeyStopSignal)
@@ -56,7 +58,8 @@ func (c *component) readProgram() {
 	for _, name := range c.names(image.KeyFile) {
 		p.Files = append(p.Files, c.file(name))
 	}
-	p.Secrets, c.private = secretsIn(c.outside), c.private || len(c.outside) > 0
+	p.Secrets = secretsIn(c.outside)
+	c.private = c.private || len(c.outside) > 0
 }
 
 // parsed returns the value of a key as a type; the zero value if it is empty.
@@ -112,7 +115,8 @@ func (c *component) readHealth() {
 		image.KeyHealthInterval: &h.Interval, image.KeyHealthTimeout: &h.Timeout,
 		image.KeyHealthStartPeriod: &h.StartPeriod, image.KeyHealthStartInterval: &h.StartInterval,
 	} {
-		if *field = parsed(c, key, scalar.Seconds); *field < 0 {
+		*field = parsed(c, key, scalar.Seconds)
+		if *field < 0 {
 			c.fail(key, "it is negative")
 		}
 	}
@@ -132,7 +136,8 @@ func (c *component) readWeb() {
 	if !webHost.MatchString(host) {
 		c.fail(image.KeyWebHost, "%q is no host name, such as shop.example.com", host)
 	}
-	c.program.Web, c.program.Ports = &program.Web{Port: port, Path: page, Host: host}, append(c.program.Ports, port)
+	c.program.Web = &program.Web{Port: port, Path: page, Host: host}
+	c.program.Ports = append(c.program.Ports, port)
 }
 
 func (c *component) readLocalhost() {
@@ -171,14 +176,17 @@ func (c *component) file(name string) program.File {
 		f.Content = []byte(text)
 	} else if variable, is := strings.CutPrefix(source, image.FromVariable); is {
 		value, set := c.lookup(variable)
-		if f.Content = []byte(value); !set {
+		f.Content = []byte(value)
+		if !set {
 			c.fail(key, "the variable %s is not set; %s", variable, c.whereToSet())
 		}
 	} else if file, is := strings.CutPrefix(source, image.FromFile); is {
 		var err error
-		file, c.private = c.path(file, &c.reads), true
+		file = c.path(file, &c.reads)
+		c.private = true
 		c.inputs = append(c.inputs, file)
-		if f.Content, err = readFile(file); errors.Is(err, fs.ErrNotExist) {
+		f.Content, err = readFile(file)
+		if errors.Is(err, fs.ErrNotExist) {
 			c.fail(key, "%s", c.missing(file))
 		} else if err != nil {
 			c.fail(key, "%w", err)
@@ -197,9 +205,13 @@ const s6Init = "/init"
 
 // mergedProgram returns the program with what the image says.
 func (c *component) mergedProgram() program.Program {
-	p, of := c.program, c.config
-	p.Args, p.Health = c.args(), c.mergedHealth()
-	p.Dir, p.User, p.StopSignal = cmp.Or(p.Dir, of.Dir), cmp.Or(p.User, of.User), cmp.Or(p.StopSignal, of.StopSignal)
+	p := c.program
+	of := c.config
+	p.Args = c.args()
+	p.Health = c.mergedHealth()
+	p.Dir = cmp.Or(p.Dir, of.Dir)
+	p.User = cmp.Or(p.User, of.User)
+	p.StopSignal = cmp.Or(p.StopSignal, of.StopSignal)
 	c.addEnv(&p)
 	if len(p.Ports) == 0 && c.runsUsualProgram() {
 		for _, exposed := range of.Exposed {
@@ -250,7 +262,8 @@ func (c *component) addEnv(p *program.Program) {
 // args returns the entry point and the command. An entry point of the recipe drops the command of the image, unless it
 // has no words (merge in daemon/commit.go of moby). One empty word stands for none (mergeAndVerifyConfig there).
 func (c *component) args() []string {
-	entrypoint, command := c.entrypoint, c.command
+	entrypoint := c.entrypoint
+	command := c.command
 	if command == nil && len(entrypoint) == 0 {
 		command = c.config.Cmd
 	}
@@ -276,8 +289,10 @@ func (c *component) runsUsualProgram() bool {
 
 // mergedHealth returns the health check; nil for none. Each empty field comes from the image, as in merge of moby.
 func (c *component) mergedHealth() *program.Health {
-	own, of := c.health, c.config.Health
-	test, shell := own.Test, c.config.Shell
+	own := c.health
+	of := c.config.Health
+	test := own.Test
+	shell := c.config.Shell
 	if len(test) == 0 {
 		test = of.Test
 	}

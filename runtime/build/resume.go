@@ -169,7 +169,8 @@ func (j *job) resume(ctx context.Context) {
 	if r.Text != j.Text {
 		j.noteFallbacksOfKit(ctx, steps)
 	}
-	j.Text, j.left = r.Text, r.Left
+	j.Text = r.Text
+	j.left = r.Left
 }
 
 // noteFallbacksOfKit names the bases that the maker of a kit could not pull.
@@ -187,12 +188,15 @@ func (j *job) noteFallbacksOfKit(ctx context.Context, steps *dockerfile.Steps) {
 // runs what another has built.
 func (j *job) resumed(ctx context.Context, steps *dockerfile.Steps) dockerfile.Resumed {
 	r := steps.Resume(func(key string) string { return j.stepImage(ctx, key) })
-	others, needed := map[string]string{}, r.Text != j.Text
+	others := map[string]string{}
+	needed := r.Text != j.Text
 	for _, b := range j.pulls(steps) {
 		name := StepPrefix + dockerfile.BaseKey(b.Image, j.Platform)
 		ofKit, _ := j.engine.Find(ctx, name, "")
 		if own, _ := j.engine.Find(ctx, b.Image, j.Platform); ofKit != "" && own != ofKit {
-			others[b.Image], r.Inexact, needed = name, true, needed || own == ""
+			others[b.Image] = name
+			r.Inexact = true
+			needed = needed || own == ""
 		}
 	}
 	if needed {

@@ -26,13 +26,16 @@ func (f *fixture) loadKit(online bool) {
 	if err := kit.Add(f.t.Context(), f.engine, f.Request); err != nil {
 		f.t.Fatal(err)
 	}
-	f.engine.images, f.engine.builds = kit.Images, nil
+	f.engine.images = kit.Images
+	f.engine.builds = nil
 	f.Online = func(context.Context, []string) bool { return online }
 }
 
 func TestTrainerAndStudentLearnOfTheFallbackInAKit(t *testing.T) {
-	f, said := kitFixture(t, "# fallback: python3\n"+installFirst), ""
-	f.engine.pullErr, f.engine.config.Fallback = errors.New("no such host"), "Debian python3"
+	f := kitFixture(t, "# fallback: python3\n"+installFirst)
+	said := ""
+	f.engine.pullErr = errors.New("no such host")
+	f.engine.config.Fallback = "Debian python3"
 	f.Progress = func(text i18n.Text) { said += text.String() }
 	f.loadKit(false)
 	const want = "Debian python3 in place of base:1"
@@ -80,9 +83,14 @@ func TestAnInstallationRunsAgainAfterAChangeOfWhatItsListNames(t *testing.T) {
 
 func TestOnlyAKitAsksTheNetworkAndOnlyTheMirrors(t *testing.T) {
 	var asked []string
-	ask := func(_ context.Context, servers []string) bool { asked = append(asked, servers...); return false }
+	ask := func(_ context.Context, servers []string) bool {
+		asked = append(asked, servers...)
+		return false
+	}
 	f := kitFixture(t, installFirst+"RUN compile\n")
-	f.Online, f.Environment, f.Mirrors.Env = ask, "production", []string{"PIP_INDEX_URL=https://u:word@mirror.test/a"}
+	f.Online = ask
+	f.Environment = "production"
+	f.Mirrors.Env = []string{"PIP_INDEX_URL=https://u:word@mirror.test/a"}
 	f.lock()
 	same(t, "without a kit", len(asked), 0)
 	f.loadKit(false)
@@ -104,7 +112,8 @@ func TestAKitHasTheFrontend(t *testing.T) {
 func TestStagesTakeTheBasesOfAKitTogether(t *testing.T) {
 	f := kitFixture(t, "FROM full AS b\nRUN x\nFROM slim:1\nCOPY --from=b /a /a\n")
 	f.loadKit(false)
-	f.engine.images["slim:1"], f.engine.pullErr = "another", errors.New("no such host")
+	f.engine.images["slim:1"] = "another"
+	f.engine.pullErr = errors.New("no such host")
 	f.lock()
 	same(t, f.engine.builds[0].Text, strings.Count(f.engine.builds[0].Text, StepPrefix), 2)
 }

@@ -91,7 +91,8 @@ func (c *component) routeBuild(r *route.Route) {
 		r.Files = append(r.Files, b.Dockerfile+dockerfile.IgnoreSuffix,
 			filepath.Join(b.Context, dockerfile.IgnoreSuffix))
 	}
-	r.Context, r.Sources = b.Context, append(r.Sources, source)
+	r.Context = b.Context
+	r.Sources = append(r.Sources, source)
 	for _, name := range c.names(image.KeyBuildContext) {
 		if dir := realPath(b.Contexts[name]); filepath.IsAbs(dir) {
 			r.Rules = append(r.Rules, route.Rule{Watch: image.Watch{Action: image.WatchRebuild, Path: dir}})
@@ -162,7 +163,8 @@ func (c *component) imageDir() string {
 
 // routeProgram adds the rules, and the mounts that may have the program's code: not those of a database.
 func (c *component) routeProgram(r *route.Route) {
-	dir, code := cmp.Or(c.program.Dir, c.config.Dir, "/"), r.Context
+	dir := cmp.Or(c.program.Dir, c.config.Dir, "/")
+	code := r.Context
 	watch := func(source route.Source) {
 		if info, err := os.Stat(source.Dir); err != nil || !info.IsDir() {
 			source = route.Source{Dir: source.Dir}
@@ -186,7 +188,8 @@ func (c *component) routeProgram(r *route.Route) {
 			continue
 		}
 		r.MountsCode = r.MountsCode || hasDir
-		if r.Mounts = append(r.Mounts, m); m.Target == dir {
+		r.Mounts = append(r.Mounts, m)
+		if m.Target == dir {
 			code = m.Dir
 		}
 		watch(route.Source{Dir: m.Dir, Git: true})
@@ -311,7 +314,8 @@ func Stage(ctx context.Context, e Engine, q Request, component, stage string) (s
 	}
 	p.Environment = labCompiler
 	j := &job{Build: *c.build, options: c.options, project: p, engine: e, label: component, progress: q.Progress}
-	j.Target, j.tags = stage, func(id string) []string { return []string{withID(c.ownPrefix(), id)} }
+	j.Target = stage
+	j.tags = func(id string) []string { return []string{withID(c.ownPrefix(), id)} }
 	id, err := j.run(ctx)
 	if err == nil {
 		_ = e.KeepTags(ctx, c.ownPrefix(), 1) // the next build tries again

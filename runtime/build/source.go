@@ -29,8 +29,10 @@ func (p *project) readSources() {
 		}
 		s := p.Template.Sources[name]
 		c := p.newComponent(name, &image.Spec{File: s.Recipe, Values: map[string]string{image.KeyEnvFiles: s.EnvFiles}})
-		c.sourceDir, c.modelSets = filepath.Join(p.Source, s.Dir), modelVariables(p.Template.App.Graph, name)
-		if c.readEnv(); s.EnvFiles != "" {
+		c.sourceDir = filepath.Join(p.Source, s.Dir)
+		c.modelSets = modelVariables(p.Template.App.Graph, name)
+		c.readEnv()
+		if s.EnvFiles != "" {
 			c.readAppJSON()
 		}
 		maps.DeleteFunc(c.env, func(name, _ string) bool { return c.modelSets[name] || !config.IsVariableName(name) })
@@ -50,7 +52,8 @@ func isAbstract(app *model.Application, component string) bool {
 
 // modelVariables returns the names that the exports and imports of a component give to its program.
 func modelVariables(g *model.Graph, component string) map[string]bool {
-	c, names := g.Component(component), map[string]bool{}
+	c := g.Component(component)
+	names := map[string]bool{}
 	for _, v := range g.Exports(c) {
 		_, local := model.SplitName(v.Name)
 		names[local] = true
@@ -78,7 +81,8 @@ func (c *component) readAppJSON() {
 			entry = described["value"]
 		}
 		if value, is := entry.(string); is && c.origins[name] == "" {
-			c.env[name], c.origins[name] = value, c.shown(file)
+			c.env[name] = value
+			c.origins[name] = c.shown(file)
 		}
 	}
 }
@@ -93,7 +97,8 @@ func (p *project) sealedSources() (all map[string]model.Env) {
 			}
 			public := c.origins[name] == c.shown(c.appJSON()) // the source has that file in clear
 			if public || !secret.IsLikely(name, value) || len(value) < shortestSecret {
-				name, value = model.EnvEncoded+name, base64.StdEncoding.EncodeToString([]byte(name+"="+value))
+				value = base64.StdEncoding.EncodeToString([]byte(name + "=" + value))
+				name = model.EnvEncoded + name
 			}
 			if !public {
 				value = c.sealed(image.KeyEnvFiles, value)

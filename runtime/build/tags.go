@@ -38,7 +38,8 @@ func (c *component) markedEnv(name string, literalNames []string) string {
 
 // textTags returns the indexes of the tags that are text, among all tags of a value without its marks.
 func textTags(marked string) (indexes []int) {
-	markedAt, offset := map[int]bool{}, 0
+	markedAt := map[int]bool{}
+	offset := 0
 	for part := range strings.SplitSeq(marked, openingMark) {
 		offset += len(withoutMarks(part))
 		markedAt[offset] = true

@@ -79,7 +79,8 @@ func (c *component) lookup(name string) (string, bool) {
 		c.path(dotenvFile, &c.reads) // it may be a link
 	}
 	if !set {
-		if value, set = c.ownVariables()[name]; set {
+		value, set = c.ownVariables()[name]
+		if set {
 			c.got(name, value)
 		}
 	}
@@ -164,7 +165,8 @@ func (c *component) readEnv() {
 	for _, name := range c.names(image.KeyEnv) {
 		own[name] = c.markedEnv(name, literalNames)
 	}
-	c.env, c.origins = map[string]string{}, map[string]string{}
+	c.env = map[string]string{}
+	c.origins = map[string]string{}
 	for _, item := range c.list(image.KeyEnvFiles) {
 		c.readEnvFile(image.ParseEnvFile(item), own)
 	}
@@ -225,7 +227,8 @@ func (c *component) readEnvFile(item image.EnvFile, own map[string]string) {
 		c.noteEnvFile(file, func(f *template.EnvFile) { f.ReadAt = c.place(image.KeyEnvFiles) })
 	}
 	for name, value := range values {
-		c.env[name], c.origins[name] = value, c.shown(file)
+		c.env[name] = value
+		c.origins[name] = c.shown(file)
 		c.got(name, withoutMarks(value))
 	}
 }

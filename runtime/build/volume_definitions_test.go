@@ -30,7 +30,8 @@ volume.dev = option.o=bind, option.device=./files`
 	})
 
 	prod := newFixture(t, texts{"web": recipe}, nil)
-	prod.Environment, prod.CopiesMounts = "prod", true
+	prod.Environment = "prod"
+	prod.CopiesMounts = true
 	same(t, "the environment", definitions(prod), texts{
 		"ext/part": "external name=ext", "named/": "copy-from=fixed", "dev/": "",
 	})

@@ -39,7 +39,9 @@ func TestAgentsReachTheirOwnQueueAlone(t *testing.T) {
 				"write":     account.Write,
 				"read":      account.Read,
 			} {
-				if got, want := regexp.MustCompile(expr).MatchString(queue), a == b; got != want {
+				got := regexp.MustCompile(expr).MatchString(queue)
+				want := a == b
+				if got != want {
 					t.Errorf("the agent %v may %s the queue of %v: %v, want %v", a, right, b, got, want)
 				}
 			}

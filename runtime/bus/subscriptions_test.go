@@ -18,8 +18,10 @@ func (c *counter) Unbind(to message.Target) { c.calls = append(c.calls, "-"+to.P
 
 // MS-11: a subscription that is repeated after a reconnection still ends with one Unbind.
 func TestSubscriptionsCountOnce(t *testing.T) {
-	c, listener := &counter{}, Subscriptions{}
-	a, b := message.Importers("app", "A", false), message.Importers("app", "B", false)
+	c := &counter{}
+	listener := Subscriptions{}
+	a := message.Importers("app", "A", false)
+	b := message.Importers("app", "B", false)
 	listener.Unbind(c, a)
 	listener.Bind(c, a)
 	listener.Bind(c, a)

@@ -275,7 +275,9 @@ func (s *Switch) drop(ctx context.Context, g *transport) {
 	s.telling.Lock()
 	s.mu.Lock()
 	if len(s.transports) > 1 && s.transports[1] == g {
-		s.held, s.marked, s.marker = nil, 0, ""
+		s.held = nil
+		s.marked = 0
+		s.marker = ""
 	}
 	s.remove(g)
 	s.mu.Unlock()
@@ -301,7 +303,8 @@ func (s *Switch) Settle(ctx context.Context) error {
 		s.mu.Unlock()
 		return nil
 	}
-	old, ready := s.transports[0], s.transports[0].ready
+	old := s.transports[0]
+	ready := s.transports[0].ready
 	s.mu.Unlock()
 	if ready {
 		select {

@@ -36,12 +36,15 @@ func open(t *testing.T, b *local.Broker, app, scope string) *side {
 	t.Helper()
 	s := &side{listener: bustest.NewRecorder(t), from: message.From{Kind: message.FromManager, Epoch: t.Name() + scope}}
 	if scope != "" {
-		s.from.Kind, s.from.App, s.from.Scope = message.FromAgent, app, scope
+		s.from.Kind = message.FromAgent
+		s.from.App = app
+		s.from.Scope = scope
 	}
 	s.ids = message.NewIDs(s.from.Epoch, 0)
 	var err error
-	if s.Switch, err = bus.NewSwitch(b.Opener(local.Config{Pace: quick, Retry: 50 * time.Millisecond}),
-		bus.Identity{App: app, Scope: scope}, s.listener); err != nil {
+	s.Switch, err = bus.NewSwitch(b.Opener(local.Config{Pace: quick, Retry: 50 * time.Millisecond}),
+		bus.Identity{App: app, Scope: scope}, s.listener)
+	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
@@ -100,7 +103,8 @@ func limited(t *testing.T, d time.Duration) context.Context {
 // message is confirmed once (MS-90).
 func TestSwitchUnderLoadMS90(t *testing.T) {
 	const n, extra = 3000, 50
-	here, there := local.New(), local.New()
+	here := local.New()
+	there := local.New()
 	m := open(t, here, "", "")
 	m.Bind(message.Manager("shop"))
 	agents := []*side{open(t, here, "shop", "/0"), open(t, here, "shop", "/1")}
@@ -168,9 +172,11 @@ func TestSwitchUnderLoadMS90(t *testing.T) {
 
 // If the new broker cannot be reached, nothing changes (MS-90.1).
 func TestSwitchThatFailsChangesNothingMS90(t *testing.T) {
-	here, there := local.New(), local.New()
+	here := local.New()
+	there := local.New()
 	there.SetAway(true)
-	m, a := open(t, here, "", ""), open(t, here, "shop", "/a")
+	m := open(t, here, "", "")
+	a := open(t, here, "shop", "/a")
 	m.Bind(message.Manager("shop"))
 	if err := m.say(message.Manager(""), "m 0"); err != nil {
 		t.Fatal(err)
@@ -200,8 +206,10 @@ func TestSwitchThatFailsChangesNothingMS90(t *testing.T) {
 // Messages that the old broker never confirmed are sent through the new one, in order.
 func TestSwitchAwayFromADeadBrokerMS90(t *testing.T) {
 	const n = 200
-	here, there := local.New(), local.New()
-	m, a := open(t, there, "", ""), open(t, here, "shop", "/a")
+	here := local.New()
+	there := local.New()
+	m := open(t, there, "", "")
+	a := open(t, here, "shop", "/a")
 	m.Bind(message.Manager("shop"))
 	here.SetAway(true)
 	a.listener.Wait("the loss", func(h *bustest.Heard) bool { return h.Lost > 0 })
@@ -226,8 +234,10 @@ func TestSwitchAwayFromADeadBrokerMS90(t *testing.T) {
 
 // Back returns to the old broker while the client still receives messages from it (MS-90.4).
 func TestSwitchBackMS90(t *testing.T) {
-	here, there := local.New(), local.New()
-	m, a := open(t, here, "", ""), open(t, here, "shop", "/a")
+	here := local.New()
+	there := local.New()
+	m := open(t, here, "", "")
+	a := open(t, here, "shop", "/a")
 	m.Bind(message.Manager("shop"))
 	if err := a.To(limited(t, 5*time.Second),
 		there.Opener(local.Config{Pace: quick, Retry: 50 * time.Millisecond})); err != nil {

@@ -114,13 +114,19 @@ func (g *transport) current() bool { return g.s.cur == g }
 
 // Connected implements Listener.
 func (g *transport) Connected() {
-	g.notify(func() bool { g.ready = true; return g.current() || g.s.cur == nil }, Listener.Connected)
+	g.notify(func() bool {
+		g.ready = true
+		return g.current() || g.s.cur == nil
+	}, Listener.Connected)
 	g.once.Do(func() { close(g.up) })
 }
 
 // Lost implements Listener. Waiting deliveries are released, because a lost transport cannot return a marker.
 func (g *transport) Lost(reason error) {
-	g.notify(func() bool { g.ready = false; return g.current() }, func(l Listener) { l.Lost(reason) })
+	g.notify(func() bool {
+		g.ready = false
+		return g.current()
+	}, func(l Listener) { l.Lost(reason) })
 	g.s.telling.Lock()
 	defer g.s.telling.Unlock()
 	if g.s.older(g) {
@@ -190,11 +196,13 @@ func (g *transport) Delivered(d Delivery) {
 	defer s.telling.Unlock()
 	s.mu.Lock()
 	if g.isMarker(d) {
-		back, upTo := g.proof[d.Msg.ID], 0
+		back := g.proof[d.Msg.ID]
+		upTo := 0
 		delete(g.proof, d.Msg.ID)
 		if d.Msg.ID == s.marker {
 			upTo = s.marked
-			s.marker, s.marked = "", 0
+			s.marker = ""
+			s.marked = 0
 		}
 		s.mu.Unlock()
 		d.Ack()
@@ -230,7 +238,8 @@ func (s *Switch) wait() (free int) {
 	}
 	if len(s.transports) > 1 && s.transports[0].ready {
 		if id, ok := s.transports[0].mark(); ok {
-			s.marker, s.marked = id, len(s.held)
+			s.marker = id
+			s.marked = len(s.held)
 			return 0
 		}
 	}
@@ -242,7 +251,8 @@ func (s *Switch) release(n int) {
 	s.mu.Lock()
 	if n < 0 || n > len(s.held) {
 		n = len(s.held)
-		s.marker, s.marked = "", 0
+		s.marker = ""
+		s.marked = 0
 	}
 	ripe := s.held[:n:n]
 	s.held = s.held[n:]

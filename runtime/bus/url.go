@@ -49,7 +49,8 @@ func ParseURL(text string) (Settings, error) {
 		}
 		s.Addresses = append(s.Addresses, address)
 	}
-	if s.VHost, err = url.PathUnescape(strings.TrimPrefix(u.EscapedPath(), "/")); err != nil {
+	s.VHost, err = url.PathUnescape(strings.TrimPrefix(u.EscapedPath(), "/"))
+	if err != nil {
 		return Settings{}, fmt.Errorf("read the address of a broker: virtual host: %w", err)
 	}
 	if s.VHost == "/" {
@@ -69,7 +70,8 @@ func ParseURL(text string) (Settings, error) {
 func split(text string) (head, hosts, tail string) {
 	authority := text
 	if end := strings.IndexAny(text, "/?#"); end >= 0 {
-		authority, tail = text[:end], text[end:]
+		authority = text[:end]
+		tail = text[end:]
 	}
 	at := strings.LastIndex(authority, "@") + 1
 	return authority[:at], authority[at:], tail
@@ -176,7 +178,10 @@ func (s Settings) URL() string {
 
 // String returns the URL without secrets.
 func (s Settings) String() string {
-	s.Password, s.Key, s.Cert, s.CA = "", "", "", ""
+	s.Password = ""
+	s.Key = ""
+	s.Cert = ""
+	s.CA = ""
 	text := s.URL()
 	return strings.Replace(text, ":@", "@", 1)
 }
@@ -186,9 +191,11 @@ func (s Settings) LogValue() slog.Value { return slog.StringValue(s.String()) }
 
 // Equal reports whether two settings mean the same broker and account, so that no new connection is needed (MS-41).
 func (s Settings) Equal(o Settings) bool {
-	a, b := slices.Clone(s.Addresses), slices.Clone(o.Addresses)
+	a := slices.Clone(s.Addresses)
+	b := slices.Clone(o.Addresses)
 	slices.Sort(a)
 	slices.Sort(b)
-	s.Addresses, o.Addresses = nil, nil
+	s.Addresses = nil
+	o.Addresses = nil
 	return slices.Equal(a, b) && s.URL() == o.URL()
 }

@@ -26,7 +26,8 @@ import (
 // Application compares the models in two folders, with the source folders of their recipes. Each is the folder of a
 // user or a copy of it. folder is api.Origin.Folder.
 func Application(ctx context.Context, oldDir, newDir, environment, folder string) ([]api.FileDiff, error) {
-	old, next := version{folder: folder}, version{folder: folder}
+	old := version{folder: folder}
+	next := version{folder: folder}
 	if err := errors.Join(old.read(ctx, oldDir, environment), next.read(ctx, newDir, environment)); err != nil {
 		return nil, err
 	}
@@ -46,7 +47,8 @@ type version struct {
 type packKey struct{ source, digest string }
 
 func (v *version) read(ctx context.Context, dir, environment string) error {
-	v.files, v.packs = Tree{}, map[packKey]sources.Part{}
+	v.files = Tree{}
+	v.packs = map[packKey]sources.Part{}
 	loaded := load.Dir(os.DirFS(dir), load.Options{}, nil)
 	for _, source := range loaded.GitSources() {
 		parts, err := sources.Read(ctx, dir, loaded, source)
@@ -79,7 +81,8 @@ const SettingsFolder = ".roboconf"
 
 // deployed returns a function that reports whether a file or folder of a model counts in an environment.
 func deployed(loaded *load.Result, environment string) func(name string, folder bool) bool {
-	stored, plain := loaded.Stored(), loaded.PlainSources()
+	stored := loaded.Stored()
+	plain := loaded.PlainSources()
 	own := config.VariablesFile(environment)
 	return func(name string, folder bool) bool {
 		top, _, _ := strings.Cut(name, "/")
@@ -127,7 +130,8 @@ func (v *version) unpack(other version) error {
 		}
 		err := p.Unpack(func(name string, executable bool, data []byte) {
 			f := File{ID: fmt.Sprintf("%x", sha256.Sum256(data)), Size: int64(len(data)), Executable: executable}
-			if room -= len(data); room > 0 {
+			room -= len(data)
+			if room > 0 {
 				f.Read = func() ([]byte, error) { return data, nil }
 			}
 			v.add(path.Join(key.source, name), f)

@@ -36,9 +36,11 @@ type Tree map[string]File
 func Compare(old, next Tree) (list []api.FileDiff) {
 	names := slices.AppendSeq(slices.Collect(maps.Keys(old)), maps.Keys(next))
 	slices.Sort(names)
-	size, read := 0, 0
+	size := 0
+	read := 0
 	for _, name := range slices.Compact(names) {
-		a, b := old[name], next[name]
+		a := old[name]
+		b := next[name]
 		d := api.FileDiff{Path: name, Change: api.ChangeContent}
 		if a.ID == "" {
 			d.Change = api.ChangeAdded
@@ -53,10 +55,12 @@ func Compare(old, next Tree) (list []api.FileDiff) {
 			d.Omitted = api.OmitLarge
 		default:
 			addLines(&d, a, b)
-			size, read = size+len(d.Hunks), read+1
+			size += len(d.Hunks)
+			read++
 		}
 		if d.Change == api.ChangeContent && d.Hunks == "" && d.Omitted == "" {
-			if d.Change = api.ChangeMode; a.Executable == b.Executable {
+			d.Change = api.ChangeMode
+			if a.Executable == b.Executable {
 				continue
 			}
 		}
@@ -102,14 +106,20 @@ func addHunks(d *api.FileDiff, unified string, old, next []string) {
 			_, _ = fmt.Sscanf(ranges[1], "-%d", &a) // text.Unified has written them
 			_, _ = fmt.Sscanf(ranges[2], "+%d", &b)
 		case '-':
-			line, a, d.Removed = "-"+old[a-1]+"\n", a+1, d.Removed+1
+			line = "-" + old[a-1] + "\n"
+			a++
+			d.Removed++
 		case '+':
-			line, b, d.Added = "+"+next[b-1]+"\n", b+1, d.Added+1
+			line = "+" + next[b-1] + "\n"
+			b++
+			d.Added++
 		case ' ':
-			if line = " " + next[b-1] + "\n"; old[a-1] != next[b-1] { // it continues a secret in one version
+			line = " " + next[b-1] + "\n"
+			if old[a-1] != next[b-1] { // it continues a secret in one version
 				line = " " + mask + "\n"
 			}
-			a, b = a+1, b+1
+			a++
+			b++
 		}
 		out.WriteString(line)
 	}
@@ -120,7 +130,8 @@ func addHunks(d *api.FileDiff, unified string, old, next []string) {
 func WithoutLines(list []api.FileDiff) {
 	for i := range list {
 		if list[i].Hunks != "" {
-			list[i].Hunks, list[i].Omitted = "", api.OmitRole
+			list[i].Hunks = ""
+			list[i].Omitted = api.OmitRole
 		}
 	}
 }

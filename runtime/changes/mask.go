@@ -41,11 +41,15 @@ func HasPrivateKey(text string) bool {
 // further, after a backslash, within triple quotes, and in a next line "value:".
 func maskedLines(name, content string) (lines []string) {
 	code := codeFile.MatchString(name)
-	depth, joined, quoted := -1, false, false // depth is the indentation of the line with such a name
+	// depth is the indentation of the line with such a name
+	depth := -1
+	joined := false
+	quoted := false
 	for line := range strings.Lines(content) {
 		line = strings.TrimRight(line, "\r\n")
 		body := strings.TrimLeft(line, " \t")
-		indent, masked := len(line)-len(body), line
+		indent := len(line) - len(body)
+		masked := line
 		switch {
 		case body == "":
 		case quoted:
@@ -55,7 +59,8 @@ func maskedLines(name, content string) (lines []string) {
 		default:
 			depth = -1
 			if at := valueAfterName(line); at >= 0 {
-				masked, depth = line[:at]+maskValue(line[at:], code && !isInText(line[:at])), indent
+				masked = line[:at] + maskValue(line[at:], code && !isInText(line[:at]))
+				depth = indent
 			}
 		}
 		joined = strings.HasSuffix(line, `\`)

@@ -25,7 +25,8 @@ func (c Plan) Readdresses() bool { return len(c.readdressed) > 0 }
 // confirmAddresses makes such a plan need the consent of one that stops something.
 func (c Plan) confirmAddresses(p *api.Plan) {
 	for _, path := range c.readdressed {
-		p.Confirm, p.Destroys = c.environment, p.Destroys+1
+		p.Confirm = c.environment
+		p.Destroys++
 		p.Steps = append(p.Steps, api.Step{
 			Do: plan.Restart.String(), Path: path, Reason: "its host gets another address", Destroy: true,
 		})

@@ -104,11 +104,12 @@ func runAgent() error {
 	}, nil)
 	a := &testAgent{}
 	a.loop = eventloop.New(core, a, eventloop.Options{Start: core.Start})
-	if a.bus, err = amqp.Open(amqp.Config{Settings: d.Broker}, bus.Identity{
+	a.bus, err = amqp.Open(amqp.Config{Settings: d.Broker}, bus.Identity{
 		Domain: d.Domain,
 		App:    d.App,
 		Scope:  d.Scope,
-	}, a); err != nil {
+	}, a)
+	if err != nil {
 		return err
 	}
 	return a.loop.Run(ctx)

@@ -45,13 +45,16 @@ func checkAgents(c *Plan, app api.App, canUpgrade bool) {
 	for _, step := range c.Diff.Steps {
 		restarted[step.Path] = restarted[step.Path] || step.Kind == plan.Restart
 	}
-	g, machineAt, decided := c.from.App.Graph, map[string]string{}, map[string]bool{}
+	g := c.from.App.Graph
+	machineAt := map[string]string{}
+	decided := map[string]bool{}
 	type key struct {
 		component string
 		protocol  int
 	}
 	needs := map[key]i18n.Text{}
-	language, readers := newLanguage(c.from.App), automation.ValueReaders(c.from.App.Scripts)
+	language := newLanguage(c.from.App)
+	readers := automation.ValueReaders(c.from.App.Scripts)
 	var undrained []string
 	for path, i := range model.Walk(c.from.App.Instances) {
 		at := machineAt[model.Parent(path)]
@@ -79,7 +82,8 @@ func checkAgents(c *Plan, app api.App, canUpgrade bool) {
 		if need == "" && at != path && canUpgrade && machine.State == lifecycle.DeployedStarted {
 			need = optionalFeature(c, i.Component, machine, skipsDrain)
 		}
-		switch decided[at] = need != ""; {
+		decided[at] = need != ""
+		switch {
 		case need != "" && canUpgrade:
 			c.oldAgents = append(c.oldAgents, at)
 			c.Notes = append(c.Notes,
@@ -102,7 +106,9 @@ func checkAgents(c *Plan, app api.App, canUpgrade bool) {
 // optionalFeature returns what a component runs better with, but also without; "" for nothing.
 func optionalFeature(c *Plan, component string, machine manager.Status, skipsDrain bool) i18n.Text {
 	g := c.from.App.Graph
-	switch p, imports := g.Policy(component), len(g.Imports(g.Component(component))) > 0; {
+	p := g.Policy(component)
+	imports := len(g.Imports(g.Component(component))) > 0
+	switch {
 	case skipsDrain:
 		return "[[feature]]draining"
 	case machine.Protocol < message.ListenProtocol &&
@@ -135,7 +141,9 @@ func stageFeature(c *Plan, component string, protocol int) i18n.Text {
 
 // newLanguage returns, by path, what instances use of the language that agents of an earlier release lack.
 func newLanguage(app *model.Application) map[string]i18n.Text {
-	g, needs, restricted := app.Graph, map[string]i18n.Text{}, map[string]bool{}
+	g := app.Graph
+	needs := map[string]i18n.Text{}
+	restricted := map[string]bool{}
 	sameValue := func(x, y model.Variable) bool { return x.Value == y.Value }
 	secrets := model.SecretUses(g, app.Instances)
 	for path, i := range model.Walk(app.Instances) {
@@ -148,7 +156,8 @@ func newLanguage(app *model.Application) map[string]i18n.Text {
 			needs[path] = "references in values"
 		}
 		if model.Consumers(g, i) != nil {
-			needs[path], restricted[path] = "the property for", true
+			needs[path] = "the property for"
+			restricted[path] = true
 		}
 	}
 	if len(restricted) == 0 {
@@ -164,7 +173,8 @@ func newLanguage(app *model.Application) map[string]i18n.Text {
 
 // newFeature returns what the recipe of a component uses that agents with an earlier protocol lack; "" for nothing.
 func newFeature(t *template.Template, component string, protocol int) i18n.Text {
-	g, r := t.App.Graph, recipeOf(t, component)
+	g := t.App.Graph
+	r := recipeOf(t, component)
 	installer := strings.ToLower(g.Installer(g.Component(component)))
 	isInstaller := func(f message.File) bool { return f.Name == model.InstallerFile(installer) }
 	switch p := g.Policy(component); {

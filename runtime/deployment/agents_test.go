@@ -54,7 +54,8 @@ func TestPlanWithOldAgents(t *testing.T) {
 	old := manager.Status{State: started, Address: "10.0.0.1"}
 	second := manager.Status{State: started, Protocol: 2}
 	fourth := manager.Status{State: lifecycle.DeployedStarted, Protocol: 4}
-	restart, add := []plan.Step{{Kind: plan.Restart, Path: "/vm/app"}}, []plan.Step{{Kind: plan.Add, Path: "/vm/app"}}
+	restart := []plan.Step{{Kind: plan.Restart, Path: "/vm/app"}}
+	add := []plan.Step{{Kind: plan.Add, Path: "/vm/app"}}
 	for name, tt := range map[string]struct {
 		settings, start   string
 		machine           manager.Status
@@ -93,7 +94,8 @@ func TestPlanWithOldAgents(t *testing.T) {
 		"public":  {"source = public\nsource.files = git\n", script, fourth, restart, "", ""},
 		"current": {"", "", manager.Status{State: started, Protocol: message.Protocol}, add, "", ""},
 	} {
-		dir, installer := t.TempDir(), "script"
+		dir := t.TempDir()
+		installer := "script"
 		if tt.start == "" {
 			installer = "make"
 		}
@@ -118,7 +120,8 @@ func TestPlanWithOldAgents(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		tt.machine.Path, tt.machine.Machine = "/vm", true
+		tt.machine.Path = "/vm"
+		tt.machine.Machine = true
 		for canUpgrade, want := range map[bool]string{true: tt.upgrades, false: tt.refuses} {
 			c := Plan{from: files, Diff: plan.Plan{Steps: tt.steps}}
 			checkAgents(&c, api.App{Statuses: []manager.Status{tt.machine}}, canUpgrade)

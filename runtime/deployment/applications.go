@@ -102,7 +102,8 @@ func (f Record) with(name, source string) (Record, error) {
 func (f Record) without() Record {
 	left := slices.DeleteFunc(f.Applications(), func(a Application) bool { return a.Source == f.Source })
 	if len(left) > 0 {
-		f.Stored.Application, f.More = left[0], left[1:]
+		f.Stored.Application = left[0]
+		f.More = left[1:]
 	}
 	return f
 }
@@ -206,7 +207,11 @@ func (s *Running) Join(dir string) error {
 
 // keepMembers stores which applications the deployment has.
 func (s *Running) keepMembers(f Record) error {
-	return s.changeRecord(func(r *Stored) { r.Application, r.More, r.Joined = f.Stored.Application, f.More, f.Joined })
+	return s.changeRecord(func(r *Stored) {
+		r.Application = f.Stored.Application
+		r.More = f.More
+		r.Joined = f.Joined
+	})
 }
 
 // remove undeploys one of several applications and removes its machines. Options.Grace limits how long recipes may take

@@ -54,7 +54,9 @@ const ownTargetPrefix = "here-"
 // or else the target of the deployment.
 func (s *Running) restoreTargets(ctx context.Context, replace func(manager.Target) bool) error {
 	ops, err := managerd.Query(ctx, s.manager, func(m *manager.Manager) (ops []manager.Associate) {
-		g, all, chosen := m.Graph(s.Name), m.Targets(), map[string]manager.Target{}
+		g := m.Graph(s.Name)
+		all := m.Targets()
+		chosen := map[string]manager.Target{}
 		if g == nil {
 			return nil
 		}

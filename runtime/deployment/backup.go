@@ -82,7 +82,8 @@ func (s *Running) snapshot(ctx context.Context, dir string) (m backup.Manifest, 
 	state := filepath.Join(dir, backup.Deployment)
 	err = cmp.Or(os.RemoveAll(dir), s.manager.CopyStore(filepath.Join(state, "manager")), linkState(s.Dir, state))
 	for _, of := range apps {
-		f, files := of.Current(), filepath.Join(dir, backup.Files, of.Name)
+		f := of.Current()
+		files := filepath.Join(dir, backup.Files, of.Name)
 		err = cmp.Or(err, of.copySource(ctx, files), of.addCredentials(&m))
 		if pushed := f.settingsDir(); err == nil && pushed != f.Source {
 			err = f.copySettings(files, pushed)

@@ -28,7 +28,8 @@ func (f *Record) handovers(t *template.Template, app managerd.App) (paths []stri
 	if !f.Platform().Containers {
 		return nil
 	}
-	held, wanted := heldClaims(app), map[string][]platform.Claim{}
+	held := heldClaims(app)
+	wanted := map[string][]platform.Claim{}
 	var taken []platform.Claim
 	for m := range platform.Machines(t.App) {
 		properties, _ := platform.Described(t.App.Graph, m, t.Targets)

@@ -168,7 +168,10 @@ func inCloud(t *testing.T) (*cloudOfTest, Options) {
 	t.Cleanup(func() { clean(t, o) })
 	o.Agent = []string{filepath.Join(t.TempDir(), "roboconf")}
 	elftest.Write(t, o.Agent[0]+"-agent", runtime.GOARCH)
-	o.Machines, o.Recipes, o.Environment, o.Secret = cloud.Kind, Run, "amazon", platform.OwnSecret
+	o.Machines = cloud.Kind
+	o.Recipes = Run
+	o.Environment = "amazon"
+	o.Secret = platform.OwnSecret
 	o.Target = map[string]string{
 		"handler":               ec2.Name,
 		target.ManagerAddress:   "127.0.0.1:0",
@@ -329,7 +332,8 @@ func TestMovedTarget(t *testing.T) {
 		t.Errorf("the target may change: %v", err)
 	}
 	changed.Target = maps.Clone(o.Target)
-	changed.Target["ec2.instance.type"], changed.Target["/vm ec2.instance.type"] = "t3.medium", "t3.medium"
+	changed.Target["ec2.instance.type"] = "t3.medium"
+	changed.Target["/vm ec2.instance.type"] = "t3.medium"
 	s, err := Open(soon(t), changed)
 	if err != nil {
 		t.Fatal(err)

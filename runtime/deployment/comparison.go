@@ -41,7 +41,8 @@ func (f Record) Compare(ctx context.Context, q api.DiffQuery, last Plan) (c Comp
 	if err != nil || from.Number == 0 {
 		return c, err
 	}
-	c.OldDir, c.NewDir = f.Releases().Dir(from), last.Dir
+	c.OldDir = f.Releases().Dir(from)
+	c.NewDir = last.Dir
 	old, err := f.readRelease(from)
 	next := last.from
 	if err == nil && to.Number != 0 {
@@ -49,7 +50,8 @@ func (f Record) Compare(ctx context.Context, q api.DiffQuery, last Plan) (c Comp
 		next, err = f.readRelease(to)
 	}
 	if err == nil {
-		c.Values, c.Images = release.ChangedValues(old, next), release.Rebuilt(old, next)
+		c.Values = release.ChangedValues(old, next)
+		c.Images = release.Rebuilt(old, next)
 	}
 	return c, err
 }

@@ -39,7 +39,8 @@ func TestDamagedDeploymentIsNamedAndSkipped(t *testing.T) {
 	t.Parallel()
 	for _, content := range []string{"", "{}", "null", `{"name": 5}`, "\x00\x00", "missing"} {
 		root := t.TempDir()
-		good, bad := recorded(t, root, "Good", "/apps/good"), recorded(t, root, "Bad", "/apps/bad")
+		good := recorded(t, root, "Good", "/apps/good")
+		bad := recorded(t, root, "Bad", "/apps/bad")
 		err := os.WriteFile(bad.path(recordFile), []byte(content), 0o600)
 		if content == "missing" {
 			err = os.Remove(bad.path(recordFile))
@@ -122,7 +123,8 @@ func TestDownEndsAgentsWhoseRecordsAreEmpty(t *testing.T) {
 
 func TestDownOfAWrongFolder(t *testing.T) {
 	t.Parallel()
-	root, source := t.TempDir(), deploymenttest.Sample(t, "hello")
+	root := t.TempDir()
+	source := deploymenttest.Sample(t, "hello")
 	recorded(t, root, "Hello", source)
 	expect := func(want error, names ...string) {
 		t.Helper()
@@ -153,7 +155,8 @@ func TestDownOfAWrongFolder(t *testing.T) {
 
 func TestDownWithAWrongEnvironment(t *testing.T) {
 	t.Parallel()
-	root, source := t.TempDir(), deploymenttest.Sample(t, "hello")
+	root := t.TempDir()
+	source := deploymenttest.Sample(t, "hello")
 	f := Record{Dir: filepath.Join(root, folderOf(In(source, "staging")))}
 	f.Application = Application{Name: "Hello", Source: source}
 	f.Stored = Stored{
@@ -172,7 +175,9 @@ func TestDownWithAWrongEnvironment(t *testing.T) {
 		}
 	}
 	recorded(t, root, "Hello", source)
-	if first, second := down(t, root, source), down(t, root, source); first != nil ||
+	first := down(t, root, source)
+	second := down(t, root, source)
+	if first != nil ||
 		!errors.Is(second, api.ErrNoDeployment) {
 		t.Errorf("down of the lab: %v, then %v", first, second)
 	}

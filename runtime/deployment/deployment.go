@@ -170,7 +170,8 @@ func Open(ctx context.Context, o Options) (*Running, error) {
 	if s.log == nil {
 		s.log = slog.New(slog.DiscardHandler)
 	}
-	s.tell, s.opt.Progress = o.Progress, s.progress
+	s.tell = o.Progress
+	s.opt.Progress = s.progress
 	s.listener = noListener{}
 	if err := s.start(ctx); err != nil {
 		ctx := context.WithoutCancel(ctx)
@@ -263,7 +264,8 @@ func (s *Running) start(ctx context.Context) (err error) {
 			return err
 		}
 	}
-	if s.faults, err = s.newFaultInjector(); err != nil {
+	s.faults, err = s.newFaultInjector()
+	if err != nil {
 		return err
 	}
 	ready := make(chan struct{})
@@ -418,10 +420,14 @@ func (s *Running) Status() api.Status {
 	app := s.Present()
 	s.output.Sync() // failures are reported with their output
 	st := s.Current().RecordedStatus()
-	st.Running, st.Pid, st.Revision = true, os.Getpid(), revision
+	st.Running = true
+	st.Pid = os.Getpid()
+	st.Revision = revision
 	state := s.manager.Bus().State()
-	st.Broker.State, st.Broker.Reason = state.Status.Label(), state.Reason
-	st.Instances, st.Faults = s.Current().instances(app.Graph, app.Statuses), s.faults.List(s.Name)
+	st.Broker.State = state.Status.Label()
+	st.Broker.Reason = state.Reason
+	st.Instances = s.Current().instances(app.Graph, app.Statuses)
+	st.Faults = s.faults.List(s.Name)
 	s.Current().addAutomation(&st, app.Automation)
 	s.Current().addBackups(&st, time.Now())
 	s.addWriterAlarm(&st)
@@ -438,7 +444,8 @@ func (s *Running) Status() api.Status {
 
 // RecordedStatus returns what is known from the record alone.
 func (f Record) RecordedStatus() api.Status {
-	next, state := "", i18n.Text("[[broker]]not running")
+	next := ""
+	state := i18n.Text("[[broker]]not running")
 	if f.Next != nil {
 		next = string(f.Next.Broker)
 	}
@@ -470,7 +477,8 @@ func (s *Running) Current() Record {
 	f := s.Record
 	f.Application = s.Application
 	if s.opened.Load() {
-		f.live, f.tracker = s.manager, s.releases
+		f.live = s.manager
+		f.tracker = s.releases
 	}
 	return f
 }
@@ -484,8 +492,13 @@ func (s *Running) changeRecord(change func(*Stored)) error {
 	if err := next.save(); err != nil {
 		return err
 	}
-	s.State, s.Stored.Application = next.State, next.Stored.Application // the other fields are read without a lock
-	s.More, s.Joined, s.Accepted, s.Superseded = next.More, next.Joined, next.Accepted, next.Superseded
+	// the other fields are read without a lock
+	s.State = next.State
+	s.Stored.Application = next.Stored.Application
+	s.More = next.More
+	s.Joined = next.Joined
+	s.Accepted = next.Accepted
+	s.Superseded = next.Superseded
 	return nil
 }
 

@@ -278,7 +278,9 @@ func TestOneAtATime(t *testing.T) { // MG-3
 	if _, err := Open(soon(t), o); err == nil || !strings.Contains(err.Error(), "roboconf down first") {
 		t.Errorf("another way with recipes: %v", err)
 	}
-	o.Recipes, o.Broker = "", brokers.Choice("amqp://u:secret@"+s.Address) // there is one, where nobody knows that user
+	// there is one, where nobody knows that user
+	o.Recipes = ""
+	o.Broker = brokers.Choice("amqp://u:secret@" + s.Address)
 	if _, err := Open(soon(t), o); err == nil || strings.Contains(err.Error(), "secret") ||
 		!strings.Contains(err.Error(), "stays with embedded") {
 		t.Errorf("MS-90: another broker that refuses: %v", err)

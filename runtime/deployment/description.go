@@ -50,7 +50,8 @@ func (f *Record) keptNotes(t *template.Template, app managerd.App) (notes []plan
 	for m := range platform.ModelMachines(t) {
 		st, _ := app.Status(m.Path)
 		requested, known := app.Requested[m.Path]
-		was, is := described(requested), described(m.Properties)
+		was := described(requested)
+		is := described(m.Properties)
 		same := was[target.PackagesKey] == is[target.PackagesKey] && was[target.VolumesKey] == is[target.VolumesKey]
 		if known && st.MachineID != "" && st.Component == m.Component && !same {
 			notes = append(notes, planline.Warningf("%s keeps the packages and volumes that it was created with; "+

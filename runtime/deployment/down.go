@@ -92,7 +92,10 @@ func (h Host) Down(
 		}
 	}()
 	err = f.AskOrRead(ctx, func(c *client.Client) error {
-		return client.Stream(ctx, c, api.PostDown, api.None{}, func(r api.Report) error { progress(r); return nil })
+		return client.Stream(ctx, c, api.PostDown, api.None{}, func(r api.Report) error {
+			progress(r)
+			return nil
+		})
 	}, nil)
 	switch {
 	case err == nil: // if the manager leaves something, this process tries again, and learns the reason

@@ -55,7 +55,8 @@ func (s *Running) Costs(ctx context.Context) (b price.Bill, advice []i18n.Text, 
 	if !billed {
 		return b, nil, nil
 	}
-	app, f := s.Present(), s.Current()
+	app := s.Present()
+	f := s.Current()
 	var machines []map[string]string
 	for _, st := range app.Statuses {
 		if st.MachineID != "" {

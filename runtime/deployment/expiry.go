@@ -131,11 +131,14 @@ func expiryHint(source, name string) i18n.Text {
 
 // previewExpiry says in a plan how long new machines are needed, or that this time is over.
 func (f Record) previewExpiry(now time.Time) (notes []planline.Line, blockers []i18n.Text) {
-	by, what := planline.ByClean, i18n.Text("then roboconf clean removes them")
+	by := planline.ByClean
+	what := i18n.Text("then roboconf clean removes them")
 	if f.removesExpired() {
-		by, what = planline.ByManager, "then their manager removes them"
+		by = planline.ByManager
+		what = "then their manager removes them"
 	} else if f.Protected() {
-		by, what = planline.ByDestroy, "they stay until roboconf destroy, because the environment is protected"
+		by = planline.ByDestroy
+		what = "they stay until roboconf destroy, because the environment is protected"
 	}
 	for _, at := range f.expiries() {
 		text := at.Local().Format("2006-01-02 15:04")
@@ -190,7 +193,8 @@ func expiryText(at, now time.Time, removes bool) i18n.Text {
 // expired returns the machines that have expired and are not undeployed yet, by application. all reports that there are
 // no others.
 func (f Record) expired(now time.Time, app func(name string) managerd.App) (paths map[string][]string, all bool) {
-	paths, all = map[string][]string{}, true
+	paths = map[string][]string{}
+	all = true
 	for _, a := range f.Applications() {
 		for _, st := range app(a.Name).Statuses {
 			if !st.Machine || st.State == lifecycle.NotDeployed {
@@ -235,7 +239,10 @@ func (w *expiryWatch) check(ctx context.Context, s *Running, now time.Time) (ove
 	if !removes || now.Before(w.next) {
 		return false
 	}
-	paths, all := f.expired(now, func(name string) managerd.App { app, _ := s.manager.App(name); return app })
+	paths, all := f.expired(now, func(name string) managerd.App {
+		app, _ := s.manager.App(name)
+		return app
+	})
 	if all {
 		return true
 	}

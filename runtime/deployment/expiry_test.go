@@ -34,7 +34,8 @@ func TestNewTargetsRemoveNothingAtOnce(t *testing.T) {
 		{[2]string{"602m", "remove"}, [2]string{"605m", "remove"}, false},
 		{[2]string{"602m", "remove"}, [2]string{"", "remove"}, false},
 	} {
-		f, next := expiring(t, tt.before[0], tt.before[1]), expiring(t, tt.after[0], tt.after[1])
+		f := expiring(t, tt.before[0], tt.before[1])
+		next := expiring(t, tt.after[0], tt.after[1])
 		why := f.earlyRemoval(next, app, morning.Add(10*time.Hour))
 		if strings.Contains(why.String(), "would remove /vm now") != tt.refused {
 			t.Errorf("from %q to %q: %q", tt.before, tt.after, why)
@@ -71,9 +72,12 @@ func TestAnEndThatNoManagerSaw(t *testing.T) {
 		expires, expired string
 		over             bool
 	}{{"8h", "remove", true}, {"11h", "remove", false}, {"8h", "keep", false}, {"", "remove", false}} {
-		f, now := expiring(t, tt.expires, tt.expired), morning.Add(10*time.Hour)
+		f := expiring(t, tt.expires, tt.expired)
+		now := morning.Add(10 * time.Hour)
 		f.Target["connect"] = "ssh"
-		if notes, needed := f.endedNotes(app, now), f.NeedsManagerToEnd(now); (notes != nil) != tt.over ||
+		notes := f.endedNotes(app, now)
+		needed := f.NeedsManagerToEnd(now)
+		if (notes != nil) != tt.over ||
 			needed == tt.over {
 			t.Errorf("%+v: the notes are %q; its removal needs a manager: %t", tt, notes, needed)
 		}

@@ -40,7 +40,8 @@ func inEnvironment(t *template.Template, dir, name string) (*template.Template, 
 			return nil, i18n.Errorf("%s: %s names no component with a recipe", config.VariablesFile(name), v.Key())
 		}
 	}
-	if t = t.WithVariables(changes.Variables); name == "" {
+	t = t.WithVariables(changes.Variables)
+	if name == "" {
 		return t, nil
 	}
 	with := *t

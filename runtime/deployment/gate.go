@@ -26,7 +26,8 @@ func (s *Running) watchGates(ctx context.Context) {
 		app.now().Gate(ctx)
 		pause, cancel := context.WithTimeout(ctx, gatePause)
 		err := app.Wait(pause, func(a api.App) bool { return release.GateOf(a.Rollout) != gate })
-		if cancel(); err != nil && !errors.Is(err, context.DeadlineExceeded) {
+		cancel()
+		if err != nil && !errors.Is(err, context.DeadlineExceeded) {
 			return
 		}
 	}

@@ -165,7 +165,8 @@ func (s *Running) overrideHeldAutomation(op manager.Op) error {
 
 // addAutomation adds rules, alarms and suspended schedules to a status.
 func (f Record) addAutomation(st *api.Status, a status.Automation) {
-	st.Rules, st.Alarms = a.Rules, a.AlarmWords()
+	st.Rules = a.Rules
+	st.Alarms = a.AlarmWords()
 
 	held, err := f.readHeldAutomation()
 	if err != nil {

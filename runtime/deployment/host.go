@@ -25,6 +25,7 @@ func (f Record) OnHost() Host {
 // read is readFolder for a deployment of this host.
 func (h Host) read(dir string) (Record, error) {
 	f, err := readFolder(dir)
-	f.platforms, f.drivers = h.Platforms, h.Brokers
+	f.platforms = h.Platforms
+	f.drivers = h.Brokers
 	return f, err
 }

@@ -45,9 +45,12 @@ func (c Plan) confirmMoves(p *api.Plan) {
 		}
 		at := slices.IndexFunc(p.Steps, func(s api.Step) bool { return s.Path == m.Path })
 		if at < 0 {
-			at, p.Steps = len(p.Steps), append(p.Steps, api.Step{Do: plan.Start.String(), Path: m.Path, Reason: m.Loss})
+			at = len(p.Steps)
+			p.Steps = append(p.Steps, api.Step{Do: plan.Start.String(), Path: m.Path, Reason: m.Loss})
 		}
-		p.Steps[at].Loss, p.LosesData, p.Confirm = m.Loss, true, c.environment
+		p.Steps[at].Loss = m.Loss
+		p.LosesData = true
+		p.Confirm = c.environment
 	}
 }
 

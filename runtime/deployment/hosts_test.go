@@ -11,7 +11,8 @@ func TestAMoveNeedsItsOwnConfirmation(t *testing.T) {
 	t.Parallel()
 	c := Plan{environment: "prod", moves: []platform.Move{{Path: "/db", Host: "two", Loss: "empty"}, {Path: "/cache"}}}
 	var p api.Plan
-	if c.confirmMoves(&p); !p.LosesData || p.Confirm != "prod" || len(p.Losses()) != 1 {
+	c.confirmMoves(&p)
+	if !p.LosesData || p.Confirm != "prod" || len(p.Losses()) != 1 {
 		t.Errorf("%+v", p)
 	}
 	if without := (Plan{}).Digest(); c.Digest() == without || len(c.Digest()) != len(without) {

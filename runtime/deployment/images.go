@@ -117,7 +117,8 @@ func (f *Record) reviewImages(where platform.Provider, c *Plan) {
 	c.Notes = append(c.Notes, envFileNotes(t.Lock, f.Environment)...)
 	if !f.Platform().Containers {
 		for _, component := range t.UsedImages() {
-			s, key := t.Images[component], image.KeyImage
+			s := t.Images[component]
+			key := image.KeyImage
 			if s.Values[image.KeyBuild] != "" {
 				key = image.KeyBuild
 			}
@@ -127,7 +128,9 @@ func (f *Record) reviewImages(where platform.Provider, c *Plan) {
 					s.File, s.Lines[key], key, component))
 		}
 	}
-	ignored, unseen, live := map[string]bool{}, map[string]bool{}, map[string]bool{}
+	ignored := map[string]bool{}
+	unseen := map[string]bool{}
+	live := map[string]bool{}
 	replacer, _ := where.(platform.Replacer)
 	for m := range platform.Machines(t.App) {
 		properties, _ := platform.Described(t.App.Graph, m, t.Targets)

@@ -106,7 +106,8 @@ func (s *Running) checkSite(ctx context.Context) error {
 	if s.site() == nil {
 		return nil
 	}
-	backends, statuses := s.backends(), s.Statuses()
+	backends := s.backends()
+	statuses := s.Statuses()
 	isAbsent := func(st manager.Status) bool { return st.Machine && st.State != lifecycle.DeployedStarted }
 	if backends == nil && len(statuses) > 0 && !slices.ContainsFunc(statuses, isAbsent) {
 		return s.removeSite(ctx)

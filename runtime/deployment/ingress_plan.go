@@ -128,7 +128,8 @@ func (f *Record) planSite(ctx context.Context, where platform.Provider, c *Plan,
 		return nil
 	}
 	c.Notes = append(c.Notes, ingress.HoldNotes(c.Before, c.Diff, files.AtOnce)...)
-	if c.setsSite = !files.Back || was.Version == 0; !c.setsSite { // the way back must not depend on an authority
+	c.setsSite = !files.Back || was.Version == 0
+	if !c.setsSite { // the way back must not depend on an authority
 		return nil
 	}
 	keys := f.siteKeys()

@@ -34,7 +34,8 @@ func TestPlanInspectsHosts(t *testing.T) {
 			_ = c.Close()
 		}
 	}()
-	host, key := l.Addr().String(), filepath.Join(t.TempDir(), "key")
+	host := l.Addr().String()
+	key := filepath.Join(t.TempDir(), "key")
 	encoded, err := x509.MarshalPKCS8PrivateKey(ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize)))
 	if err == nil {
 		err = os.WriteFile(key, pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: encoded}), 0o600)
@@ -43,7 +44,8 @@ func TestPlanInspectsHosts(t *testing.T) {
 		t.Fatal(err)
 	}
 	o := ground(t, "hello")
-	o.Machines, o.Environment = ssh.Kind, "staging"
+	o.Machines = ssh.Kind
+	o.Environment = "staging"
 	for _, tt := range []struct {
 		key        string
 		unadmitted bool
@@ -107,7 +109,8 @@ func TestUserDataOfATarget(t *testing.T) {
 			t.Errorf("%s: %q, %v", keys, changes.Blockers, err)
 		}
 	}
-	o.Target["/vm userdata.extra"], o.Target["/vm agent.install"] = "own.sh", "image"
+	o.Target["/vm userdata.extra"] = "own.sh"
+	o.Target["/vm agent.install"] = "image"
 	s, spec := c.begin(t, o)
 	if !strings.Contains(spec.UserData, "echo mine") || !strings.Contains(spec.UserData, "digests=image") {
 		t.Error(spec.UserData)

@@ -69,7 +69,8 @@ func (s *Running) Instantiate(
 // joinCopy adds a copy of a template to the record, under the rules for uploads. Its folder depends on its name alone,
 // like its volumes, because their generated passwords are found by it.
 func (s *Running) joinCopy(ctx context.Context, t *template.Template, name, displayName string) (*Running, error) {
-	f, dir := s.Current(), s.path(uploadedFolder, folderOf(name))
+	f := s.Current()
+	dir := s.path(uploadedFolder, folderOf(name))
 	f.Application = f.Stored.Application // it has the settings
 	// Confine makes hard links, through which an editor would change the template.
 	u := Upload{Dir: dir + ".new", Admin: api.Require(ctx, api.Admin) == nil, Joins: true}
@@ -174,9 +175,11 @@ func (s *Running) discard(ctx context.Context, g *model.Graph) error {
 // CheckStart returns why a plan would not create the missing machines at and below a path: budget, quotas, the end of
 // the environment, secrets or trust. It is for requests that come without a plan.
 func (s *Running) CheckStart(ctx context.Context, path string) error {
-	f, app := s.Current(), s.Present()
+	f := s.Current()
+	app := s.Present()
 	root, _, _ := strings.Cut(strings.TrimPrefix(path, "/"), "/")
-	exists, creates := map[string]bool{}, false
+	exists := map[string]bool{}
+	creates := false
 	for _, st := range app.Statuses {
 		exists[st.Path] = st.State != lifecycle.NotDeployed && st.State != lifecycle.Undeploying
 		creates = creates || st.Machine && !exists[st.Path] && strings.HasPrefix(st.Path+"/", path+"/")
@@ -197,7 +200,8 @@ func (s *Running) CheckStart(ctx context.Context, path string) error {
 		if err != nil {
 			return err
 		}
-		c.Expenses, c.Blockers = e.Expenses, append(c.Blockers, e.Reach.Blockers...)
+		c.Expenses = e.Expenses
+		c.Blockers = append(c.Blockers, e.Reach.Blockers...)
 	}
 	return cmp.Or(c.refuse(), s.checkTrust(c), s.secrets().Check(secrets.Needed(s.provider, t, stored)))
 }

@@ -52,7 +52,8 @@ func (s *Running) releaseAddresses(ctx context.Context) {
 	wanted := func(k target.Key) bool { return s.wantedPaths().has(k) } // the model may change during a request
 	var done wantedPaths
 	for pause := checkEvery; is && target.Pause(ctx, pause) == nil; {
-		f, now := s.Current(), s.wantedPaths()
+		f := s.Current()
+		now := s.wantedPaths()
 		if done != nil && maps.Equal(now, done) {
 			continue
 		}
@@ -64,9 +65,12 @@ func (s *Running) releaseAddresses(ctx context.Context) {
 			}
 			failed = errors.Join(failed, err)
 		}
-		if done, pause = now, checkEvery; failed != nil && ctx.Err() == nil {
+		done = now
+		pause = checkEvery
+		if failed != nil && ctx.Err() == nil {
 			s.log.Warn("release public addresses", "error", failed)
-			done, pause = nil, relabelPause
+			done = nil
+			pause = relabelPause
 		}
 	}
 }

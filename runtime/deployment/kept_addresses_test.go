@@ -10,9 +10,13 @@ import (
 
 func TestAddressIsWantedUntilItsMachineHasLeft(t *testing.T) {
 	var idle managerd.App
-	idle.Name, idle.Statuses = "shop", []manager.Status{{Path: "/web", Machine: true}}
-	rolling, damaged := idle, idle
-	rolling.Rollout.ID, rolling.Rollout.State, damaged.Damaged = 2, manager.RolloutRunning, "unreadable"
+	idle.Name = "shop"
+	idle.Statuses = []manager.Status{{Path: "/web", Machine: true}}
+	rolling := idle
+	damaged := idle
+	rolling.Rollout.ID = 2
+	rolling.Rollout.State = manager.RolloutRunning
+	damaged.Damaged = "unreadable"
 	for name, app := range map[string]managerd.App{
 		"idle":    idle,
 		"rolling": rolling,

@@ -26,12 +26,14 @@ var portVariable = regexp.MustCompile(`[._-](port|PORT)([^a-z.][^.]*)?$|Port$`)
 
 // listenersOn returns the ports of the instances on a machine. A port that several export belongs to the first.
 func listenersOn(t *template.Template, machine string) (list []listener) {
-	g, find := t.App.Graph, model.FinderOf(t.App.Instances)
+	g := t.App.Graph
+	find := model.FinderOf(t.App.Instances)
 	for below, i := range model.Walk(find(machine).Children) {
 		if g.Policy(i.Component).Job || model.IsStandIn(i) {
 			continue
 		}
-		path, names := machine+below, listenNames(t, i.Component)
+		path := machine + below
+		names := listenNames(t, i.Component)
 		exports := model.ResolvedExports(g, path, i, "", find)
 		if names != nil && !processIsConfined(t, i.Component, exports) {
 			names = nil
@@ -47,7 +49,8 @@ func listenersOn(t *template.Template, machine string) (list []listener) {
 					(n != 0 || l.path == path)
 			})
 			if at < 0 {
-				at, list = len(list), append(list, listener{path: path, port: uint16(n)})
+				at = len(list)
+				list = append(list, listener{path: path, port: uint16(n)})
 			}
 			prefix, local := model.SplitName(v.Name)
 			named := prefix == i.Component && slices.Contains(names, recipe.Mangle(local)) ||

@@ -28,7 +28,8 @@ type written struct {
 func (f *Record) findLosses(
 	ctx context.Context, where platform.Provider, c *Plan, files release.Choice, found writtenFiles,
 ) []planline.Line {
-	images, disposable := map[string]written{}, f.changesOf(files).Disposable
+	images := map[string]written{}
+	disposable := f.changesOf(files).Disposable
 	c.clearFailedJobs()
 	c.losses = map[int]i18n.Text{}
 	var notes []planline.Line
@@ -143,7 +144,8 @@ func (found writtenFiles) of(ctx context.Context, where platform.Provider, machi
 
 // imageLoss returns what the program of an image lacks after the end of its machine; "" for nothing.
 func (c Plan) imageLoss(path string, w written) i18n.Text {
-	replaced, left := slices.Contains(c.Diff.Machines, path), platform.LeftVolumes(c.Before.Requested[path], nil)
+	replaced := slices.Contains(c.Diff.Machines, path)
+	left := platform.LeftVolumes(c.Before.Requested[path], nil)
 	if replaced {
 		left = c.leftVolumes(path)
 	}

@@ -59,7 +59,8 @@ func TestLossesOfAnImage(t *testing.T) {
 			}},
 		}
 		c := Plan{named: &template.Template{App: app}}
-		c.Before.Graph, c.Before.Instances = app.Graph, app.Instances
+		c.Before.Graph = app.Graph
+		c.Before.Instances = app.Instances
 		c.Before.Statuses = []manager.Status{{Path: "/vm", Machine: true, Surge: tt.surge}}
 		c.Before.Requested = map[string]map[string]string{
 			"/vm": {model.DockerImageID: "1", model.DockerVolumes: tt.had},
@@ -90,7 +91,8 @@ func TestAnotherPlaceOfDataIsALoss(t *testing.T) {
 			named:  &template.Template{App: &model.Application{Graph: g, Instances: next}},
 			losses: map[int]i18n.Text{},
 		}
-		c.Before.Graph, c.Before.Instances = g, tree("", "")
+		c.Before.Graph = g
+		c.Before.Instances = tree("", "")
 		c.Diff.Steps = []plan.Step{{Number: 1, Kind: plan.Restart, Path: "/vm/db"}}
 		if notes := c.findMoves(nil); !strings.Contains(c.losses[1].String(), want) ||
 			(want == "") != (len(notes)+len(c.losses) == 0) {

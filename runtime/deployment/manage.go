@@ -41,7 +41,9 @@ func (s *Running) Manage(ctx context.Context) error {
 	work.Go(func() { s.watchWriters(within) })
 	tick := time.NewTicker(checkEvery)
 	defer tick.Stop()
-	used, outage, expiry := time.Now(), brokerOutage{}, expiryWatch{notices: expiryNotices{}}
+	used := time.Now()
+	outage := brokerOutage{}
+	expiry := expiryWatch{notices: expiryNotices{}}
 	expiry.removes = s.Current().removesExpired()
 	folderIsLost := s.Current().watchFolder()
 	down := func() error {
@@ -92,7 +94,8 @@ func (s *Running) Manage(ctx context.Context) error {
 func (s *Running) deployed() (there, deployed bool) {
 	for _, a := range s.Current().Applications() {
 		app, known := s.manager.App(a.Name)
-		there, deployed = there || known, deployed || known && !app.All(lifecycle.NotDeployed)
+		there = there || known
+		deployed = deployed || known && !app.All(lifecycle.NotDeployed)
 	}
 	return there, deployed
 }

@@ -51,7 +51,8 @@ func (f Record) send(ctx context.Context, r client.Request, take client.Take) er
 		return i18n.Errorf("find the control socket of %s: %w", f.Name, err)
 	}
 	if at == "" {
-		if at = f.sharedSocket(); !f.answersAt(ctx, at) {
+		at = f.sharedSocket()
+		if !f.answersAt(ctx, at) {
 			return i18n.Errorf("%s: %w", r, api.ErrNoManager)
 		}
 	}

@@ -8,10 +8,12 @@ import (
 func TestASecondApplicationOnAServerIsOnlyNamed(t *testing.T) {
 	record := func(name, copies string) Record {
 		f := Record{Dir: "/sites/" + name, Application: Application{Name: name, Source: copies + name}}
-		f.Environment, f.Target = "prod", map[string]string{"domain": name}
+		f.Environment = "prod"
+		f.Target = map[string]string{"domain": name}
 		return f
 	}
-	blog, c := record("blog", "/copies/prod/"), Plan{}
+	blog := record("blog", "/copies/prod/")
+	c := Plan{}
 	blog.nameNeighbours(&c, []Record{blog, record("shop", "/copies/prod/"), record("wiki", "/home/ada/")})
 	if c.joins != nil || len(c.Notes) != 1 || !strings.Contains(c.Notes[0].Text.String(), "blog beside shop, with") {
 		t.Errorf("it joins %q, with the notes %v", c.joins, c.Notes)

@@ -31,7 +31,8 @@ func (s *Running) MachineFacts(ctx context.Context, statuses []manager.Status) m
 		}
 		facts[path] = one
 	}
-	requested, containers := s.Present().Requested, s.Current().Platform().Containers
+	requested := s.Present().Requested
+	containers := s.Current().Platform().Containers
 	for path, one := range facts {
 		one.KeepsVolume = one.KeepsVolume || containers && len(platform.LeftVolumes(requested[path], nil)) > 0
 		facts[path] = one

@@ -59,8 +59,10 @@ func (f Record) repository(key string) (r offsite.Repository, o target.StageOpti
 	if err == nil {
 		r.Settings, err = f.backupSettings()
 	}
-	r.Application, r.Environment = f.Name, f.Environment
-	r.Key, r.HostKeys = cmp.Or(strings.TrimSpace(key), st.Key), st.HostKeys[r.Address]
+	r.Application = f.Name
+	r.Environment = f.Environment
+	r.Key = cmp.Or(strings.TrimSpace(key), st.Key)
+	r.HostKeys = st.HostKeys[r.Address]
 	if missing := f.missingSecrets(r.Secrets()); len(missing) > 0 {
 		return r, o, api.ErrSecrets.With("names", strings.Join(missing, ",")).Errorf(
 			"S3 needs the secrets %s; store each with roboconf secret set --at %s NAME",
@@ -68,7 +70,8 @@ func (f Record) repository(key string) (r offsite.Repository, o target.StageOpti
 	}
 	for _, name := range r.Secrets() {
 		value, failed := f.machineSecrets(platform.OwnSecret)(name)
-		r.Credentials, err = append(r.Credentials, value), cmp.Or(err, failed)
+		r.Credentials = append(r.Credentials, value)
+		err = cmp.Or(err, failed)
 	}
 	if r.Kind == offsite.Folder {
 		o.Folder = r.Path
@@ -129,15 +132,18 @@ func (f Record) BackupAccess(ctx context.Context, q api.BackupAccessRequest) (no
 		return none, err
 	}
 	for n, line := range q.HostKeys {
-		if q.HostKeys[n], err = offsite.ParseHostKey(line); err != nil {
+		q.HostKeys[n], err = offsite.ParseHostKey(line)
+		if err != nil {
 			return none, api.ErrBadRequest.Errorf("%w", err)
 		}
 	}
 	st, err := f.dataState().Change(ctx, func(st *offsite.State) {
-		if st.KeyGiven = st.KeyGiven || q.KeyGiven; len(q.HostKeys) > 0 {
+		st.KeyGiven = st.KeyGiven || q.KeyGiven
+		if len(q.HostKeys) > 0 {
 			known := map[string][]string{}
 			maps.Copy(known, st.HostKeys)
-			known[s.Address], st.HostKeys = q.HostKeys, known
+			st.HostKeys = known
+			known[s.Address] = q.HostKeys
 		}
 	})
 	return api.BackupAccess{
@@ -160,7 +166,8 @@ func (f Record) addBackups(to *api.Status, now time.Time) {
 	}
 	s, invalid := offsite.Read(f.Target)
 	st, err := f.dataState().Read()
-	switch to.Alarms = slices.Clip(to.Alarms); {
+	to.Alarms = slices.Clip(to.Alarms)
+	switch {
 	case err != nil || invalid != nil:
 		to.Alarms = append(to.Alarms, i18n.FromError(cmp.Or(err, invalid)))
 	case s.Kind != offsite.Nowhere && st.Series != "":
@@ -169,7 +176,8 @@ func (f Record) addBackups(to *api.Status, now time.Time) {
 			Place: s.Address, Last: st.Last, Next: st.Due(s, now), Omitted: st.Omitted, Alarms: st.Alarms(s, now),
 			KeyPending: !st.KeyGiven,
 		}
-		if to.Alarms = append(to.Alarms, to.Backup.Alarms...); !st.KeyGiven {
+		to.Alarms = append(to.Alarms, to.Backup.Alarms...)
+		if !st.KeyGiven {
 			to.Alarms = append(to.Alarms, offsite.KeyReminder(f.Environment))
 		}
 	case len(st.Volumes) > 0:

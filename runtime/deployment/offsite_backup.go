@@ -43,7 +43,8 @@ func (s *Running) keepBackups(ctx context.Context) {
 		st, err := store.Read()
 		if err == nil && (st.Place != settings.Address || st.Series == "") && s.readyForBackup() == nil {
 			st, err = store.Change(ctx, func(st *offsite.State) {
-				if *st = st.For(settings.Place, now); st.Series == "" {
+				*st = st.For(settings.Place, now)
+				if st.Series == "" {
 					st.Accept(nil, now)
 				}
 			})
@@ -65,7 +66,8 @@ func (s *Running) sendBackupAlarms(ctx context.Context) {
 	for sent := 0; target.Pause(ctx, time.Minute) == nil; {
 		var st api.Status
 		now := time.Now()
-		if s.Current().addBackups(&st, now); len(st.Alarms) > sent || len(st.Alarms) > 0 && now.After(next) {
+		s.Current().addBackups(&st, now)
+		if len(st.Alarms) > sent || len(st.Alarms) > 0 && now.After(next) {
 			next = now.Add(24 * time.Hour)
 			if err := s.manager.SendAlarm(ctx, s.Name, rand.Text(), i18n.Join("; ", st.Alarms...)); err != nil {
 				s.log.Warn("send an alarm about backups", "error", err)
@@ -109,7 +111,8 @@ func (s *Running) BackUpData(ctx context.Context, requested bool, progress func(
 	within, stop := context.WithTimeout(ctx, backupTimeout)
 	defer stop()
 	r, o, err := f.repository("")
-	if o.Exclusive = true; err == nil {
+	o.Exclusive = true
+	if err == nil {
 		err = f.withStage(within, o, func(h target.BackupHandler, stage target.Stage) error {
 			r.Stage = stage
 			return s.backUpTo(within, h, r, requested, progress)
@@ -130,11 +133,13 @@ func (s *Running) backUpTo(
 ) error {
 	f := s.Current()
 	st, err := f.dataState().Change(ctx, func(st *offsite.State) {
-		if *st = st.For(r.Place, time.Now()); st.Series == "" {
+		*st = st.For(r.Place, time.Now())
+		if st.Series == "" {
 			st.Accept(nil, time.Now())
 		}
 	})
-	if r.Key = st.Key; err == nil {
+	r.Key = st.Key
+	if err == nil {
 		err = r.Connect(ctx)
 	}
 	create := errors.Is(err, offsite.ErrNone)
@@ -177,7 +182,8 @@ func (s *Running) collect(
 		return m, err
 	}
 	defer s.releases.Unlock()
-	f, app := s.Current(), s.Present()
+	f := s.Current()
+	app := s.Present()
 	st, err := f.dataState().Read()
 	inModel := slices.DeleteFunc(slices.Clone(st.Volumes), func(v target.NamedVolume) bool {
 		return !slices.ContainsFunc(app.Statuses, func(m manager.Status) bool { // containers hold their volumes
@@ -218,7 +224,9 @@ func (s *Running) collect(
 	if err != nil {
 		return m, i18n.Errorf("copy the data: %w", err)
 	}
-	m.Parts, m.Unsaved, m.Omitted = got.Parts, i18n.Join("; ", got.Unsaved...), got.Omitted
+	m.Parts = got.Parts
+	m.Unsaved = i18n.Join("; ", got.Unsaved...)
+	m.Omitted = got.Omitted
 	return m, m.Write(ctx, stage)
 }
 

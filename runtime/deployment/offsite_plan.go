@@ -33,7 +33,10 @@ type serverData struct {
 // confirm makes a plan that starts without expected data need the consent of one that loses data.
 func (d serverData) confirm(p *api.Plan, environment string) {
 	if d.loss != "" {
-		p.Confirm, p.LosesData, p.Rollout = environment, true, nil // the consent to an open rollout does not cover it
+		// the consent to an open rollout does not cover it
+		p.Confirm = environment
+		p.LosesData = true
+		p.Rollout = nil
 		p.Steps = append(p.Steps, api.Step{Do: plan.Start.String(), Path: d.empty[0].Path, Loss: d.loss})
 	}
 }
@@ -100,13 +103,15 @@ func (f *Record) planServerData(ctx context.Context, where platform.Provider, c 
 		c.Blockers = append(c.Blockers, i18n.FromError(err))
 		return
 	}
-	if c.secrets = appendNew(c.secrets, s.Secrets()); !c.Empty() || f.retargeted {
+	c.secrets = appendNew(c.secrets, s.Secrets())
+	if !c.Empty() || f.retargeted {
 		c.Notes = append(c.Notes, backupNotes(s, wanted, mounted)...)
 	}
 	if c.Empty() {
 		return
 	}
-	if c.server = expectedData(st, wanted, existing); c.New && st.Series == "" && s.Kind != offsite.Nowhere {
+	c.server = expectedData(st, wanted, existing)
+	if c.New && st.Series == "" && s.Kind != offsite.Nowhere {
 		f.findEarlierBackups(ctx, h, c, s, st)
 	}
 	if c.server.loss != "" {
@@ -120,7 +125,8 @@ var allData = []target.NamedVolume{{Path: "/"}}
 
 // expectedData compares the volumes of a model with those that are recorded.
 func expectedData(st offsite.State, wanted, existing []target.NamedVolume) serverData {
-	vanished, added := st.Vanished(wanted, existing), offsite.Without(wanted, existing)
+	vanished := st.Vanished(wanted, existing)
+	added := offsite.Without(wanted, existing)
 	switch unused := offsite.Without(st.Volumes, wanted); {
 	case st.Restoring:
 		return serverData{
@@ -141,7 +147,8 @@ func (f *Record) findEarlierBackups(
 	ctx context.Context, h target.BackupHandler, c *Plan, s offsite.Settings, st offsite.State,
 ) {
 	admitted := s.Kind != offsite.SFTP || st.Key != ""
-	if c.server.unknown = !admitted || len(f.missingSecrets(s.Secrets())) > 0 || !h.CanStage(ctx); c.server.unknown {
+	c.server.unknown = !admitted || len(f.missingSecrets(s.Secrets())) > 0 || !h.CanStage(ctx)
+	if c.server.unknown {
 		return
 	}
 	switch err := f.readBackups(ctx, cmp.Or(st.Key, "none"), false, func(offsite.Repository) error { return nil }); {
@@ -198,7 +205,9 @@ func (s *Running) acceptServerData(ctx context.Context, c Plan) (err error) {
 func (f Record) forgetData(app string) (err error) {
 	if store := f.dataState(); !isMissing(string(store)) {
 		_, err = store.Change(context.Background(), func(st *offsite.State) {
-			st.Volumes, st.Series, st.Restoring = nil, "", false
+			st.Volumes = nil
+			st.Series = ""
+			st.Restoring = false
 		})
 	}
 	return cmp.Or(err, os.RemoveAll(f.restoredDir()), f.Generated().Remove(app))
@@ -235,7 +244,8 @@ func (s *Running) guardData(h target.Handler) target.Handler {
 }
 
 func (g dataGuard) Create(ctx context.Context, spec target.Spec) (target.Machine, error) {
-	f, wanted := g.record(spec.Key.App), namedVolumes(spec.Key.Scope, spec.Properties)
+	f := g.record(spec.Key.App)
+	wanted := namedVolumes(spec.Key.Scope, spec.Properties)
 	if err := f.checkData(ctx, g.volumes, wanted); err != nil {
 		return target.Machine{Key: spec.Key}, err
 	}

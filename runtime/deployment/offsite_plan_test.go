@@ -9,7 +9,8 @@ import (
 )
 
 func TestAnUnexpectedEmptyStartNeedsConsent(t *testing.T) {
-	db, other := []target.NamedVolume{{Path: "/db", Name: "data"}}, []target.NamedVolume{{Path: "/", Name: "data"}}
+	db := []target.NamedVolume{{Path: "/db", Name: "data"}}
+	other := []target.NamedVolume{{Path: "/", Name: "data"}}
 	for name, c := range map[string]struct {
 		st               offsite.State
 		wanted, existing []target.NamedVolume
@@ -24,7 +25,8 @@ func TestAnUnexpectedEmptyStartNeedsConsent(t *testing.T) {
 	} {
 		var p api.Plan
 		d := expectedData(c.st, c.wanted, c.existing)
-		if d.confirm(&p, "prod"); p.LosesData != c.asks || (d.digest("0123abcd") != "0123abcd") != c.asks {
+		d.confirm(&p, "prod")
+		if p.LosesData != c.asks || (d.digest("0123abcd") != "0123abcd") != c.asks {
 			t.Errorf("%s: %+v", name, d)
 		}
 	}

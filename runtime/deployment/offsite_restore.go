@@ -46,7 +46,8 @@ func (f Record) RestoreData(ctx context.Context, o DataRestore) error {
 			o.Progress(i18n.Textf("reading the backup %s", b.ID))
 			err = r.Load(ctx, b)
 		}
-		if o.Key = r.Key; err != nil {
+		o.Key = r.Key
+		if err != nil {
 			return err
 		}
 		return f.restoreFrom(ctx, r, o)
@@ -103,19 +104,27 @@ func (f Record) restoreFrom(ctx context.Context, stage target.Stage, o DataResto
 
 // recordRestore makes the next backups continue the one that was restored.
 func (f Record) recordRestore(st *offsite.State, m offsite.Manifest, o DataRestore, now time.Time) {
-	st.Volumes, st.Series, st.Restoring, st.Restored = m.Volumes(), m.Series, false, true
-	st.Branch, st.RestoredFrom = rand.Text(), m.Time
+	st.Volumes = m.Volumes()
+	st.Series = m.Series
+	st.Restoring = false
+	st.Restored = true
+	st.Branch = rand.Text()
+	st.RestoredFrom = m.Time
 	s, _ := offsite.Read(f.Target) // the plan reports errors
 	*st = st.For(s.Place, now)
-	switch st.Since = now; {
+	st.Since = now
+	switch {
 	case o.Archive == nil:
-		st.Key, st.KeyGiven = o.Key, st.KeyGiven || st.Key != o.Key
-		st.Failed, st.Failure = time.Time{}, ""
+		st.KeyGiven = st.KeyGiven || st.Key != o.Key
+		st.Key = o.Key
+		st.Failed = time.Time{}
+		st.Failure = ""
 		if !st.HasBackups() {
 			st.Stored(m, now)
 		}
 	case m.Environment == f.Environment && !st.HasBackups() && m.Key != "":
-		st.Key, st.KeyGiven = m.Key, false
+		st.Key = m.Key
+		st.KeyGiven = false
 	}
 }
 

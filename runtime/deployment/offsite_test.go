@@ -26,7 +26,8 @@ func (s filterStage) Run(_ context.Context, script target.StageScript) error {
 
 func TestBackupsFromBeforeARestoreAreNotPruned(t *testing.T) {
 	t.Parallel()
-	st, stage := offsite.State{Series: "s"}, filterStage{filters: map[string]int{}}
+	st := offsite.State{Series: "s"}
+	stage := filterStage{filters: map[string]int{}}
 	for range 3 {
 		m := offsite.Manifest{Series: st.Series, Branch: st.Branch}
 		if err := (offsite.Repository{Stage: stage}).Prune(t.Context(), m); err != nil {
@@ -63,7 +64,8 @@ func (s fileStage) Install(context.Context, []target.BackupPart) error {
 func TestRestoredDataOutliveAnEmptyDeployment(t *testing.T) {
 	t.Parallel()
 	var f Record
-	f.Name, f.Dir = "shop", filepath.Join(t.TempDir(), "sites", "shop")
+	f.Name = "shop"
+	f.Dir = filepath.Join(t.TempDir(), "sites", "shop")
 	file := filepath.Join(f.keptDir(), "db.tar")
 	restore := func(text string) error { return f.installData(t.Context(), fileStage{nil, file, text}, nil, false) }
 	err := errors.Join(restore("first"), restore("second"), os.RemoveAll(f.Dir), f.takeRestored())

@@ -39,7 +39,8 @@ func (f *Record) openHostNotes(ctx context.Context, where platform.Provider, c *
 	}
 	const parallel = 16
 	machines := slices.Collect(platform.ModelMachines(c.named))
-	hosts, slots := make([]openHost, len(machines)), make(chan struct{}, parallel)
+	hosts := make([]openHost, len(machines))
+	slots := make(chan struct{}, parallel)
 	var all sync.WaitGroup
 	for n, m := range machines {
 		st, _ := c.Before.Status(m.Path)
@@ -68,7 +69,8 @@ func (f *Record) openHostNotes(ctx context.Context, where platform.Provider, c *
 	}
 	all.Wait()
 	for n, h := range hosts {
-		if notes = append(notes, h.notes()...); h.readdressed() {
+		notes = append(notes, h.notes()...)
+		if h.readdressed() {
 			c.readdressed = append(c.readdressed, machines[n].Path)
 		}
 	}

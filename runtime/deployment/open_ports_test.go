@@ -12,7 +12,8 @@ import (
 func TestOpenPortsOfAHost(t *testing.T) {
 	t.Parallel()
 	const public, private = "203.0.113.5", "10.0.0.5"
-	web, db := []model.PublishedPort{{Machine: 80}}, []model.PublishedPort{{Machine: 5432}}
+	web := []model.PublishedPort{{Machine: 80}}
+	db := []model.PublishedPort{{Machine: 5432}}
 	for _, c := range []struct {
 		host     openHost
 		want     string

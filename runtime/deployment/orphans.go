@@ -90,7 +90,8 @@ func Orphans(ctx context.Context, f Record) ([]Orphan, error) {
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
 	}
-	now, protected := time.Now(), f.Protected()
+	now := time.Now()
+	protected := f.Protected()
 	return slices.DeleteFunc(list, func(o Orphan) bool {
 		expired := o.Kind == "machine" && o.Expired(now) && !protected
 		return o.key.Domain == f.Domain && o.isKnown(app.Statuses) && !expired
@@ -122,7 +123,8 @@ func (f Record) leftovers(
 				continue
 			}
 			o := f.orphan(l.Kind, l.ID, l.Key, l.Origin)
-			o.Created, o.Kept = l.Created, l.Kept
+			o.Created = l.Created
+			o.Kept = l.Kept
 			o.remove = func(ctx context.Context) error {
 				here := f.openProvider(nil)
 				defer here.Close()

@@ -148,13 +148,15 @@ func (f *Record) planOverlaps(
 		return result
 	}
 
-	graph, wanted := c.named.App.Graph, wantedProperties(c)
+	graph := c.named.App.Graph
+	wanted := wantedProperties(c)
 	instances := plan.PermanentInstances(c.Before.Statuses)
 	_, onEngine := where.(platform.VolumeSearcher)
 	rollsBack := f.changesOf(files).Rollback == environment.RollbackOn
 
 	for _, st := range instances {
-		path, policy := model.Parent(st.Path), graph.Policy(st.Component)
+		path := model.Parent(st.Path)
+		policy := graph.Policy(st.Component)
 		machine, _ := c.Before.Status(path)
 		if !policy.Image || policy.Job || machine.MachineID == "" || wanted[path] == nil {
 			continue

@@ -78,7 +78,8 @@ func TestSuccessorStartsFirstUnlessADatabaseCouldGetTwoWriters(t *testing.T) {
 		"the same behind a balancer":   {withFiles(balanced), nil, empty, plan.OverlapOnRequest, "", ""},
 	} {
 		facts := tt.facts
-		facts.machine, facts.component = "/web", "Web"
+		facts.machine = "/web"
+		facts.component = "Web"
 		facts.storage = inspectStorage(t.Context(), tt.where,
 			target.Spec{Properties: tt.volumes}, tt.volumes, facts.requested)
 

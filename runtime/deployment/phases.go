@@ -26,9 +26,11 @@ func (c Plan) stepLines() []planline.Line {
 		var sum price.Bill
 		for _, s := range c.Diff.Steps[phase.First-1 : phase.Last] {
 			if b := c.priceOf(s.Kind, s.Path); b != nil {
-				sum.Month, sum.Unknown, sum.Lines = sum.Month+b.Month,
-					sum.Unknown+b.Unknown, append(sum.Lines, b.Lines...)
-				sum.Currency, sum.Date = cmp.Or(sum.Currency, b.Currency), cmp.Or(sum.Date, b.Date)
+				sum.Month += b.Month
+				sum.Unknown += b.Unknown
+				sum.Lines = append(sum.Lines, b.Lines...)
+				sum.Currency = cmp.Or(sum.Currency, b.Currency)
+				sum.Date = cmp.Or(sum.Date, b.Date)
 			}
 		}
 		if len(sum.Lines) > 0 {
@@ -72,7 +74,8 @@ func (f *Record) surgeNotes(c Plan) (notes []planline.Line) {
 // removedLate returns the instances that an ordered plan undeploys after it has added a machine. That machine cannot
 // have their hosts.
 func (c Plan) removedLate() map[string]bool {
-	late, added := map[string]bool{}, false
+	late := map[string]bool{}
+	added := false
 	for _, s := range c.Diff.Steps {
 		added = added || s.Kind == plan.Start && model.Parent(s.Path) == "" && c.Diff.Ordered()
 		if added && s.Kind == plan.Undeploy {

@@ -30,7 +30,8 @@ func (f *Record) place(ctx context.Context, provider platform.Provider, c *Plan,
 			m.Properties = all
 		}
 		st, _ := now.Status(m.Path)
-		if m.MachineID = st.MachineID; creates || m.MachineID != "" {
+		m.MachineID = st.MachineID
+		if creates || m.MachineID != "" {
 			q.Machines = append(q.Machines, m)
 		}
 		if creates && m.MachineID == "" && f.Recipes == Run {
@@ -44,7 +45,8 @@ func (f *Record) place(ctx context.Context, provider platform.Provider, c *Plan,
 		}
 	}
 	places := placer.Place(ctx, q)
-	c.hosts, c.moves = places.Hosts, places.Moves
+	c.hosts = places.Hosts
+	c.moves = places.Moves
 	c.Notes = append(c.Notes, planline.Notes(places.Notes)...)
 	c.Blockers = append(c.Blockers, places.Blockers...)
 }
@@ -60,7 +62,10 @@ func packagesOn(app *model.Application, machine string) (list []string) {
 // review adds to a plan what a cluster would do with its new and its replaced machines.
 func (f *Record) review(ctx context.Context, provider platform.Provider, c *Plan, now managerd.App) {
 	if reviewer, is := provider.(platform.Reviewer); is {
-		status := func(path string) manager.Status { st, _ := now.Status(path); return st }
+		status := func(path string) manager.Status {
+			st, _ := now.Status(path)
+			return st
+		}
 		notes, blockers := reviewer.Review(ctx, platform.Review{
 			App: f.Name, Template: c.named, Status: status, Replaced: c.Diff.Machines,
 		})

@@ -233,7 +233,8 @@ func (f *Record) makePlan(
 ) (Plan, error) {
 	c := Plan{New: app.Name == "", Before: app, from: t, name: f.Name, environment: f.Environment}
 	c.named = asDeployed(t, app)
-	stored, granted := f.storedSecrets(t.App), f.grantedSecrets()
+	stored := f.storedSecrets(t.App)
+	granted := f.grantedSecrets()
 	c.Uses = slices.Concat(hostUses(where, t, f.Source, granted), secrets.Uses(stored, granted...), f.mailUses(),
 		sources.Uses(f.Source, t.GitSources))
 	if app.Damaged != "" {
@@ -298,7 +299,8 @@ func (f *Record) estimate(ctx context.Context, where platform.Provider, c *Plan)
 		e, err = estimator.Estimate(ctx, f.settingsDir(), c.named, exists)
 	}
 
-	c.Expenses, c.bills = e.Expenses, e.Created
+	c.Expenses = e.Expenses
+	c.bills = e.Created
 	c.Notes, c.Blockers = f.previewExpiry(time.Now())
 	c.Notes = append(c.Notes, planline.Notes(e.Reach.Ways)...) // after the price
 	c.Blockers = append(e.Reach.Blockers, c.Blockers...)
@@ -307,7 +309,8 @@ func (f *Record) estimate(ctx context.Context, where platform.Provider, c *Plan)
 
 // annotate adds the notes and the blockers that do not depend on new machines.
 func (f *Record) annotate(where platform.Provider, c *Plan) {
-	t, app := c.from, c.Before
+	t := c.from
+	app := c.Before
 	c.priceAdvice, c.left, c.unused = f.priceAdvice(where), f.timeLeft(c.New, time.Now()), f.unusedImages(t)
 	f.reviewImages(where, c)
 	c.Notes = slices.Concat(c.Notes, templateNotes(t), deployNotes(t, c.Diff), c.Diff.Notes(),
@@ -335,9 +338,12 @@ func (f *Record) difference(
 	overlaps overlaps,
 ) plan.Plan {
 	w := want(t, files.Wanted)
-	w.Overlap, w.Snapshots = overlaps.kinds, overlaps.snapshots
-	w.Replace, w.First = replaced, f.handovers(asDeployed(t, app), app)
-	w.Context, w.FixedHosts = f.context(t.Targets)+f.limitsText(), f.Platform().HostsStay
+	w.Overlap = overlaps.kinds
+	w.Snapshots = overlaps.snapshots
+	w.Replace = replaced
+	w.First = f.handovers(asDeployed(t, app), app)
+	w.Context = f.context(t.Targets) + f.limitsText()
+	w.FixedHosts = f.Platform().HostsStay
 	w.Revisions = f.wantedRevisions(app, files.Revisions)
 	p := plan.Make(w, deployed.Have(app))
 	if files.Resumes && (p.Conflict != nil || p.Phases != nil) {
@@ -348,8 +354,10 @@ func (f *Record) difference(
 
 // asDeployed returns a template whose copies have the names that they keep when their count changes.
 func asDeployed(t *template.Template, now managerd.App) *template.Template {
-	named, app := *t, *t.App
-	named.App, app.Instances = &app, plan.AsDeployed(app.Instances, now.Statuses)
+	named := *t
+	app := *t.App
+	named.App = &app
+	app.Instances = plan.AsDeployed(app.Instances, now.Statuses)
 	return &named
 }
 

@@ -59,7 +59,8 @@ func (f Record) openProvider(progress func(i18n.Text)) platform.Provider {
 
 // firstChoice returns the machines and recipes of a new deployment.
 func (o Options) firstChoice(ctx context.Context) (machines platform.Kind, recipes string) {
-	p, reason := o.Platforms.Find(o.Machines), error(nil)
+	p := o.Platforms.Find(o.Machines)
+	reason := error(nil)
 	if o.Machines == "" {
 		p, reason = o.Platforms.Default(ctx)
 	}
@@ -220,7 +221,9 @@ func (s *Running) associate(ctx context.Context, c Plan) error {
 // probably exist, which saves a record of the journal for each.
 func (s *Running) defineTargets(ctx context.Context, p Plan, again bool) (ids map[string]string, err error) {
 	ids = map[string]string{}
-	f, t, peers := s.Current(), p.from, peersOf(p)
+	f := s.Current()
+	t := p.from
+	peers := peersOf(p)
 	for c, installer := range t.App.Graph.Installers() {
 		if !strings.EqualFold(installer, model.MachineInstaller) {
 			continue
@@ -289,7 +292,8 @@ func (s *Running) checkMoved(ctx context.Context) error {
 	}
 	next := s.Record
 	next.Target = s.opt.Target
-	old, now := s.openProvider(nil), next.openProvider(nil)
+	old := s.openProvider(nil)
+	now := next.openProvider(nil)
 	defer old.Close()
 	defer now.Close()
 	for _, a := range s.Applications() {
@@ -303,7 +307,8 @@ func (s *Running) checkMoved(ctx context.Context) error {
 			}
 			is := func(p platform.Provider, absent bool) bool {
 				spec := target.Spec{Key: s.ForPlatform().Key(a.Name, st), ID: st.MachineID, Component: st.Component}
-				if spec.Properties, err = s.Current().resolve(p.Properties(machineOf(st), nil)); err != nil {
+				spec.Properties, err = s.Current().resolve(p.Properties(machineOf(st), nil))
+				if err != nil {
 					return false // a manager reports it, and takes no machine for lost then
 				}
 				m, err := p.Handler().Observe(ctx, spec)
@@ -331,11 +336,13 @@ func (f *Record) inspect(ctx context.Context, provider platform.Provider, c *Pla
 		if st, _ := now.Status(m.Path); st.MachineID != "" || seen[element] {
 			continue
 		}
-		seen[element], m.Properties = true, nil
+		seen[element] = true
+		m.Properties = nil
 		q := platform.Inspection{
 			Source: f.settingsDir(), Properties: provider.Properties(m, nil), Unadmitted: f.unadmitted,
 		}
-		q.Template, q.Element = c.named, element
+		q.Template = c.named
+		q.Element = element
 		notes, blockers := inspector.Inspect(ctx, q)
 		c.addRemarks(planline.Notes(notes), blockers)
 	}

@@ -33,7 +33,8 @@ func (f *Record) planPorts(ctx context.Context, where platform.Provider, c *Plan
 			q.Machines = append(q.Machines, m)
 		}
 	}
-	if c.ports, err = planner.PlanPorts(ctx, q); err != nil {
+	c.ports, err = planner.PlanPorts(ctx, q)
+	if err != nil {
 		return i18n.Errorf("look for free ports: %w", err)
 	}
 	for _, text := range c.ports.Notes {

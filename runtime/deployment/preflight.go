@@ -63,14 +63,18 @@ func (f *Record) imagesFollow(files release.Choice) bool {
 // minutes. By now the engine must have all images.
 func (s *Running) repeatPreflight(ctx context.Context, c *Plan, w release.Wanted) error {
 	again := *c
-	again.Notes, again.Blockers, again.topics = nil, nil, nil
+	again.Notes = nil
+	again.Blockers = nil
+	again.topics = nil
 
 	f := s.planning(w)
 	if err := f.preflight(ctx, s.provider, &again, c.release, false); err != nil {
 		return err
 	}
 
-	c.Blockers, c.topics = slices.Clone(c.Blockers), maps.Clone(c.topics) // the proposed plan shares them
+	// the proposed plan shares them
+	c.Blockers = slices.Clone(c.Blockers)
+	c.topics = maps.Clone(c.topics)
 	for n, why := range again.Blockers {
 		if !slices.Contains(c.Blockers, why) {
 			c.block(again.topics[n], why)

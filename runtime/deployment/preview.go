@@ -38,11 +38,13 @@ func Planned(ctx context.Context, o Options, name string) (Record, error) {
 		f = Record{Dir: dir, platforms: o.Platforms}
 		f.Domain = o.newDomain(name, source)
 		f.Machines, f.Recipes = o.firstChoice(ctx)
-		f.Environment, f.Target = o.Environment, o.Target
+		f.Environment = o.Environment
+		f.Target = o.Target
 	} else if err != nil {
 		return f, err
 	}
-	f.Application, f.unadmitted = Application{Name: name, Source: source}, o.Unadmitted
+	f.Application = Application{Name: name, Source: source}
+	f.unadmitted = o.Unadmitted
 	return f, nil
 }
 
@@ -94,7 +96,9 @@ func (f Record) preview(ctx context.Context, o Options, w release.Wanted) (Plan,
 		app.Requested, _ = client.Get(ctx, f.Manager(), api.GetRequested, api.None{})
 	}
 	next := f
-	next.unadmitted, next.retargeted, next.pushing = o.Unadmitted, o.Retargets(f), w.BringsSettings()
+	next.retargeted = o.Retargets(f)
+	next.unadmitted = o.Unadmitted
+	next.pushing = w.BringsSettings()
 	if o.Target != nil {
 		next.Target = o.Target
 	}
@@ -116,10 +120,14 @@ func (f Record) preview(ctx context.Context, o Options, w release.Wanted) (Plan,
 
 // previewFor compares an application with the files of the options.
 func (f Record) previewFor(ctx context.Context, o Options, app api.App, w release.Wanted) (Plan, error) {
-	f.programs, f.pushing = o.Programs(), w.BringsSettings()
-	source, inspected := f.Source, f
+	f.programs = o.Programs()
+	f.pushing = w.BringsSettings()
+	source := f.Source
+	inspected := f
 	if o.Draft != "" { // files that targets name, such as agents, may only be in the draft so far
-		f.Source, f.draftOf, inspected.Target = o.Draft, source, maps.Clone(f.Target)
+		f.Source = o.Draft
+		f.draftOf = source
+		inspected.Target = maps.Clone(f.Target)
 		for key, value := range f.Target {
 			if file, below := strings.CutPrefix(value, source+"/"); below {
 				inspected.Target[key] = filepath.Join(o.Draft, file)

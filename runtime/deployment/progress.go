@@ -41,7 +41,9 @@ func (s *Running) outlooks(app managerd.App) map[string]api.Outlook {
 	if f.Environment == "" {
 		return nil
 	}
-	all, busy, now := map[string]api.Outlook{}, runningRecipes(app.Statuses), time.Now()
+	all := map[string]api.Outlook{}
+	busy := runningRecipes(app.Statuses)
+	now := time.Now()
 	inModel := sync.OnceValue(func() map[string]map[string]string { return s.descriptions(app) })
 	for _, st := range app.Statuses {
 		if !st.Machine || st.State == lifecycle.NotDeployed {
@@ -143,16 +145,20 @@ func (w watchedMachine) progress(now time.Time) *api.Progress {
 	case w.boots:
 		return &api.Progress{Activity: managerd.BeingStarted, Since: w.seen.PoweredOn}
 	case st.State == lifecycle.Deploying && w.seen.Activity != "":
-		p.Activity, p.Since = w.seen.Activity, w.seen.Since
+		p.Activity = w.seen.Activity
+		p.Since = w.seen.Since
 		awaitsAgent = w.seen.SetUp
 	case st.State == lifecycle.Deploying && st.MachineID == "":
 		p.Activity = "being created"
 	case st.SetupFailed:
 		p.Activity = "not set up"
 	case st.State == lifecycle.Deploying, st.State == lifecycle.Problem:
-		p.Activity, awaitsAgent = managerd.AwaitingAgent, true
+		p.Activity = managerd.AwaitingAgent
+		awaitsAgent = true
 	case st.Unknown && w.problem != "": // its stored state does not say since when
-		p.Activity, p.Since, awaitsAgent = managerd.AwaitingAgent, now, true
+		p.Activity = managerd.AwaitingAgent
+		p.Since = now
+		awaitsAgent = true
 	case !st.Unknown && !w.recipesSince.IsZero():
 		return &api.Progress{Activity: "running recipes", Since: w.recipesSince}
 	default:

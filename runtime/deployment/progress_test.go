@@ -26,8 +26,10 @@ func TestProgressOfAMachine(t *testing.T) {
 	in := func(state lifecycle.State, lasts time.Duration) manager.Status {
 		return manager.Status{State: state, Since: now.Add(-lasts), MachineID: "i-1"}
 	}
-	early, late := in(lifecycle.Deploying, time.Minute), in(lifecycle.Deploying, 2*time.Minute)
-	booting, ready := managerd.Sighting{Activity: "booting"}, managerd.Sighting{
+	early := in(lifecycle.Deploying, time.Minute)
+	late := in(lifecycle.Deploying, 2*time.Minute)
+	booting := managerd.Sighting{Activity: "booting"}
+	ready := managerd.Sighting{
 		Activity: managerd.AwaitingAgent,
 		SetUp:    true,
 	}
@@ -86,7 +88,8 @@ func TestStatusOfAMachineInACloud(t *testing.T) {
 	if !vm.Billed || vm.Progress == nil || vm.Progress.Problem.String() != "a token was refused" {
 		t.Errorf("%+v with %+v", vm.Outlook, vm.Progress)
 	}
-	if s.links.arrive(spec.Key); present.Troubles(s.Waiting()) != nil {
+	s.links.arrive(spec.Key)
+	if present.Troubles(s.Waiting()) != nil {
 		t.Errorf("the machine has arrived: %q", present.Troubles(s.Waiting()))
 	}
 	if b, advice, err := s.Costs(soon(t)); err != nil || b.Unknown != 1 || len(advice) != 1 {
@@ -113,7 +116,8 @@ func TestStatusOfAMachineInACloud(t *testing.T) {
 func TestFirstPlanInACloud(t *testing.T) {
 	t.Parallel()
 	_, o := inCloud(t)
-	o.Target[target.Expires], o.Target["/vm "+target.Expires] = "8h", "8h"
+	o.Target[target.Expires] = "8h"
+	o.Target["/vm "+target.Expires] = "8h"
 	lines := func() []string {
 		c, err := Preview(soon(t), o, release.Wanted{})
 		if err != nil || c.Doable() != 1 || len(c.Expenses.Limits) != 1 {

@@ -26,14 +26,17 @@ type proposal struct {
 // Options.
 func (s *Running) WithFiles(draft string, unadmitted bool) *Running {
 	with := *s
-	with.draft, with.unadmitted = draft, unadmitted
+	with.draft = draft
+	with.unadmitted = unadmitted
 	return &with
 }
 
 // planning returns the record for plans, see WithFiles.
 func (s *Running) planning(w release.Wanted) Record {
 	f := s.Current()
-	f.Source, f.draftOf, f.unadmitted = cmp.Or(s.draft, f.Source), f.Source, s.unadmitted
+	f.draftOf = f.Source
+	f.Source = cmp.Or(s.draft, f.Source)
+	f.unadmitted = s.unadmitted
 	f.pushing = w.BringsSettings() || s.draft != ""
 	return f
 }
@@ -95,7 +98,8 @@ func (s *Running) planFor(ctx context.Context, w release.Wanted) (Plan, error) {
 	files.Compare(t, app)
 	if p := s.proposed.Swap(nil); p.holds(f.inputsOf(t, app, files)) {
 		c := p.plan
-		c.from, c.release = t, files
+		c.from = t
+		c.release = files
 		return c, nil
 	}
 	c, err := f.makePlan(ctx, s.provider, t, app, files)

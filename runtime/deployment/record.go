@@ -411,7 +411,8 @@ func absolute(dir string) (string, error) {
 
 // openFolder creates the folder of a deployment, or finds it, and locks it until unlock is called.
 func openFolder(o Options, name, source string) (f Record, unlock func(), err error) {
-	if f.Dir, err = folderFor(o.Root, o.Domain, source, o.Environment); err != nil {
+	f.Dir, err = folderFor(o.Root, o.Domain, source, o.Environment)
+	if err != nil {
 		return f, nil, err
 	}
 	if err := os.MkdirAll(f.Dir, 0o700); err != nil {
@@ -420,7 +421,8 @@ func openFolder(o Options, name, source string) (f Record, unlock func(), err er
 	if unlock, err = lock(f.path(lockFile)); err != nil {
 		return f, nil, i18n.Errorf("take the deployment of %s: %w", source, err)
 	}
-	f.platforms, f.drivers = o.Platforms, o.Brokers
+	f.platforms = o.Platforms
+	f.drivers = o.Brokers
 	known, err := o.Host().read(f.Dir)
 	switch {
 	case err == nil && known.elsewhere() != nil:

@@ -29,10 +29,12 @@ func (f *Record) replacements(
 	if !f.Platform().Containers {
 		return all, nil
 	}
-	shared, g := map[string]map[string]string{}, t.App.Graph
+	shared := map[string]map[string]string{}
+	g := t.App.Graph
 	for _, st := range app.Statuses {
 		requested, known := app.Requested[st.Path]
-		old, now := model.Find(app.Instances, st.Path), model.Find(t.App.Instances, st.Path)
+		old := model.Find(app.Instances, st.Path)
+		now := model.Find(t.App.Instances, st.Path)
 		if !known || st.Surge || st.State == lifecycle.Undeploying || model.Parent(st.Path) != "" ||
 			!g.IsMachine(g.Component(st.Component)) || now != nil && now.Component != st.Component {
 			continue

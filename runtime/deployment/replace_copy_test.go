@@ -8,7 +8,8 @@ import (
 
 func TestUnreadableOriginalLeavesItsCopy(t *testing.T) {
 	dir := t.TempDir()
-	copied, original := filepath.Join(dir, "copy"), filepath.Join(dir, "original")
+	copied := filepath.Join(dir, "copy")
+	original := filepath.Join(dir, "original")
 	if err := os.WriteFile(copied, []byte("protected = true\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}

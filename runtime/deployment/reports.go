@@ -43,7 +43,8 @@ func (r *linkReports) arrive(key target.Key) {
 func (r *linkReports) of(key target.Key) (problem i18n.Text, arrived bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if arrived = r.arrived[key]; arrived {
+	arrived = r.arrived[key]
+	if arrived {
 		return r.problems[key], true
 	}
 	return cmp.Or(r.problems[key], r.problems[target.Key{}]), false

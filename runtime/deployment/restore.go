@@ -47,7 +47,8 @@ type restoration struct {
 func (h Host) Restore(
 	ctx context.Context, archive io.Reader, o RestoreOptions,
 ) (_ Record, notes []i18n.Text, err error) {
-	if o.Source, err = absolute(o.Source); err != nil {
+	o.Source, err = absolute(o.Source)
+	if err != nil {
 		return Record{}, nil, err
 	}
 	if err := os.MkdirAll(h.Root, 0o700); err != nil {
@@ -59,20 +60,24 @@ func (h Host) Restore(
 	}
 	defer os.RemoveAll(unpacked)
 	r := &restoration{o: o, host: h, dir: filepath.Join(h.Root, folderOf(In(o.Source, o.Environment)))}
-	if r.manifest, err = backup.Unpack(archive, unpacked); err == nil {
+	r.manifest, err = backup.Unpack(archive, unpacked)
+	if err == nil {
 		r.Record, err = readRecord(filepath.Join(unpacked, backup.Deployment), recordFile)
 	}
 	if err != nil {
 		return Record{}, nil, api.ErrBadRequest.Errorf("read the backup: %w", err)
 	}
-	r.platforms, r.drivers, r.root = h.Platforms, h.Brokers, h.Root
+	r.platforms = h.Platforms
+	r.drivers = h.Brokers
+	r.root = h.Root
 	if err := r.install(ctx); err != nil {
 		for _, undo := range slices.Backward(r.undo) {
 			err = errors.Join(err, undo())
 		}
 		return Record{}, nil, i18n.Errorf("restore %s: %w", r.manifest.Application, err)
 	}
-	if r.Dir = r.dir; !o.WithoutMachines {
+	r.Dir = r.dir
+	if !o.WithoutMachines {
 		_, _, _ = r.claimMachines(ctx) // the manager claims those that do not answer now
 	}
 	return r.Record, r.notes, nil
@@ -104,7 +109,9 @@ func (r *restoration) check() error {
 	if err != nil {
 		return err
 	}
-	if is, wanted := In(r.manifest.Application, r.Environment), In(name, r.o.Environment); is != wanted {
+	is := In(r.manifest.Application, r.Environment)
+	wanted := In(name, r.o.Environment)
+	if is != wanted {
 		return i18n.Errorf("the backup is of %s, not of %s", is, wanted)
 	}
 	others, _ := r.host.List() // a damaged one has its folder
@@ -154,11 +161,13 @@ func (r *restoration) relocate() error {
 			r.note("the files of %s are in %s", a.Name, to)
 		}
 	}
-	r.Stored.Application, r.More = all[0], all[1:]
+	r.Stored.Application = all[0]
+	r.More = all[1:]
 	r.Record = r.chosen(r.o.Source)
 	r.Host, _ = os.Hostname() // as in openFolder
 	if r.o.WithoutMachines {
-		r.Domain, r.Engine = domainOf(r.host.Root, r.Reference()), ""
+		r.Domain = domainOf(r.host.Root, r.Reference())
+		r.Engine = ""
 		r.State = brokers.State{Broker: brokers.Embedded}
 	}
 	r.Address = ""
@@ -171,7 +180,8 @@ func (r *restoration) addSecrets() error { return r.addMissing(r.o.Secrets, r.ma
 // addOwnSecrets stores the secrets of an application with their revisions. One that has another value here gets the
 // next revision, so its users are outdated.
 func (r *restoration) addOwnSecrets(f Record, a backup.Application) error {
-	scope, values := secret.Scope{Own: f.Secrets().Own, Fallback: r.o.Secrets}, map[string][]byte{}
+	scope := secret.Scope{Own: f.Secrets().Own, Fallback: r.o.Secrets}
+	values := map[string][]byte{}
 	maps.Copy(values, r.manifest.Secrets)
 	maps.Copy(values, a.Secrets)
 	if err := r.addMissing(scope.Own, a.Secrets); err != nil {
@@ -228,7 +238,8 @@ func (r *restoration) addApplications() error {
 		if err == nil {
 			err = f.recordActiveAutomation(app.Automation, r.o.WithoutMachines)
 		}
-		if f.Dir = r.dir; err == nil {
+		f.Dir = r.dir
+		if err == nil {
 			err = cmp.Or(r.addGenerated(f, a.Generated), r.addOwnSecrets(f, a))
 		}
 		if err != nil {
@@ -277,7 +288,8 @@ func (r *restoration) retarget() error {
 		return nil
 	}
 	kind, target, err := r.o.Target()
-	if r.Target = target; err == nil && kind != r.Machines {
+	r.Target = target
+	if err == nil && kind != r.Machines {
 		err = i18n.Errorf("the machines of the backup are %s, those of %s are %s now", r.Machines, r.Environment, kind)
 	}
 	return err

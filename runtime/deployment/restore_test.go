@@ -84,10 +84,13 @@ func newMoving(t *testing.T, services bool) *moving {
 
 // changeHost continues with an empty home folder, and with the application in another folder.
 func (d *moving) changeHost() {
-	home, source := d.t.TempDir(), filepath.Join(d.t.TempDir(), "clone")
+	home := d.t.TempDir()
+	source := filepath.Join(d.t.TempDir(), "clone")
 	d.Must(os.CopyFS(source, os.DirFS(d.Options.Source)))
 	d.secrets = secret.Store{Dir: filepath.Join(home, "secrets"), Key: filepath.Join(home, "secrets.key")}
-	d.Options.Root, d.Options.Source, d.Options.Secret = filepath.Join(home, "sites"), source, d.secrets.Value
+	d.Options.Root = filepath.Join(home, "sites")
+	d.Options.Source = source
+	d.Options.Secret = d.secrets.Value
 	d.Options.Trust = deployment.TrustIn(d.Options.Root)
 }
 
@@ -117,7 +120,8 @@ func (d *moving) takeOver(archive []byte) {
 func (d *moving) undisturbed(do func()) {
 	d.t.Helper()
 	time.Sleep(5 * time.Second)
-	recipes, machines := d.recipes.Counts(), d.Infra.Left()
+	recipes := d.recipes.Counts()
+	machines := d.Infra.Left()
 	do()
 	time.Sleep(time.Minute)
 	synctest.Wait()
@@ -129,7 +133,8 @@ func (d *moving) undisturbed(do func()) {
 // story returns the states of the instances, and the notes of takeovers.
 func (d *moving) story() (text string) {
 	for _, i := range d.Status().Instances {
-		if text += fmt.Sprintln(i.Path, i.State.Word()); i.Unknown {
+		text += fmt.Sprintln(i.Path, i.State.Word())
+		if i.Unknown {
 			d.t.Errorf("the state of %s is not known", i.Path)
 		}
 	}
@@ -201,7 +206,8 @@ func TestRestoreKeepsWhatHappenedAfterTheBackup(t *testing.T) {
 					if story := d.story(); !strings.Contains(story, c.want) {
 						t.Errorf("%q is missing in\n%s", c.want, story)
 					}
-					if d.Close(); c.stops {
+					d.Close()
+					if c.stops {
 						d.Up()
 					} else {
 						d.undisturbed(d.Open)
@@ -333,7 +339,8 @@ func TestRestoreReadsFormat1(t *testing.T) {
 
 func TestABackupHasTheReleaseAndNoDraft(t *testing.T) {
 	fixture.Run(t, func(t *testing.T) {
-		d, dir := newMoving(t, false), t.TempDir()
+		d := newMoving(t, false)
+		dir := t.TempDir()
 		const target = ".roboconf/targets/new.properties"
 		d.Write(fixture.Files{fixture.Graph: "Draft {", target: "handler = local\n"})
 		_, err := backup.Unpack(bytes.NewReader(d.backUp()), dir)

@@ -72,7 +72,8 @@ func (list requests) progress(st manager.Status) (fulfilled, stale, failed bool)
 			continue
 		}
 		f := st.Failure
-		fulfilled, stale = ok, stale || !ok && !st.Since.After(r.at)
+		fulfilled = ok
+		stale = stale || !ok && !st.Since.After(r.at)
 		recent := f != nil && f.Time.After(r.at) && st.Since.After(r.at) // the clock of an agent can be ahead
 		failed = !ok && recent && !f.Retried() && !st.State.Transitive()
 	}

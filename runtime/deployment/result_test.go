@@ -14,7 +14,9 @@ import (
 func TestResultOfRequests(t *testing.T) {
 	const started, stopped, absent = lifecycle.DeployedStarted, lifecycle.DeployedStopped, lifecycle.NotDeployed
 	asked := time.Unix(100, 0)
-	before, after, never := asked.Add(-time.Second), asked.Add(time.Second), time.Time{}
+	before := asked.Add(-time.Second)
+	after := asked.Add(time.Second)
+	never := time.Time{}
 	failure := func(at, next time.Time) *lifecycle.Failure { return &lifecycle.Failure{Time: at, Next: next} }
 	type status = manager.Status
 	for _, c := range []struct {
@@ -48,8 +50,11 @@ func TestResultOfRequests(t *testing.T) {
 			records = append(records, api.Record{At: asked, Kind: "operation", Operation: "run", Text: i18n.Raw(text)})
 		}
 		c.server.Path = "/vm/server"
-		list, all := requestsOf(records, "run"), []status{{Path: "/vm", Machine: true, State: started}, c.server}
-		if open, decided := list.open(all), list.decided(all); (len(open) > 0) != c.open || decided != c.decided {
+		list := requestsOf(records, "run")
+		all := []status{{Path: "/vm", Machine: true, State: started}, c.server}
+		open := list.open(all)
+		decided := list.decided(all)
+		if (len(open) > 0) != c.open || decided != c.decided {
 			t.Errorf("%s, %+v: %v are open, decided: %v", c.requests, c.server, open, decided)
 		}
 	}

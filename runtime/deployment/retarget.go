@@ -53,14 +53,17 @@ const relabelPause = time.Minute
 // keepLabels calls relabel until ctx ends. It tells users of the first failure.
 func (s *Running) keepLabels(ctx context.Context) {
 	for failed := false; ; {
-		pause, err := checkEvery, s.relabel(ctx)
+		pause := checkEvery
+		err := s.relabel(ctx)
 		if err != nil && ctx.Err() == nil {
 			s.log.Warn("update machines", "error", err)
-			if pause = relabelPause; !failed {
+			pause = relabelPause
+			if !failed {
 				s.progress(i18n.FromError(err))
 			}
 		}
-		if failed = err != nil; target.Pause(ctx, pause) != nil {
+		failed = err != nil
+		if target.Pause(ctx, pause) != nil {
 			return
 		}
 	}

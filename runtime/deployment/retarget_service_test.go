@@ -10,7 +10,9 @@ import (
 func TestAnotherServiceTypeReachesExistingMachines(t *testing.T) {
 	var f Record
 	f.Target = map[string]string{"handler": "kubernetes", targetkeys.ServiceType: "NodePort"}
-	if same, other := f.needsRelabel(f.Target), f.needsRelabel(map[string]string{"handler": "kubernetes"}); same ||
+	same := f.needsRelabel(f.Target)
+	other := f.needsRelabel(map[string]string{"handler": "kubernetes"})
+	if same ||
 		!other {
 		t.Errorf("machines change with the same type: %t, with another: %t", same, other)
 	}

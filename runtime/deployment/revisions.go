@@ -85,14 +85,16 @@ func (f Record) markChangedSecrets(list []api.Instance, app api.App) {
 	if err != nil { // plans report it
 		return
 	}
-	has, wanted := plan.RevisionsOf(app.Instances), f.wantedRevisions(app, all)
+	has := plan.RevisionsOf(app.Instances)
+	wanted := f.wantedRevisions(app, all)
 	for n := range list {
 		i := &list[n]
 		reason := plan.ChangedSecrets(has[i.Path], wanted[i.Path])
 		if reason == "" || i.State != lifecycle.DeployedStarted {
 			continue
 		}
-		if i.Details = i18n.Join("; ", i.Details, reason); i.Upgrade != message.Redeploy.String() {
+		i.Details = i18n.Join("; ", i.Details, reason)
+		if i.Upgrade != message.Redeploy.String() {
 			i.Upgrade = message.Restart.String()
 		}
 		if i.Condition == "" && i.Unreachable == nil && !i.Unknown && !i.UpdateFailed {

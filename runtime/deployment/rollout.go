@@ -47,7 +47,8 @@ func (s *Running) beginRollout(ctx context.Context, c Plan, release int, orBack 
 	if err != nil || len(op.Steps) == 0 && release == 0 {
 		return 0, err
 	}
-	op.Release, op.OrBack = release, orBack && !c.New
+	op.Release = release
+	op.OrBack = orBack && !c.New
 	before, _ := s.manager.App(s.Name)
 	if err := s.request(ctx, op); err != nil {
 		return 0, err
@@ -68,7 +69,9 @@ func (s *Running) prepareRollout(ctx context.Context, c Plan) (op manager.Rollou
 		}
 	}
 	if c.New {
-		op.Steps[0].Op, op.InPlace = nil, c.from.App.Rollout // a rollout belongs to an application that exists
+		// a rollout belongs to an application that exists
+		op.Steps[0].Op = nil
+		op.InPlace = c.from.App.Rollout
 		return op, s.Create(ctx, c)
 	}
 	if err := s.checkTrust(c); err != nil {
@@ -90,15 +93,19 @@ func (s *Running) Follow(ctx context.Context, rolloutID int, progress func(api.A
 	}
 	report := func(kind api.PartKind, text i18n.Text) { progress(api.ApplyPart{Kind: kind, Text: text}) }
 	var r manager.RolloutStatus
-	told, waited, gate := -1, "", ""
+	told := -1
+	waited := ""
+	gate := ""
 	ended := func(a managerd.App) bool {
-		if r = a.Rollout; r.ID == rolloutID && r.Upgraded > told && r.Upgrades > 0 {
+		r = a.Rollout
+		if r.ID == rolloutID && r.Upgraded > told && r.Upgrades > 0 {
 			told = r.Upgraded
 			report(api.PartUpgraded, i18n.Textf("rollout %d: upgraded %d of %d", r.ID, r.Upgraded, r.Upgrades))
 		}
 		at := fmt.Sprint(r.Stage, r.Begun) // the gates after two batches may have the same words
 		if r.ID == rolloutID && r.State == manager.RolloutRunning && r.Stage != "" && at != gate {
-			gate, waited = at, r.Reason
+			gate = at
+			waited = r.Reason
 			report(api.PartGate, i18n.Textf("rollout %d is at a gate: %s", r.ID, cmp.Or(r.ReasonText, r.StageText)))
 		}
 		return r.ID != rolloutID || r.State != manager.RolloutRunning || r.Settling() && r.ID == 1 && r.Release <= 1

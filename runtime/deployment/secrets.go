@@ -116,7 +116,8 @@ func (f Record) machineSecrets(shared platform.Secrets) platform.Secrets {
 	return func(name string) (string, error) {
 		of := f
 		if f.Stored.Source != "" && slices.Contains(f.targetSecrets(), name) {
-			of.Application, of.draftOf = f.Stored.Application, ""
+			of.Application = f.Stored.Application
+			of.draftOf = ""
 		}
 		return of.ownSecrets(shared)(name)
 	}
@@ -154,6 +155,7 @@ func (f Record) grantedSecrets() []string {
 func (s *Running) secrets() secrets.Resolver {
 	f := s.Current()
 	r := secrets.NewResolver(s.Source, s.opt.Trust, f.machineSecrets(s.opt.Secret))
-	r.Granted, r.Environment = f.grantedSecrets(), f.Environment
+	r.Granted = f.grantedSecrets()
+	r.Environment = f.Environment
 	return r
 }

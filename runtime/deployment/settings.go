@@ -77,7 +77,8 @@ func (f *Record) readSettings(dir, modelDir string, g *model.Graph) settings {
 	s := settings{Version: settingsFormat}
 	add := func(of setting, values map[string]string) {
 		for _, key := range slices.Sorted(maps.Keys(values)) {
-			of.Key, of.Digest = key, fmt.Sprintf("%x", sha256.Sum256([]byte(values[key])))
+			of.Key = key
+			of.Digest = fmt.Sprintf("%x", sha256.Sum256([]byte(values[key])))
 			s.Keys = append(s.Keys, of)
 		}
 	}
@@ -181,7 +182,8 @@ func (f *Record) planLimits(c *Plan, was, now *manager.SetLimits) {
 func (f *Record) limitsOfOthers() *manager.SetLimits {
 	for _, a := range f.Applications() {
 		other := *f
-		other.Application, other.pushing = a, false
+		other.Application = a
+		other.pushing = false
 		p, _ := preferences.Read(other.settingsDir())
 		if limits, set, _ := p.Limits(); set && a.Name != f.Name {
 			return &limits
@@ -198,7 +200,8 @@ func (s *Running) applySettings(ctx context.Context, c Plan) error {
 	}
 	limits, set, err := p.Limits()
 	if !set && err == nil && c.settingsPlan.limits != nil {
-		limits, set = *c.settingsPlan.limits, true
+		limits = *c.settingsPlan.limits
+		set = true
 	}
 	if set {
 		_, err = s.manager.Do(ctx, "", limits)

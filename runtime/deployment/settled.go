@@ -42,7 +42,8 @@ func (s *Running) await(ctx context.Context, holds func(api.App) bool) error {
 	}
 	var app api.App
 	for since := time.Now(); ; {
-		done, before := false, app.Barrier
+		done := false
+		before := app.Barrier
 		within, cancel := context.WithTimeout(ctx, pollEvery)
 		err := s.manager.Wait(within, s.Name, func(now api.App) bool {
 			app = s.known(now)

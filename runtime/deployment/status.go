@@ -46,9 +46,11 @@ func excerpt(lines []string) []string {
 
 // instances converts the statuses of the manager.
 func (f Record) instances(g *model.Graph, list []manager.Status) []api.Instance {
-	out, present := make([]api.Instance, len(list)), explain.At(time.Now(), g, list)
+	out := make([]api.Instance, len(list))
+	present := explain.At(time.Now(), g, list)
 	for i, s := range list {
-		if out[i] = f.instance(present, s); g != nil && s.State.Waits() {
+		out[i] = f.instance(present, s)
+		if g != nil && s.State.Waits() {
 			out[i].Waits, out[i].WaitsOutline = reasonsOf(present.Why(s.Path))
 		}
 	}
@@ -80,11 +82,17 @@ func (f Record) instance(present *explain.Present, s manager.Status) api.Instanc
 
 // describe adds what an instance runs, and its condition if that says more than its state.
 func describe(i *api.Instance, s manager.Status, sum explain.Summary) {
-	i.Digest, i.Upgrade = s.Version.Short(), explain.Needs(s).String()
-	i.Service, i.Crashes, i.Draining = s.Service, s.Crashes, s.Draining
-	i.Age, i.Weight, i.Surge = s.Age, s.Weight, s.Surge
+	i.Digest = s.Version.Short()
+	i.Upgrade = explain.Needs(s).String()
+	i.Service = s.Service
+	i.Crashes = s.Crashes
+	i.Draining = s.Draining
+	i.Age = s.Age
+	i.Weight = s.Weight
+	i.Surge = s.Surge
 	if word, _ := i.Now(); word.Pack() != sum.Word.Pack() && s.Unreachable == nil {
-		i.Condition, i.Details = sum.Word, sum.Reason()
+		i.Condition = sum.Word
+		i.Details = sum.Reason()
 	} else if s.Service && s.State == lifecycle.Starting {
 		i.Details = sum.Reason()
 	}

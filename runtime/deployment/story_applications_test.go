@@ -39,7 +39,8 @@ func (s story) join(source string) story {
 	other := *s.Deployment
 	running, err := s.Of(filepath.Base(source))
 	s.Must(err)
-	other.Running, other.Options.Source = running, source
+	other.Running = running
+	other.Options.Source = source
 	other.Events = deploymenttest.Observe(s.t, s.Manager(), running.Name)
 	return story{&other, s.t}
 }

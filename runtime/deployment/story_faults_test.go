@@ -129,14 +129,16 @@ func TestDownWithoutABroker(t *testing.T) {
 		t.Run(recipes, func(t *testing.T) {
 			fixture.Run(t, func(t *testing.T) {
 				s := shop(t, nil)
-				s.Options.Recipes, s.Options.Grace = recipes, time.Hour
+				s.Options.Recipes = recipes
+				s.Options.Grace = time.Hour
 				s.Up()
 				s.Memory.Starting = func(brokers.Choice) error { return errors.New("it is broken") }
 				s.Memory.Crash(brokers.Embedded)
 				<-s.Brokers().Gone()
 				s.awaitText("the broker cannot be started again: it is broken")
 				began := time.Now()
-				if s.Remove(); time.Since(began) > 5*time.Second {
+				s.Remove()
+				if time.Since(began) > 5*time.Second {
 					t.Errorf("it took %s", time.Since(began))
 				}
 			})
@@ -171,7 +173,8 @@ func switching(t *testing.T) (s story, unchanged func()) {
 	ran := s.RecordRecipes()
 	s.Up()
 	time.Sleep(time.Second) // updates follow the starts
-	starts, runs := s.Infra.Starts(), ran.Counts()
+	starts := s.Infra.Starts()
+	runs := ran.Counts()
 	return s, func() {
 		t.Helper()
 		s.Events.Await(t, "the end of the switch", func(managerd.App) bool { return s.Current().Next == nil })

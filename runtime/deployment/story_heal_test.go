@@ -34,7 +34,8 @@ func TestHealEndsWhenTheAgentAnswers(t *testing.T) {
 		for _, line := range []string{"kill /vm", "halt /vm", "crash /vm"} {
 			s.Must(s.Inject(line))
 			began := time.Now()
-			if s.Must(s.Inject("heal")); time.Since(began) > time.Second {
+			s.Must(s.Inject("heal"))
+			if time.Since(began) > time.Second {
 				t.Errorf("after %s, heal took %s", line, time.Since(began))
 			}
 			s.Events.Call(t, "everything to start", s.Started)

@@ -33,7 +33,8 @@ func TestAbortAndOrBackRunNoJob(t *testing.T) {
 				s.Expect("/vm", "/vm2")
 				s.Up()
 				s.Write(fixture.Files{migrate: sh("echo second", tt.end)})
-				if s.begin(updateOptions{OrBack: tt.orBack}, "exit 3"); !tt.orBack {
+				s.begin(updateOptions{OrBack: tt.orBack}, "exit 3")
+				if !tt.orBack {
 					s.Events.Await(t, "the pause", func(a managerd.App) bool {
 						return a.Rollout.State == manager.RolloutPaused
 					})

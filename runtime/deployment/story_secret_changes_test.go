@@ -35,7 +35,8 @@ func (s secretStory) wantOutdated(paths ...string) {
 			got = append(got, i.Path)
 		}
 	}
-	if slices.Sort(got); !slices.Equal(got, paths) || s.plan(forward).Empty() != (paths == nil) {
+	slices.Sort(got)
+	if !slices.Equal(got, paths) || s.plan(forward).Empty() != (paths == nil) {
 		s.t.Errorf("%q are outdated, want %q; the plan is\n%s", got, paths, s.planLines())
 	}
 }
@@ -71,7 +72,8 @@ func TestChangedSecretIsRolledOut(t *testing.T) {
 					t.Errorf("the recipes ran %v", n)
 				}
 				text, err := deployment.ReadTemplate(s.Source, "")
-				if s.Must(err); deployed.Behind(s.Present(), text.App) {
+				s.Must(err)
+				if deployed.Behind(s.Present(), text.App) {
 					t.Error("the deployment differs from its text")
 				}
 

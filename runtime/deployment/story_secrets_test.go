@@ -66,7 +66,9 @@ func (s secretStory) got(path, name string) string {
 
 func (s secretStory) wantPassword(password string) {
 	s.t.Helper()
-	if own, imported := s.got("/db/shop", "password"), s.got("/shop/app", "Database_0_password"); own != password ||
+	own := s.got("/db/shop", "password")
+	imported := s.got("/shop/app", "Database_0_password")
+	if own != password ||
 		imported != password {
 		s.t.Errorf("the database got %q and the shop %q, want %q", own, imported, password)
 	}
@@ -108,10 +110,12 @@ func (s secretStory) wantOnlyOn(value string, machines ...string) {
 		search(m.Key.Scope, s.Infra.Folder(m.Key))
 	}
 	told, err := json.Marshal([]any{s.Status(), s.Statuses(), s.plan(forward).Summary(), s.output("")})
-	if s.Must(err); bytes.Contains(told, []byte(value)) {
+	s.Must(err)
+	if bytes.Contains(told, []byte(value)) {
 		found = append(found, "an answer of the manager")
 	}
-	if slices.Sort(found); !slices.Equal(found, machines) {
+	slices.Sort(found)
+	if !slices.Equal(found, machines) {
 		s.t.Errorf("the secret is in %q, want %q", found, machines)
 	}
 }
@@ -175,7 +179,8 @@ func TestGeneratedSecretStaysWithTheData(t *testing.T) {
 				s := newSecretStory(t, shopDatabase)
 				s.Options.Platforms[0].HostsStay = tt.hostsStay
 				s.Up()
-				password, record := s.got("/db/shop", "password"), s.Current()
+				password := s.got("/db/shop", "password")
+				record := s.Current()
 				s.Remove()
 				_, err := record.Volumes().Leave(t.Context(), tt.volumes)
 				s.Must(err)
@@ -194,7 +199,8 @@ func TestDamagedStoreOfGeneratedSecrets(t *testing.T) {
 	fixture.Run(t, func(t *testing.T) {
 		s := newSecretStory(t, shopDatabase)
 		s.Up()
-		password, key := s.got("/db/shop", "password"), filepath.Join(s.Options.Root, "..", "generated.key")
+		password := s.got("/db/shop", "password")
+		key := filepath.Join(s.Options.Root, "..", "generated.key")
 		s.Must(os.Rename(key, key+".away"))
 		s.restart("/shop/app")
 		s.wantPassword(password)
@@ -392,7 +398,9 @@ func TestGeneratedSecretOfAnotherApplication(t *testing.T) {
 		two.Send(manager.Bind{Prefix: "One", Apps: []string{"shop"}})
 		two.Reach(lifecycle.DeployedStarted)
 		key := exporter.got("/vm/server", "key")
-		if got, own := importer.got("/vm/server", "One_0_token"), importer.got("/vm/server", "key"); got != key ||
+		got := importer.got("/vm/server", "One_0_token")
+		own := importer.got("/vm/server", "key")
+		if got != key ||
 			own == key {
 			t.Errorf("the importer got %q and has %q; the exporter has %q", got, own, key)
 		}

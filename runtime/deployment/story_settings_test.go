@@ -145,7 +145,8 @@ func newKeyTrial(t *testing.T, table keyTable) keyTrial {
 	if table.file == prodFile { // env.NAME is for the components of the user's program
 		d.Write(fixture.Files{serverRecipe: "run = serve\nsource = data\n"})
 	}
-	d.Options.Environment, d.Options.Machines = "prod", platformtest.Kind
+	d.Options.Environment = "prod"
+	d.Options.Machines = platformtest.Kind
 	for _, e := range properties.Parse(table.base).Entries {
 		d.lines[e.Key] = e.Value
 	}
@@ -154,7 +155,8 @@ func newKeyTrial(t *testing.T, table keyTable) keyTrial {
 
 // write writes the file with another value for a key; "" removes it. It returns why a push refuses the files.
 func (d keyTrial) write(key, value string) error {
-	lines, text := maps.Clone(d.lines), ""
+	lines := maps.Clone(d.lines)
+	text := ""
 	lines[key] = value
 	for _, key := range slices.Sorted(maps.Keys(lines)) {
 		if lines[key] != "" {
@@ -166,7 +168,8 @@ func (d keyTrial) write(key, value string) error {
 	}
 	d.Write(fixture.Files{d.file: text})
 	e, err := environment.Read(d.Options.Source, "prod")
-	if d.Options.Target = e.Target; err == nil && d.file != hostsFile {
+	d.Options.Target = e.Target
+	if err == nil && d.file != hostsFile {
 		_, err = deployment.ReadTemplate(d.Options.Source, "prod")
 	}
 	return err
@@ -217,7 +220,8 @@ func (d keyTrial) try(keys []targetkeys.Key) (left []targetkeys.Key) {
 		name, _ := samplesOf(k)
 		if d.lines[name] == "" {
 			var err error
-			if d.lines[name], err = d.change(k); err != nil {
+			d.lines[name], err = d.change(k)
+			if err != nil {
 				left, invalid = append(left, k), errors.Join(invalid, errors.New(k.Name+": "+err.Error()))
 				continue
 			}
@@ -228,7 +232,8 @@ func (d keyTrial) try(keys []targetkeys.Key) (left []targetkeys.Key) {
 		d.t.Fatalf("keySamples needs valid values:\n%v", invalid)
 	}
 	d.Must(d.write("", ""))
-	if d.Up(); d.retargets() {
+	d.Up()
+	if d.retargets() {
 		d.Close()
 	}
 	if d.reacts("") {

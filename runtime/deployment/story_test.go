@@ -54,7 +54,8 @@ func sample(t *testing.T, name string) story {
 
 // inEnvironment makes the deployment that of an environment whose target has these keys and values.
 func (s story) inEnvironment(pairs ...string) {
-	s.Options.Environment, s.Options.Target = "prod", targetWith(pairs...)
+	s.Options.Environment = "prod"
+	s.Options.Target = targetWith(pairs...)
 	s.Write(fixture.Files{".roboconf/environments/prod.properties": "target = here\n"})
 }
 
@@ -149,7 +150,9 @@ func (s story) status(path string) manager.Status {
 
 // manage runs Manage in the background. Its result is sent to the channel.
 func (s story) manage() <-chan error {
-	ended, done, running := make(chan error, 1), make(chan struct{}), s.Release()
+	ended := make(chan error, 1)
+	done := make(chan struct{})
+	running := s.Release()
 	go func() {
 		defer close(done)
 		ended <- running.Manage(s.t.Context())

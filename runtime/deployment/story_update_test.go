@@ -361,8 +361,8 @@ func TestFailedUpdateFailsItsRelease(t *testing.T) {
 			s := balancedShop(t, "exit 1")
 			s.Expect("/front/balancer")
 			s.Open()
-			start, update := s.Infra.Hold(lifecycle.Start, "/back/web"),
-				s.Infra.Hold(lifecycle.Update, "/front/balancer")
+			start := s.Infra.Hold(lifecycle.Start, "/back/web")
+			update := s.Infra.Hold(lifecycle.Update, "/front/balancer")
 			s.Must(s.Update(t.Context(), forward, func(deployment.Plan) error { return nil }, func(api.ApplyPart) {}))
 			s.Reach(lifecycle.DeployedStarted, "/front/balancer")
 			start()

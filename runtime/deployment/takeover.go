@@ -78,7 +78,8 @@ func (f Record) claimMachines(
 	if err != nil {
 		problems = append(problems, err)
 	}
-	terms, errs := make([]target.Term, len(all)), make([]error, len(all))
+	terms := make([]target.Term, len(all))
+	errs := make([]error, len(all))
 	var work sync.WaitGroup
 	const workers = 8
 	slots := make(chan struct{}, workers)

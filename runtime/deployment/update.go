@@ -45,7 +45,9 @@ func (c Plan) Summary() api.Plan {
 		Unknown:         c.Unknown,
 	}
 	p.MissingImages = c.missingImages
-	p.Same, p.Behind, p.Phases = c.release.Same, c.Diff.Outdated, len(c.Diff.Phases)
+	p.Same = c.release.Same
+	p.Behind = c.Diff.Outdated
+	p.Phases = len(c.Diff.Phases)
 	if conflict := c.Diff.Conflict; conflict != nil { // the server adds the cures that it has simulated
 		p.Conflict = &api.Conflict{Headline: conflict.Headline(), Reasons: conflict.Reasons}
 	}
@@ -55,7 +57,8 @@ func (c Plan) Summary() api.Plan {
 		p.Confirm = c.environment
 	}
 	if c.Before.Rollout.Open() && (p.Rollout != nil || !p.Same) { // continuing or ending it is a step
-		p.Empty, p.Doable = false, max(p.Doable, 1)
+		p.Empty = false
+		p.Doable = max(p.Doable, 1)
 	}
 	p.VolumeCopies = c.offeredCopies()
 	p.SetLines(c.Lines())

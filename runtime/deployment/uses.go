@@ -36,7 +36,8 @@ func TargetUses(environment map[string]string) (list []trust.Use) {
 		for _, key := range slices.Sorted(maps.Keys(properties)) {
 			for _, r := range secret.References(properties[key]) {
 				if r.Kind == secret.Command || r.Kind == secret.File {
-					line, where := key+" = "+properties[key], strings.TrimSuffix("target."+element, ".")
+					line := key + " = " + properties[key]
+					where := strings.TrimSuffix("target."+element, ".")
 					list = append(list, trust.Use{What: platform.DescribeUse(r), Line: line, Where: where})
 				}
 			}

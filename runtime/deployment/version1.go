@@ -39,7 +39,8 @@ func (f Record) sendOrTranslate(ctx context.Context, r client.Request, take clie
 		}
 	case *api.OperationRequest:
 		if _, old := f.hasVersion1(ctx); old && q.Operation == "" {
-			if r.Parameters, err = encodeOperation(*q); err == nil {
+			r.Parameters, err = encodeOperation(*q)
+			if err == nil {
 				return f.send(ctx, r, take)
 			}
 		}
@@ -80,9 +81,13 @@ func (f Record) eventsOfVersion1(ctx context.Context, q api.EventQuery, at uint6
 		if err != nil {
 			return err
 		}
-		before, at = at, st.Revision
+		before = at
+		at = st.Revision
 	}
-	if err := s.Views(ctx, func(v api.View) error { s.First = v; return io.EOF }); err != io.EOF {
+	if err := s.Views(ctx, func(v api.View) error {
+		s.First = v
+		return io.EOF
+	}); err != io.EOF {
 		return err
 	}
 	s.First.Revision = at
@@ -113,8 +118,14 @@ func (f Record) viewsOfVersion1(ctx context.Context, take func(api.View) error) 
 			a := api.App{Statuses: v.App.Statuses, Automation: v.App.Automation, Damaged: part.Damaged}
 			if t := create.Template; t != nil {
 				d := t.Descriptor
-				a.Name, a.Description, a.ExportsPrefix, a.Exports = d.Name, d.Description, d.ExportsPrefix, d.Exports
-				a.Template, a.Graph, a.Instances, a.Recipes = part.Template, t.Graph, t.Instances, create.Recipes
+				a.Name = d.Name
+				a.Description = d.Description
+				a.ExportsPrefix = d.ExportsPrefix
+				a.Exports = d.Exports
+				a.Template = part.Template
+				a.Graph = t.Graph
+				a.Instances = t.Instances
+				a.Recipes = create.Recipes
 			}
 			v.App = a
 		}

@@ -87,7 +87,8 @@ func TestCopiedDataKeepTheirPasswords(t *testing.T) {
 	root := filepath.Join(t.TempDir(), "sites")
 	record := func(domain string) Record {
 		f := Record{Stored: Stored{Domain: domain}, root: root}
-		f.Name, f.Dir = "shop", filepath.Join(root, domain)
+		f.Name = "shop"
+		f.Dir = filepath.Join(root, domain)
 		return f
 	}
 	password := func(f Record) string {
@@ -98,7 +99,8 @@ func TestCopiedDataKeepTheirPasswords(t *testing.T) {
 		return value
 	}
 	from := target.FormerVolume{Name: "old-rows", Domain: "old", App: "shop"}
-	old, own := password(record("old")), password(record("started"))
+	old := password(record("old"))
+	own := password(record("started"))
 
 	if _, err := record("moved").takeOverPasswords(from); err != nil || password(record("moved")) != old {
 		t.Errorf("the moved project lacks the password: %v", err)

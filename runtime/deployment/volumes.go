@@ -102,7 +102,8 @@ func judgeVolumes(machines []machineVolumes, now managerd.App) (refusals, warnin
 	written := writtenStorage(now)
 	refused := map[string]bool{} // one reason is enough for each container
 	for _, m := range machines {
-		refusals, warnings = appendNew(refusals, m.Refusals), appendNew(warnings, m.Warnings)
+		refusals = appendNew(refusals, m.Refusals)
+		warnings = appendNew(warnings, m.Warnings)
 		for _, w := range m.Writers {
 			isTolerated := written[cmp.Or(w.Source, m.spec.Key.Scope)] && !w.SameProgram
 			switch {

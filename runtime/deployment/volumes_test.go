@@ -95,7 +95,10 @@ func TestPushAfterFailedSetup(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	failed := func(a managerd.App) bool { st, _ := a.Status("/vm"); return st.SetupFailed }
+	failed := func(a managerd.App) bool {
+		st, _ := a.Status("/vm")
+		return st.SetupFailed
+	}
 	if err := s.manager.Wait(soon(t), s.Name, failed); err != nil {
 		t.Fatal(err)
 	}
@@ -154,7 +157,9 @@ func TestVolumePropertiesOfContainers(t *testing.T) {
 func TestPlannedEngine(t *testing.T) {
 	t.Parallel()
 	o := ground(t, "hello")
-	o.Machines, o.Environment, o.Target = container.Kind, "staging", map[string]string{
+	o.Machines = container.Kind
+	o.Environment = "staging"
+	o.Target = map[string]string{
 		platform.EndpointKey: "unix:///staging.sock",
 	}
 	f, err := Planned(soon(t), o, "hello")

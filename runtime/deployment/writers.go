@@ -92,7 +92,8 @@ func (s *Running) checkWriters(ctx context.Context, op manager.Op) error {
 		return nil
 	}
 
-	record, app := s.Current(), s.Present()
+	record := s.Current()
+	app := s.Present()
 	machines, err := record.containerVolumes(ctx, s.provider, app, path)
 	if err != nil {
 		return err

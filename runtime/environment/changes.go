@@ -12,9 +12,11 @@ import (
 // TakeChanges gives an environment in a folder the keys of c, in place of its own. The file stays as it
 // is if it has them already.
 func TakeChanges(dir, name string, c Changes) error {
-	keys, own := map[string]string{}, Changes{}
+	keys := map[string]string{}
+	own := Changes{}
 	if file, err := read(dir, name); err == nil {
-		keys, own = maps.Clone(file.Map), changesIn(file)
+		keys = maps.Clone(file.Map)
+		own = changesIn(file)
 	} else if !errors.Is(err, ErrNone) {
 		return err
 	}

@@ -76,12 +76,16 @@ func Open(dir, name string) (Environment, error) {
 		return e, properties.Err(file.Problems)
 	}
 	if m := file.Map[config.KeyManager]; m != "" && m != config.LocalManager {
-		if e.Manager, err = ParseHost(m); err != nil {
+		e.Manager, err = ParseHost(m)
+		if err != nil {
 			return e, i18n.Errorf("read %s: %w", file.Name, err)
 		}
 	}
-	e.files, e.changes, e.mounts = file.Targets, changesIn(file), file.Map[config.KeyMounts]
-	e.Programs, e.Protected = file.Map["manager.programs"], isProtected(file)
+	e.files = file.Targets
+	e.changes = changesIn(file)
+	e.mounts = file.Map[config.KeyMounts]
+	e.Programs = file.Map["manager.programs"]
+	e.Protected = isProtected(file)
 	e.Web = webOf(file.Map, e.Manager)
 	e.invalid = errors.Join(properties.Err(file.Problems), e.readTargets(dir, file.Map[target.Expires]))
 	address := file.Map[target.ManagerAddress]
@@ -188,7 +192,8 @@ func ReadChanges(dir, name string) (Changes, error) {
 	if err != nil {
 		return Changes{}, err
 	}
-	c, own := changesIn(file), config.RolloutPath(name)
+	c := changesIn(file)
+	own := config.RolloutPath(name)
 	if text, _, err := textfile.Read(os.DirFS(cmp.Or(dir, ".")), own); err == nil {
 		c.Rollout = model.Script{Name: own, Text: text}
 	} else if !errors.Is(err, fs.ErrNotExist) {
@@ -199,7 +204,8 @@ func ReadChanges(dir, name string) (Changes, error) {
 
 func changesIn(file config.Environment) Changes {
 	c := Changes{Exports: map[string]string{}, Bindings: map[string]string{}}
-	c.Disposable, c.Variables = targetkeys.Items(file.Map[config.KeyDisposable]), config.VariablesIn(file.File)
+	c.Disposable = targetkeys.Items(file.Map[config.KeyDisposable])
+	c.Variables = config.VariablesIn(file.File)
 	c.Rollback = Rollback(file.Valid(config.KeyRollback))
 	for key, value := range file.Map {
 		if name, is := strings.CutPrefix(key, config.ExportPrefix); is {

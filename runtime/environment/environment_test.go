@@ -103,7 +103,9 @@ func TestExpires(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if a, b := target.For(e.Target, "/x", "Small"), target.For(e.Target, "/x", "VM"); a["expires"] != "8h" ||
+		a := target.For(e.Target, "/x", "Small")
+		b := target.For(e.Target, "/x", "VM")
+		if a["expires"] != "8h" ||
 			b["expires"] != "2d" || a["expired"] != "" || e.Target["expired"] != "remove" {
 			t.Errorf("%q", e.Target)
 		}

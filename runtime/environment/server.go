@@ -35,7 +35,8 @@ func (e *Environment) useOneServer(file config.Environment) error {
 		e.Manager = hostOf(hosts[0], e.Target)
 	}
 	if handler.Name != engineHandler {
-		e.Server, e.Target = e.Target, map[string]string{"handler": engineHandler}
+		e.Server = e.Target
+		e.Target = map[string]string{"handler": engineHandler}
 	}
 	for _, key := range []string{target.Expires, target.Expired} { // in a cloud, the server itself expires
 		if value := e.Server[key]; value != "" && !handler.IsCloud() {
@@ -50,7 +51,8 @@ func (e *Environment) useOneServer(file config.Environment) error {
 	if handler.IsCloud() {
 		e.Target[target.ServerPrefix+targetkeys.ServerDigest] = digestOf(e.Server)
 	}
-	e.mounts, e.Web = config.MountsCopy, webOf(file.Map, e.Manager)
+	e.mounts = config.MountsCopy
+	e.Web = webOf(file.Map, e.Manager)
 	return nil
 }
 

@@ -193,7 +193,8 @@ func TestPostFromEverywhere(t *testing.T) {
 		if e, ok := e.(echo); ok && e[0] != '+' {
 			l.Post(say("+" + string(e)))
 		}
-		if seen++; seen == 2*writers*each {
+		seen++
+		if seen == 2*writers*each {
 			cancel()
 		}
 	}
@@ -231,7 +232,10 @@ type (
 	silence struct{}
 )
 
-func (s *silent) Step(time.Time, fsm.Event) []fsm.Effect { s.n++; return wish[:] }
+func (s *silent) Step(time.Time, fsm.Event) []fsm.Effect {
+	s.n++
+	return wish[:]
+}
 
 var wish = [...]fsm.Effect{fsm.Save{}, echo("x")}
 
@@ -263,7 +267,8 @@ type stopAfter struct {
 }
 
 func (s stopAfter) Do(context.Context, fsm.Effect) {
-	if *s.count++; *s.count == s.n {
+	*s.count++
+	if *s.count == s.n {
 		s.cancel()
 	}
 }

@@ -100,7 +100,9 @@ func (l *Loop) Run(ctx context.Context) error {
 func (l *Loop) begin() {
 	clear(l.steps)
 	clear(l.effects)
-	l.steps, l.counts, l.effects = l.steps[:0], l.counts[:0], l.effects[:0]
+	l.steps = l.steps[:0]
+	l.counts = l.counts[:0]
+	l.effects = l.effects[:0]
 }
 
 // take applies a batch of due timers and posted events.
@@ -133,7 +135,8 @@ func (l *Loop) event() (fsm.Event, bool) {
 		l.mu.Lock()
 		l.taken, l.posted = l.posted, l.taken[:0]
 		l.mu.Unlock()
-		if l.next = 0; len(l.taken) == 0 {
+		l.next = 0
+		if len(l.taken) == 0 {
 			return nil, false
 		}
 	}
@@ -154,7 +157,8 @@ func (l *Loop) add(s Step, effects []fsm.Effect) {
 			l.effects = append(l.effects, e)
 		}
 	}
-	l.steps, l.counts = append(l.steps, s), append(l.counts, len(l.effects)-before)
+	l.steps = append(l.steps, s)
+	l.counts = append(l.counts, len(l.effects)-before)
 }
 
 // finish records the batch, then executes its effects.

@@ -37,7 +37,8 @@ func (t *timers) set(name string, at time.Time, on bool) {
 		heap.Remove(&t.heap, one.pos)
 		delete(t.names, name)
 	default:
-		one.at, one.rank = at, t.count
+		one.at = at
+		one.rank = t.count
 		heap.Fix(&t.heap, one.pos)
 	}
 }
@@ -74,7 +75,8 @@ func (h timerHeap) Less(i, j int) bool {
 
 func (h timerHeap) Swap(i, j int) {
 	h[i], h[j] = h[j], h[i]
-	h[i].pos, h[j].pos = i, j
+	h[i].pos = i
+	h[j].pos = j
 }
 
 func (h *timerHeap) Push(x any) {

@@ -293,7 +293,10 @@ func (w *why) requested(s *manager.Status) []Reason {
 		r.Code = ReplayWaits
 		w.advise(Advice{Verb: Start, Path: s.Path})
 	} else if o := w.ahead(s); o != nil {
-		r.Code, r.Other, r.Recipe, r.Lasted = Queued, o.Path, recipeOf(o), w.lasted(o)
+		r.Code = Queued
+		r.Other = o.Path
+		r.Recipe = recipeOf(o)
+		r.Lasted = w.lasted(o)
 		if w.stuck(o) && !w.explained[o.Path] {
 			r.Behind = w.reasons(o)
 		}

@@ -100,7 +100,8 @@ func (w *why) exporting(s *manager.Status, types []string, prefix string) []Reas
 		case o.State == lifecycle.DeployedStarted && o.Unreachable == nil:
 			r.Code = OnItsWay
 		default:
-			if r.Behind = w.reasons(o); !o.Machine && Failing(*o) {
+			r.Behind = w.reasons(o)
+			if !o.Machine && Failing(*o) {
 				r.Word, r.Text = i18n.Split(failingWord)
 			}
 		}

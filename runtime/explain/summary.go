@@ -162,7 +162,8 @@ func (p *Present) Summary(s manager.Status) Summary {
 	case s.Unknown || s.Unreachable != nil && !s.Machine:
 		sum.Reasons = []i18n.Text{Doubt(s)}
 	case Failing(s) && s.Failure != nil:
-		sum.Reasons, sum.Output = p.failureWords(s), s.Failure.Output()
+		sum.Reasons = p.failureWords(s)
+		sum.Output = s.Failure.Output()
 	default:
 		sum.Reasons = p.progressWords(&s)
 	}

@@ -86,9 +86,13 @@ func TestPresent(t *testing.T) {
 	g := fsmtest.Graph("VM target", "App < VM imports Db.x Cache.x", "Db < VM exports x=1", "Cache < VM exports x=1")
 	var out strings.Builder
 	for _, c := range cases {
-		c.app.Path, c.app.Component, c.db.Path, c.db.Component = "/vm/app", "App", "/vm/db", "Db"
+		c.app.Path = "/vm/app"
+		c.app.Component = "App"
+		c.db.Path = "/vm/db"
+		c.db.Component = "Db"
 		p := At(now, g, []status{{Path: "/vm", Component: "VM", Machine: true, State: started}, c.app, c.db})
-		s, say := p.Summary(c.app), func(text i18n.Text) string { return locale.In(diag.French, text) }
+		s := p.Summary(c.app)
+		say := func(text i18n.Text) string { return locale.In(diag.French, text) }
 		fmt.Fprintf(&out, "# %s (failing: %v)\n%s\n%s : %s\n", c.name, Failing(c.app), s, say(s.Word), say(s.Reason()))
 		for _, line := range p.Why("/vm/app").Outline() {
 			fmt.Fprintf(&out, "  %s\n  %s\n", line.Text, say(line.Words))

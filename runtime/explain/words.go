@@ -179,7 +179,8 @@ func (a Answer) Outline() (lines []Line) {
 
 func (r Reason) lines(lines []Line, depth int) []Line {
 	line := newLine(strings.Repeat("  ", depth), r)
-	line.Path, line.Depth = r.Path, depth
+	line.Path = r.Path
+	line.Depth = depth
 	if len(r.Behind) > 0 && r.Code != Failed && r.Code != MachineSilent && r.Code != SetupFailed {
 		line.Explains = r.Path
 	}

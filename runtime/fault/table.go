@@ -163,7 +163,8 @@ func readDelay(f *Delay, text string) bool {
 	if err != nil || problem != nil || to < by || to > phrase.Longest {
 		return false
 	}
-	f.By, f.Most = by.Round(time.Millisecond), to.Round(time.Millisecond)
+	f.By = by.Round(time.Millisecond)
+	f.Most = to.Round(time.Millisecond)
 	if f.Most == f.By {
 		f.Most = 0
 	}

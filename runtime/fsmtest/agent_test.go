@@ -240,7 +240,8 @@ func TestSharedBindings(t *testing.T) {
 	do(t, b, manager.DeployAndStart{})
 	do(t, b, stop("/vm/d1"))
 	listens := func(to message.Target, machine string) bool { return b.binds[to][Key(App, machine)] }
-	requests, exports := message.Exporters(App, "Db", false), message.Importers(App, "Db", false)
+	requests := message.Exporters(App, "Db", false)
+	exports := message.Importers(App, "Db", false)
 	if !listens(requests, "/vm") {
 		t.Error("MS-10: the agent does not hear requests for Db any more")
 	}

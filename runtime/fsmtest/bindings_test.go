@@ -43,7 +43,8 @@ func wantURLs(t *testing.T, b *Harness, path string, urls ...string) {
 	for _, i := range s.Imports {
 		got = append(got, strings.Replace(i.Vars[0].Value.Text, machine.Address, "ADDRESS", 1))
 	}
-	if slices.Sort(got); !slices.Equal(got, urls) {
+	slices.Sort(got)
+	if !slices.Equal(got, urls) {
 		t.Errorf("%s holds %q, want %q", path, got, urls)
 	}
 }

@@ -81,7 +81,8 @@ func TestStartOfWaiting(t *testing.T) {
 	b := New(levels())
 	do(t, b, manager.DeployAndStart{})
 	do(t, b, stop("/top/base"))
-	changes, from := len(b.Changes), len(b.Runs)
+	changes := len(b.Changes)
+	from := len(b.Runs)
 	do(t, b, start("/vm/server/app-server/app2"))
 	want(t, b, "ST S ST ST U W W")
 	outcome(t, b, message.Noop, "waits for its parent /vm/server/app-server")
@@ -262,7 +263,9 @@ func TestCluster(t *testing.T) {
 // Conformance 8, LC-107, LC-55: a resynchronization changes nothing.
 func TestResync(t *testing.T) {
 	b := lamp(t)
-	runs0, changes, sent := len(b.Runs), len(b.Changes), len(b.Sent)
+	runs0 := len(b.Runs)
+	changes := len(b.Changes)
+	sent := len(b.Sent)
 	do(t, b, manager.Resync{})
 	if len(b.Runs) != runs0 || len(b.Changes) != changes {
 		t.Errorf("recipes %v, changes %+v", b.Runs[runs0:], b.Changes[changes:])

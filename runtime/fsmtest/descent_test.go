@@ -95,7 +95,8 @@ func TestTerminationFailsDuringAStop(t *testing.T) {
 		Instances: Tree("/vm VM", "/vm/box Box", "/vm/web Web"),
 	})
 	do(t, b, manager.DeployAndStart{})
-	b.Hold, b.Terminate = true, func(string) string { return "the cloud is closed" }
+	b.Hold = true
+	b.Terminate = func(string) string { return "the cloud is closed" }
 	do(t, b, undeploy("/vm"))
 	b.End("/vm", agent.Ended{})
 	b.Advance(10 * time.Minute)

@@ -176,7 +176,8 @@ func (b *Harness) Move() bool {
 	}
 	key := keys[at]
 	e := b.links[key][0]
-	if b.links[key] = b.links[key][1:]; len(b.links[key]) == 0 {
+	b.links[key] = b.links[key][1:]
+	if len(b.links[key]) == 0 {
 		delete(b.links, key)
 	}
 	b.deliver(e)
@@ -428,7 +429,8 @@ func (b *Harness) terminate(e manager.TerminateMachine) {
 }
 
 func (b *Harness) route(from string, p fsm.Publish) {
-	b.Sent, b.published = append(b.Sent, p.Msg), append(b.published, p)
+	b.Sent = append(b.Sent, p.Msg)
+	b.published = append(b.published, p)
 	listeners := b.binds[p.To]
 	if p.To.Kind == message.ToAgent {
 		listeners = map[string]bool{Key(p.To.App, p.To.Path): true}
@@ -457,7 +459,8 @@ func (b *Harness) wait(from string, w fsm.Wait) {
 func (b *Harness) run(from string, r agent.Run) {
 	b.Runs = append(b.Runs, r.Op.String()+" "+r.View.Path)
 	if b.Hold {
-		b.held[from], b.heldOp[from] = r.ID, r
+		b.held[from] = r.ID
+		b.heldOp[from] = r
 		return
 	}
 	ended := agent.Ended{}

@@ -16,7 +16,8 @@ const imageDb, imageAPI, imageWorker = "/db/db", "/api/api", "/worker/worker"
 // startImages starts a database that does not become ready. Api only waits until it runs, Worker until it is ready.
 func startImages(t *testing.T) *Harness {
 	p := model.ServicePolicy
-	p.Run, p.Image = model.RunImage, true
+	p.Run = model.RunImage
+	p.Image = true
 	early := p
 	early.EarlyFor = "Api"
 	g := Graph("VM target", "Db < VM exports ip", "Api < VM imports Db.ip", "Worker < VM imports Db.ip")
@@ -31,7 +32,8 @@ func startImages(t *testing.T) *Harness {
 
 func expectStates(t *testing.T, b *Harness, ofDb, ofAPI, ofWorker lifecycle.State) {
 	t.Helper()
-	if b.Settle(); b.State(imageDb) != ofDb || b.State(imageAPI) != ofAPI || b.State(imageWorker) != ofWorker {
+	b.Settle()
+	if b.State(imageDb) != ofDb || b.State(imageAPI) != ofAPI || b.State(imageWorker) != ofWorker {
 		t.Fatalf("want %s, %s and %s:\n%s", ofDb, ofAPI, ofWorker, b.States())
 	}
 }
@@ -81,9 +83,11 @@ func TestFinishedImageIsLikeAJobUntilItIsRestarted(t *testing.T) {
 	if f := failure(b, imageDb); f != nil || !isJob() {
 		t.Errorf("its failure is %v; a job: %t", f, isJob())
 	}
-	b.Ready, b.Runs = nil, nil
+	b.Ready = nil
+	b.Runs = nil
 	do(t, b, manager.Restart{Path: imageDb})
-	if b.Advance(time.Minute); !slices.Contains(b.Runs, "start "+imageDb) || isJob() {
+	b.Advance(time.Minute)
+	if !slices.Contains(b.Runs, "start "+imageDb) || isJob() {
 		t.Errorf("the recipes are %q; a job: %t", b.Runs, isJob())
 	}
 }

@@ -46,7 +46,8 @@ func TestOnlyAStopEndsAJob(t *testing.T) {
 		if errs := h.Do(c.op); errs != nil {
 			t.Fatal(errs)
 		}
-		if h.Advance(10 * time.Minute); h.State(job) != c.want {
+		h.Advance(10 * time.Minute)
+		if h.State(job) != c.want {
 			t.Errorf("after %T the job is %s: %q", c.op, h.State(job), h.Runs)
 		}
 	}
@@ -96,10 +97,12 @@ func TestPatchRunsAJobAgain(t *testing.T) {
 	})
 	do(t, h, manager.DeployAndStart{})
 	h.Advance(time.Minute)
-	h.Hold, h.Runs = true, nil
+	h.Hold = true
+	h.Runs = nil
 	expect := func(want lifecycle.State, runs int) {
 		t.Helper()
-		if h.Advance(time.Minute); h.State(job) != want || len(h.Runs) != runs {
+		h.Advance(time.Minute)
+		if h.State(job) != want || len(h.Runs) != runs {
 			t.Fatalf("the job is %s after %q", h.State(job), h.Runs)
 		}
 	}
@@ -131,11 +134,13 @@ func TestDatabaseStaysWhileItsJobRuns(t *testing.T) {
 	h.Advance(time.Minute)
 	h.Hold = false
 	h.Do(manager.Rollout{Steps: []manager.RolloutStep{{Op: manager.Request{Path: "/db"}}}})
-	if h.Advance(5 * time.Minute); h.State("/db/it") != lifecycle.DeployedStarted {
+	h.Advance(5 * time.Minute)
+	if h.State("/db/it") != lifecycle.DeployedStarted {
 		t.Fatal(h.States())
 	}
 	h.End("/job", agent.Ended{})
-	if h.Advance(5 * time.Minute); h.State("/db/it") != lifecycle.NotDeployed {
+	h.Advance(5 * time.Minute)
+	if h.State("/db/it") != lifecycle.NotDeployed {
 		t.Fatal(h.States())
 	}
 }
@@ -160,7 +165,8 @@ func TestRolloutCrossesTheStartOfAJob(t *testing.T) {
 		h.Hold = false
 		h.End("/web", agent.Ended{})
 		h.End("/job", agent.Ended{})
-		if h.Advance(5 * time.Minute); h.State(machine) != lifecycle.NotDeployed {
+		h.Advance(5 * time.Minute)
+		if h.State(machine) != lifecycle.NotDeployed {
 			t.Fatalf("%s stays:\n%s", machine, h.States())
 		}
 	}

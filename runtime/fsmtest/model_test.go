@@ -53,7 +53,8 @@ func TestView(t *testing.T) {
 		t.Errorf("LC-25: the change is %+v", c)
 	}
 	do(t, b, undeploy("/tc-vm-2/tomcat"))
-	if c = update.Change; c.Status != lifecycle.DeployedStopped ||
+	c = update.Change
+	if c.Status != lifecycle.DeployedStopped ||
 		len(c.Vars) != 2 || len(update.View.Imports[0].From) != 1 {
 		t.Errorf("LC-25: the change is %+v", c)
 	}
@@ -96,7 +97,10 @@ func TestAddressFromAbove(t *testing.T) {
 		}
 	}
 	var seen agent.View
-	b.Recipe = func(r agent.Run) agent.Ended { seen = r.View; return agent.Ended{} }
+	b.Recipe = func(r agent.Run) agent.Ended {
+		seen = r.View
+		return agent.Ended{}
+	}
 	do(t, b, manager.DeployAndStart{})
 	if text(seen.Exports) != "Db.ip="+address("/vm") {
 		t.Errorf("%s", text(seen.Exports))
@@ -285,7 +289,8 @@ func TestLongMemory(t *testing.T) {
 		})
 	}
 	do(t, b, start(my))
-	sent, from := len(b.Sent), len(b.Runs)
+	sent := len(b.Sent)
+	from := len(b.Runs)
 	send(first)
 	b.Settle()
 	runs(t, b, from, "")
@@ -330,7 +335,8 @@ func TestMachineExports(t *testing.T) {
 		t.Errorf("%s", got)
 	}
 	do(t, b, undeploy("/b"))
-	if s, _ = b.Manager.Status(App, "/a/app"); len(s.Imports) != 1 {
+	s, _ = b.Manager.Status(App, "/a/app")
+	if len(s.Imports) != 1 {
 		t.Errorf("MS-23: %+v", s.Imports)
 	}
 }

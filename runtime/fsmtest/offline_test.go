@@ -26,7 +26,9 @@ func rebootOffline(t *testing.T, b *Harness, path string, passes time.Duration) 
 	}
 	a := agent.New(c, b.Kill(path))
 	alone := New(Lamp())
-	alone.Now, alone.Agents[key], alone.Recipe = b.Now, a, b.Recipe
+	alone.Now = b.Now
+	alone.Agents[key] = a
+	alone.Recipe = b.Recipe
 	alone.apply(key, a.Start(b.Now))
 	alone.Advance(passes)
 	b.Runs = append(b.Runs, alone.Runs...)

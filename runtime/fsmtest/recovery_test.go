@@ -275,7 +275,8 @@ func TestUndeployWhileCreating(t *testing.T) {
 // A clone is independent of the original.
 func TestClones(t *testing.T) {
 	b := lamp(t)
-	m, a := b.Manager.Clone(), b.Agents[Key(App, vmTC)].Clone()
+	m := b.Manager.Clone()
+	a := b.Agents[Key(App, vmTC)].Clone()
 	before := b.States()
 	do(t, b, manager.UndeployAll{})
 	want(t, b, "N N N N N N")
@@ -305,7 +306,9 @@ func TestClones(t *testing.T) {
 	if got, want := importsOf(a, tc), "/db-vm/mysql /x/db"; got != want {
 		t.Errorf("the original imports %s", got)
 	}
-	if got, want := importsOf(c, tc), "/db-vm/mysql /y/db"; got != want {
+	got := importsOf(c, tc)
+	want := "/db-vm/mysql /y/db"
+	if got != want {
 		t.Errorf("the copy imports %s", got)
 	}
 }

@@ -54,7 +54,8 @@ func wantWhy(t *testing.T, b *Harness, path string, parts ...string) {
 
 // An operation ends as it would have, after whichever message the machine loses its disk.
 func TestReplayAtEveryMoment(t *testing.T) {
-	all, server := manager.DeployAndStart{}, "/vm/server"
+	all := manager.DeployAndStart{}
+	server := "/vm/server"
 	for name, ops := range map[string][]manager.Op{
 		"first deployment":   {all},
 		"stop":               {all, stop(server)},
@@ -107,7 +108,11 @@ func TestReplayIsInterrupted(t *testing.T) {
 	for name, interrupt := range map[string]func(*disk){
 		"disk":    func(d *disk) { wipe(d.b, vmDB) },
 		"manager": func(d *disk) { d.rise() },
-		"both":    func(d *disk) { d.snapshot(); d.rise(); wipe(d.b, vmDB) },
+		"both": func(d *disk) {
+			d.snapshot()
+			d.rise()
+			wipe(d.b, vmDB)
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			for moment, more := 0, true; more; moment++ {
@@ -122,7 +127,8 @@ func TestReplayIsInterrupted(t *testing.T) {
 				b.Advance(70 * time.Second)
 				want(t, b, allStarted)
 				wantAddress(t, b)
-				if do(t, b, manager.UndeployAll{}); len(b.Machines())+len(b.Wrong) > 0 {
+				do(t, b, manager.UndeployAll{})
+				if len(b.Machines())+len(b.Wrong) > 0 {
 					t.Fatalf("left: %v %v", b.Machines(), b.Wrong)
 				}
 			}
@@ -152,7 +158,8 @@ func TestReplacedAgentOnlyStops(t *testing.T) {
 	b := lamp(t)
 	former := wipe(b, vmDB)
 	b.Settle()
-	successor, from := b.Kill(vmDB), len(b.Runs)
+	successor := b.Kill(vmDB)
+	from := len(b.Runs)
 	b.Boot(App, vmDB, "boot-1", former) // it has the queue, so it also gets this request
 	replaced := b.Agents[Key(App, vmDB)]
 	b.Do(manager.Reload{Path: my})
@@ -166,7 +173,8 @@ func TestReplacedAgentOnlyStops(t *testing.T) {
 		t.Fatal("the replaced agent still runs, or has answered")
 	}
 	b.Boot(App, vmDB, "boot-1", successor)
-	if b.Settle(); len(b.Manager.Pendings(App)) > 0 {
+	b.Settle()
+	if len(b.Manager.Pendings(App)) > 0 {
 		t.Errorf("the successor did not get %v", b.Manager.Pendings(App))
 	}
 }
@@ -186,10 +194,13 @@ func TestAgentEndsWithItsMachine(t *testing.T) {
 	}
 
 	// Without a broker it does not wait. If the machine stays after all, its instances start again.
-	ending, epoch, from := b.Agents[Key(App, vmDB)], b.epochs[Key(App, vmDB)], len(b.Runs)
+	ending := b.Agents[Key(App, vmDB)]
+	epoch := b.epochs[Key(App, vmDB)]
+	from := len(b.Runs)
 	b.Inject(vmDB, fsm.Lost{})
 	b.Inject(vmDB, agent.Stopping{Reason: message.Ended})
-	if b.Settle(); b.Agents[Key(App, vmDB)] != nil {
+	b.Settle()
+	if b.Agents[Key(App, vmDB)] != nil {
 		t.Fatal("the agent still runs")
 	}
 	j := ending.Journal()
@@ -212,7 +223,8 @@ func TestEngineRestartsSilentMachines(t *testing.T) {
 		do(t, b, manager.SetScripts{Scripts: []model.Script{{Name: "rules.autonomic/heal.drl", Text: heal}}})
 		do(t, b, manager.SetRule{Do: manager.Accept})
 		b.Kill(vmDB)
-		if b.Advance(time.Hour); slices.Contains(b.Effects, "terminate "+vmDB) == restarts {
+		b.Advance(time.Hour)
+		if slices.Contains(b.Effects, "terminate "+vmDB) == restarts {
 			t.Fatalf("restarts is %t: %v", restarts, b.Effects)
 		} else if !restarts {
 			continue
@@ -241,11 +253,14 @@ func TestEarlierLossIsNotReplayed(t *testing.T) {
 	d := &disk{t: t, b: b}
 	for line := range strings.FieldsSeq(string(text)) {
 		data, _ := base64.StdEncoding.DecodeString(line) // a mistake shows when it is decoded
-		d.log, d.times = append(d.log, data), append(d.times, b.Now)
+		d.log = append(d.log, data)
+		d.times = append(d.times, b.Now)
 	}
-	d.shot, d.log = d.log[0], d.log[1:]
+	d.shot = d.log[0]
+	d.log = d.log[1:]
 	d.rise()
-	if want(t, b, "ST N ST U ST U"); len(b.Manager.Pendings(App)) > 0 {
+	want(t, b, "ST N ST U ST U")
+	if len(b.Manager.Pendings(App)) > 0 {
 		t.Fatalf("it now requests %v", b.Manager.Pendings(App))
 	}
 	wipe(b, vmTC)

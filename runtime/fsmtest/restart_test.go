@@ -47,7 +47,8 @@ func newDisk(t *testing.T, b *Harness) *disk {
 
 func (d *disk) snapshot() {
 	d.shot = encoded(d.t, d.b.Manager)
-	d.log, d.times = nil, nil
+	d.log = nil
+	d.times = nil
 }
 
 func encoded(t *testing.T, m *manager.Manager) []byte {
@@ -70,8 +71,10 @@ func (d *disk) took(ev fsm.Event, effects []fsm.Effect) []fsm.Effect {
 	if err != nil {
 		d.t.Fatal(err)
 	}
-	d.log, d.times = append(d.log, data), append(d.times, d.b.Now)
-	if d.saved++; d.saved == d.dieAt {
+	d.log = append(d.log, data)
+	d.times = append(d.times, d.b.Now)
+	d.saved++
+	if d.saved == d.dieAt {
 		return d.rise()
 	}
 	if d.watch != nil {
@@ -145,7 +148,8 @@ func TestManagerDiesAtEveryStep(t *testing.T) {
 	whole := newDisk(t, b)
 	life(b)
 	b.Advance(30 * time.Second)
-	end, machines := b.States(), strings.Join(b.Machines(), ", ")
+	end := b.States()
+	machines := strings.Join(b.Machines(), ", ")
 	if end == "" || whole.saved < 50 {
 		t.Fatalf("the life is too short: %d steps", whole.saved)
 	}
@@ -153,7 +157,8 @@ func TestManagerDiesAtEveryStep(t *testing.T) {
 		for _, lose := range []bool{false, true} {
 			b := New(Lamp())
 			d := newDisk(t, b)
-			d.dieAt, d.lose = at, lose
+			d.dieAt = at
+			d.lose = lose
 			life(b)
 			b.Advance(30 * time.Second)
 			if got := b.States(); got != end {
@@ -293,7 +298,9 @@ func TestAgentsMayComeBackLate(t *testing.T) {
 	}
 	b.Boot(App, vmDB, "", journal)
 	b.Advance(15 * time.Second)
-	if back, away := b.State(vmDB), b.State(vmTC); back != lifecycle.DeployedStarted || away != lifecycle.Problem {
+	back := b.State(vmDB)
+	away := b.State(vmTC)
+	if back != lifecycle.DeployedStarted || away != lifecycle.Problem {
 		t.Errorf("that which came back is %s, that which is away %s", back, away)
 	}
 	b.Kill(vmDB)
@@ -322,7 +329,9 @@ func TestABrokerThatIsAwayIsNoSilence(t *testing.T) {
 	}
 	b.Boot(App, vmDB, "", journal)
 	b.Advance(15 * time.Second)
-	if back, away := b.State(vmDB), b.State(vmTC); back != lifecycle.DeployedStarted || away != lifecycle.Problem {
+	back := b.State(vmDB)
+	away := b.State(vmTC)
+	if back != lifecycle.DeployedStarted || away != lifecycle.Problem {
 		t.Errorf("that which came back is %s, that which is away %s", back, away)
 	}
 }

@@ -41,7 +41,8 @@ func TestFailedStartIsTriedAgain(t *testing.T) {
 			t.Fatalf("the failure of %s is reported as %+v", path, f)
 		}
 		b.Advance(time.Minute)
-		if f = failure(b, path); f == nil || f.Tries != 5 ||
+		f = failure(b, path)
+		if f == nil || f.Tries != 5 ||
 			!f.Next.IsZero() || !strings.HasSuffix(f.String(), "tried 5 times") {
 			t.Errorf("after the last try the failure of %s is %+v", path, f)
 		}

@@ -11,7 +11,8 @@ import (
 )
 
 func lampOfServices() *model.Application {
-	app, p := Lamp(), model.ServicePolicy
+	app := Lamp()
+	p := model.ServicePolicy
 	p.Run = "serve"
 	app.Graph = app.Graph.WithPolicies(map[string]model.Policy{"MySQL": p, "Tomcat": p, "Apache": p})
 	return app

@@ -26,7 +26,9 @@ type tiers struct {
 }
 
 func newTiers(t *testing.T, apiImports string, api model.Policy) *tiers {
-	api.Run, api.Retries, api.Delay = "serve", model.Unlimited, time.Second
+	api.Run = "serve"
+	api.Retries = model.Unlimited
+	api.Delay = time.Second
 	g := Graph("VM target", "Front < VM imports Api.*",
 		"Api < VM exports ip imports "+apiImports, "Backend < VM exports ip")
 	instances := Tree("/f VM", "/f/it Front", "/a1 VM", "/a1/it Api", "/a2 VM", "/a2/it Api", "/a3 VM", "/a3/it Api",
@@ -39,12 +41,14 @@ func newTiers(t *testing.T, apiImports string, api model.Policy) *tiers {
 	s.Recipe = s.run
 	s.roll(t, manager.DeployAndStart{})
 	s.expectSettled(t)
-	s.restarts, s.lost = 0, nil
+	s.restarts = 0
+	s.lost = nil
 	return s
 }
 
 func (s *tiers) run(r agent.Run) agent.Ended {
-	path, ends := r.View.Path, r.Op == lifecycle.Stop
+	path := r.View.Path
+	ends := r.Op == lifecycle.Stop
 	var now []string
 	for _, imports := range r.View.Imports {
 		for _, from := range imports.From {
@@ -98,8 +102,10 @@ func (s *tiers) expectSettled(t *testing.T) {
 // R30, R32, R33: in any order of messages, also with a manager that is killed, no process ends while it is used.
 func TestRestartsAreDrainedInTurn(t *testing.T) {
 	for _, n := range seed.List(t, 60) {
-		s, chance := newTiers(t, "Backend.*", model.Policy{}), rand.New(rand.NewPCG(uint64(n), 1))
-		s.Next, s.Slow = chance.IntN, Key(App, []string{"/f", "/a1", "/a3", "/b"}[chance.IntN(4)])
+		s := newTiers(t, "Backend.*", model.Policy{})
+		chance := rand.New(rand.NewPCG(uint64(n), 1))
+		s.Next = chance.IntN
+		s.Slow = Key(App, []string{"/f", "/a1", "/a3", "/b"}[chance.IntN(4)])
 		s.roll(t, manager.Restart{Path: "/a3/backend"}, manager.Restart{Path: "/b/it"})
 		for range chance.IntN(300) {
 			s.Move()
@@ -117,7 +123,8 @@ func TestRestartsAreDrainedInTurn(t *testing.T) {
 			CheckEvery: 5 * time.Second,
 			Pretend:    true,
 		}, j), false)
-		if s.expectSettled(t); s.lost != nil || s.restarts != 12 {
+		s.expectSettled(t)
+		if s.lost != nil || s.restarts != 12 {
 			t.Fatalf("seed %d: %d restarts, %q", n, s.restarts, s.lost)
 		}
 	}
@@ -126,7 +133,8 @@ func TestRestartsAreDrainedInTurn(t *testing.T) {
 func TestPeersDoNotRestartEachOther(t *testing.T) {
 	s := newTiers(t, "Backend.* Api.*?", model.Policy{})
 	s.roll(t, manager.Restart{Path: "/b/it"})
-	if s.expectSettled(t); s.restarts != 6 {
+	s.expectSettled(t)
+	if s.restarts != 6 {
 		t.Errorf("%d restarts", s.restarts)
 	}
 }
@@ -135,10 +143,12 @@ func TestRestartWithoutManager(t *testing.T) {
 	s := newTiers(t, "Backend.*", model.Policy{})
 	s.Took = func(fsm.Event, []fsm.Effect) []fsm.Effect { return nil }
 	s.Inject("/b", agent.Stopping{Reason: message.Ended})
-	if s.Advance(20 * time.Second); s.restarts != 0 {
+	s.Advance(20 * time.Second)
+	if s.restarts != 0 {
 		t.Errorf("%d did not wait for the manager", s.restarts)
 	}
-	if s.Advance(20 * time.Second); s.restarts != 3 {
+	s.Advance(20 * time.Second)
+	if s.restarts != 3 {
 		t.Errorf("%d restarts, with %v", s.restarts, s.uses)
 	}
 }
@@ -147,7 +157,8 @@ func TestRestartWithoutManager(t *testing.T) {
 func TestProgramOutlivesItsImport(t *testing.T) {
 	s := newTiers(t, "Backend.*", model.Policy{KeepRunning: true})
 	do(t, s.Harness, manager.Request{Path: "/a3/backend", State: lifecycle.DeployedStopped})
-	s.restarts, s.Runs = 0, nil
+	s.restarts = 0
+	s.Runs = nil
 	do(t, s.Harness, manager.Restart{Path: "/b/it"})
 	if s.restarts != 0 || slices.Contains(s.Runs, "stop /a1/it") || !slices.Contains(s.Runs, "start /b/it") {
 		t.Errorf("%d restarts, %q", s.restarts, s.Runs)
@@ -161,10 +172,12 @@ func TestCrashedServiceDoesNotWaitForNeighbours(t *testing.T) {
 	do(t, s.Harness, manager.Add{Parent: "/a1", Instance: Tree("/slow Backend")[0]})
 	do(t, s.Harness, manager.DeployAndStart{Path: "/a1/slow"})
 	s.Inject("/a1", agent.ServiceChanged{Path: "/a1/it", State: agent.ServiceExited})
-	if s.Settle(); s.State("/a1/it") != lifecycle.Unresolved {
+	s.Settle()
+	if s.State("/a1/it") != lifecycle.Unresolved {
 		t.Fatal(s.States())
 	}
-	if s.Advance(2 * time.Second); s.State("/a1/it") != lifecycle.DeployedStarted || s.Running("/a1") == "" {
+	s.Advance(2 * time.Second)
+	if s.State("/a1/it") != lifecycle.DeployedStarted || s.Running("/a1") == "" {
 		t.Errorf("%q runs, with\n%s", s.Running("/a1"), s.States())
 	}
 }

@@ -29,15 +29,18 @@ func TestUnreachableMachine(t *testing.T) {
 		u.Why != "its agent missed 3 heartbeats" || u.Since.IsZero() {
 		t.Errorf("%s has the status %+v", tc, u)
 	}
-	if s, _ = b.Manager.Status(App, ap); !slices.Equal(s.UsesUnreachable, []string{tc}) {
+	s, _ = b.Manager.Status(App, ap)
+	if !slices.Equal(s.UsesUnreachable, []string{tc}) {
 		t.Errorf("%s uses %v", ap, s.UsesUnreachable)
 	}
 	b.Advance(grace)
 	want(t, b, "ST ST P ST ST U")
-	if s, _ = b.Manager.Status(App, tc); s.Unreachable == nil || !s.Unreachable.Withdrawn {
+	s, _ = b.Manager.Status(App, tc)
+	if s.Unreachable == nil || !s.Unreachable.Withdrawn {
 		t.Errorf("%s has the status %+v", tc, s.Unreachable)
 	}
-	from, changes := len(b.Runs), len(b.Changes)
+	from := len(b.Runs)
+	changes := len(b.Changes)
 	b.Advance(10 * time.Minute)
 	if len(b.Changes) != changes {
 		t.Errorf("it is reported again: %+v", b.Changes[changes:])
@@ -46,7 +49,8 @@ func TestUnreachableMachine(t *testing.T) {
 	b.Settle()
 	want(t, b, "ST ST ST ST ST ST")
 	runs(t, b, from, "start /lb-vm/apache")
-	if s, _ = b.Manager.Status(App, tc); s.Unreachable != nil {
+	s, _ = b.Manager.Status(App, tc)
+	if s.Unreachable != nil {
 		t.Errorf("%s has the status %+v", tc, s.Unreachable)
 	}
 }

@@ -18,7 +18,9 @@ func TestKindsOfStates(t *testing.T) {
 		if got, want := s.Requestable(), slices.Contains(requestable, s); got != want {
 			t.Errorf("LC-2: %s requestable = %v, want %v", s, got, want)
 		}
-		if got, want := s.Transitive(), slices.Contains(transitive, s); got != want {
+		got := s.Transitive()
+		want := slices.Contains(transitive, s)
+		if got != want {
 			t.Errorf("%s transitive = %v, want %v", s, got, want)
 		}
 	}

@@ -66,7 +66,9 @@ func (d *alarmTester) take(ev fsm.Event) {
 	var answers []manager.OutsideDone
 	answer := func(id string, kind command.Kind) {
 		done := map[command.Kind]manager.OutsideDone{command.Email: d.refusal}[kind]
-		if done.App, done.ID = "app", id; !d.hangs || kind != command.Email {
+		done.App = "app"
+		done.ID = id
+		if !d.hangs || kind != command.Email {
 			answers = append(answers, done)
 		}
 	}
@@ -102,7 +104,8 @@ func (d *alarmTester) operate(op manager.Op) {
 func (d *alarmTester) pass(span time.Duration) {
 	end := d.now.Add(span)
 	for !d.wake.IsZero() && !d.wake.After(end) {
-		d.now, d.wake = d.wake, time.Time{}
+		d.now = d.wake
+		d.wake = time.Time{}
 		d.take(fsm.Woken{Timer: "react"})
 	}
 	d.now = end
@@ -137,7 +140,8 @@ func (d *alarmTester) restart() {
 	if err != nil {
 		d.t.Fatal(err)
 	}
-	d.m, d.wake = manager.Restore(manager.Config{Epoch: "n", Pretend: true}, j), time.Time{}
+	d.m = manager.Restore(manager.Config{Epoch: "n", Pretend: true}, j)
+	d.wake = time.Time{}
 	d.take(d.m.Restored())
 }
 
@@ -152,7 +156,8 @@ func (d *alarmTester) want(what string, got, want any) {
 
 func TestFailingProbeIsOneAlarm(t *testing.T) {
 	d := newAlarmTester(t, 100, ruleFor("a", "@probe-failed", "tell")...)
-	bad, good := make([]string, 100), slices.Repeat([]string{"1"}, 100)
+	bad := make([]string, 100)
+	good := slices.Repeat([]string{"1"}, 100)
 	for _, values := range [][]string{bad, bad, good, bad, bad} {
 		d.checks(values...)
 	}
@@ -212,7 +217,8 @@ func TestCodesHaveNoMean(t *testing.T) {
 func TestFailedJob(t *testing.T) {
 	d := newAlarmTester(t, 1, slices.Concat(ruleFor("a", "@command-failed", "tell"), ruleFor("b", "@alarm", "tell"),
 		[]string{"scheduler/j.properties", "job-name = often\ncommand-file-name = mail\ncron = 0 0/10 * * * ?\n"})...)
-	d.wake, d.refusal.Error = d.now, "away"
+	d.wake = d.now
+	d.refusal.Error = "away"
 	d.pass(10 * time.Minute)
 	const text = "command mail, run by schedule often, failed: line 1: away"
 	d.want("events", d.told, []string{"@command-failed|mail|" + text, "@alarm||" + text})
@@ -270,7 +276,8 @@ func TestDeliveryIsRepeated(t *testing.T) {
 		d := newAlarmTester(t, 1, ruleFor("a", "x", "missing")...)
 		d.hangs = true
 		d.operate(manager.Raise{Event: "x", Path: "/vm/w0"})
-		d.hangs, d.refusal = false, refusal
+		d.hangs = false
+		d.refusal = refusal
 		d.restart()
 		d.pass(24 * time.Hour)
 		if mails := d.sent[command.Email]; !reflect.DeepEqual(mails, slices.Repeat(mails[:1], 1+attempts)) {
@@ -319,7 +326,8 @@ func TestFailingProbeHasTheBrakesOfRepairs(t *testing.T) {
 	for others, repairs := range map[string]bool{"": false, "1": true} {
 		d := newAlarmTester(t, 3, ruleFor("heal", "@probe-failed", "@repair")...)
 		for check := range 20 {
-			if d.checks("", others, others); check == 10 {
+			d.checks("", others, others)
+			if check == 10 {
 				d.want("repaired on a new machine", !d.view().Rules[0].Last.IsZero(), false)
 			}
 		}
@@ -329,7 +337,8 @@ func TestFailingProbeHasTheBrakesOfRepairs(t *testing.T) {
 
 // One report of each of 10,000 instances, and the view of their values.
 func BenchmarkProbeValues(b *testing.B) {
-	d, values := newAlarmTester(b, 10_000), slices.Repeat([]string{"42.5"}, 10_000)
+	d := newAlarmTester(b, 10_000)
+	values := slices.Repeat([]string{"42.5"}, 10_000)
 	d.checks(values...)
 	b.Run("reports", func(b *testing.B) {
 		for b.Loop() {

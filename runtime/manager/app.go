@@ -155,12 +155,17 @@ func newApp(name string, t *model.Application) *app {
 
 func (a *app) clone() *app {
 	c := *a
-	c.nodes, c.free, c.roots = slices.Clone(a.nodes), slices.Clone(a.free), slices.Clone(a.roots)
-	c.paths, c.bindings = maps.Clone(a.paths), maps.Clone(a.bindings)
-	c.asked, c.descents = maps.Clone(a.asked), slices.Clone(a.descents)
+	c.nodes = slices.Clone(a.nodes)
+	c.free = slices.Clone(a.free)
+	c.roots = slices.Clone(a.roots)
+	c.paths = maps.Clone(a.paths)
+	c.bindings = maps.Clone(a.bindings)
+	c.asked = maps.Clone(a.asked)
+	c.descents = slices.Clone(a.descents)
 	c.successes = maps.Clone(a.successes)
 	c.auto, c.rollout, c.versions = a.auto.Clone(), a.rollout.Clone(), nil
-	c.hosts, c.askedByHost = slices.Clone(a.hosts), nil
+	c.hosts = slices.Clone(a.hosts)
+	c.askedByHost = nil
 	for i := range c.hosts {
 		c.hosts[i].waiting = slices.Clone(a.hosts[i].waiting)
 		c.hosts[i].dead = slices.Clip(a.hosts[i].dead)
@@ -215,7 +220,9 @@ func (a *app) plant(added *[]int32, parent int32, decl *model.Instance, now time
 	n.machine = a.graph.IsMachine(a.graph.Component(decl.Component))
 	if parent >= 0 {
 		p := &a.nodes[parent]
-		n.path, n.depth, n.host = p.path+n.path, p.depth+1, p.host
+		n.path = p.path + n.path
+		n.depth = p.depth + 1
+		n.host = p.host
 		if a.auto.Dead(a.nodes[a.hosts[p.host].node].path) { // only a repair can start it
 			n.goal = p.goal
 		}
@@ -335,7 +342,8 @@ func (a *app) tree(i int32, forAgent bool) *model.Instance {
 		return n.decl
 	}
 	d := *n.decl
-	d.State, d.Children = state, children
+	d.State = state
+	d.Children = children
 	return &d
 }
 

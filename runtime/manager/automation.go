@@ -27,7 +27,8 @@ const (
 
 // engine connects the automation of an application to the manager, for one call.
 func (m *Manager) engine(a *app) *automation.Engine {
-	w, s := &world{m, a}, &m.settings
+	w := &world{m, a}
+	s := &m.settings
 	return &automation.Engine{
 		State: &a.auto, Tree: instanceTree{a}, Host: w, Rollout: w,
 		App: a.name, Graph: a.graph, Now: m.now, Limits: m.limits,
@@ -126,7 +127,8 @@ func (m *Manager) reactTimer() {
 
 // restoreCommands continues the commands that the end of the previous process interrupted.
 func (m *Manager) restoreCommands() {
-	m.woken, m.rewake = time.Time{}, true
+	m.woken = time.Time{}
+	m.rewake = true
 	for _, name := range m.names() {
 		a := m.apps[name]
 		if !a.rollout.Active() && a.auto.EndPush(m.now) { // nobody would release the rules

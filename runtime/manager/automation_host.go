@@ -112,7 +112,9 @@ func (t instanceTree) At(i int32) automation.Instance {
 }
 
 func (t instanceTree) Is(i int32, fact automation.Fact) bool {
-	switch a, n := t.a, &t.a.nodes[i]; fact {
+	a := t.a
+	n := &t.a.nodes[i]
+	switch fact {
 	case automation.Serving:
 		return a.serves(i)
 	case automation.Reachable:

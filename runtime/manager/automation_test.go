@@ -92,7 +92,8 @@ func (d *tester) target() {
 // AU-21, AU-22: an event runs the commands of its rule, at most once in its sleep period. A new rule only observes.
 func TestElasticity(t *testing.T) {
 	d := deployed(t, elastic(growAndShrink...))
-	if d.probed("busy", "/lb-vm/apache"); d.ended() != "observed grow" {
+	d.probed("busy", "/lb-vm/apache")
+	if d.ended() != "observed grow" {
 		t.Fatalf("a new rule: %q", d.ended())
 	}
 	if errs := d.do(manager.SetRule{Do: manager.Accept}); errs != nil {
@@ -135,7 +136,9 @@ func TestHoldEndsWithItsProcess(t *testing.T) {
 		m.Step(d.now, ev)
 		return m.Automation("app").Rules[0].Hold == "a plan is being applied"
 	}
-	if replayed, restored := held(fsm.Connected{}), held(m.Restored()); !replayed || restored {
+	replayed := held(fsm.Connected{})
+	restored := held(m.Restored())
+	if !replayed || restored {
 		t.Errorf("held during the replay: %v, afterwards: %v", replayed, restored)
 	}
 }
@@ -149,7 +152,8 @@ func TestRolloutHoldsRules(t *testing.T) {
 	d.m = manager.Restore(manager.Config{Epoch: "n"}, d.m.Journal())
 	d.step(d.m.Restored())
 	restored := held()
-	if d.must(t, manager.PauseRollout{}); !begun || !restored || held() {
+	d.must(t, manager.PauseRollout{})
+	if !begun || !restored || held() {
 		t.Errorf("held at first: %v, after a restart: %v, during the pause: %v", begun, restored, held())
 	}
 }
@@ -323,7 +327,10 @@ func TestRewrittenRule(t *testing.T) {
 			scripts[i].Text = strings.Replace(scripts[i].Text, tt.old, tt.now, 1)
 		}
 		d.do(manager.SetScripts{Scripts: scripts})
-		told := slices.ContainsFunc(d.last, func(e fsm.Effect) bool { _, is := e.(manager.Alarm); return is })
+		told := slices.ContainsFunc(d.last, func(e fsm.Effect) bool {
+			_, is := e.(manager.Alarm)
+			return is
+		})
 		if rules := d.m.Automation("app").Rules; rules[0].Accepted != tt.accepted ||
 			told == tt.accepted || !rules[1].Accepted {
 			t.Errorf("%q: told %v, %+v", tt.now, told, rules)

@@ -93,7 +93,8 @@ func sum(data []byte) uint32 { return crc32.ChecksumIEEE(data) }
 func (c *coder) sections(l *[]section) {
 	codec.List(c.Coder, l, func(s *section) {
 		c.Text(&s.app)
-		if s.format = max(s.format, 1); c.Format >= 2 {
+		s.format = max(s.format, 1)
+		if c.Format >= 2 {
 			codec.Number(c.Coder, &s.format)
 		}
 		n := uint64(s.sum)
@@ -162,7 +163,8 @@ func (c *coder) targets(m *memory) {
 		return owner{template: x}.compare(owner{template: y})
 	})
 	if c.Reading {
-		m.templates, m.associations = map[TemplateID]*template{}, map[place]string{}
+		m.templates = map[TemplateID]*template{}
+		m.associations = map[place]string{}
 	}
 	codec.List(c.Coder, &ids, func(id *TemplateID) {
 		c.template(id)
@@ -400,7 +402,8 @@ func (a *app) sound(queued uint64) error {
 		if err := a.soundNode(todo[0], &todo); err != nil {
 			return err
 		}
-		if seen++; seen > used {
+		seen++
+		if seen > used {
 			return errors.New("an instance has two parents")
 		}
 	}
@@ -416,9 +419,13 @@ func (a *app) soundNode(i int32, todo *[]int32) error {
 	}
 	n := &a.nodes[i]
 	c := a.graph.Component(n.decl.Component)
-	above, depth, host := "", int32(0), int32(-1)
+	above := ""
+	depth := int32(0)
+	host := int32(-1)
 	if p := n.parent; p >= 0 && int(p) < len(a.nodes) && slices.Contains(a.nodes[p].children, i) {
-		above, depth, host = a.nodes[p].path, a.nodes[p].depth+1, a.nodes[p].host
+		above = a.nodes[p].path
+		depth = a.nodes[p].depth + 1
+		host = a.nodes[p].host
 	} else if n.parent != -1 {
 		return fmt.Errorf("the parent of %s is missing", n.path)
 	}

@@ -21,7 +21,8 @@ func (c *coder) graph(g **model.Graph) {
 	var components []*model.Component
 	var facets []*model.Facet
 	if !c.Reading {
-		components, facets = (*g).Components(), (*g).Facets()
+		components = (*g).Components()
+		facets = (*g).Facets()
 	}
 	codec.List(c.Coder, &components, func(p **model.Component) {
 		if c.Reading {
@@ -158,7 +159,8 @@ func (c *coder) branch(i **model.Instance, depth int) {
 
 func (c *coder) branches(l *[]*model.Instance, depth int) {
 	codec.List(c.Coder, l, func(i **model.Instance) {
-		if c.branch(i, depth); c.Reading && c.Err == nil && *i == nil {
+		c.branch(i, depth)
+		if c.Reading && c.Err == nil && *i == nil {
 			c.Fail(errors.New("an instance is missing"))
 		}
 	})

@@ -58,7 +58,8 @@ func (c *coder) steps(l *[]RolloutStep) {
 	c.inSteps = true
 	codec.List(c.Coder, l, func(s *RolloutStep) {
 		some := s.Op != nil
-		if c.Flags(&some, &s.Gate); some {
+		c.Flags(&some, &s.Gate)
+		if some {
 			c.operation(&s.Op)
 		}
 		codec.List(c.Coder, &s.After, func(n *int) { codec.Number(c.Coder, n) })
@@ -138,7 +139,8 @@ func (c *coder) turn(t *turn) {
 
 func (c *coder) barrier(b *barrier.Barrier) {
 	data, err := b.MarshalJSON()
-	if c.Bytes(&data); c.Reading && c.Err == nil {
+	c.Bytes(&data)
+	if c.Reading && c.Err == nil {
 		err = b.UnmarshalJSON(data)
 	}
 	if err != nil {
@@ -157,9 +159,11 @@ func (c *coder) drain(p **drain) {
 
 func (c *coder) version(v *message.InstanceVersion) {
 	text := v.String()
-	if c.Word(&text); c.Reading {
+	c.Word(&text)
+	if c.Reading {
 		var err error
-		if *v, err = message.ParseInstanceVersion(text); err != nil {
+		*v, err = message.ParseInstanceVersion(text)
+		if err != nil {
 			c.Fail(err)
 		}
 	}

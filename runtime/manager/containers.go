@@ -45,7 +45,8 @@ func containerSettings(properties map[string]string) map[string]string {
 func sortedList(list string) string {
 	var items []string
 	for item := range strings.SplitSeq(list, ",") {
-		if item = strings.TrimSpace(item); item != "" {
+		item = strings.TrimSpace(item)
+		if item != "" {
 			items = append(items, item)
 		}
 	}
@@ -58,7 +59,8 @@ func sortedList(list string) string {
 // ChangedContainerSettings returns the keys, sorted, for which a container with some properties must be replaced to
 // get the wanted ones.
 func ChangedContainerSettings(has, wanted map[string]string) []string {
-	has, wanted = containerSettings(has), containerSettings(wanted)
+	has = containerSettings(has)
+	wanted = containerSettings(wanted)
 
 	both := maps.Clone(has)
 	maps.Copy(both, wanted)
@@ -76,7 +78,8 @@ func (m *Manager) OutdatedContainers(name string) []string {
 
 	var paths []string
 	for _, i := range a.roots {
-		n, requested := &a.nodes[i], a.hostOf(i).choice
+		n := &a.nodes[i]
+		requested := a.hostOf(i).choice
 		if requested == nil || n.surge || n.dying || m.targets[requested.target] == nil {
 			continue
 		}

@@ -87,7 +87,8 @@ func (a *app) withPresentBindings(s success) success {
 		}
 		if now := a.ownValues(i); now != "" && now != d.values {
 			s.databases = slices.Clone(s.databases)
-			s.databases[k].values, s.databases[k].lost = now, strings.HasPrefix(d.values, dataPrefix)
+			s.databases[k].lost = strings.HasPrefix(d.values, dataPrefix)
+			s.databases[k].values = now
 		}
 	}
 	return s
@@ -95,7 +96,8 @@ func (a *app) withPresentBindings(s success) success {
 
 // gives reports whether the model lets an importer get a prefix from an instance.
 func (a *app) gives(i int32, prefix string, importer int32) bool {
-	from, to := &a.nodes[i], &a.nodes[importer]
+	from := &a.nodes[i]
+	to := &a.nodes[importer]
 	consumers := model.Consumers(a.graph, from.decl)
 	return bind.Publishes(a.graph, a.graph.Component(from.decl.Component), prefix) &&
 		a.graph.Admits(consumers, to.decl.Component) && model.Reaches(consumers, from.path, to.path)
@@ -144,10 +146,12 @@ func (a *app) loseDatabases(top string, removed bool) {
 	}
 	for _, path := range sortedKeys(a.successes) {
 		s := a.successes[path]
-		s.databases, s.diskLost = slices.Clone(s.databases), s.diskLost || model.Within(path, top)
+		s.databases = slices.Clone(s.databases)
+		s.diskLost = s.diskLost || model.Within(path, top)
 		for k, d := range s.databases {
 			if model.Within(d.path, top) && (removed || !d.durable) {
-				s.databases[k].lost, s.runs = true, nil
+				s.databases[k].lost = true
+				s.runs = nil
 			}
 			if decl := a.find(d.path); !removed && gone(path) && gone(d.path) && decl != nil && !model.IsStandIn(decl) {
 				s.withheld = true
@@ -164,7 +168,9 @@ func (m *Manager) loseVolumes(a *app, machine string) {
 		s.databases = slices.Clone(s.databases)
 		for k, d := range s.databases {
 			if model.Within(d.path, machine) {
-				s.databases[k].lost, s.databases[k].binding, s.runs = true, true, nil
+				s.databases[k].lost = true
+				s.databases[k].binding = true
+				s.runs = nil
 			}
 		}
 		a.successes[path] = s

@@ -58,7 +58,9 @@ func (m *Manager) nextWave(a *app, d *descent) (errs []error) {
 	if len(d.waves) == 0 {
 		return nil
 	}
-	d.asked, d.waves, d.until = d.waves[0], d.waves[1:], m.now.Add(waveLimit)
+	d.asked = d.waves[0]
+	d.waves = d.waves[1:]
+	d.until = m.now.Add(waveLimit)
 	for _, path := range d.asked {
 		i, ok := a.paths[path]
 		switch {
@@ -87,7 +89,8 @@ func (m *Manager) continueDescents(a *app) {
 			for _, err := range m.nextWave(a, &d) {
 				m.do(Finished{ID: d.corr, App: a.name, Outcome: message.Rejected, Reason: i18n.FromError(err)})
 			}
-			m.corr, m.dirty = before, true
+			m.corr = before
+			m.dirty = true
 		}
 		if len(d.waves) > 0 {
 			left = append(left, d)
@@ -206,7 +209,9 @@ type sorter struct {
 // levels returns for each of the first nodes the length of the longest chain of nodes that use it.
 func (s *sorter) levels(first int) []int {
 	n := len(s.uses)
-	s.index, s.low, s.group = make([]int, n), make([]int, n), make([]int, n)
+	s.index = make([]int, n)
+	s.low = make([]int, n)
+	s.group = make([]int, n)
 	for k := range n {
 		if s.index[k] == 0 {
 			s.visit(k)
@@ -239,7 +244,8 @@ func (s *sorter) levels(first int) []int {
 
 func (s *sorter) visit(k int) {
 	s.visits++
-	s.index[k], s.low[k] = s.visits, s.visits
+	s.index[k] = s.visits
+	s.low[k] = s.visits
 	s.stack = append(s.stack, k)
 	for _, other := range s.uses[k] {
 		if s.index[other] == 0 {

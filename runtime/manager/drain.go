@@ -64,7 +64,8 @@ func (m *Manager) importers(a *app, top int32) (list []appNode) {
 		exports := a.mayExport(i) || m.settings.since(formatLookahead) && a.aboutToStart(i)
 		if exports && a.graph.Policy(n.decl.Component).Drain != model.NoDrain || i == top && n.machine {
 			o, external := a.offerOf(i)
-			offers, outside = append(offers, o), outside || external
+			offers = append(offers, o)
+			outside = outside || external
 		}
 	}
 	own := func(component string, imp model.Import) bool { return a.offered(offers, component, imp) }
@@ -307,7 +308,8 @@ func (m *Manager) continueDrain(a *app, k int32) {
 		if m.restarts(checks) { // these have their own limits
 			d.until = m.now.Add(a.drainLimit(i))
 		}
-		if m.setDrain(a, k, d); waits != "" {
+		m.setDrain(a, k, d)
+		if waits != "" {
 			return
 		}
 	} else if ok && d.phase == withdrawing {
@@ -343,7 +345,8 @@ func (m *Manager) drainAwaitsJob(a *app, k int32) bool {
 // endDrain does what the drain of a machine held back. If there is a problem, a rollout pauses instead.
 func (m *Manager) endDrain(a *app, k int32, problem i18n.Text) {
 	h := &a.hosts[k]
-	d, corr := h.drain, m.corr
+	d := h.drain
+	corr := m.corr
 	defer func() { m.corr = corr }()
 	switch {
 	case a.nodes[h.node].state == lifecycle.Undeploying:
@@ -408,7 +411,8 @@ func (m *Manager) drainTimer() {
 		working := d.phase == stopping && slices.ContainsFunc(a.scope(k), stops)
 		switch {
 		case m.now.Before(d.until):
-			if m.wakeDrain(d.until); d.phase == stopping && !working {
+			m.wakeDrain(d.until)
+			if d.phase == stopping && !working {
 				m.do(QueryMachine{a.machine(k)})
 			}
 		case m.drainAwaitsJob(a, k):

@@ -169,13 +169,15 @@ func (m *Manager) add(a *app, op Add) []error {
 		return []error{i18n.Errorf("add below %s: no instance was given", orRoot(op.Parent))}
 	}
 	what := i18n.Textf("add %s/%s", op.Parent, op.Instance.Name)
-	parent, component := int32(-1), ""
+	parent := int32(-1)
+	component := ""
 	if op.Parent != "" {
 		i, ok := a.paths[op.Parent]
 		if !ok {
 			return []error{noInstance(op.Parent, "%s: there is no instance %s", what, op.Parent)}
 		}
-		parent, component = i, a.nodes[i].decl.Component
+		parent = i
+		component = a.nodes[i].decl.Component
 	}
 	if _, taken := a.paths[op.Parent+"/"+op.Instance.Name]; taken {
 		return []error{i18n.Errorf("%s: an instance of that name is there already; choose another name", what)}
@@ -402,7 +404,9 @@ func (m *Manager) markCopy(a *app, top int32, of string) {
 		m.associations[place{owner{app: a.name}, n.path}] = id
 	}
 	for _, i := range a.below(top) {
-		if d, was := &a.nodes[i], a.rollout.Former().Decls[of+a.nodes[i].path[len(n.path):]]; d.pinned && was != nil {
+		d := &a.nodes[i]
+		was := a.rollout.Former().Decls[of+a.nodes[i].path[len(n.path):]]
+		if d.pinned && was != nil {
 			a.rollout.KeepFormerValues(d.path, was)
 		}
 	}
@@ -445,9 +449,12 @@ func (m *Manager) setGraph(a *app, g *model.Graph) []error {
 	all := a.breadth(a.roots)
 	markOutdated := a.trackValues(all)
 	a.pinVersions(all)
-	a.graph, a.parts, a.instances = g, nil, nil
+	a.graph = g
+	a.parts = nil
+	a.instances = nil
 	err := a.drawPorts(all, m.settings.forbidden)
-	if markOutdated(); err != nil {
+	markOutdated()
+	if err != nil {
 		return []error{i18n.Errorf("change the graph of %s: %w", a.name, err)}
 	}
 	m.touch(a)

@@ -9,7 +9,8 @@ import (
 
 // setGoal records the state that was requested of an instance. Those below it follow it down (LC-42).
 func (a *app) setGoal(i int32, wanted lifecycle.State) {
-	if a.nodes[i].goal = wanted; wanted == lifecycle.DeployedStarted {
+	a.nodes[i].goal = wanted
+	if wanted == lifecycle.DeployedStarted {
 		return
 	}
 	for _, d := range a.below(i) {

@@ -19,7 +19,9 @@ func (m *Manager) fetchAhead(a *app, former map[string][]message.File) (checks [
 		component string
 		behind    bool // the instance has not even got the former files
 	}
-	worth, leaving, versions := map[change]bool{}, a.leavingPaths(), &Versions{graph: a.graph, recipes: former}
+	worth := map[change]bool{}
+	leaving := a.leavingPaths()
+	versions := &Versions{graph: a.graph, recipes: former}
 	for k := range int32(len(a.hosts)) {
 		if h := &a.hosts[k]; h.node < 0 || h.protocol < message.SourcesProtocol || !a.reachable(k) || !m.ready(a, k) {
 			continue

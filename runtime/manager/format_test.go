@@ -30,7 +30,8 @@ func formatIsRead(t *testing.T, file string) {
 	lines := strings.Fields(string(text))
 	data := make([][]byte, len(lines))
 	for i, line := range lines {
-		if data[i], err = base64.StdEncoding.DecodeString(line); err != nil {
+		data[i], err = base64.StdEncoding.DecodeString(line)
+		if err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -38,7 +39,8 @@ func formatIsRead(t *testing.T, file string) {
 	if err != nil || len(j.Damaged()) > 0 {
 		t.Fatalf("%v, damaged %v", err, j.Damaged())
 	}
-	m, same := manager.Restore(manager.Config{Epoch: "n"}, j), busy()
+	m := manager.Restore(manager.Config{Epoch: "n"}, j)
+	same := busy()
 	if !reflect.DeepEqual(m.Statuses("app"), same.Statuses("app")) ||
 		!reflect.DeepEqual(m.Pendings("app"), same.Pendings("app")) {
 		t.Errorf("the journal is read as\n%+v\nnot\n%+v", m.Statuses("app"), same.Statuses("app"))
@@ -91,7 +93,8 @@ func TestEarlierDecisionsAreReplayed(t *testing.T) {
 	for step := range slices.Chunk(words[1:], 2) {
 		data, _ := base64.StdEncoding.DecodeString(step[1])
 		ev, err := manager.DecodeEvent(data)
-		if d.now, _ = time.Parse(time.RFC3339, step[0]); err != nil {
+		d.now, _ = time.Parse(time.RFC3339, step[0])
+		if err != nil {
 			t.Fatal(err)
 		}
 		d.step(ev)
@@ -102,7 +105,8 @@ func TestEarlierDecisionsAreReplayed(t *testing.T) {
 	d.step(d.m.Restored())
 	d.step(manager.Do{ID: "long", App: "app", Op: manager.RunCommand{Command: "long"}})
 	d.do(manager.SetRule{Do: manager.Thaw})
-	if d.do(manager.Raise{Event: "@machine-dead", Path: "/db-vm"}); d.ended() != "@repair" {
+	d.do(manager.Raise{Event: "@machine-dead", Path: "/db-vm"})
+	if d.ended() != "@repair" {
 		t.Errorf("the new process queues %+v", d.m.Automation("app").Runs)
 	}
 }
@@ -143,7 +147,8 @@ func TestDecisionsWithoutBrakesAreReplayed(t *testing.T) {
 			}
 		}
 		var same bool
-		if want, same = strings.CutPrefix(rest, got.String()); !same {
+		want, same = strings.CutPrefix(rest, got.String())
+		if !same {
 			t.Fatalf("at %s it now decides\n%s", at, &got)
 		}
 	}

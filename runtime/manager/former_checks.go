@@ -49,7 +49,8 @@ func (a *app) startedSoftware(from []int32, except string) (list []appNode) {
 
 // AskExporters leaves out the agent that has just answered, and asks none if there are no importers.
 func (w *rolloutWorld) AskExporters(top int32) []check {
-	m, a := w.m, w.a
+	m := w.m
+	a := w.a
 	if m.importers(a, top) == nil {
 		return nil
 	}

@@ -113,7 +113,8 @@ func (a *app) completeStoredReleases() {
 			continue
 		}
 
-		s, n := a.successes[job], &a.nodes[i]
+		s := a.successes[job]
+		n := &a.nodes[i]
 		if release := a.releaseOf(i, n.version, n.outdated); s.returnedTo == release.base {
 			s.returnedTo = release.String()
 			a.successes[job] = s

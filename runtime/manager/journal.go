@@ -57,7 +57,8 @@ func (m *memory) whole() {
 	}
 	for _, a := range m.apps { // the order does not matter
 		for i := range a.nodes {
-			a.nodes[i].imports, a.nodes[i].regained = nil, false
+			a.nodes[i].imports = nil
+			a.nodes[i].regained = false
 		}
 		for k := range a.hosts {
 			a.hosts[k].missed = 0

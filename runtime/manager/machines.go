@@ -30,7 +30,10 @@ func (m *Manager) createMachine(a *app, i int32) error {
 		return i18n.Errorf("deploy %s: %w", n.path, err)
 	}
 	h.choice = c
-	h.acquired, h.creating, h.ready, h.corr = true, true, false, m.corr
+	h.acquired = true
+	h.creating = true
+	h.ready = false
+	h.corr = m.corr
 	h.needsSetup = m.settings.since(formatSetup)
 	h.gen = max(h.gen, a.gens) + 1
 	if f, there := m.unclaimed(a, n.host); there {
@@ -38,7 +41,9 @@ func (m *Manager) createMachine(a *app, i int32) error {
 	} else {
 		h.made = h.gen
 	}
-	h.missed, h.model, h.epoch = 0, "", ""
+	h.missed = 0
+	h.model = ""
+	h.epoch = ""
 	m.moveMachine(a, i, lifecycle.Deploying, "on request", nil)
 	m.do(CreateMachine{a.machine(n.host)})
 	return nil
@@ -56,7 +61,9 @@ func (a *app) machine(k int32) Machine {
 		x.Below = a.hostOf(root).address
 	}
 	if h.choice != nil {
-		x.Target, x.Handler, x.Properties = h.choice.target, h.choice.handler, h.choice.properties
+		x.Target = h.choice.target
+		x.Handler = h.choice.handler
+		x.Properties = h.choice.properties
 	}
 	return x
 }
@@ -65,7 +72,9 @@ func (a *app) machine(k int32) Machine {
 func (m *Manager) moveMachine(a *app, i int32, to lifecycle.State, cause i18n.Text, f *lifecycle.Failure) {
 	n := &a.nodes[i]
 	from := n.state
-	n.state, n.since, n.failure = to, m.now, f
+	n.state = to
+	n.since = m.now
+	n.failure = f
 	m.touch(a)
 	if from == lifecycle.Problem || to == lifecycle.Problem {
 		m.touchUsers(a.name)
@@ -91,7 +100,8 @@ func (m *Manager) created(a *app, k int32, ev MachineCreated) {
 	if !h.creating {
 		return
 	}
-	m.dirty, m.corr = true, h.corr
+	m.dirty = true
+	m.corr = h.corr
 	h.creating = false
 	h.machineID = ev.MachineID
 	a.version++
@@ -105,7 +115,9 @@ func (m *Manager) created(a *app, k int32, ev MachineCreated) {
 		h.machineID = ""
 		m.release(a, k, ending{why: "its machine was never created"})
 	default:
-		h.machineID, h.acquired, h.choice = "", false, nil
+		h.machineID = ""
+		h.acquired = false
+		h.choice = nil
 		m.moveMachine(a, h.node, lifecycle.NotDeployed, "its machine could not be created",
 			m.failure(lifecycle.CreateMachine, ev.Error))
 		m.finished(a, k, message.Failed, ev.Error)
@@ -161,7 +173,9 @@ func (m *Manager) undeployMachine(a *app, i int32, how pace) {
 	if h.corr != "" {
 		m.finished(a, k, message.Cancelled, "it is undeployed instead")
 	}
-	h.before, h.corr, h.ending = a.nodes[i].state, m.corr, false
+	h.before = a.nodes[i].state
+	h.corr = m.corr
+	h.ending = false
 	m.moveMachine(a, i, lifecycle.Undeploying, "on request", nil)
 	h.pace = how
 	m.retire(a, k)
@@ -183,7 +197,9 @@ func (m *Manager) advance(a *app, k int32) {
 	if inner := a.deepestMachine(k); inner >= 0 {
 		if n := &a.nodes[a.hosts[inner].node]; n.state != lifecycle.Undeploying {
 			in := &a.hosts[inner]
-			in.before, in.ending, in.pace = n.state, false, h.pace
+			in.before = n.state
+			in.ending = false
+			in.pace = h.pace
 			m.moveMachine(a, in.node, lifecycle.Undeploying,
 				i18n.Textf("the machine that it runs on, %s, is undeployed", a.nodes[h.node].path), nil)
 			m.retire(a, inner)
@@ -222,7 +238,8 @@ func (m *Manager) terminated(a *app, k int32, text i18n.Text) {
 	if !h.ending {
 		return
 	}
-	m.dirty, m.corr = true, h.corr
+	m.dirty = true
+	m.corr = h.corr
 	h.ending = false
 	if text == "" {
 		m.release(a, k, ending{why: "its machine was terminated"})
@@ -236,7 +253,8 @@ func (m *Manager) terminated(a *app, k int32, text i18n.Text) {
 		m.setDrain(a, r, nil)
 		outer.renewed = 0     // new requests go to the machine that still exists
 		if outer.needsSetup { // the termination cancelled its set-up
-			outer.ready, outer.before = true, lifecycle.Problem
+			outer.ready = true
+			outer.before = lifecycle.Problem
 		}
 		m.moveMachine(a, outer.node, outer.before, "its machine could not be terminated",
 			m.failure(lifecycle.TerminateMachine, text))
@@ -264,10 +282,25 @@ func (m *Manager) release(a *app, k int32, end ending) {
 		h.fence()
 	}
 	h.replays = replays{disks: h.replays.disks}
-	h.machineID, h.address, h.epoch, h.model = "", "", "", ""
-	h.acquired, h.creating, h.ending, h.looking, h.unsure, h.ready = false, false, false, false, false, false
-	h.choice, h.missed, h.running, h.withdrawn, h.losses = nil, 0, time.Time{}, false, 0
-	h.needsSetup, h.protocol, h.reporting, h.ahead = false, 0, false, false
+	h.machineID = ""
+	h.address = ""
+	h.epoch = ""
+	h.model = ""
+	h.acquired = false
+	h.creating = false
+	h.ending = false
+	h.looking = false
+	h.unsure = false
+	h.ready = false
+	h.choice = nil
+	h.missed = 0
+	h.running = time.Time{}
+	h.withdrawn = false
+	h.losses = 0
+	h.needsSetup = false
+	h.protocol = 0
+	h.reporting = false
+	h.ahead = false
 	m.setDrain(a, k, nil)
 	a.loseDatabases(a.nodes[h.node].path, false)
 	m.clear(a, a.scope(k), end)
@@ -292,14 +325,21 @@ func (h *host) markDead(epoch string) {
 func (m *Manager) clear(a *app, list []int32, end ending) {
 	for _, i := range list {
 		n := &a.nodes[i]
-		n.imports, n.stateSeq, n.removing = nil, 0, false
-		n.needsRestart, n.turn = false, nil
-		n.outdated, n.restarting, n.version, n.crashes = "", false, message.InstanceVersion{}, 0
+		n.imports = nil
+		n.stateSeq = 0
+		n.removing = false
+		n.needsRestart = false
+		n.turn = nil
+		n.outdated = ""
+		n.restarting = false
+		n.version = message.InstanceVersion{}
+		n.crashes = 0
 		if n.state == lifecycle.NotDeployed {
 			continue
 		}
 		from := n.state
-		n.state, n.since = lifecycle.NotDeployed, m.now
+		n.state = lifecycle.NotDeployed
+		n.since = m.now
 		m.do(Changed{
 			App: a.name, Path: n.path, From: from, To: n.state, Failure: n.failure, ID: m.corr,
 			Cause: end.why, died: end.died,
@@ -384,7 +424,8 @@ func (m *Manager) rejectWaiting(a *app, k int32, why i18n.Text) {
 // (JournalEvent).
 func (m *Manager) check() {
 	was := m.cutOff
-	if m.cutOff = m.hearsNone(); was && !m.cutOff {
+	m.cutOff = m.hearsNone()
+	if was && !m.cutOff {
 		m.allowReconnect()
 	}
 	var found []MissedHeartbeats
@@ -420,7 +461,8 @@ func (m *Manager) allowReconnect() {
 // time first, so that none is DEPLOYING for ever. Nothing is counted while the broker is away or messages arrive
 // late, because heartbeats may exist that the manager has not received.
 func (m *Manager) silent(a *app, h *host) bool {
-	state, tolerated := a.nodes[h.node].state, m.cfg.Tolerated
+	state := a.nodes[h.node].state
+	tolerated := m.cfg.Tolerated
 	if state == lifecycle.Deploying && h.ready {
 		tolerated = int(m.cfg.Boot / m.cfg.CheckEvery)
 	} else if state == lifecycle.NotDeployed || state == lifecycle.Deploying || state == lifecycle.Undeploying {
@@ -494,7 +536,8 @@ func (m *Manager) seenMachine(a *app, k int32, r Running) {
 		m.explainSilence(a, k, "", "its engine runs it again, but its agent has not answered yet")
 	}
 	if h.looking {
-		h.looking, m.dirty = false, true
+		h.looking = false
+		m.dirty = true
 	}
 }
 

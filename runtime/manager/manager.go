@@ -147,7 +147,8 @@ func (m *Manager) Clone() *Manager {
 	c := *m
 	c.memory = m.memory.clone()
 	c.seqs = maps.Clone(m.seqs)
-	c.out, c.cause = nil, nil
+	c.out = nil
+	c.cause = nil
 	return &c
 }
 
@@ -158,10 +159,17 @@ func (m *memory) clone() memory {
 		c.apps[name] = a.clone()
 	}
 	c.barrier = m.barrier.Clone()
-	c.seen, c.past = maps.Clone(m.seen), maps.Clone(m.past)
-	c.templates, c.targets = maps.Clone(m.templates), maps.Clone(m.targets) // the values are replaced, never changed
-	c.associations, c.hints, c.gens = maps.Clone(m.associations), maps.Clone(m.hints), maps.Clone(m.gens)
-	c.strays, c.withdrawals, c.damaged = slices.Clone(m.strays), slices.Clip(m.withdrawals), slices.Clip(m.damaged)
+	c.seen = maps.Clone(m.seen)
+	c.past = maps.Clone(m.past)
+	// the values are replaced, never changed
+	c.templates = maps.Clone(m.templates)
+	c.targets = maps.Clone(m.targets)
+	c.associations = maps.Clone(m.associations)
+	c.hints = maps.Clone(m.hints)
+	c.gens = maps.Clone(m.gens)
+	c.strays = slices.Clone(m.strays)
+	c.withdrawals = slices.Clip(m.withdrawals)
+	c.damaged = slices.Clip(m.damaged)
 	return c
 }
 
@@ -173,8 +181,12 @@ func (m *Manager) Start(now time.Time) []fsm.Effect {
 // Step applies one event and returns the effects to execute. If the step changed what must survive a crash, the first
 // effect is Save.
 func (m *Manager) Step(now time.Time, ev fsm.Event) []fsm.Effect {
-	m.now, m.dirty, m.corr, m.cause = now, false, "", nil
-	m.onlyImports, m.answered = false, false
+	m.now = now
+	m.dirty = false
+	m.corr = ""
+	m.cause = nil
+	m.onlyImports = false
+	m.answered = false
 	clear(m.out)
 	m.out = append(m.out[:0], fsm.Save{})
 	m.take(ev)
@@ -291,7 +303,9 @@ func (m *Manager) withHost(name, path string, gen int, f func(a *app, h int32)) 
 func (m *Manager) setOnline(online bool) {
 	m.blocked = false
 	if m.online != online {
-		m.online, m.since, m.dirty = online, m.now, true
+		m.online = online
+		m.since = m.now
+		m.dirty = true
 		if online {
 			m.allowReconnect()
 			m.barrier = barrier.Barrier{} // questions may be lost
@@ -335,7 +349,8 @@ func (m *Manager) envelope(id string, body message.Body, corr string, seq uint64
 		From: message.From{Kind: message.FromManager, Epoch: m.cfg.Epoch, Seq: seq},
 	}
 	if m.cause != nil {
-		e.Cause, e.Trace = m.cause.ID, m.cause.Trace
+		e.Cause = m.cause.ID
+		e.Trace = m.cause.Trace
 	}
 	return e
 }
@@ -368,14 +383,16 @@ func (m *Manager) known(id string) bool {
 	}
 	m.seen[id] = struct{}{}
 	if len(m.seen) >= remembered {
-		m.seen, m.past = nil, m.seen
+		m.past = m.seen
+		m.seen = nil
 	}
 	return false
 }
 
 // execute executes an operation that a user requested, then answers.
 func (m *Manager) execute(d Do) {
-	m.corr, m.dirty = d.ID, true
+	m.corr = d.ID
+	m.dirty = true
 	errs := m.operate(d)
 	m.do(Answer{ID: d.ID, Errors: errs})
 }

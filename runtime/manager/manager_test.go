@@ -219,7 +219,8 @@ func TestDelete(t *testing.T) {
 // The version of an application changes only when its visible state changes.
 func TestVersions(t *testing.T) {
 	d := newTester(t, fsmtest.Lamp())
-	v, s := d.m.Version("app"), d.m.Statuses("app")
+	v := d.m.Version("app")
+	s := d.m.Statuses("app")
 	d.step(fsm.Connected{})
 	if d.m.Version("app") != v || &d.m.Statuses("app")[0] != &s[0] {
 		t.Error("nothing changed, and yet it did")
@@ -251,7 +252,8 @@ func TestStrangers(t *testing.T) {
 			Body: &message.AgentGoodbye{Reason: message.Released},
 		},
 	} {
-		e.ID, e.Domain = ids.Next(), "default"
+		e.ID = ids.Next()
+		e.Domain = "default"
 		d.step(fsm.Delivered{Msg: e})
 		if d.m.Version("app") != v || len(d.last) != 0 {
 			t.Errorf("LC-93: %+v is taken seriously: %+v", e.From, d.last)

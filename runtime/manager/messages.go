@@ -23,7 +23,8 @@ func (m *Manager) delivered(e *message.Envelope) {
 	if !ok || !a.nodes[i].machine {
 		return
 	}
-	m.cause, m.corr = e, e.Corr
+	m.cause = e
+	m.corr = e.Corr
 	if b, ok := e.Body.(*message.AgentHeartbeat); ok {
 		m.heartbeat(a, a.nodes[i].host, e.From.Epoch, b)
 		return
@@ -100,7 +101,8 @@ func (m *Manager) heartbeat(a *app, k int32, epoch string, b *message.AgentHeart
 		m.advance(a, k)
 	case n.state == lifecycle.Undeploying:
 		if h.drain != nil && h.unsure { // after a restart of the manager
-			h.unsure, m.dirty = false, true
+			h.unsure = false
+			m.dirty = true
 			m.askAgain(a, k)
 		}
 	case slices.Contains(h.dead, epoch), n.state == lifecycle.NotDeployed && h.machineID == "" && !m.settings.adopt:
@@ -160,7 +162,8 @@ func (m *Manager) alive(a *app, k int32, epoch string, b *message.AgentHeartbeat
 		m.remind(a, k)
 	}
 	if h.unsure {
-		h.unsure, m.dirty = false, true
+		h.unsure = false
+		m.dirty = true
 		a.version++
 		m.askAgain(a, k)
 	}
@@ -196,7 +199,8 @@ func (m *Manager) registerProcess(a *app, k int32, epoch string, b *message.Agen
 		m.withdrawScope(a, k, h.gen, false)
 		h.gen++
 		h.model = ""
-		a.nodes[h.node].imports, a.nodes[h.node].stateSeq = nil, 0
+		a.nodes[h.node].imports = nil
+		a.nodes[h.node].stateSeq = 0
 		if m.settings.since(formatReplays) {
 			m.replay(a, k)
 		} else {
@@ -213,7 +217,8 @@ func (m *Manager) address(a *app, k int32, address string) {
 		return
 	}
 	moved := h.address != "" && h.model != ""
-	h.address, h.moved = address, m.now
+	h.address = address
+	h.moved = m.now
 	m.touch(a)
 	if !moved {
 		return
@@ -253,7 +258,9 @@ func (m *Manager) changed(a *app, root int32, b *message.InstanceChanged) {
 	if m.confirms(a) {
 		n.noteRegained(b.Status, b.Imports)
 	}
-	n.state, n.imports, n.failure = b.Status, b.Imports, n.failureAfter(b)
+	n.state = b.Status
+	n.imports = b.Imports
+	n.failure = n.failureAfter(b)
 	a.reportRestart(i, b.NeedsRestart)
 	if from != b.Status || b.Why.Kind == message.WhyRestarting {
 		n.since = m.now
@@ -359,7 +366,8 @@ func (m *Manager) sendModel(a *app, k int32, changed bool) {
 		m.enqueue(h, waiting{what: waitingModel, corr: m.corr})
 		return
 	}
-	h.model, h.jobs.current = h.epoch, false
+	h.model = h.epoch
+	h.jobs.current = false
 	m.publish(a.agent(k), m.modelSet(a, k), m.corr)
 	m.sendProbes(a, k)
 	m.askIfLast(a, k)
@@ -375,7 +383,8 @@ func (m *Manager) modelSet(a *app, k int32) *message.ModelSet {
 		Coordinated: h.protocol >= message.SyncProtocol,
 	}
 	if h.former {
-		set.Graph, set.Root = part(a.rollout.Former().Graph, n.decl.Component), a.formerTree(n.path, set.Root)
+		set.Graph = part(a.rollout.Former().Graph, n.decl.Component)
+		set.Root = a.formerTree(n.path, set.Root)
 	}
 	for _, prefix := range sortedKeys(a.bindings) {
 		set.Bindings = append(set.Bindings, message.Binding{Prefix: prefix, Apps: a.bindings[prefix]})

@@ -90,7 +90,8 @@ func (m *Manager) deployAndStart(a *app, path string) []error {
 func (m *Manager) wantStarted(a *app, i int32) error {
 	n := &a.nodes[i]
 	a.dropFromDescents(n.path)
-	n.goal, m.dirty = lifecycle.DeployedStarted, m.dirty || !n.shouldRun()
+	m.dirty = m.dirty || !n.shouldRun()
+	n.goal = lifecycle.DeployedStarted
 	switch {
 	case !n.machine:
 		m.want(a, i, lifecycle.DeployedStarted)
@@ -137,7 +138,8 @@ func (m *Manager) stopAll(a *app, path string) []error {
 // software returns the topmost software instances below some instances; their descendants follow them. Instances that
 // are not deployed are left out, because a request to stop would deploy them.
 func (a *app) software(from []int32) (tops []int32) {
-	todo, pending := slices.Clone(from), a.pending()
+	todo := slices.Clone(from)
+	pending := a.pending()
 	for k := 0; k < len(todo); k++ {
 		switch n := &a.nodes[todo[k]]; {
 		case n.machine:

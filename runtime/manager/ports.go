@@ -132,5 +132,6 @@ func (a *app) setPort(n *node, name, value string) {
 	if value != "" {
 		d.Overrides = append(d.Overrides, model.Override{Name: name, Value: value})
 	}
-	n.decl, a.instances = &d, nil
+	n.decl = &d
+	a.instances = nil
 }

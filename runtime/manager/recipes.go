@@ -51,7 +51,8 @@ func inherited(g *model.Graph, recipes map[string][]message.File, of *model.Comp
 // probes returns the probe files of a component, which have its exact name (PL-12): the measures, their properties, and
 // the parsed form of both.
 func (a *app) probes(component string) []message.File {
-	measures, settings := component+".measures", component+".measures.properties"
+	measures := component + ".measures"
+	settings := component + ".measures.properties"
 	var list []message.File
 	for _, f := range a.recipes[component] {
 		if f.Name == measures || f.Name == settings || f.Name == component+message.ParsedProbes {
@@ -74,7 +75,8 @@ func (m *Manager) setRecipes(a *app, list []Recipe) error {
 	}
 	m.touch(a)
 	m.do(AppChanged{App: a.name, Kind: Edited, ID: m.corr})
-	former, leaving := &Versions{graph: a.graph, recipes: old.recipes}, a.leavingPaths()
+	former := &Versions{graph: a.graph, recipes: old.recipes}
+	leaving := a.leavingPaths()
 	for k := range a.hosts {
 		if a.hosts[k].node < 0 || a.hosts[k].model == "" {
 			continue

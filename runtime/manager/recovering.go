@@ -20,7 +20,8 @@ func (m *Manager) Recovering(name string) bool {
 	if !m.judge(a).Progresses() {
 		return false
 	}
-	serving, exporters := map[string]int{}, map[string]int{}
+	serving := map[string]int{}
+	exporters := map[string]int{}
 	for i := range int32(len(a.nodes)) {
 		if a.runsProgram(i) && !a.isDrained(i) {
 			serving[a.nodes[i].decl.Component]++

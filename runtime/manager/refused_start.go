@@ -14,7 +14,8 @@ func StartRefused(request fsm.Publish, reason i18n.Text) fsm.Event {
 	result.SetReason(reason)
 
 	answer := *request.Msg
-	answer.Type, answer.Body = result.Type(), result
+	answer.Type = result.Type()
+	answer.Body = result
 	answer.From.App = request.To.App
 
 	return fsm.Delivered{Msg: &answer}
@@ -34,7 +35,8 @@ func (m *Manager) startRefused(a *app, answer *message.Envelope) {
 		return
 	}
 
-	m.cause, m.corr = answer, request.corr
+	m.cause = answer
+	m.corr = request.corr
 	m.touch(a)
 
 	if i, exists := a.paths[start.Path]; exists && a.nodes[i].state != lifecycle.DeployedStarted {

@@ -35,7 +35,9 @@ func (c *coder) replays(r *replays) {
 // fence records that the present agent of a machine is replaced.
 func (h *host) fence() {
 	const kept = 32
-	if disk, r := message.DiskOf(h.epoch), &h.replays; disk != "" {
+	disk := message.DiskOf(h.epoch)
+	r := &h.replays
+	if disk != "" {
 		r.disks = append(slices.Clip(r.disks[max(0, len(r.disks)-kept+1):]), disk)
 	}
 }
@@ -73,7 +75,10 @@ func (m *Manager) dismiss(a *app, k int32, epoch string) {
 	if h.model == "" {
 		return
 	}
-	resyncs := func(w waiting) bool { b, is := w.body.(*message.ExportsResync); return is && b.Imports }
+	resyncs := func(w waiting) bool {
+		b, is := w.body.(*message.ExportsResync)
+		return is && b.Imports
+	}
 	if !slices.ContainsFunc(h.waiting, resyncs) {
 		m.enqueue(h, waiting{body: &message.ExportsResync{Imports: true}})
 		m.noteMachine(a, k, "an agent that was replaced is back: it is told to stop its instances")
@@ -90,14 +95,18 @@ func (m *Manager) noteMachine(a *app, k int32, text i18n.Text) {
 
 // replay requests the instances of a machine again whose agent has no journal, and no model yet.
 func (m *Manager) replay(a *app, k int32) {
-	h, list := &a.hosts[k], a.scope(k)[1:]
-	wanted, lost := a.toReplay(list), false
+	h := &a.hosts[k]
+	list := a.scope(k)[1:]
+	wanted := a.toReplay(list)
+	lost := false
 	open := m.takeRequests(a, k)
 	m.setDrain(a, k, nil)
 	for _, i := range list {
 		n := &a.nodes[i]
 		lost = lost || n.state != lifecycle.NotDeployed
-		n.failure, n.dying, n.readings = nil, n.dying || n.removing, automation.Readings{}
+		n.failure = nil
+		n.dying = n.dying || n.removing
+		n.readings = automation.Readings{}
 	}
 	a.loseDatabases(a.nodes[h.node].path, false)
 	m.clear(a, list, ending{why: "its machine came back with an empty disk"})
@@ -129,7 +138,8 @@ func (a *app) toReplay(list []int32) map[int32]lifecycle.State {
 	wanted := map[int32]lifecycle.State{}
 	for _, i := range list {
 		n := &a.nodes[i]
-		p, goal := &a.nodes[n.parent], n.goal
+		p := &a.nodes[n.parent]
+		goal := n.goal
 		state, open := a.requested(i)
 		if open && n.restarting { // which sets no goal
 			goal = state
@@ -188,7 +198,9 @@ func (m *Manager) paceReplay(a *app, k int32) {
 		r.count = 0
 	}
 	wait := max(0, r.at.Add(reaction.Pause(r.count)).Sub(m.now))
-	if r.at, r.held = m.now.Add(wait), wait > 0; !r.moved {
+	r.at = m.now.Add(wait)
+	r.held = wait > 0
+	if !r.moved {
 		r.count++
 	}
 	if r.held {
@@ -210,7 +222,8 @@ func (m *Manager) resumeReplay(a *app, k int32) {
 // hurryReplay ends the pause of a replay for a new request.
 func (m *Manager) hurryReplay(a *app, k int32) {
 	if r := &a.hosts[k].replays; r.held {
-		r.held, r.at = false, m.now
+		r.held = false
+		r.at = m.now
 		m.flush(a, k)
 	}
 }

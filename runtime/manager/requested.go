@@ -45,7 +45,8 @@ func (a *app) markRequested(statuses []Status) {
 
 // setAsked records a message that needs an answer.
 func (a *app) setAsked(id string, r asked) {
-	if a.asked[id] = r; a.askedByHost != nil {
+	a.asked[id] = r
+	if a.askedByHost != nil {
 		a.askedByHost[r.host] = append(a.askedOf(r.host), id)
 	}
 }

@@ -72,7 +72,9 @@ func (m *Manager) restored(ev Restored) {
 	m.drainWake = time.Time{}
 	m.eachDrain(m.extendDrain)
 	for i := range m.strays {
-		m.strays[i].made, m.strays[i].requested = true, false // it may exist; the target finds it by its key
+		// it may exist; the target finds it by its key
+		m.strays[i].made = true
+		m.strays[i].requested = false
 	}
 	m.endStrays()
 	m.setDescentTimer()
@@ -82,7 +84,8 @@ func (m *Manager) restored(ev Restored) {
 // restoreHost asks the target and the agent of a machine for its current state.
 func (m *Manager) restoreHost(a *app, k int32) {
 	h := &a.hosts[k]
-	h.missed, h.unsure = 0, h.model != ""
+	h.missed = 0
+	h.unsure = h.model != ""
 	m.restoreSetup(a, k)
 	switch {
 	case h.creating, h.machineID != "" && !h.ready && !h.ending && a.nodes[h.node].state == lifecycle.Deploying:
@@ -176,7 +179,8 @@ func (m *Manager) strayCreated(ev MachineCreated) bool {
 		return true
 	}
 	s := &m.strays[i]
-	s.MachineID, s.made = ev.MachineID, true
+	s.MachineID = ev.MachineID
+	s.made = true
 	m.endStrays()
 	return true
 }

@@ -53,7 +53,9 @@ func (m *Manager) beginRollout(a *app, op Rollout) error {
 	if err := rollout.CheckSteps(op.Steps); err != nil {
 		return i18n.Errorf("begin a rollout of %s: %w", a.name, err)
 	}
-	a.inPlace, a.confirms, m.noRollout = op.InPlace, true, false
+	a.inPlace = op.InPlace
+	a.confirms = true
+	m.noRollout = false
 	r := m.rolling(a)
 	r.Replace(op, m.corr, rollout.Former{Graph: a.graph, Recipes: a.recipes})
 	for k := range int32(len(a.hosts)) {
@@ -88,7 +90,8 @@ func (m *Manager) rollAll() {
 	corr := m.corr
 	for _, name := range m.names() {
 		if a := m.apps[name]; a.rollout.Open() {
-			m.corr, m.noRollout = a.rollout.Correlation(), false
+			m.corr = a.rollout.Correlation()
+			m.noRollout = false
 			m.rolling(a).Advance()
 		}
 	}
@@ -105,7 +108,8 @@ func (a *app) drainsForRollout(k int32) bool {
 // revokeStop takes back the requests that wait for the drain of a machine, and ends that drain.
 func (m *Manager) revokeStop(a *app, k int32) {
 	h := &a.hosts[k]
-	corr, top := h.waiting[0].corr, h.drain.path
+	corr := h.waiting[0].corr
+	top := h.drain.path
 	h.waiting = slices.DeleteFunc(slices.Clone(h.waiting), func(w waiting) bool {
 		return w.corr == corr && w.asks() && model.Within(w.about(), top)
 	})

@@ -17,7 +17,8 @@ const weightsProtocol = 3
 // endFormerModel sends the present model to an agent that has the former one.
 func (m *Manager) endFormerModel(a *app, k int32) {
 	if h := &a.hosts[k]; h.former {
-		if h.former = false; h.model != "" {
+		h.former = false
+		if h.model != "" {
 			m.sendModel(a, k, true)
 		}
 	}
@@ -42,19 +43,24 @@ func (a *app) age(i int32) spec.Age {
 
 // findFormer is find for the former model.
 func (a *app) findFormer(path string) *model.Instance {
-	decl, was := a.find(path), a.rollout.Former().Decls[path]
+	decl := a.find(path)
+	was := a.rollout.Former().Decls[path]
 	if decl == nil || was == nil {
 		return decl
 	}
 	same := *decl
-	same.Overrides, same.Data = was.Overrides, was.Data
+	same.Overrides = was.Overrides
+	same.Data = was.Data
 	return &same
 }
 
 // formerTree returns a tree for an agent with the former values.
 func (a *app) formerTree(path string, now *model.Instance) *model.Instance {
-	was, same := a.findFormer(path), *now
-	same.Overrides, same.Data, same.Children = was.Overrides, was.Data, nil
+	was := a.findFormer(path)
+	same := *now
+	same.Overrides = was.Overrides
+	same.Data = was.Data
+	same.Children = nil
 	for _, child := range now.Children {
 		same.Children = append(same.Children, a.formerTree(path+"/"+child.Name, child))
 	}
@@ -63,7 +69,8 @@ func (a *app) formerTree(path string, now *model.Instance) *model.Instance {
 
 // completePinned is complete for a pinned instance. A deployed one ignores the files.
 func (a *app) completePinned(i int32, full *message.InstanceRequest) {
-	n, f := &a.nodes[i], a.rollout.Former()
+	n := &a.nodes[i]
+	f := a.rollout.Former()
 	if c := f.Graph.Component(n.decl.Component); c != nil && !a.rollout.Returning() {
 		full.Files = inherited(f.Graph, f.Recipes, c)
 		full.Version = (&Versions{graph: f.Graph, recipes: f.Recipes}).Of(n.path, a.findFormer)
@@ -77,7 +84,9 @@ func (m *Manager) prepareStart(a *app, k int32, request *message.InstanceRequest
 	if !ok || request.Status != lifecycle.DeployedStarted || request.DryRun {
 		return
 	}
-	n, h, r := &a.nodes[i], &a.hosts[k], &a.rollout
+	n := &a.nodes[i]
+	h := &a.hosts[k]
+	r := &a.rollout
 	if (n.weight != nil || a.wantedWeight(i) != nil) && h.protocol >= weightsProtocol {
 		m.askAhead(a, k, a.takeWeight(i), "", waiter{})
 	}
@@ -104,7 +113,8 @@ func (a *app) wantedWeight(i int32) *int {
 // takeWeight records the wanted weight of an instance, and returns the message for its agent.
 func (a *app) takeWeight(i int32) *message.InstanceWeight {
 	n := &a.nodes[i]
-	if n.weight = a.wantedWeight(i); n.weight == nil {
+	n.weight = a.wantedWeight(i)
+	if n.weight == nil {
 		return &message.InstanceWeight{Path: n.path, Reset: true}
 	}
 	return &message.InstanceWeight{Path: n.path, Weight: *n.weight}

@@ -17,7 +17,8 @@ func (w world) RolloutHolds(effect reaction.Effect, instance string) i18n.Text {
 
 // Permits refuses an operation of a rule that would make an invariant worse.
 func (w world) Permits(op Op, of *reaction.Rule, instance string) error {
-	m, a := w.m, w.a
+	m := w.m
+	a := w.a
 	if _, undeploys := op.(UndeployAll); undeploys && of != nil && !of.Urgent && a.rollout.Ordered() {
 		return i18n.Errorf("a rollout is in progress, and the rule would not deploy it again")
 	}
@@ -29,7 +30,8 @@ func (w world) Permits(op Op, of *reaction.Rule, instance string) error {
 
 // Occurred aborts the rollout for an event that the open gate watches.
 func (w world) Occurred(e reaction.Occurrence) {
-	m, a := w.m, w.a
+	m := w.m
+	a := w.a
 	if !a.rollout.Open() || !m.rolling(a).Watches(e.Event, e.Instance) {
 		return
 	}

@@ -59,7 +59,8 @@ func (w *rolloutWorld) At(i int32) rollout.Instance {
 }
 
 func (w *rolloutWorld) HostOf(i int32) rollout.Host {
-	k, h := w.a.nodes[i].host, w.a.hostOf(i)
+	k := w.a.nodes[i].host
+	h := w.a.hostOf(i)
 	n := &w.a.nodes[h.node]
 	return rollout.Host{
 		Path:        n.path,
@@ -73,7 +74,8 @@ func (w *rolloutWorld) HostOf(i int32) rollout.Host {
 }
 
 func (w *rolloutWorld) Count(count func(i int32, age spec.Age, serves, runs bool)) {
-	a, requests := w.a, w.a.lastRequests()
+	a := w.a
+	requests := w.a.lastRequests()
 	var visit func(list []int32, ending bool)
 	visit = func(list []int32, ending bool) {
 		for _, i := range list {
@@ -157,7 +159,8 @@ func (w *rolloutWorld) Restarts(checks []check) bool {
 }
 
 func (w *rolloutWorld) RestartingExporter(list []int32) string {
-	m, a := w.m, w.a
+	m := w.m
+	a := w.a
 	if !m.settings.since(formatLookahead) || !a.turns {
 		return ""
 	}
@@ -213,7 +216,9 @@ func (w *rolloutWorld) SetPinned(i int32, pinned bool) {
 // SendWeight skips an agent without a model, which gets the weight with the request to start.
 func (w *rolloutWorld) SendWeight(i int32) {
 	w.Touch()
-	if body, h := w.a.takeWeight(i), w.a.hostOf(i); h.model != "" && h.protocol >= weightsProtocol {
+	body := w.a.takeWeight(i)
+	h := w.a.hostOf(i)
+	if h.model != "" && h.protocol >= weightsProtocol {
 		w.m.send(w.a, w.a.nodes[i].host, body, "")
 	}
 }

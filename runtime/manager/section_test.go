@@ -90,7 +90,8 @@ func TestSuccessOfFormat13IsRead(t *testing.T) {
 	}
 	var got success
 	c := decoder([]byte("\x01\x02r1\x02\x01\x03/db\x00\x00\x01\x00\x00\x00\x02"), 13)
-	if c.success(&got); c.Err != nil || len(c.Data) > 0 || !reflect.DeepEqual(got, want) {
+	c.success(&got)
+	if c.Err != nil || len(c.Data) > 0 || !reflect.DeepEqual(got, want) {
 		t.Errorf("%+v, %v", got, c.Err)
 	}
 }

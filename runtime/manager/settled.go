@@ -60,7 +60,8 @@ func (m *Manager) judge(a *app) barrier.Result {
 // facts describes an instance for the barrier. earlier means that an agent tells no versions, so exports may still
 // arrive.
 func (m *Manager) facts(a *app, i int32, earlier bool) barrier.Instance {
-	n, h := &a.nodes[i], a.hostOf(i)
+	n := &a.nodes[i]
+	h := a.hostOf(i)
 	f := barrier.Instance{
 		Path:     n.path,
 		State:    n.state,
@@ -81,7 +82,8 @@ func (m *Manager) facts(a *app, i int32, earlier bool) barrier.Instance {
 		f.Requested = len(h.waiting) > 0 && !h.replays.held ||
 			slices.ContainsFunc(a.askedOf(n.host), func(id string) bool { return id != m.barrier.Question(agent) })
 		f.Expected = h.replays.held
-		f.Updating, f.Lacks = m.confirms(a) && !m.barrier.Current(agent), m.barrier.Lacks(agent)
+		f.Updating = m.confirms(a) && !m.barrier.Current(agent)
+		f.Lacks = m.barrier.Lacks(agent)
 	case n.state != lifecycle.DeployedStarted:
 		f.Image = n.failure != nil && a.graph.Policy(n.decl.Component).Image
 		f.Expected = earlier && a.aboutToStart(i) || a.auto.Busy()

@@ -20,7 +20,9 @@ func (m *Manager) configured(a *app, k int32, text i18n.Text) {
 		return
 	}
 	connected := h.needsSetup && h.epoch != ""
-	h.ready, h.needsSetup, m.dirty = true, h.needsSetup && text != "", true
+	h.ready = true
+	h.needsSetup = h.needsSetup && text != ""
+	m.dirty = true
 	switch {
 	case n.state == lifecycle.Undeploying:
 	case text != "":
@@ -49,7 +51,9 @@ func (m *Manager) earlyHeartbeat(a *app, k int32, epoch string, b *message.Agent
 // retrySetup repeats a set-up that failed. The machine stays the same.
 func (m *Manager) retrySetup(a *app, k int32) {
 	h := &a.hosts[k]
-	h.ready, h.corr, h.missed = false, m.corr, 0
+	h.ready = false
+	h.corr = m.corr
+	h.missed = 0
 	h.epoch = "" // its agent may have ended since
 	m.moveMachine(a, h.node, lifecycle.Deploying, "its set-up is tried again", nil)
 	m.do(CreateMachine{a.machine(k)})
@@ -63,6 +67,8 @@ func (m *Manager) restoreSetup(a *app, k int32) {
 	running := n.state == lifecycle.Deploying && !h.ready
 	failed := n.state == lifecycle.Problem && n.failure != nil && n.failure.Operation == lifecycle.ConfigureMachine
 	if h.model == "" && (h.needsSetup || running || failed) {
-		h.needsSetup, h.epoch = m.settings.since(formatSetup), "" // its agent may have ended since
+		// its agent may have ended since
+		h.needsSetup = m.settings.since(formatSetup)
+		h.epoch = ""
 	}
 }

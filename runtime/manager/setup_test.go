@@ -53,7 +53,8 @@ func (d *tester) restartFromDisk(t *testing.T) {
 func (d *tester) machineIs(t *testing.T, want lifecycle.State) manager.Status {
 	t.Helper()
 	s, _ := d.m.Status("app", dbMachine)
-	models, requests := len(sent[*message.ModelSet](d)), len(sent[*message.InstanceRequest](d))
+	models := len(sent[*message.ModelSet](d))
+	requests := len(sent[*message.InstanceRequest](d))
 	if started := want == lifecycle.DeployedStarted; s.State != want ||
 		(models > 0) != started || (requests > 0) != started {
 		t.Fatalf("the machine is %s, want %s; its agent got %d models, %d requests", s.State, want, models, requests)

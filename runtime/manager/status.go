@@ -49,7 +49,8 @@ func (m *Manager) status(a *app, i int32, troubled bool) Status {
 		Job: a.graph.Policy(n.decl.Component).Job, Restarting: a.restarting(i), Outdated: n.outdated,
 		Unknown: a.unheard(n.host), Crashes: int(n.crashes), CopyOf: n.copyOf, Draining: m.draining(a, i),
 	}
-	if s.Failure = realFailure(n.failure); s.Failure != n.failure {
+	s.Failure = realFailure(n.failure)
+	if s.Failure != n.failure {
 		s.Job = true
 	}
 	s.Version, s.Upgrade = a.upgradeOf(i)
@@ -57,7 +58,8 @@ func (m *Manager) status(a *app, i int32, troubled bool) Status {
 	s.For = model.Consumers(a.graph, n.decl)
 	s.Service = s.Version.Run != 0 || s.Version.IsZero() && a.graph.Policy(n.decl.Component).Service()
 	if troubled {
-		s.Unreachable, s.UsesUnreachable = a.unreachable(i), m.usesUnreachable(a, i)
+		s.Unreachable = a.unreachable(i)
+		s.UsesUnreachable = m.usesUnreachable(a, i)
 		if s.Unreachable != nil {
 			s.Unreachable.Restarts = m.settings.restarts
 		}
@@ -67,7 +69,10 @@ func (m *Manager) status(a *app, i int32, troubled bool) Status {
 	}
 	if n.machine {
 		h := &a.hosts[n.host]
-		s.Address, s.MachineID, s.Gen, s.Protocol = h.address, h.machineID, h.made, h.protocol
+		s.Address = h.address
+		s.MachineID = h.machineID
+		s.Gen = h.made
+		s.Protocol = h.protocol
 		s.SetupFailed = n.state == lifecycle.Problem && h.setupFailed()
 		if !h.unsure {
 			s.Running = h.running

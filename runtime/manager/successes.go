@@ -130,13 +130,16 @@ func (a *app) noteStarted(i int32, from lifecycle.State) {
 func (a *app) succeed(i int32, s success) success {
 	n := &a.nodes[i]
 	release := a.releaseOf(i, n.version, n.outdated)
-	if s.withheld, s.diskLost = false, false; n.outdated == "" || s.exports == nil {
+	s.withheld = false
+	s.diskLost = false
+	if n.outdated == "" || s.exports == nil {
 		s.exports = nil
 		for _, v := range model.ResolvedExports(a.graph, n.path, n.decl, a.addressOf(i), a.find) {
 			s.exports = append(s.exports, model.Variable{Name: v.Name, Value: v.Value})
 		}
 	}
-	if s.returnedTo = ""; a.skips(i, release) {
+	s.returnedTo = ""
+	if a.skips(i, release) {
 		s.returnedTo = release.String()
 	}
 	if !slices.EqualFunc(s.databases, a.databasesOf(i), func(x, y database) bool { return x.path == y.path }) {
@@ -201,14 +204,18 @@ func (m *Manager) noteOperation(a *app, d Do) {
 		a.noteReplacedJobs(d.Op)
 	}
 
-	path, starts := "", false
+	path := ""
+	starts := false
 	switch op := d.Op.(type) {
 	case Request:
-		path, starts = op.Path, op.State == lifecycle.DeployedStarted
+		path = op.Path
+		starts = op.State == lifecycle.DeployedStarted
 	case DeployAndStart:
-		path, starts = op.Path, true
+		path = op.Path
+		starts = true
 	case Restart:
-		path, starts = op.Path, true
+		path = op.Path
+		starts = true
 	case StopAll:
 		path = op.Path
 	case UndeployAll:
@@ -228,11 +235,13 @@ func (m *Manager) noteOperation(a *app, d Do) {
 	case !known, starts && isStep:
 		return
 	case starts:
-		s.returning, s.returnedTo = false, ""
+		s.returning = false
+		s.returnedTo = ""
 	default:
 		s.withheld = true
 	}
-	a.successes[path], m.dirty = s, true
+	a.successes[path] = s
+	m.dirty = true
 }
 
 // continueJobs checks the successes against their databases, and tells the agents those that hold.
@@ -251,7 +260,8 @@ func (m *Manager) continueJobs() {
 			}
 		}
 		if !slices.Equal(done, a.doneJobs) {
-			a.doneJobs, a.hadJobs = done, true
+			a.doneJobs = done
+			a.hadJobs = true
 			a.resendJobs()
 		}
 		for k := range int32(len(a.hosts)) {
@@ -276,7 +286,8 @@ func (a *app) resendJobs() {
 
 // sendJobs sends an agent the stored exports that its instances import.
 func (m *Manager) sendJobs(a *app, k int32) {
-	h, topics := &a.hosts[k], a.importedTopics(k)
+	h := &a.hosts[k]
+	topics := a.importedTopics(k)
 	var list []message.Import
 	for _, path := range a.doneJobs {
 		s := a.successes[path]
@@ -293,7 +304,8 @@ func (m *Manager) sendJobs(a *app, k int32) {
 			}
 		}
 	}
-	if h.jobs.current = true; list != nil || h.jobs.some {
+	h.jobs.current = true
+	if list != nil || h.jobs.some {
 		h.jobs.some = true
 		m.publish(a.agent(k), &message.JobsDone{Exports: list}, "")
 	}

@@ -36,10 +36,13 @@ func (m *Manager) awaitImporters(
 	if waits := m.lastUnanswered(open); waits != "" || !m.settings.since(formatBarriers) {
 		return open, waits
 	}
-	list, checks, waits := importers(), []check(nil), ""
+	list := importers()
+	checks := []check(nil)
+	waits := ""
 	for _, i := range exporters {
 		if n := &a.nodes[i]; len(list) > 0 && a.reachable(n.host) && !m.barrier.Heard(a.member(n.host)) {
-			checks, waits = append(checks, check{App: a.name, ID: m.question(a, n.host), Path: n.path}), n.path
+			checks = append(checks, check{App: a.name, ID: m.question(a, n.host), Path: n.path})
+			waits = n.path
 		}
 	}
 	if waits != "" {
@@ -49,7 +52,8 @@ func (m *Manager) awaitImporters(
 		n := &imp.app.nodes[imp.node]
 		c := check{App: imp.app.name, Path: n.path}
 		if !m.barrier.Current(imp.app.member(n.host)) {
-			c.ID, waits = m.question(imp.app, n.host), n.path
+			c.ID = m.question(imp.app, n.host)
+			waits = n.path
 		} else if n.turn != nil {
 			waits = n.path
 		}

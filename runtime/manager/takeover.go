@@ -48,7 +48,8 @@ func (m *Manager) found(a *app, k int32) (newest FoundMachine, there bool) {
 	for _, f := range m.settings.takeover.Machines {
 		if f.App == a.name && f.Path == a.nodes[a.hosts[k].node].path && f.Gen > newest.Gen &&
 			m.strayOf(f.App, f.Path, f.Gen) < 0 {
-			newest, there = f, true
+			newest = f
+			there = true
 		}
 	}
 	return newest, there
@@ -113,14 +114,20 @@ func (m *Manager) holdAutomation(a *app) {
 }
 
 func (m *Manager) dropWork(a *app) {
-	a.asked, a.askedByHost, a.descents = map[string]asked{}, nil, nil
+	a.asked = map[string]asked{}
+	a.askedByHost = nil
+	a.descents = nil
 	for i := range a.nodes {
 		n := &a.nodes[i]
-		n.dying, n.removing, n.restarting = false, false, false
+		n.dying = false
+		n.removing = false
+		n.restarting = false
 	}
 	for k := range a.hosts {
 		h := &a.hosts[k]
-		h.waiting, h.renewed, h.corr = nil, 0, ""
+		h.waiting = nil
+		h.renewed = 0
+		h.corr = ""
 		if h.drain != nil {
 			m.enqueue(h, waiting{body: &message.InstanceDrain{Path: h.drain.path, Undo: true}})
 			m.setDrain(a, int32(k), nil)
@@ -137,14 +144,21 @@ func (m *Manager) takeMachineOver(a *app, k int32) {
 	h := &a.hosts[k]
 	state := a.nodes[h.node].state
 	f, there := m.found(a, k)
-	switch there = there && f.Gen >= h.made; {
+	there = there && f.Gen >= h.made
+	switch {
 	case there && f.Gen == h.made && (state == lifecycle.Deploying || h.needsSetup): // its set-up is completed
 	case there:
 		if h.choice == nil {
 			h.choice, _ = m.choose(a, h.node) // without a target, each request to it says so
 		}
-		h.made, h.machineID, h.gen = f.Gen, f.ID, max(h.gen, a.gens)
-		h.acquired, h.ready, h.creating, h.ending, h.needsSetup = true, true, false, false, false
+		h.made = f.Gen
+		h.machineID = f.ID
+		h.gen = max(h.gen, a.gens)
+		h.acquired = true
+		h.ready = true
+		h.creating = false
+		h.ending = false
+		h.needsSetup = false
 		if h.model == "" {
 			h.model = "unknown"
 		}
@@ -164,11 +178,14 @@ func (m *Manager) takeMachineOver(a *app, k int32) {
 // catchUp handles the first heartbeat of an agent after a takeover. The agent gets the model, which stops nothing and
 // leaves it the instances that the model lacks (LC-101). Then it reports all states.
 func (m *Manager) catchUp(a *app, k int32) {
-	h, floor := &a.hosts[k], m.settings.takeover.floor()
+	h := &a.hosts[k]
+	floor := m.settings.takeover.floor()
 	if h.revision >= floor || h.made >= floor {
 		return
 	}
-	h.revision, h.gen, h.reporting = floor, max(h.gen, floor), true
+	h.revision = floor
+	h.gen = max(h.gen, floor)
+	h.reporting = true
 	for _, i := range a.scope(k) {
 		a.nodes[i].stateSeq = 0 // it may have been removed and added again
 	}

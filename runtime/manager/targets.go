@@ -163,7 +163,8 @@ func (m *Manager) setHint(id string, o owner, off bool) {
 		kept = append(kept, o)
 		slices.SortFunc(kept, owner.compare)
 	}
-	if m.hints[id] = kept; len(kept) == 0 {
+	m.hints[id] = kept
+	if len(kept) == 0 {
 		delete(m.hints, id)
 	}
 }

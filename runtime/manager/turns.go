@@ -39,7 +39,8 @@ func (a *app) reportRestart(i int32, needed bool) {
 	n := &a.nodes[i]
 	n.needsRestart = needed
 	if needed && n.turn == nil {
-		n.turn, a.turns = &turn{}, true
+		n.turn = &turn{}
+		a.turns = true
 	}
 }
 
@@ -76,7 +77,8 @@ func (m *Manager) continueTurns() {
 
 func (m *Manager) continueTurn(a *app, i int32) {
 	n := &a.nodes[i]
-	t, waits := *n.turn, ""
+	t := *n.turn
+	waits := ""
 	switch {
 	case t.phase <= queued && n.needsRestart:
 		return
@@ -142,7 +144,8 @@ func (m *Manager) beginTurns(a *app) {
 		if counts[n.decl.Component] == nil {
 			counts[n.decl.Component] = m.replicasOf(a, i)
 		}
-		c, serves := counts[n.decl.Component], a.inService(i)
+		c := counts[n.decl.Component]
+		serves := a.inService(i)
 		room := c.turns < max(1, c.all/turnShare) && (c.serving > c.least || !serves && !a.isDrained(i))
 		switch {
 		case n.state == lifecycle.DeployedStarted && !room && c.turns+c.returning > 0:
@@ -225,7 +228,8 @@ func (m *Manager) replicasOf(a *app, waiting int32) *replicas {
 // importsItself reports whether the exports of a subtree lead back to its top, through components without a reload. A
 // drain would then cause restarts without end.
 func (a *app) importsItself(top int32) bool {
-	g, own := a.graph, a.graph.Component(a.nodes[top].decl.Component)
+	g := a.graph
+	own := a.graph.Component(a.nodes[top].decl.Component)
 	withdrawn := []*model.Component{own}
 	for k := 0; k < len(withdrawn); k++ {
 		prefixes := bind.Prefixes(g, withdrawn[k])

@@ -24,7 +24,8 @@ func (m *Manager) upgrade(a *app, id TemplateID) error {
 		return nil
 	}
 	m.followAssociations(a, id)
-	a.template, a.descriptor.Version = id, id.Version
+	a.descriptor.Version = id.Version
+	a.template = id
 	m.touch(a)
 	m.do(AppChanged{App: a.name, Kind: Edited, ID: m.corr})
 	return nil

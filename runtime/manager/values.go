@@ -38,7 +38,8 @@ func (a *app) trackValues(list []int32) (mark func()) {
 	before := make([]string, len(list))
 	for k, i := range list {
 		if n := &a.nodes[i]; !n.machine && a.holdsValues(i, n.state) {
-			if before[k] = n.outdated; before[k] == "" {
+			before[k] = n.outdated
+			if before[k] == "" {
 				before[k] = a.valuesDigest(i)
 			}
 		}
@@ -90,7 +91,8 @@ func (m *Manager) setValues(a *app, op SetValues) error {
 	n.drawn = slices.DeleteFunc(slices.Clone(n.drawn), func(name string) bool {
 		return override(&decl, name) != override(n.decl, name)
 	})
-	n.decl, a.instances = &decl, nil
+	n.decl = &decl
+	a.instances = nil
 	mark()
 	m.touch(a)
 	m.do(AppChanged{App: a.name, Kind: Edited, ID: m.corr})
@@ -112,8 +114,10 @@ func (m *Manager) restart(a *app, path string) error {
 	case a.nodes[top].machine:
 		return i18n.Errorf("restart %s: it is a machine, which is never stopped", path)
 	}
-	host, list := a.nodes[top].host, a.restarted(top)
-	drain, keep := path, a.keepsExports(top)
+	host := a.nodes[top].host
+	list := a.restarted(top)
+	drain := path
+	keep := a.keepsExports(top)
 	if keep {
 		drain = ""
 	}
@@ -180,7 +184,8 @@ func (a *app) requested(i int32) (state lifecycle.State, open bool) {
 	var last uint64
 	take := func(order uint64, body message.Body) {
 		if r, ok := body.(*message.InstanceRequest); ok && !r.DryRun && r.Path == a.nodes[i].path && order > last {
-			state, last = r.Status, order
+			state = r.Status
+			last = order
 		}
 	}
 	for _, id := range a.askedOf(a.nodes[i].host) {

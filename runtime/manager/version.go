@@ -64,7 +64,8 @@ func (vs *Versions) Of(path string, find model.Finder) message.InstanceVersion {
 }
 
 func (vs *Versions) ofComponent(c *model.Component) message.InstanceVersion {
-	policy, files := vs.graph.Policy(c.Name), inherited(vs.graph, vs.recipes, c)
+	policy := vs.graph.Policy(c.Name)
+	files := inherited(vs.graph, vs.recipes, c)
 	scripts := strings.EqualFold(vs.graph.Installer(c), "script")
 	// whether something runs that may read files and values
 	deploys := slices.ContainsFunc(files, func(f message.File) bool {
@@ -163,7 +164,8 @@ func checksum(texts ...string) uint32 {
 // other imports at once, and other values without a deployment.
 func UpgradeOf(from, to message.InstanceVersion, inPlace bool) message.Upgrade {
 	if !inPlace {
-		from.Imports, from.Values = to.Imports, to.Values
+		from.Imports = to.Imports
+		from.Values = to.Values
 	}
 	return from.To(to)
 }

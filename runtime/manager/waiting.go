@@ -90,7 +90,9 @@ func (m *Manager) sendRequest(a *app, k int32, r *message.InstanceRequest, how p
 			m.dirty = true
 			m.tellFinished(w.corr, a, r.Path, message.Cancelled,
 				i18n.Textf("replaced by a later request for %s", r.Status.String()))
-			w.body, w.corr, w.path = r, next.corr, next.path
+			w.body = r
+			w.corr = next.corr
+			w.path = next.path
 			return
 		}
 		if related(w.about(), r.Path) {
@@ -136,7 +138,8 @@ func (m *Manager) flush(a *app, k int32) {
 		case waitingMachine:
 			m.createNested(a, w)
 		case waitingModel:
-			h.model, h.jobs.current = h.epoch, false
+			h.model = h.epoch
+			h.jobs.current = false
 			m.publish(a.agent(k), m.modelSet(a, k), w.corr)
 			m.sendProbes(a, k)
 		default:
@@ -183,7 +186,8 @@ func (m *Manager) tooNewFor(a *app, k int32, r *message.InstanceRequest) i18n.Te
 	if !ok || a.hosts[k].protocol > 1 || r.DryRun {
 		return ""
 	}
-	starts, unknown := r.Status == lifecycle.DeployedStarted, i18n.Text("")
+	starts := r.Status == lifecycle.DeployedStarted
+	unknown := i18n.Text("")
 	deploys := r.Status == lifecycle.DeployedStopped && a.nodes[i].state == lifecycle.NotDeployed
 	switch decl := a.nodes[i].decl; {
 	case starts && model.Consumers(a.graph, decl) != nil:
@@ -243,7 +247,8 @@ func (a *app) complete(b message.Body) message.Body {
 	if a.nodes[i].pinned {
 		a.completePinned(i, &full)
 	} else if r.Status == lifecycle.DeployedStarted && a.keepsVersion(i) {
-		full.Upgrade, full.From = true, a.nodes[i].version
+		full.Upgrade = true
+		full.From = a.nodes[i].version
 	}
 	return a.withSkip(&full)
 }
@@ -346,7 +351,8 @@ func (m *Manager) cancel(a *app, op Cancel) error {
 		}
 		stopGone := h.drain != nil && a.nodes[h.node].state != lifecycle.Undeploying &&
 			(len(kept) == 0 || kept[0].order != h.waiting[0].order)
-		if h.waiting = kept; stopGone {
+		h.waiting = kept
+		if stopGone {
 			m.undoDrain(a, int32(k))
 		}
 	}

@@ -30,7 +30,8 @@ func (m *Manager) notify(ctx context.Context, e manager.Notify) {
 		done := manager.OutsideDone{App: e.App, ID: e.ID}
 		if !m.executed.has(e.ID) {
 			err := m.sendAlarms(ctx, e)
-			if done.Partial = errors.Is(err, mail.ErrPartial); err == nil || done.Partial {
+			done.Partial = errors.Is(err, mail.ErrPartial)
+			if err == nil || done.Partial {
 				m.noteExecuted(e.App, e.ID)
 			}
 			if !errors.Is(err, errNoReceiver) {

@@ -33,7 +33,8 @@ func TestWebhooksAndAlarms(t *testing.T) {
 		t.Fatal(err)
 	}
 	w := newWorld(t, func(c *Config) {
-		c.Folder, c.Environment = func(string) string { return folder }, "prod"
+		c.Folder = func(string) string { return folder }
+		c.Environment = "prod"
 		c.Webhook = func(_, key string) (webhook.Hook, error) {
 			p, _ := preferences.Read(folder)
 			return p.Webhook(key, func(reference string) (string, error) { return server.URL + "/" + reference, nil })

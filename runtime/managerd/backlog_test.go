@@ -7,14 +7,16 @@ import (
 
 func TestAnAgentWhoseClockIsBehindIsHeardAfterTheBacklog(t *testing.T) {
 	opened := time.Date(2026, 1, 1, 12, 0, 0, 0, time.UTC)
-	connected, old := opened.Add(time.Minute), opened.Add(-time.Hour)
+	connected := opened.Add(time.Minute)
+	old := opened.Add(-time.Hour)
 	b := backlog{opened: opened}
 	b.connected(connected)
 	if !b.has(old, connected) || b.has(connected, connected) {
 		t.Error("directly after the connection, exactly the older heartbeats must be ignored")
 	}
 	later := connected.Add(backlogTime)
-	if b.connected(later); b.has(old, later) {
+	b.connected(later)
+	if b.has(old, later) {
 		t.Error("an agent whose clock is an hour behind is still ignored")
 	}
 }

@@ -63,7 +63,8 @@ type reaper struct {
 func (r *reaper) at(kind string) (count int) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.count[kind]++; kind == r.Kind && r.count[kind] == r.N {
+	r.count[kind]++
+	if kind == r.Kind && r.count[kind] == r.N {
 		_ = syscall.Kill(os.Getpid(), syscall.SIGKILL)
 		select {} // it blocks with the lock held until the process is dead
 	}
@@ -126,7 +127,8 @@ func (r *reaper) open(client *rpc.Client) (*Manager, error) {
 	}
 	settings := bus.Settings{Addresses: []string{r.Broker}}
 	agents := settings
-	settings.User, settings.Password = managerName, managerPass
+	settings.User = managerName
+	settings.Password = managerPass
 	open := amqp.Opener(wired(settings))
 	c := Config{
 		Dir: r.Dir, Targets: targets, Broker: agents, Accounts: &remote{r, client},

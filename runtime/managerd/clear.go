@@ -73,9 +73,11 @@ func (m *Manager) undeploySoftware(ctx context.Context, machine manager.Machine)
 		return err
 	}
 	for slices.ContainsFunc(left, toUndeploy) {
-		timeout, expired := answerTimeout, manager.ErrSilentAgent
+		timeout := answerTimeout
+		expired := manager.ErrSilentAgent
 		if slices.ContainsFunc(left, func(st manager.Status) bool { return st.State.Transitive() }) {
-			timeout, expired = recipeTimeout, i18n.Errorf("a recipe did not end within %s", recipeTimeout)
+			timeout = recipeTimeout
+			expired = i18n.Errorf("a recipe did not end within %s", recipeTimeout)
 		}
 		before := left
 		within, cancel := context.WithTimeout(ctx, timeout)

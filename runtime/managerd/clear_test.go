@@ -41,9 +41,11 @@ func TestInstancesLeaveBeforeTheirMachine(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				w := newWorld(t, func(cfg *Config) {
-					cfg.CheckEvery, cfg.HostStays = c.checkEvery, func(map[string]string) bool { return c.stays }
+					cfg.CheckEvery = c.checkEvery
+					cfg.HostStays = func(map[string]string) bool { return c.stays }
 				})
-				w.machines.heartbeat, w.machines.fail[c.fails] = c.checkEvery, true
+				w.machines.heartbeat = c.checkEvery
+				w.machines.fail[c.fails] = true
 				w.events.Expect("/app1")
 				w.sample(t, "lamp")
 				w.do(t, "lamp", manager.DeployAndStart{})
@@ -110,7 +112,10 @@ func (m *machines) killAgent(path string) {
 // awaitState waits for the state of an instance of the lamp, in virtual time.
 func (w *world) awaitState(t *testing.T, path string, state lifecycle.State) {
 	t.Helper()
-	reached := func(a App) bool { s, _ := a.Status(path); return s.State == state }
+	reached := func(a App) bool {
+		s, _ := a.Status(path)
+		return s.State == state
+	}
 	if err := w.Wait(t.Context(), "lamp", reached); err != nil {
 		t.Fatal(err)
 	}

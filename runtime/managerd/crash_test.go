@@ -45,7 +45,8 @@ func dieAt(t *testing.T, n int, after bool) (died bool) {
 		w.story(t)
 		w.dying(t, n, after)
 		if err := w.play(t.Context()); err != nil {
-			if died = errors.Is(err, errDead); !died {
+			died = errors.Is(err, errDead)
+			if !died {
 				t.Fatal(err)
 			}
 			if err := w.Close(context.Background()); !errors.Is(err, errDead) {
@@ -65,7 +66,8 @@ func dieAt(t *testing.T, n int, after bool) (died bool) {
 		}
 		seen := map[string]int{}
 		for _, r := range w.machines.ran() {
-			if seen[r]++; seen[r] > 1 {
+			seen[r]++
+			if seen[r] > 1 {
 				t.Errorf("%s ran %d times: %v", r, seen[r], w.machines.ran())
 			}
 		}
@@ -99,7 +101,8 @@ func (w *world) play(ctx context.Context) error {
 			return w.over0()
 		case w.asked(manager.DeployAndStart{}) && w.asked(manager.UndeployAll{}):
 			if err = w.Wait(ctx, "hello", func(a App) bool { return nothing(a) || a.Name == "" }); err == nil {
-				if a, _ = w.App("hello"); a.Name != "" {
+				a, _ = w.App("hello")
+				if a.Name != "" {
 					err = w.Delete(ctx, "hello")
 				}
 			}
@@ -155,7 +158,8 @@ func TestARestartChangesNothing(t *testing.T) { // MG-2, LC-111, LC-112
 		w.do(t, "lamp", manager.DeployAndStart{})
 		w.reach(t, "lamp", "everything started", allStarted)
 		synctest.Wait() // the balancer may have started before it knew its second server
-		before, born := len(w.machines.ran()), w.machines.born
+		before := len(w.machines.ran())
+		born := w.machines.born
 		for range 3 {
 			w.close(t)
 			w.open(t)

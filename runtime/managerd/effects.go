@@ -146,7 +146,8 @@ func (m *Manager) send(s manager.Supply, digest string) error {
 			Path: s.Path,
 			Data: &message.BlobChunk{SHA256: digest, Offset: offset, Total: total, Data: piece},
 		})
-		if offset += int64(len(piece)); offset >= total || s.Length > 0 && offset-s.Offset >= s.Length {
+		offset += int64(len(piece))
+		if offset >= total || s.Length > 0 && offset-s.Offset >= s.Length {
 			return nil
 		}
 		if len(piece) == 0 {

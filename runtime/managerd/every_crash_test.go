@@ -114,7 +114,8 @@ func TestTheProcessIsKilledAtEveryMoment(t *testing.T) {
 			}
 			cuts := 0
 			for n := 1; !t.Failed() && live(t, source, []death{{kind, n}}) > 0; n += stride {
-				if cuts++; n > 500 {
+				cuts++
+				if n > 500 {
 					t.Fatal("a small story takes more than 500 moments")
 				}
 			}
@@ -143,7 +144,8 @@ func live(t *testing.T, source string, plan []death) (deaths int) {
 	for turn := 0; ; turn++ {
 		orders := orders{Dir: dir, Source: source, Broker: o.address, Outside: o.calls.Addr().String()}
 		if turn < len(plan) {
-			orders.Kind, orders.N = plan[turn].kind, plan[turn].n
+			orders.Kind = plan[turn].kind
+			orders.N = plan[turn].n
 		}
 		out, err := process(t, orders)
 		if err == nil {
@@ -174,7 +176,8 @@ func process(t *testing.T, o orders) (out string, err error) {
 	c := exec.Command(os.Args[0])
 	c.Env = append(os.Environ(), childEnv+"="+string(text))
 	var all bytes.Buffer
-	c.Stdout, c.Stderr = &all, &all
+	c.Stdout = &all
+	c.Stderr = &all
 	life, err := c.StdinPipe() // it is closed when this process ends, for any reason
 	if err != nil {
 		return "", err

@@ -29,11 +29,13 @@ func TestMessagesWaitBehindAHeldStop(t *testing.T) {
 	expect("/web", stopped, true, true)
 	expect("/db", started, false, false)
 	h.release(message.Agent("a", "/web"), func(p fsm.Publish) {
-		if sent = append(sent, p.Msg.Body.(*message.InstanceRequest).Status); len(sent) == 1 {
+		sent = append(sent, p.Msg.Body.(*message.InstanceRequest).Status)
+		if len(sent) == 1 {
 			expect("/web", started, true, false)
 		}
 	})
-	if expect("/web", started, false, false); !slices.Equal(sent, []lifecycle.State{stopped, started}) {
+	expect("/web", started, false, false)
+	if !slices.Equal(sent, []lifecycle.State{stopped, started}) {
 		t.Errorf("sent %v", sent)
 	}
 }

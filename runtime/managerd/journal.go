@@ -109,7 +109,8 @@ func (j *journal) compact() {
 	default:
 		return
 	}
-	now, mark := j.state.Journal(), j.Mark()
+	now := j.state.Journal()
+	mark := j.Mark()
 	j.compacting.Go(func() {
 		defer func() { <-j.busy }()
 		if err := j.Compact(now, mark); err != nil {
@@ -173,7 +174,10 @@ func history(s eventloop.Step) []store.Record {
 		switch e := e.(type) {
 		case manager.Changed:
 			r := add(changeKind(e), e.App, e.Path, e.ID, changeWords(e))
-			r.From, r.To, r.Failed, r.Action.Verb = e.From.String(), e.To.String(), e.Failure != nil, changeVerb(e)
+			r.From = e.From.String()
+			r.To = e.To.String()
+			r.Failed = e.Failure != nil
+			r.Action.Verb = changeVerb(e)
 		case manager.Finished:
 			add("result", e.App, e.Path, e.ID, i18n.Textf("%s: %s", string(e.Outcome), e.Reason))
 		case manager.Answer:

@@ -264,7 +264,8 @@ func (w *machineWorkers) spec(m manager.Machine) (handler target.Handler, spec t
 	spec.References = map[string]string{}
 	for key, value := range spec.Properties {
 		var found []string
-		if spec.Properties[key], found, err = secret.Resolve(value, lookup); err != nil {
+		spec.Properties[key], found, err = secret.Resolve(value, lookup)
+		if err != nil {
 			return nil, spec, nil, i18n.Errorf("read the property %s of the target %s: %w", key, m.Target, err)
 		}
 		if len(found) > 0 {
@@ -327,13 +328,15 @@ func (w *machineWorkers) data(to brokerAccess, key target.Key) (userdata.Data, e
 	}
 	if w.route != nil {
 		var err error
-		if d.Broker, err = w.route(key, to.settings); err != nil {
+		d.Broker, err = w.route(key, to.settings)
+		if err != nil {
 			return d, err
 		}
 	}
 	if to.accounts != nil {
 		a := account(w.seed, key)
-		d.Broker.User, d.Broker.Password = a.Name, a.Password
+		d.Broker.User = a.Name
+		d.Broker.Password = a.Password
 	}
 	return d, nil
 }
@@ -456,7 +459,8 @@ func (w *machineWorkers) look(life context.Context, m manager.Machine, pause tim
 		if err == nil && (seen.Phase == target.Stopped || seen.Phase == target.Creating) {
 			started = true
 			o := w.observed(ctx, m, h)
-			o.Made, o.Limits = true, cmp.Or(o.Limits, target.DefaultLimits())
+			o.Made = true
+			o.Limits = cmp.Or(o.Limits, target.DefaultLimits())
 			o.Limits.Missing = lookPause // it was just seen, and the next query waits for this one
 			_, err := target.Converge(ctx, handler, spec, target.Up, o)
 			if err != nil && ctx.Err() == nil {

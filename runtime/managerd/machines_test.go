@@ -402,7 +402,8 @@ func TestAStopCutsNothingShort(t *testing.T) { // LC-110
 
 func TestAccountsOfAgents(t *testing.T) {
 	key := target.Key{Domain: "d", App: "shop", Scope: "/vm", Gen: 1}
-	a, again := account([]byte("x"), key), account([]byte("x"), key)
+	a := account([]byte("x"), key)
+	again := account([]byte("x"), key)
 	if a != again {
 		t.Error("the password of a machine changes")
 	}
@@ -526,7 +527,9 @@ func TestAddressAfterARestart(t *testing.T) {
 		next := newBench(t, infra)
 		next.query(ctx, m)
 		settle()
-		if was, is := b.seen.of(b.key(m)), next.seen.of(b.key(m)); is.Address == "" || is.Address != was.Address {
+		was := b.seen.of(b.key(m))
+		is := next.seen.of(b.key(m))
+		if is.Address == "" || is.Address != was.Address {
 			t.Errorf("it was %+v, and is %+v", was, is)
 		}
 	})
@@ -544,7 +547,8 @@ func (unplaced) Observe(context.Context, target.Spec) (target.Machine, error) {
 func TestAMachineOfAnEngineIsOnlyObserved(t *testing.T) {
 	within(t, fake.Script{}, func(ctx context.Context, b *bench, _ *fake.Infra) {
 		var err error
-		if b.targets, err = target.NewRegistry(unplaced{}); err != nil {
+		b.targets, err = target.NewRegistry(unplaced{})
+		if err != nil {
 			t.Fatal(err)
 		}
 		b.restarts = true

@@ -141,10 +141,13 @@ func TestNoticesInOrder(t *testing.T) { // MG-70, MG-73
 	w.sample(t, "hello")
 	id := w.do(t, "hello", manager.DeployAndStart{})
 	w.reach(t, "hello", "everything started", allStarted)
-	at, finished, rev := map[string]lifecycle.State{}, 0, sub.From
+	at := map[string]lifecycle.State{}
+	finished := 0
+	rev := sub.From
 	for finished < 2 {
 		e := <-sub.Events
-		if rev++; e.Rev != rev {
+		rev++
+		if e.Rev != rev {
 			t.Fatalf("revision %d after %d", e.Rev, rev-1)
 		}
 		if e.What == feed.Changed && e.Path != "" {
@@ -202,7 +205,8 @@ func TestPeopleCanReadWhatRuns(t *testing.T) { // MG-50, TG-161
 
 func TestReportsFollow(t *testing.T) { // MG-80, MG-83
 	dir := t.TempDir()
-	in, out := filepath.Join(dir, "in"), filepath.Join(dir, "out")
+	in := filepath.Join(dir, "in")
+	out := filepath.Join(dir, "out")
 	if err := errors.Join(os.Mkdir(in, 0o755), os.WriteFile(filepath.Join(in, "state.tpl"),
 		[]byte("{{#all}}{{path}} {{status}}\n{{/all}}"), 0o600)); err != nil {
 		t.Fatal(err)

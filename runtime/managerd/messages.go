@@ -38,7 +38,9 @@ func (m *Manager) email(ctx context.Context, app string, msg mail.Message) (opti
 	}
 	by, err := m.cfg.Mail(app)
 	if err == nil {
-		msg.At, msg.From, msg.To = m.cfg.Now(), by.From, slices.Concat(msg.To, by.To)
+		msg.At = m.cfg.Now()
+		msg.From = by.From
+		msg.To = slices.Concat(msg.To, by.To)
 		err = by.Send(ctx, msg)
 	}
 	return by.Optional, err

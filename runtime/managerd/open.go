@@ -102,10 +102,12 @@ func start(ctx context.Context, c Config, j *journal, restored fsm.Event) (*Mana
 	if err != nil {
 		return nil, err
 	}
-	if m.executed, err = readExecuted(c.Dir); err != nil {
+	m.executed, err = readExecuted(c.Dir)
+	if err != nil {
 		return nil, err
 	}
-	if m.templates, err = template.Open(filepath.Join(c.Dir, "application-templates")); err != nil {
+	m.templates, err = template.Open(filepath.Join(c.Dir, "application-templates"))
+	if err != nil {
 		return nil, err
 	}
 	if _, err := j.Sweep(m.needed()); err != nil {
@@ -196,7 +198,8 @@ func (m *Manager) run() {
 	m.work.Go(func() {
 		defer close(m.ended)
 		defer stop()
-		if m.why = m.loop.Run(ctx); m.why != nil {
+		m.why = m.loop.Run(ctx)
+		if m.why != nil {
 			m.log.Error("the manager stops because it cannot store its state", "error", m.why)
 		}
 	})

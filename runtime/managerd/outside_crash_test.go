@@ -224,11 +224,12 @@ func (o *outside) boot(s target.Spec) (*machineOf, error) {
 		AnswerEvery: -1,
 	}, nil)
 	m.loop = eventloop.New(core, m, eventloop.Options{Start: core.Start})
-	if m.bus, err = amqp.Open(wired(d.Broker), bus.Identity{
+	m.bus, err = amqp.Open(wired(d.Broker), bus.Identity{
 		Domain: d.Domain,
 		App:    d.App,
 		Scope:  d.Scope,
-	}, m); err != nil {
+	}, m)
+	if err != nil {
 		return nil, err
 	}
 	ctx, stop := context.WithCancel(context.Background()) // it ends with the machine

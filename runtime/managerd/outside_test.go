@@ -35,7 +35,8 @@ func (p *post) Send(_ context.Context, m mail.Message) error {
 func outsideWorld(t *testing.T) (w *world, folder string, letters *post) {
 	t.Helper()
 	t.Setenv("TMPDIR", t.TempDir())
-	folder, letters = t.TempDir(), &post{}
+	folder = t.TempDir()
+	letters = &post{}
 	return newWorld(t, func(c *Config) {
 		c.Folder = func(string) string { return folder }
 		c.Mail = func(string) (mail.Sender, error) {
@@ -191,7 +192,8 @@ func TestOutsideIsExecutedOnce(t *testing.T) {
 	if err := w.executeOnce(t.Context(), e); err == nil {
 		t.Fatal("it was sent")
 	}
-	letters.err, e.Again = nil, true
+	letters.err = nil
+	e.Again = true
 	for range 2 {
 		if err := w.executeOnce(t.Context(), e); err != nil {
 			t.Fatal(err)

@@ -60,7 +60,8 @@ func (w *world) reopen(t *testing.T, handlers ...target.Handler) {
 	t.Helper()
 	w.close(t)
 	var err error
-	if w.config.Targets, err = target.NewRegistry(handlers...); err != nil {
+	w.config.Targets, err = target.NewRegistry(handlers...)
+	if err != nil {
 		t.Fatal(err)
 	}
 	w.open(t)
@@ -181,7 +182,10 @@ func TestAGhostIsNotResurrected(t *testing.T) { // LC-92, D-22
 	}
 	zombie := &odd{machines: w.machines} // it reports that the machine is gone, but its agent still runs
 	var destroyed atomic.Bool
-	zombie.destroy = func(context.Context, target.Spec) error { destroyed.Store(true); return nil }
+	zombie.destroy = func(context.Context, target.Spec) error {
+		destroyed.Store(true)
+		return nil
+	}
 	zombie.observe = func(s target.Spec) (target.Machine, error) {
 		if destroyed.Load() {
 			return w.machines.machine(s.Key, target.Absent), nil
@@ -340,7 +344,8 @@ func TestAMachineDiesMeanwhile(t *testing.T) { // LC-96, LC-112
 	w.reach(t, "hello", "the death is seen", nothing)
 	w.do(t, "hello", manager.DeployAndStart{})
 	w.reach(t, "hello", "everything started on another machine", allStarted)
-	if list, _ = w.machines.List(t.Context(), nil, ""); len(list) != 1 || list[0].Key.Gen != 2 {
+	list, _ = w.machines.List(t.Context(), nil, "")
+	if len(list) != 1 || list[0].Key.Gen != 2 {
 		t.Errorf("machines: %v", list)
 	}
 }

@@ -73,8 +73,10 @@ func runScript(ctx context.Context, path string, env []string) (string, error) {
 	}
 	var out tail
 	cmd := exec.CommandContext(ctx, path)
-	cmd.Dir, cmd.Env = filepath.Dir(path), env
-	cmd.Stdout, cmd.Stderr = &out, &out
+	cmd.Dir = filepath.Dir(path)
+	cmd.Env = env
+	cmd.Stdout = &out
+	cmd.Stderr = &out
 	ownGroup(cmd)
 	cmd.WaitDelay = scriptGrace
 	err = cmd.Run()

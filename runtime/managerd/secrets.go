@@ -48,7 +48,9 @@ func (m *Manager) serveSecrets(ctx context.Context) {
 // answer sends the answer to the queue of the agent that the request names. So an agent that claims to be another one
 // gets nothing.
 func (s *secretServer) answer(request *message.Envelope) {
-	m, want, from := s.m, request.Body.(*message.SecretWant), request.From
+	m := s.m
+	want := request.Body.(*message.SecretWant)
+	from := request.From
 	app, _ := m.App(from.App)
 	if st, _ := app.Status(from.Scope); !st.Machine || request.Domain != m.cfg.Domain {
 		return
@@ -111,7 +113,8 @@ func (s *secretServer) uses(app App) map[string][]model.SecretUse {
 
 // needs reports whether recipes on a machine get a variable of an application, which may be another one.
 func needs(app App, machine string, owner App, u model.SecretUse) bool {
-	g, bound := app.Graph, slices.Contains(app.Bindings[owner.ExportsPrefix], owner.Name)
+	g := app.Graph
+	bound := slices.Contains(app.Bindings[owner.ExportsPrefix], owner.Name)
 	var below func(path string, i *model.Instance) bool
 	below = func(path string, i *model.Instance) bool {
 		c := g.Component(i.Component)

@@ -76,7 +76,10 @@ func (s *sightings) forget(key target.Key) {
 // locate records where a machine is.
 func (s *sightings) locate(key target.Key, seen target.Machine) {
 	if seen.Phase != target.Unknown {
-		s.change(key, func(one *Sighting) { one.ID, one.Address = seen.ID, seen.Address })
+		s.change(key, func(one *Sighting) {
+			one.ID = seen.ID
+			one.Address = seen.Address
+		})
 	}
 }
 
@@ -85,7 +88,9 @@ func (s *sightings) advance(key target.Key, p target.Progress, now time.Time) {
 	s.locate(key, p.Machine)
 	s.change(key, func(one *Sighting) {
 		if activity := activityOf(p); activity != one.Activity {
-			one.Activity, one.Since, one.SetUp = activity, now, p.Act == target.ActDone
+			one.Activity = activity
+			one.Since = now
+			one.SetUp = p.Act == target.ActDone
 		}
 		if p.Act == target.ActAdvance && p.Machine.Phase == target.Stopped && p.Machine.ActivityWords() == "" {
 			one.PoweredOn = one.Since
@@ -120,7 +125,8 @@ func (w *machineWorkers) watchConsole(life context.Context, m manager.Machine) {
 	w.work.Go(func() {
 		defer w.seen.watched.Delete(key)
 		for pause, next := SilentAfter, consolePause; target.Pause(life, pause) == nil && w.silent(m); {
-			pause, next = next, min(2*next, longestConsolePause)
+			pause = next
+			next = min(2*next, longestConsolePause)
 			if lines := w.readConsole(life, m); lines != nil {
 				w.seen.change(key, func(one *Sighting) { one.Console = lines })
 			}

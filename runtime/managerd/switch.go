@@ -73,7 +73,8 @@ func (m *Manager) dial() (err error) {
 		m.bus, err = m.cfg.Bus(id, listener{m})
 		return err
 	}
-	if m.other, err = bus.NewSwitch(m.cfg.Bus, id, listener{m}); err == nil {
+	m.other, err = bus.NewSwitch(m.cfg.Bus, id, listener{m})
+	if err == nil {
 		m.bus = m.other
 	}
 	return err
@@ -95,7 +96,8 @@ func (m *Manager) Switch(ctx context.Context, to Other) (lost []string, err erro
 	if m.other == nil {
 		return nil, i18n.Errorf("switch the broker: Config.Switchable is not set")
 	}
-	before, next := m.machines.brokerAccess(), brokerAccess{to.Broker, to.Accounts}
+	before := m.machines.brokerAccess()
+	next := brokerAccess{to.Broker, to.Accounts}
 	if before.settings.Equal(next.settings) {
 		return nil, nil
 	}
@@ -346,7 +348,8 @@ func (m *Manager) publishOnBus(p fsm.Publish) error {
 	if settings == nil {
 		return nil // the switch is over, so the agent must not use that broker any more
 	}
-	body, msg := *announced, *p.Msg
+	body := *announced
+	msg := *p.Msg
 	body.Settings = settings
 	msg.Body = &body
 	return m.other.PublishEverywhere(p.To, &msg)

@@ -143,9 +143,11 @@ func moving(t *testing.T) (*world, *host) {
 		t.Fatal(err)
 	}
 	w := newWorld(t, func(c *Config) {
-		c.Targets, c.Switchable = targets, true
+		c.Targets = targets
+		c.Switchable = true
 		c.Bus = h.brokers["old:1"].Opener(local.Config{})
-		c.Broker, c.Accounts = bus.Settings{Addresses: []string{"old:1"}}, &users{}
+		c.Broker = bus.Settings{Addresses: []string{"old:1"}}
+		c.Accounts = &users{}
 	})
 	w.sample(t, "lamp")
 	w.do(t, "lamp", manager.DeployAndStart{})
@@ -219,10 +221,12 @@ func TestSwitchUnderLoad(t *testing.T) {
 // quiet waits until no update recipe follows from the start any more.
 func (w *world) quiet(t *testing.T, h *host) {
 	t.Helper()
-	last, since := -1, time.Now()
+	last := -1
+	since := time.Now()
 	wait.True(t, "half a second without a recipe", func() bool {
 		if n := len(h.ran()); n != last {
-			last, since = n, time.Now()
+			last = n
+			since = time.Now()
 		}
 		return time.Since(since) > 500*time.Millisecond
 	})

@@ -36,7 +36,8 @@ type usageQuery struct {
 func (m *Manager) Usage(ctx context.Context, name string) api.Usage {
 	app, _ := m.App(name)
 	return m.usage.collect(ctx, app, func(to message.Target, corr string) error {
-		body, ids := &message.UsageQuery{}, message.NewIDs(corr, 0)
+		body := &message.UsageQuery{}
+		ids := message.NewIDs(corr, 0)
 		return m.bus.Publish(to, &message.Envelope{
 			ID: ids.Next(), Type: body.Type(), Time: m.cfg.Now(), Domain: m.cfg.Domain, Corr: corr, Body: body,
 			From: message.From{Kind: message.FromManager, Epoch: corr, Seq: 1},
@@ -46,7 +47,8 @@ func (m *Manager) Usage(ctx context.Context, name string) api.Usage {
 
 func (u *usageQueries) collect(ctx context.Context, app App, send func(message.Target, string) error) api.Usage {
 	u.expire()
-	usage, asked := api.Usage{}, map[string]*usageQuery{}
+	usage := api.Usage{}
+	asked := map[string]*usageQuery{}
 	for _, s := range app.Statuses {
 		usage[s.Path] = api.Figures{Restarts: s.Crashes}
 		if s.Machine && s.State == lifecycle.DeployedStarted && !s.Unknown && s.Protocol >= message.UsageProtocol {
@@ -90,7 +92,8 @@ func (u *usageQueries) queryFor(agent message.Target) (q *usageQuery, isNew bool
 	if u.last == nil {
 		u.last = map[message.Target]*usageQuery{}
 	}
-	if isNew = u.last[agent] == nil; isNew {
+	isNew = u.last[agent] == nil
+	if isNew {
 		u.last[agent] = &usageQuery{corr: epoch(), sent: time.Now(), answered: make(chan struct{})}
 	}
 	return u.last[agent], isNew

@@ -69,7 +69,8 @@ func (m *Manager) show() {
 			}
 		} else if measure && len(old.Automation.Probes) > 0 {
 			if fresh := m.store.state.Automation(name); !reflect.DeepEqual(fresh, old.Automation) {
-				old.Automation, same = fresh, false
+				old.Automation = fresh
+				same = false
 			}
 		}
 		next[name] = old
@@ -150,7 +151,8 @@ func (m *Manager) SnapshotWithHistory(name string, limit int) (a App, revision u
 func (m *Manager) Wait(ctx context.Context, name string, holds func(App) bool) error {
 	for {
 		m.mu.Lock()
-		app, changed := m.views[name], m.changed
+		app := m.views[name]
+		changed := m.changed
 		m.mu.Unlock()
 		if holds(app) {
 			return nil

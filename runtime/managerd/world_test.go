@@ -56,7 +56,8 @@ func (w *wires) open(id bus.Identity, l bus.Listener) (bus.Bus, error) {
 	defer w.mu.Unlock()
 	own := id.Own()
 	if _, known := w.queues[own]; !known {
-		w.queues[own], w.woken[own] = w.broker.Declare(), make(chan struct{}, 1)
+		w.queues[own] = w.broker.Declare()
+		w.woken[own] = make(chan struct{}, 1)
 		if !id.Manager() {
 			w.broker.Bind(w.queues[own], own)
 		}
@@ -188,11 +189,12 @@ func (m *machines) Create(_ context.Context, s target.Spec) (target.Machine, err
 		}, nil)
 		h.loop = eventloop.New(core, h, eventloop.Options{Start: core.Start})
 		var err error
-		if h.bus, err = m.wires.open(bus.Identity{
+		h.bus, err = m.wires.open(bus.Identity{
 			Domain: s.Key.Domain,
 			App:    s.Key.App,
 			Scope:  s.Key.Scope,
-		}, h); err != nil {
+		}, h)
+		if err != nil {
 			stop()
 			return target.Machine{}, err
 		}
@@ -350,7 +352,8 @@ func (w *world) dying(t testing.TB, n int, after bool) {
 		}
 		return nil
 	}
-	if w.Manager, err = start(t.Context(), w.config.filled(), j, restored); err != nil {
+	w.Manager, err = start(t.Context(), w.config.filled(), j, restored)
+	if err != nil {
 		_ = j.Close()
 		t.Fatal(err)
 	}

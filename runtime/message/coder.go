@@ -31,7 +31,8 @@ func number[T int | int64](c *coder, name string, n *T, needed jsoncodec.Need) {
 		return
 	}
 	var v uint64
-	if c.Count(name, &v, needed); v > 1<<53 {
+	c.Count(name, &v, needed)
+	if v > 1<<53 {
 		c.Fail(name, "%d is too large", v)
 		return
 	}
@@ -40,14 +41,16 @@ func number[T int | int64](c *coder, name string, n *T, needed jsoncodec.Need) {
 
 // signed codes an integer of 32 bits.
 func (c *coder) signed(name string, n *int) {
-	if jsoncodec.Int(&c.Coder, name, n, optional); c.Reading && int(int32(*n)) != *n {
+	jsoncodec.Int(&c.Coder, name, n, optional)
+	if c.Reading && int(int32(*n)) != *n {
 		c.Fail(name, "%d is too large", *n)
 	}
 }
 
 func (c *coder) millis(name string, d *time.Duration) {
 	n := uint64(max(0, d.Milliseconds()))
-	if c.Count(name, &n, optional); n > 1<<40 && c.Reading {
+	c.Count(name, &n, optional)
+	if n > 1<<40 && c.Reading {
 		c.Fail(name, "%d is too long", n)
 	} else if c.Reading {
 		*d = time.Duration(n) * time.Millisecond
@@ -63,13 +66,15 @@ func (c *coder) path(name string, s *string) {
 }
 
 func (c *coder) id(name string, s *string) {
-	if c.Text(name, s); c.Reading && !isID(*s) {
+	c.Text(name, s)
+	if c.Reading && !isID(*s) {
 		c.Fail(name, "%q is not a UUID", *s)
 	}
 }
 
 func (c *coder) oneOf(name string, s *string, words ...string) {
-	if c.Text(name, s); c.Reading && !slices.Contains(words, *s) {
+	c.Text(name, s)
+	if c.Reading && !slices.Contains(words, *s) {
 		c.Fail(name, "%q is not one of %s", *s, strings.Join(words, ", "))
 	}
 }
@@ -84,11 +89,13 @@ func (c *coder) operation(name string, o *lifecycle.Operation) {
 
 func (c *coder) version(name string, v *InstanceVersion) {
 	text := v.String()
-	if c.Opt(name, &text); !c.Reading {
+	c.Opt(name, &text)
+	if !c.Reading {
 		return
 	}
 	var err error
-	if *v, err = ParseInstanceVersion(text); err != nil {
+	*v, err = ParseInstanceVersion(text)
+	if err != nil {
 		c.Fail(name, "%q is not a version", text)
 	}
 }

@@ -12,7 +12,8 @@ func TestSealedSecret(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	id, want := SecretID{App: "shop", Ref: "${secret:db}"}, &SecretWant{Key: key.Public()}
+	id := SecretID{App: "shop", Ref: "${secret:db}"}
+	want := &SecretWant{Key: key.Public()}
 	sealed, err := want.Seal(id, "hunter2")
 	if err != nil || bytes.Contains(sealed, []byte("hunter2")) {
 		t.Fatalf("sealed as %q: %v", sealed, err)

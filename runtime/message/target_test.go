@@ -22,7 +22,10 @@ func TestTargetNames(t *testing.T) {
 		{Exporters("other", "Lb", true), "rbc.default.interapp", "export.Lb", ""},
 	}
 	for _, test := range tests {
-		if e, k, q := test.to.Exchange("default"), test.to.Key(), test.to.Queue("default"); e != test.exchange ||
+		e := test.to.Exchange("default")
+		k := test.to.Key()
+		q := test.to.Queue("default")
+		if e != test.exchange ||
 			k != test.key || q != test.queue {
 			t.Errorf("%+v: %q, %q, %q", test.to, e, k, q)
 		}
@@ -72,7 +75,9 @@ func TestTargetOrder(t *testing.T) {
 
 // IDs are unique UUIDs, and the same for the same epoch and count.
 func TestIDs(t *testing.T) {
-	a, b, c := NewIDs("one", 0), NewIDs("two", 0), NewIDs("one", 2)
+	a := NewIDs("one", 0)
+	b := NewIDs("two", 0)
+	c := NewIDs("one", 2)
 	seen := map[string]bool{}
 	for range 1000 {
 		for _, id := range []string{a.Next(), b.Next()} {
@@ -115,7 +120,8 @@ func TestWhyInWords(t *testing.T) {
 }
 
 func TestDigestOrder(t *testing.T) {
-	x, y := [2]string{"/a", "A"}, [2]string{"/b", "B"}
+	x := [2]string{"/a", "A"}
+	y := [2]string{"/b", "B"}
 	if Digest([][2]string{x, y}) != Digest([][2]string{y, x}) || Digest([][2]string{x}) == Digest([][2]string{y}) {
 		t.Error("a digest depends on the order, or on nothing")
 	}

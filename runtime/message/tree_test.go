@@ -13,13 +13,18 @@ import (
 // tower returns a tree with two branches of n nested instances, with all fields set.
 func tower(height int) *model.Instance {
 	root := sampleTree()
-	left, right := root.Children[0], root.Children[0]
+	left := root.Children[0]
+	right := root.Children[0]
 	for k := 2; k < height; k++ {
-		one, two := sampleTree(), sampleTree()
-		one.Name, one.Children = fmt.Sprintf("l%d", k), nil
-		two.Name, two.Children = fmt.Sprintf("r%d", k), nil
+		one := sampleTree()
+		two := sampleTree()
+		one.Name = fmt.Sprintf("l%d", k)
+		one.Children = nil
+		two.Name = fmt.Sprintf("r%d", k)
+		two.Children = nil
 		left.Children, right.Children = append(left.Children, one), append(right.Children, two)
-		left, right = one, two
+		left = one
+		right = two
 	}
 	return root
 }
@@ -55,7 +60,9 @@ func TestDeepTrees(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if one, two := root(b), root(back.Body); !reflect.DeepEqual(one, two) {
+			one := root(b)
+			two := root(back.Body)
+			if !reflect.DeepEqual(one, two) {
 				t.Errorf("%d instances above each other changed on the way: %d came back of %d",
 					height, count(two), count(one))
 			}

@@ -102,7 +102,8 @@ func (c Codec) Encode(e *Envelope) ([]byte, error) {
 	if !ok {
 		return nil, &Error{Reason: ErrUnknownType, Detail: fmt.Sprintf("bodies of type %T cannot be encoded", e.Body)}
 	}
-	head, version := *e, Version
+	head := *e
+	version := Version
 	head.Type = b.Type()
 	w := &coder{jsoncodec.NewWriter(rules)}
 	number(w, "v", &version, required)
@@ -131,18 +132,23 @@ func (c Codec) Decode(data []byte) (*Envelope, error) {
 	if err != nil {
 		return nil, &Error{Reason: ErrSyntax, Detail: err.Error()}
 	}
-	e, version, r := &Envelope{}, 0, &coder{reader}
-	if number(r, "v", &version, required); r.Err() == nil && version != Version {
+	e := &Envelope{}
+	version := 0
+	r := &coder{reader}
+	number(r, "v", &version, required)
+	if r.Err() == nil && version != Version {
 		return nil, &Error{Reason: ErrVersion, Detail: fmt.Sprintf("version %d instead of %d", version, Version)}
 	}
-	if e.walk(r); r.Err() == nil {
+	e.walk(r)
+	if r.Err() == nil {
 		create := newBodies[e.Type]
 		if create == nil {
 			return nil, &Error{Reason: ErrUnknownType, Type: e.Type, Detail: "the type is unknown to this version"}
 		}
 		b := create()
 		r.Object("body", required, func() { b.walk(r) })
-		if e.Body = b; r.Err() == nil && b.Type() != e.Type {
+		e.Body = b
+		if r.Err() == nil && b.Type() != e.Type {
 			r.Fail("type", "the body is one of %s", b.Type())
 		}
 	}
@@ -155,14 +161,16 @@ func (c Codec) Decode(data []byte) (*Envelope, error) {
 // walk codes everything except the body.
 func (e *Envelope) walk(c *coder) {
 	c.id("id", &e.ID)
-	if c.Text("type", &e.Type); c.Reading && !isType(e.Type) {
+	c.Text("type", &e.Type)
+	if c.Reading && !isType(e.Type) {
 		c.Fail("type", "%q is not a message type", e.Type)
 	}
 	c.Time("time", &e.Time, required)
 	c.Text("domain", &e.Domain)
 	c.Object("from", required, func() { e.From.walk(c) })
 	c.Opt("corr", &e.Corr)
-	if c.Opt("cause", &e.Cause); c.Reading && e.Cause != "" && !isID(e.Cause) {
+	c.Opt("cause", &e.Cause)
+	if c.Reading && e.Cause != "" && !isID(e.Cause) {
 		c.Fail("cause", "%q is not a UUID", e.Cause)
 	}
 	c.Opt("trace", &e.Trace)
@@ -179,7 +187,8 @@ func (f *From) walk(c *coder) {
 		c.path("scope", &f.Scope)
 	}
 	c.Text("epoch", &f.Epoch)
-	if c.Count("seq", &f.Seq, required); c.Reading && f.Seq == 0 {
+	c.Count("seq", &f.Seq, required)
+	if c.Reading && f.Seq == 0 {
 		c.Fail("seq", "begins with 1")
 	}
 }

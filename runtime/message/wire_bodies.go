@@ -12,7 +12,8 @@ func (b *InstanceRemove) walk(c *coder) {
 
 func (b *InstanceRequest) walk(c *coder) {
 	c.path("path", &b.Path)
-	if c.state("status", &b.Status); c.Reading && !b.Status.Requestable() {
+	c.state("status", &b.Status)
+	if c.Reading && !b.Status.Requestable() {
 		c.Fail("status", "%s cannot be requested", b.Status)
 	}
 	c.files("files", &b.Files, omitempty)
@@ -36,7 +37,8 @@ func (b *InstanceDrain) walk(c *coder) {
 
 func (b *InstanceWeight) walk(c *coder) {
 	c.path("path", &b.Path)
-	if number(c, "weight", &b.Weight, optional); c.Reading && b.Weight > MaxWeight {
+	number(c, "weight", &b.Weight, optional)
+	if c.Reading && b.Weight > MaxWeight {
 		c.Fail("weight", "%d is more than %d", b.Weight, MaxWeight)
 	}
 	c.Flag("reset", &b.Reset, omitempty)

@@ -87,7 +87,8 @@ func (c *coder) tree(name string, root **model.Instance) {
 // to rest.
 func (c *coder) node(p **model.Instance, parent string, generations int, rest *[]below) {
 	i := jsoncodec.New(&c.Coder, p)
-	if c.Text("name", &i.Name); c.Reading && strings.Contains(i.Name, "/") {
+	c.Text("name", &i.Name)
+	if c.Reading && strings.Contains(i.Name, "/") {
 		c.Fail("name", "%q contains a slash", i.Name)
 	}
 	c.Text("component", &i.Component)
@@ -99,12 +100,14 @@ func (c *coder) node(p **model.Instance, parent string, generations int, rest *[
 		c.Text("name", &o.Name)
 		c.String("value", &o.Value, optional)
 	})
-	if c.Opt("status", &i.State); c.Reading && i.State != "" {
+	c.Opt("status", &i.State)
+	if c.Reading && i.State != "" {
 		if _, err := lifecycle.ParseState(i.State); err != nil {
 			c.Fail("status", "%q is not a state", i.State)
 		}
 	}
-	path, nested := parent+"/"+i.Name, i.Children
+	path := parent + "/" + i.Name
+	nested := i.Children
 	if generations == 1 && !c.Reading {
 		for _, child := range nested {
 			*rest = append(*rest, below{path, child})
@@ -123,7 +126,9 @@ func (c *coder) graph(g **model.Graph) {
 	var facets []*model.Facet
 	var policies map[string]model.Policy
 	if !c.Reading {
-		components, facets, policies = (*g).Components(), (*g).Facets(), (*g).Policies()
+		components = (*g).Components()
+		facets = (*g).Facets()
+		policies = (*g).Policies()
 	}
 	list(c, "components", &components, required, func(p **model.Component) {
 		t := jsoncodec.New(&c.Coder, p)
@@ -194,7 +199,8 @@ func (c *coder) refs(name string, l *[]model.Ref) {
 	for _, r := range *l {
 		names = append(names, r.Name)
 	}
-	if c.Texts(name, &names, omitempty); c.Reading {
+	c.Texts(name, &names, omitempty)
+	if c.Reading {
 		for _, s := range names {
 			*l = append(*l, model.Ref{Name: s})
 		}
@@ -218,7 +224,8 @@ func (c *coder) vars(name string, l *[]model.Variable) {
 			keys := c.Keys()
 			*l = make([]model.Variable, len(keys))
 			for i, key := range keys {
-				if (*l)[i].Name = key; key == "" {
+				(*l)[i].Name = key
+				if key == "" {
 					c.Fail(key, "a variable has no name")
 				}
 			}

@@ -42,7 +42,8 @@ func (b *MessagingSwitch) walk(c *coder) {
 	c.Text("type", &b.Kind)
 	jsoncodec.Map(&c.Coder, "settings", &b.Settings, required, func(key string, value *string) {
 		set := true
-		if c.Maybe(key, &set, value); c.Reading && (key == "" || !set) {
+		c.Maybe(key, &set, value)
+		if c.Reading && (key == "" || !set) {
 			c.Fail(key, "has no name or no value")
 		}
 	})
@@ -55,17 +56,20 @@ func (c *coder) files(name string, l *[]File, n jsoncodec.Need) {
 		c.fileName("name", &f.Name)
 		c.digest("sha256", &f.SHA256)
 		number(c, "size", &f.Size, required)
-		if c.Text("mode", &f.Mode); c.Reading && !IsMode(f.Mode) {
+		c.Text("mode", &f.Mode)
+		if c.Reading && !IsMode(f.Mode) {
 			c.Fail("mode", "%q is not one of 0644, 0755, other permissions, link, pack", f.Mode)
 		}
-		if c.Bytes("data", &f.Data, omitempty); c.Reading && f.Data != nil && int64(len(f.Data)) != f.Size {
+		c.Bytes("data", &f.Data, omitempty)
+		if c.Reading && f.Data != nil && int64(len(f.Data)) != f.Size {
 			c.Fail("data", "has %d bytes, not %d", len(f.Data), f.Size)
 		}
 	})
 }
 
 func (c *coder) fileName(name string, s *string) {
-	if c.Text(name, s); c.Reading {
+	c.Text(name, s)
+	if c.Reading {
 		if reason := BadName(*s); reason != "" {
 			c.Fail(name, "%q %s", *s, reason)
 		}
@@ -73,7 +77,8 @@ func (c *coder) fileName(name string, s *string) {
 }
 
 func (c *coder) digest(name string, s *string) {
-	if c.Text(name, s); c.Reading && !IsSHA256(*s) {
+	c.Text(name, s)
+	if c.Reading && !IsSHA256(*s) {
 		c.Fail(name, "%q is not a SHA-256 digest", *s)
 	}
 }

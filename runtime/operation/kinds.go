@@ -37,7 +37,8 @@ var Kinds = phrase.Standard.With(phrase.Kinds{
 		Read: func(v reflect.Value, text string) bool {
 			names := strings.Split(text, ",")
 			for i, n := range names {
-				if names[i] = strings.TrimSpace(n); names[i] == "" {
+				names[i] = strings.TrimSpace(n)
+				if names[i] == "" {
 					return false
 				}
 			}
@@ -99,9 +100,11 @@ func writeInstance(op Add) string {
 }
 
 func readInstance(op *Add, text string) bool {
-	path, component := text, ""
+	path := text
+	component := ""
 	if i := strings.LastIndex(text, " as "); i >= 0 {
-		path, component = strings.TrimSpace(text[:i]), strings.TrimSpace(text[i+4:])
+		path = strings.TrimSpace(text[:i])
+		component = strings.TrimSpace(text[i+4:])
 	}
 	i := strings.LastIndexByte(path, '/')
 	if component == "" || i < 0 || i == len(path)-1 || path[0] != '/' || strings.Contains(path, "//") {

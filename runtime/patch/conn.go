@@ -127,7 +127,8 @@ func (c *Conn) sendFile(f File) (err error) {
 		return i18n.Errorf("the name %q is not valid UTF-8", f.Path)
 	}
 	if f.Kind == Regular && f.Source != "" {
-		if f.Content, err = os.ReadFile(f.Source); err != nil {
+		f.Content, err = os.ReadFile(f.Source)
+		if err != nil {
 			return err
 		}
 	}

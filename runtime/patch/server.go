@@ -132,7 +132,8 @@ func (c *session) take(ctx context.Context, r request, content io.Reader) {
 }
 
 func (c *session) call(ctx context.Context, r request) (answer response, err error) {
-	switch answer.ID = r.ID; r.Op {
+	answer.ID = r.ID
+	switch r.Op {
 	case opPrograms:
 		answer.Programs, err = c.Processes.Programs(ctx)
 	case opRestart:

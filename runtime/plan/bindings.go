@@ -48,7 +48,8 @@ func (m *maker) predecessors(n added) (numbers []int) {
 
 // succeeds reports whether a new and a removed tree have bindings with a common prefix, for a common component.
 func (m *maker) succeeds(n added, g gone) bool {
-	was, is := m.have.Graph, m.want.App.Graph
+	was := m.have.Graph
+	is := m.want.App.Graph
 	for _, old := range bindings(was, g.old) {
 		for _, now := range bindings(is, n.decl) {
 			exported := func(prefix string) bool { return bind.Publishes(is, is.Component(now.Component), prefix) }
@@ -89,9 +90,11 @@ func (m *maker) findReruns() {
 			continue
 		}
 		if r, found := m.rerunOf(path, i.Component); found {
-			m.reruns, m.upgraded[path] = append(m.reruns, r), true
+			m.reruns = append(m.reruns, r)
+			m.upgraded[path] = true
 			same := func(other restart) bool { return other.path == path }
-			m.restarts, m.reloads = slices.DeleteFunc(m.restarts, same), slices.DeleteFunc(m.reloads, same)
+			m.restarts = slices.DeleteFunc(m.restarts, same)
+			m.reloads = slices.DeleteFunc(m.reloads, same)
 			m.outdated = slices.DeleteFunc(m.outdated, func(other string) bool { return other == path })
 			delete(m.restartAt, path)
 		}
@@ -120,7 +123,9 @@ func (m *maker) rerunOf(path, component string) (r rerun, found bool) {
 		}
 		r.reason = cmp.Or(r.reason, i18n.Textf("it gets %s from %s instead of %s",
 			need.Prefix, to[0].path, from[0].path))
-		r.path, r.from, r.to = path, append(r.from, from...), append(r.to, to...)
+		r.path = path
+		r.from = append(r.from, from...)
+		r.to = append(r.to, to...)
 	}
 	return r, r.path != ""
 }
@@ -137,7 +142,8 @@ func (m *maker) exporters(importer, component, prefix string) (before, after []e
 		return append(list, exporter{path, i.Component, consumers != nil})
 	}
 	for path, i := range model.Walk(m.have.Instances) {
-		if before = add(before, m.have.Graph, path, i); m.goes(path) {
+		before = add(before, m.have.Graph, path, i)
+		if m.goes(path) {
 			continue
 		}
 		if at := slices.IndexFunc(m.revalued, func(r revalued) bool { return r.path == path }); at >= 0 {
@@ -175,7 +181,8 @@ func (m *maker) startJobs() {
 			case s.Kind == Remove && slices.ContainsFunc(r.from, concerns):
 				after = append(after, s.Number)
 			case s.Kind == Start && slices.ContainsFunc(slices.Concat(r.from, r.to), concerns):
-				after, s.Gate = append(after, s.Number), true
+				after = append(after, s.Number)
+				s.Gate = true
 			}
 		}
 		m.start(r.path, i18n.Textf("%s, so it runs again", r.reason), after...)

@@ -70,7 +70,8 @@ func (o *orderer) conflict(result search.Result) *Conflict {
 
 // reasons explains what a line forbids.
 func (o *orderer) reasons(obstacle search.Obstacle) []i18n.Text {
-	l, count := o.written(o.problem.Lines[obstacle.Line]), obstacle.Count
+	l := o.written(o.problem.Lines[obstacle.Line])
+	count := obstacle.Count
 	effect := map[rollout.Kind]i18n.Text{
 		rollout.AtLeast:      i18n.Textf("only %d %s would serve", count.Serving, l.Subject),
 		rollout.AtMost:       i18n.Textf("%d %s would run", count.Running, l.Subject),
@@ -191,9 +192,11 @@ func (c *Conflict) cures(want Want, have Have, lines []rollout.Line) (cures []Cu
 		return slices.DeleteFunc(slices.Clone(lines), func(other rollout.Line) bool { return other.Number == l.Number })
 	}
 	const mostEdits = 4
-	editable, command := c.Lines[:min(mostEdits, len(c.Lines))], "push --at-once"
+	editable := c.Lines[:min(mostEdits, len(c.Lines))]
+	command := "push --at-once"
 	if want.Back { // the files of a release cannot be changed
-		editable, command = nil, "back --at-once"
+		editable = nil
+		command = "back --at-once"
 	}
 	for _, l := range editable {
 		surged := func(other rollout.Line) bool { return isSurge(other) && other.Subject == l.Subject }

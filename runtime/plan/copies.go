@@ -19,7 +19,8 @@ const mostDigits = 9
 // asNamed renames the copies in files to their existing names. The name of a copy depends on the count: web for one,
 // web1 for four, web01 for ten. A changed count must not replace the copies that stay.
 func asNamed(files, have []*model.Instance) []*model.Instance {
-	there, taken := byName(have), byName(files)
+	there := byName(have)
+	taken := byName(files)
 	var named []*model.Instance
 	for at, i := range files {
 		if there[i.Name] != nil {
@@ -34,8 +35,11 @@ func asNamed(files, have []*model.Instance) []*model.Instance {
 					named = append(named, files...)
 				}
 				same := *i
-				same.Name, same.Count = name, max(i.Count, old.Count) // if it is replaced, it still is a copy
-				named[at], taken[name] = &same, &same
+				// if it is replaced, it still is a copy
+				same.Name = name
+				same.Count = max(i.Count, old.Count)
+				named[at] = &same
+				taken[name] = &same
 				break
 			}
 		}
@@ -61,7 +65,8 @@ func RenamedCopies(files []*model.Instance, statuses []manager.Status) map[strin
 	visit = func(inFiles, inRun string, list []*model.Instance) {
 		there := byName(children[inRun])
 		for k, i := range asNamed(list, children[inRun]) {
-			file, run := inFiles+"/"+list[k].Name, inRun+"/"+i.Name
+			file := inFiles + "/" + list[k].Name
+			run := inRun + "/" + i.Name
 			if there[i.Name] == nil {
 				continue
 			}
@@ -84,7 +89,8 @@ func AsDeployed(files []*model.Instance, statuses []manager.Status) []*model.Ins
 	var rename func(above string, list []*model.Instance) []*model.Instance
 	rename = func(above string, list []*model.Instance) (named []*model.Instance) {
 		for _, i := range list {
-			same, inFiles := *i, above+"/"+i.Name
+			same := *i
+			inFiles := above + "/" + i.Name
 			if run := renamed[inFiles]; run != "" {
 				same.Name = run[len(model.Parent(run))+1:]
 			}
@@ -121,14 +127,16 @@ func CopyNotes(app *model.Application, statuses []manager.Status) (notes []planl
 
 // otherNames returns the names that a copy would have with other counts.
 func otherNames(i *model.Instance) []string {
-	base, number := i.Name, 1
+	base := i.Name
+	number := 1
 	if i.Count > 1 {
 		at := max(0, len(i.Name)-len(strconv.Itoa(i.Count)))
 		n, err := strconv.Atoi(i.Name[at:])
 		if err != nil {
 			return nil // it was renamed
 		}
-		base, number = i.Name[:at], n
+		base = i.Name[:at]
+		number = n
 	}
 	var names []string
 	if number == 1 {

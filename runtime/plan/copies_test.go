@@ -45,7 +45,8 @@ func TestAnotherCountKeepsCopies(t *testing.T) {
 		{[]int{4, 1, 2}, "add /web2"},
 		{[]int{3, 3}, ""},
 	} {
-		have, files := tier(c.counts[0]), tier(c.counts[0])
+		have := tier(c.counts[0])
+		files := tier(c.counts[0])
 		got := ""
 		for _, count := range c.counts[1:] {
 			var statuses []manager.Status
@@ -75,7 +76,8 @@ func TestAnotherCountKeepsCopies(t *testing.T) {
 					have = without(have, s.Path[1:])
 				}
 			}
-			got, files = strings.Join(steps, " "), now
+			got = strings.Join(steps, " ")
+			files = now
 		}
 		if got != c.want {
 			t.Errorf("counts %v: %q, want %q", c.counts, got, c.want)

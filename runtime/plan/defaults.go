@@ -28,7 +28,8 @@ func (o *orderer) findFloors() {
 	members := map[string][]int{}
 	for k, m := range o.members {
 		p := m.example()
-		g, c := o.graphOf(p), p.decl.Component
+		g := o.graphOf(p)
+		c := p.decl.Component
 		if !g.IsMachine(g.Component(c)) && !g.Policy(c).Job && o.hasDefaults(c) {
 			members[c] = append(members[c], k)
 		}
@@ -42,7 +43,10 @@ func (o *orderer) findFloors() {
 
 // floorOf returns how many instances of a component should keep serving; 0 if none can stand in for another.
 func (o *orderer) floorOf(members []int) int {
-	all, able, changes, units := 0, 0, false, map[*unit]bool{}
+	all := 0
+	able := 0
+	changes := false
+	units := map[*unit]bool{}
 	for _, k := range members {
 		m := o.members[k]
 		stays := !m.group.Temporary && (m.after || m.group.Change == search.Keep)
@@ -70,7 +74,8 @@ func (o *orderer) floorOf(members []int) int {
 func (o *orderer) defaultLines(moves []search.Move) (lines []rollout.Line) {
 	for k, f := range o.problem.Floors {
 		if !slices.ContainsFunc(moves, func(m search.Move) bool { return slices.Contains(m.Below, k) }) {
-			subject, amount := rollout.Subject{Type: f.Component}, rollout.Amount{N: f.Serving}
+			subject := rollout.Subject{Type: f.Component}
+			amount := rollout.Amount{N: f.Serving}
 			lines = append(lines, rollout.Line{Kind: rollout.AtLeast, Subject: subject, Amount: amount})
 		}
 	}
@@ -79,12 +84,15 @@ func (o *orderer) defaultLines(moves []search.Move) (lines []rollout.Line) {
 
 // countStates fills o.serving, o.rolling and o.staying.
 func (o *orderer) countStates() {
-	o.serving, o.rolling, o.staying = map[string]int{}, map[string]int{}, map[string]int{}
+	o.serving = map[string]int{}
+	o.rolling = map[string]int{}
+	o.staying = map[string]int{}
 	for _, s := range o.have.Statuses {
 		if s.Machine || !o.serves(s.Path) {
 			continue
 		}
-		if o.serving[s.Component]++; o.restarted(s.Path) || o.replaces(o.machineOf(s.Path)) {
+		o.serving[s.Component]++
+		if o.restarted(s.Path) || o.replaces(o.machineOf(s.Path)) {
 			o.rolling[s.Component]++
 		}
 		if !o.goes(s.Path) {

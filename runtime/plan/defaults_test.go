@@ -47,11 +47,14 @@ func TestStartingInstanceIsPartOfTheBatch(t *testing.T) {
 		s.Advance(time.Second)
 		s.backends = []string{"/web2/worker"}
 		p := s.push(next)
-		if s.Advance(20 * time.Second); s.Running("/web1") == "" || s.Running("/front")+s.Running("/web2") != "" {
+		s.Advance(20 * time.Second)
+		if s.Running("/web1") == "" || s.Running("/front")+s.Running("/web2") != "" {
 			t.Fatalf("the recipes are %q:\n%s", s.Runs, p)
 		}
 		s.Hold = false
-		s.serves["/web1/worker"], s.code["/web1/worker"] = "b", "b" // what the held recipes do
+		// what the held recipes do
+		s.serves["/web1/worker"] = "b"
+		s.code["/web1/worker"] = "b"
 		s.End("/web1", agent.Ended{})
 		s.expect(manager.RolloutDone, strings.Repeat(next.Recipes[0].Files[2].SHA256[:1], 2))
 	}
@@ -65,7 +68,8 @@ func live(w plan.Want, lines ...string) plan.Want {
 // R31: the last serving instance waits for a lost one, whether the plan, only the manager or nobody knows of the loss.
 func TestLastInstanceWaitsForALostOne(t *testing.T) {
 	for _, knows := range []string{"plan", "manager", "nobody"} {
-		s, next := newSite(t, release("a", 80, 2)), release("b", 80, 2)
+		s := newSite(t, release("a", 80, 2))
+		next := release("b", 80, 2)
 		p := plan.Make(next, have(s.Harness, nil))
 		journal := s.Kill("/web2")
 		if knows != "nobody" {

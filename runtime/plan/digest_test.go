@@ -25,7 +25,9 @@ func TestDigest(t *testing.T) {
 		}
 		for k := range p.Steps {
 			worded := edited(p, k, func(s *plan.Step) {
-				s.Reason, s.Detail, s.Destroy = "another reason", "more", !s.Destroy
+				s.Reason = "another reason"
+				s.Detail = "more"
+				s.Destroy = !s.Destroy
 			})
 			if worded.Digest() != digest {
 				t.Fatalf("replay with ROBOCONF_SEED=%d: the words of step %d count:\n%s", first+n, k+1, p)
@@ -43,7 +45,8 @@ func TestDigest(t *testing.T) {
 // randomPlan returns the plan of a random change. Equal seeds give equal plans, with maps that are built anew.
 func randomPlan(seed uint64) plan.Plan {
 	chance := rand.New(rand.NewPCG(seed, 3))
-	old, now := random(chance), random(chance)
+	old := random(chance)
+	now := random(chance)
 	var statuses []manager.Status
 	for path, i := range model.Walk(old.Instances) {
 		state := []lifecycle.State{
@@ -79,7 +82,8 @@ func changes(p plan.Plan, k int) map[string]plan.Plan {
 		"prerequisite": edited(p, k, func(s *plan.Step) { s.After = append(slices.Clone(s.After), 99) }),
 		"content":      edited(p, k, func(s *plan.Step) { s.Op = otherContent(s.Op) }),
 	}
-	without, refused := p, p
+	without := p
+	refused := p
 	without.Steps = slices.Delete(slices.Clone(p.Steps), k, k+1)
 	refused.Refused = append(slices.Clone(p.Refused), plan.Refusal{Kind: plan.Add, Path: p.Steps[k].Path})
 	all["presence"], all["refusal"] = without, refused

@@ -69,7 +69,8 @@ func newPuzzle(chance *rand.Rand) (z puzzle) {
 			Amount:  rollout.Amount{N: 1 + chance.IntN(4)},
 		}
 		if l.Kind >= rollout.NeverWith {
-			l.Subject, l.Other = subject(3), subject(3)
+			l.Subject = subject(3)
+			l.Other = subject(3)
 		}
 		// An instance cannot wait for itself.
 		circular := l.Kind == rollout.NeverWithout && slices.ContainsFunc(z.pieces, func(p piece) bool {
@@ -87,7 +88,8 @@ func (p piece) is(typ string) bool { return p.component == typ || typ == "F" && 
 
 func (z puzzle) all(release int) (at position) {
 	for k, p := range z.pieces {
-		if at[k].runs = p.exists[release]; p.changes {
+		at[k].runs = p.exists[release]
+		if p.changes {
 			at[k].release = release
 		}
 	}
@@ -116,7 +118,8 @@ func (z puzzle) valid(at position, lines []rollout.Line) bool {
 			slices.ContainsFunc(z.pieces, func(p piece) bool { return p.is(s.Type) && p.changes })
 	}
 	return !slices.ContainsFunc(lines, func(l rollout.Line) bool {
-		a, b := z.count(at, l.Subject), z.count(at, l.Other)
+		a := z.count(at, l.Subject)
+		b := z.count(at, l.Other)
 		broken := []bool{a < l.Amount.N, a > l.Amount.N, a > 0 && b > 0, a > 0 && b == 0}
 		return broken[l.Kind-1] && applies(l.Subject) && applies(l.Other)
 	})
@@ -129,12 +132,15 @@ func (z puzzle) solvable(lines []rollout.Line) bool {
 		if seen[at] {
 			return false
 		}
-		if seen[at] = true; !z.valid(at, lines) {
+		seen[at] = true
+		if !z.valid(at, lines) {
 			return false
 		}
 		for k, p := range z.pieces {
-			toggled, upgraded := at, at
-			toggled[k].runs, upgraded[k].release = !at[k].runs, 1
+			toggled := at
+			upgraded := at
+			toggled[k].runs = !at[k].runs
+			upgraded[k].release = 1
 			if at == z.all(1) || p.changes && !at[k].runs && visit(upgraded) || visit(toggled) {
 				return true
 			}
@@ -149,7 +155,8 @@ func (z puzzle) files(release int) plan.Want {
 	components := []*model.Component{fsmtest.Component("VM target")}
 	var tree, recipes, text []string
 	for k, p := range z.pieces {
-		if tree = append(tree, fmt.Sprintf("/%d VM", k)); p.exists[release] {
+		tree = append(tree, fmt.Sprintf("/%d VM", k))
+		if p.exists[release] {
 			tree = append(tree, fmt.Sprintf("/%d/x %s", k, p.component))
 		}
 		if k > 0 && z.pieces[k-1] == p {
@@ -183,7 +190,8 @@ func withLines(w plan.Want, lines ...string) plan.Want {
 // The planner has a plan exactly if some order exists. Its plans keep the invariants on the state machines, in a random
 // order of messages. Its conflicts have the fewest lines.
 func TestPlannerAgreesWithExhaustiveSearch(t *testing.T) {
-	count, answers := 5000, map[bool]int{}
+	count := 5000
+	answers := map[bool]int{}
 	if testing.Short() {
 		count = 300
 	}
@@ -200,8 +208,9 @@ func TestPlannerAgreesWithExhaustiveSearch(t *testing.T) {
 			}
 		}
 	}
-	if t.Logf("%d have an order, %d none",
-		answers[true], answers[false]); min(answers[true], answers[false]) < count/10 {
+	t.Logf("%d have an order, %d none",
+		answers[true], answers[false])
+	if min(answers[true], answers[false]) < count/10 {
 		t.Error("one of the answers is too rare")
 	}
 }
@@ -229,7 +238,8 @@ func (z puzzle) check(chance *rand.Rand) (problem string) {
 		return ""
 	}
 	at := z.all(0)
-	b.Next, b.Recipe = chance.IntN, func(r agent.Run) agent.Ended {
+	b.Next = chance.IntN
+	b.Recipe = func(r agent.Run) agent.Ended {
 		i := &at[r.View.Path[1]-'0']
 		switch {
 		case len(r.Files()) > 0:

@@ -15,7 +15,9 @@ import (
 // withDeployedModes returns the wanted recipes with the modes that their scripts have in the deployment. Agents make
 // all scripts executable, so these modes mean nothing, but the versions of deployed instances contain them.
 func withDeployedModes(want Want, have Have) []manager.Recipe {
-	g, deployed, list := want.App.Graph, filesOf(have.Recipes), slices.Clone(want.Recipes)
+	g := want.App.Graph
+	deployed := filesOf(have.Recipes)
+	list := slices.Clone(want.Recipes)
 	for k, r := range want.Recipes {
 		if c := g.Component(r.Component); c == nil || !strings.EqualFold(g.Installer(c), "script") {
 			continue
@@ -113,8 +115,10 @@ func filesOf(list []manager.Recipe) map[string]map[string]message.File {
 // changedFiles returns the names of changed files for each component that uses them: its own files, else those of the
 // component that it extends (PL-10). Parsed probes are left out, because users do not write them.
 func changedFiles(have Have, want Want) (map[string][]string, map[changedFile]changeKind) {
-	before, after := filesOf(have.Recipes), filesOf(want.Recipes)
-	changed, kinds := map[string][]string{}, map[changedFile]changeKind{}
+	before := filesOf(have.Recipes)
+	after := filesOf(want.Recipes)
+	changed := map[string][]string{}
+	kinds := map[changedFile]changeKind{}
 	for _, c := range want.App.Graph.Components() {
 		old := map[string]message.File(nil)
 		if was := have.Graph.Component(c.Name); was != nil {

@@ -16,7 +16,9 @@ func TestModes(t *testing.T) {
 	withModes := func(code, script, program string) plan.Want {
 		w := release(code, 80, 2)
 		list := w.Recipes[0].Files
-		list[0].Mode, list[1].Mode, list[2].Mode = script, script, program
+		list[0].Mode = script
+		list[1].Mode = script
+		list[2].Mode = program
 		return w
 	}
 	for deployed, other := range map[string]string{"0644": "0755", "0755": "0644"} {
@@ -46,8 +48,10 @@ func largeRelease(code string, size int64) plan.Want {
 // MS-67: no worker is drained before all have their files, also with a slow agent or a manager that is killed.
 func TestFilesTravelBeforeAnythingStops(t *testing.T) {
 	for events, more := 0, true; more && events < 20; events++ {
-		s, next := newSite(t, release("a", 80, 2)), largeRelease("b", 1<<20)
-		s.Slow, s.Sent = fsmtest.Key(fsmtest.App, "/web2"), nil
+		s := newSite(t, release("a", 80, 2))
+		next := largeRelease("b", 1<<20)
+		s.Slow = fsmtest.Key(fsmtest.App, "/web2")
+		s.Sent = nil
 		s.push(next)
 		for range events {
 			more = s.Move()
@@ -55,7 +59,8 @@ func TestFilesTravelBeforeAnythingStops(t *testing.T) {
 		s.restartManager(false)
 		s.expect(manager.RolloutDone, "bb")
 
-		asked, fetched := map[string]bool{}, map[string]bool{}
+		asked := map[string]bool{}
+		fetched := map[string]bool{}
 		for _, e := range s.Sent {
 			switch b := e.Body.(type) {
 			case *message.FilesFetch:

@@ -79,7 +79,8 @@ func (o *orderer) graphOf(p part) *model.Graph {
 
 // findGroups fills o.groups, o.members, and the groups and members of o.problem.
 func (o *orderer) findGroups() {
-	byKey, membersAt := map[string]*group{}, map[string][]int{}
+	byKey := map[string]*group{}
+	membersAt := map[string][]int{}
 	for _, u := range o.units { // parents come first
 		key := fmt.Appendln(nil, o.change(u), o.rankOf(u), u.first, u.moves, u.surgeOf != "", u.restartable(),
 			u.replaces, u.onlyCopies(), len(u.gone), len(u.added), len(u.before))
@@ -95,8 +96,10 @@ func (o *orderer) findGroups() {
 				Group: search.Group{Change: o.change(u), First: u.first, Temporary: u.surgeOf != ""},
 			}
 			g.Early = g.rank == rankSurplus && g.Change == search.Remove
-			g.Before, g.After = o.addMembers(g, u.before, false, membersAt), o.addMembers(g, u.after, true, membersAt)
-			byKey[string(key)], o.groups = g, append(o.groups, g)
+			g.Before = o.addMembers(g, u.before, false, membersAt)
+			g.After = o.addMembers(g, u.after, true, membersAt)
+			byKey[string(key)] = g
+			o.groups = append(o.groups, g)
 		}
 		g.units = append(g.units, u)
 		for k, m := range slices.Concat(g.Before, g.After) {
@@ -109,7 +112,9 @@ func (o *orderer) findGroups() {
 	for _, g := range o.groups {
 		// The canaries of a rollout that this one replaces go first.
 		slices.SortStableFunc(g.units, func(x, y *unit) int { return o.canaries(y) - o.canaries(x) })
-		g.Size, g.Batch, g.Follows = len(g.units), o.batchOf(g), o.surgesFor(g)
+		g.Size = len(g.units)
+		g.Batch = o.batchOf(g)
+		g.Follows = o.surgesFor(g)
 		o.problem.Groups = append(o.problem.Groups, g.Group)
 	}
 }
@@ -145,14 +150,16 @@ func (o *orderer) addMembers(g *group, parts []part, after bool, membersAt map[s
 			}
 		}
 		numbers = append(numbers, len(o.members))
-		o.members, o.problem.Members = append(o.members, member{g, after, k}), append(o.problem.Members, m)
+		o.members = append(o.members, member{g, after, k})
+		o.problem.Members = append(o.problem.Members, m)
 	}
 	return numbers
 }
 
 // linkImports sets the needs of all members. It returns the groups that each group uses in the end, also optionally.
 func (o *orderer) linkImports() map[*group][]*group {
-	exporters, uses := map[string][]int{}, map[*group][]*group{}
+	exporters := map[string][]int{}
+	uses := map[*group][]*group{}
 	consumers := make([][]string, len(o.members))
 	for k, m := range o.members {
 		p := m.example()
@@ -164,8 +171,10 @@ func (o *orderer) linkImports() map[*group][]*group {
 	}
 	mayServe := func(e int) bool { return !o.problem.Members[e].Idle }
 	for k, m := range o.members {
-		p, sm := m.example(), &o.problem.Members[k]
-		g, used := o.graphOf(p), slices.Clone(sm.Parent)
+		p := m.example()
+		sm := &o.problem.Members[k]
+		g := o.graphOf(p)
+		used := slices.Clone(sm.Parent)
 		c := g.Component(p.decl.Component)
 		moves := m.after && m.group.units[0].moves
 		waits := !g.IsMachine(c) && (moves || !g.Policy(p.decl.Component).Image || o.runsAgain(p.path))
@@ -175,7 +184,8 @@ func (o *orderer) linkImports() map[*group][]*group {
 			})
 			// It serves although the plan starts no exporter: that is in another application, or its exports are kept.
 			given := o.serving[c.Name] > 0 && !slices.ContainsFunc(from, mayServe)
-			if used = append(used, from...); !need.Optional && !given && waits {
+			used = append(used, from...)
+			if !need.Optional && !given && waits {
 				sm.Needs = append(sm.Needs, from)
 			}
 		}

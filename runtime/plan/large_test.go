@@ -14,12 +14,15 @@ import (
 
 // large returns a change of ten components, each on every machine and importing the one before, under 20 invariants.
 func large(machines int, more ...string) (plan.Want, plan.Have) {
-	graph, lines := []string{"VM target"}, []string{"never old C5 with new C3"}
+	graph := []string{"VM target"}
+	lines := []string{"never old C5 with new C3"}
 	var tree, old, now []string
 	for c := range 10 {
 		graph = append(graph, fmt.Sprintf("C%d < VM exports ip", c))
-		old, now = append(old, fmt.Sprintf("C%d/code=a", c)), append(now, fmt.Sprintf("C%d/code=b", c))
-		if lines = append(lines, fmt.Sprintf("at least 90%% C%d", c)); c > 0 {
+		old = append(old, fmt.Sprintf("C%d/code=a", c))
+		now = append(now, fmt.Sprintf("C%d/code=b", c))
+		lines = append(lines, fmt.Sprintf("at least 90%% C%d", c))
+		if c > 0 {
 			graph[c+1] += fmt.Sprintf(" imports C%d.ip", c-1)
 			lines = append(lines, fmt.Sprintf("never new C%d without new C%d", c, (c-1)/2))
 		}

@@ -64,7 +64,8 @@ func compare(want Want, have Have) *maker {
 		restartAt: map[string]bool{}, upgraded: map[string]bool{}, stale: map[string]bool{},
 	}
 	for k, s := range have.Statuses {
-		m.state[s.Path], m.status[s.Path] = s.State, &have.Statuses[k]
+		m.state[s.Path] = s.State
+		m.status[s.Path] = &have.Statuses[k]
 		m.failed[s.Path] = s.State != lifecycle.DeployedStarted &&
 			s.Failure != nil && s.Failure.Operation == lifecycle.Start.String()
 		for at := len(s.Path); s.State != lifecycle.NotDeployed &&
@@ -174,7 +175,8 @@ func (m *maker) create() {
 // descriptor handles changes of the descriptor. The manager can change only the description, because other
 // applications depend on the rest.
 func (m *maker) descriptor() {
-	old, now := m.have.Descriptor, m.want.App.Descriptor
+	old := m.have.Descriptor
+	now := m.want.App.Descriptor
 	const again i18n.Text = "create the application again from its files"
 	if old.Name != now.Name && old.Name != "" && m.have.Template.Name != now.Name { // it may have its own name
 		m.refuse(Rename, "", i18n.Textf("change the name to %s", now.Name),
@@ -199,11 +201,15 @@ func (m *maker) descriptor() {
 // level compares siblings, then the children of those that stay. parent is their component in the new graph.
 func (m *maker) level(above string, parent *model.Component, have, want, files []*model.Instance) {
 	g := m.want.App.Graph
-	want, files = asNamed(want, have), asNamed(files, have)
-	there, wanted, filed := byName(have), byName(want), byName(files)
+	want = asNamed(want, have)
+	files = asNamed(files, have)
+	there := byName(have)
+	wanted := byName(want)
+	filed := byName(files)
 	for _, old := range have {
 		path := above + "/" + old.Name
-		now, said := wanted[old.Name], filed[old.Name]
+		now := wanted[old.Name]
+		said := filed[old.Name]
 		original := m.originalOf(path, old, wanted)
 		copied := said != nil && said.Data[manager.ByRule] == "" && m.inCopy(above)
 		switch {
@@ -248,7 +254,8 @@ func (m *maker) both(path string, parent *model.Component, old, now, said *model
 	stored := old
 	old = adopted(old, now)
 	another := m.another(path, old, now)
-	decl, settings := old, i18n.Text("")
+	decl := old
+	settings := i18n.Text("")
 	if another == "" {
 		decl, settings = m.ownValues(path, old, now, said)
 	}
@@ -265,7 +272,8 @@ func (m *maker) both(path string, parent *model.Component, old, now, said *model
 		m.refuse(Add, path, "[[step]]change",
 			i18n.Textf("%s; the settings of a deployed machine cannot change: undeploy it first", settings))
 		last := &m.refused[len(m.refused)-1]
-		last.Settings, last.Ports = true, publishedPorts(old) != publishedPorts(now)
+		last.Settings = true
+		last.Ports = publishedPorts(old) != publishedPorts(now)
 	case another != "" || settings != "":
 		reason := another
 		if reason == "" {
@@ -307,12 +315,14 @@ func (m *maker) extra(path string, old, now, said *model.Instance) string {
 	if m.have.Files == nil {
 		return ""
 	}
-	wanted, filed := byName(now.Children), map[string]*model.Instance{}
+	wanted := byName(now.Children)
+	filed := map[string]*model.Instance{}
 	if said != nil {
 		filed = byName(said.Children)
 	}
 	for _, c := range old.Children {
-		n, s := wanted[c.Name], filed[c.Name]
+		n := wanted[c.Name]
+		s := filed[c.Name]
 		if n == nil && s == nil {
 			return path + "/" + c.Name
 		}
@@ -331,12 +341,16 @@ func (m *maker) another(path string, old, now *model.Instance) i18n.Text {
 	if old.Component != now.Component {
 		return i18n.Textf("was %s, is %s", old.Component, now.Component)
 	}
-	before, after := m.have.Graph, m.want.App.Graph
-	was, is := before.Component(old.Component), after.Component(now.Component)
+	before := m.have.Graph
+	after := m.want.App.Graph
+	was := before.Component(old.Component)
+	is := after.Component(now.Component)
 	if was == nil || is == nil {
 		return ""
 	}
-	switch a, b := before.Installer(was), after.Installer(is); {
+	a := before.Installer(was)
+	b := after.Installer(is)
+	switch {
 	case before.IsMachine(was) != after.IsMachine(is), a != b && m.deployed(path):
 		return i18n.Textf("the installer of %s was %s, is %s", now.Component, a, b)
 	}
@@ -346,7 +360,9 @@ func (m *maker) another(path string, old, now *model.Instance) i18n.Text {
 // sameSettings reports whether two instances have the same overrides and data. It ignores random ports,
 // because the manager may choose them (MOD-122).
 func (m *maker) sameSettings(old, now *model.Instance) bool {
-	before, after, random := values(old), values(now), m.randoms(now)
+	before := values(old)
+	after := values(now)
+	random := m.randoms(now)
 	drop := func(name, _ string) bool { return slices.Contains(random, name) }
 	maps.DeleteFunc(before, drop)
 	maps.DeleteFunc(after, drop)
@@ -356,7 +372,8 @@ func (m *maker) sameSettings(old, now *model.Instance) bool {
 // otherData describes how the data of an instance changed; "" if they did not. Channels do not count, because they have
 // no meaning for the manager.
 func otherData(old, now *model.Instance) i18n.Text {
-	before, after := model.WithDockerNames(old.Data), model.WithDockerNames(now.Data)
+	before := model.WithDockerNames(old.Data)
+	after := model.WithDockerNames(now.Data)
 	if maps.Equal(before, after) {
 		return ""
 	}
@@ -380,7 +397,8 @@ func namedLike(data map[string]string, examples ...map[string]string) map[string
 			stored := model.DockerName(key)
 			if value, has := data[stored]; has && !named[stored] {
 				delete(data, stored)
-				data[key], named[stored] = value, true
+				data[key] = value
+				named[stored] = true
 			}
 		}
 	}

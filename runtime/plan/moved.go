@@ -20,7 +20,9 @@ func (o *orderer) stopBeforeMoves(moved []part) {
 		holdsRerun := u.replaces &&
 			slices.ContainsFunc(o.reruns, func(r rerun) bool { return model.Within(r.path, u.top().path) })
 		if holdsRerun || !u.keeps && slices.ContainsFunc(u.before, moves) {
-			u.first, u.moves, u.restart = true, true, nil
+			u.first = true
+			u.moves = true
+			u.restart = nil
 		}
 	}
 }

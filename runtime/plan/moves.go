@@ -65,7 +65,8 @@ func (w *writer) barrier() (after []int) {
 // batch lets the steps that a function adds wait for all earlier ones.
 func (w *writer) batch(add func()) {
 	first := len(w.steps)
-	if add(); len(w.steps) == first {
+	add()
+	if len(w.steps) == first {
 		return
 	}
 	s := &w.steps[first]
@@ -132,9 +133,12 @@ func (w *writer) changeModel() {
 
 // move writes one move with its weights and gates.
 func (w *writer) move(move search.Move) {
-	g, earlier, first := w.groups[move.Group], maps.Clone(w.running), len(w.steps)
+	g := w.groups[move.Group]
+	earlier := maps.Clone(w.running)
+	first := len(w.steps)
 	units := g.units[move.From:move.To]
-	stops, starts := move.OwnStops, move.OwnStarts
+	stops := move.OwnStops
+	starts := move.OwnStarts
 	w.count(slices.Concat(move.Stops, stops), -1)
 	w.count(slices.Concat(move.Starts, starts), 1)
 	grown := slices.DeleteFunc(slices.Clone(w.strategies), func(s *strategy) bool {
@@ -228,7 +232,8 @@ func (w *writer) startMembers(actions []search.Action, gate bool) {
 			e.started = []part{m.example()}
 		}
 		w.each(e, m.group.units[a.From:a.To], func(u *unit) {
-			p, reason := m.in(u), i18n.Text("what it needs runs again")
+			p := m.in(u)
+			reason := i18n.Text("what it needs runs again")
 			if m.after && !w.started[p.path] {
 				reason = u.reason
 				if len(u.added) > 0 {
@@ -285,7 +290,8 @@ func (w *writer) addUnits(g *group, units []*unit, start bool) {
 		w.each(e, units, func(u *unit) {
 			n := u.added[k]
 			op := manager.Add{Parent: n.parent, Instance: n.decl, SurgeOf: u.surgeOf}
-			if w.step(Step{Kind: Add, Path: n.path(), Reason: n.reason, Op: op}); start {
+			w.step(Step{Kind: Add, Path: n.path(), Reason: n.reason, Op: op})
+			if start {
 				w.start(n.path(), "new instances are started")
 				w.steps[len(w.steps)-1].Gate = true
 			}

@@ -151,7 +151,8 @@ func (o *orderer) plan(result search.Result) Plan {
 		Surge: map[string]string{}, warnings: o.warnings, inPlace: o.allInPlace(), context: o.want.Context,
 	}
 	if o.want.phased {
-		p.Phases, p.Invariants = phases, o.problem.Lines
+		p.Phases = phases
+		p.Invariants = o.problem.Lines
 	}
 	p.order = &manager.Order{
 		Invariants: slices.Concat(o.problem.Lines, o.defaultLines(result.Moves)),
@@ -204,8 +205,11 @@ func (o *orderer) typesOf(component string) []string {
 // findAges fills o.changing, o.before and o.after. A component changes if an instance of it is upgraded, if it gets its
 // first instance or loses its last one, if new instances replace others, or if an unfinished rollout of it is undone.
 func (o *orderer) findAges() {
-	o.changing, o.before, o.after = map[string]bool{}, map[rollout.Subject]int{}, map[rollout.Subject]int{}
-	had, has := map[string]bool{}, map[string]bool{}
+	o.changing = map[string]bool{}
+	o.before = map[rollout.Subject]int{}
+	o.after = map[rollout.Subject]int{}
+	had := map[string]bool{}
+	has := map[string]bool{}
 	for _, s := range o.have.Statuses {
 		had[s.Component] = true
 		if o.upgraded[s.Path] || o.stale[s.Path] || o.want.Back && s.Age != rollout.AnyAge || s.Weight != nil {
@@ -214,7 +218,8 @@ func (o *orderer) findAges() {
 	}
 	var was, is []part
 	for _, u := range o.units {
-		if is = append(is, u.after...); u.keeps {
+		is = append(is, u.after...)
+		if u.keeps {
 			is = append(is, u.before...)
 		}
 		if o.rankOf(u) != rankSurplus {
@@ -226,7 +231,8 @@ func (o *orderer) findAges() {
 		loses[p.decl.Component] = loses[p.decl.Component] || p.old
 	}
 	for _, p := range is {
-		if has[p.decl.Component] = true; loses[p.decl.Component] && (o.status[p.path] == nil || o.goes(p.path)) {
+		has[p.decl.Component] = true
+		if loses[p.decl.Component] && (o.status[p.path] == nil || o.goes(p.path)) {
 			o.changing[p.decl.Component] = true
 		}
 	}
@@ -293,7 +299,8 @@ func (o *orderer) findInvariants() {
 		}
 		l = l.Resolved(all)
 		if o.want.Back && l.Excess(atEnd(l.Subject), atEnd(l.Other)) > 0 { // the former release did not keep it
-			if l.Amount.N = o.after[l.Subject]; l.Kind > rollout.AtMost || l.Amount.N == 0 {
+			l.Amount.N = o.after[l.Subject]
+			if l.Kind > rollout.AtMost || l.Amount.N == 0 {
 				continue
 			}
 		}

@@ -35,7 +35,8 @@ func overlapLines(want Want, have Have, lines []rollout.Line) []rollout.Line {
 
 	var added []rollout.Line
 	for _, s := range permanent {
-		machine, policy := model.Parent(s.Path), graph.Policy(s.Component)
+		machine := model.Parent(s.Path)
+		policy := graph.Policy(s.Component)
 		_, replaced := want.Replace[machine]
 		overlaps := want.Overlap[machine] == OverlapServing || want.Overlap[machine] == OverlapTrial
 		if !replaced || !overlaps || !policy.Image || policy.Job {

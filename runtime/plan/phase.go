@@ -78,7 +78,8 @@ func (w *writer) say(text i18n.Text) {
 // remark adds a gate to the last phase.
 func (w *writer) remark(gate i18n.Text) {
 	d := &w.drafts[len(w.drafts)-1]
-	if d.Last = len(w.steps); !slices.Contains(d.gates, gate) {
+	d.Last = len(w.steps)
+	if !slices.Contains(d.gates, gate) {
 		d.gates = append(d.gates, gate)
 	}
 }
@@ -110,12 +111,15 @@ func (w *writer) phase(e entry, units []*unit, write func()) {
 		})
 		if at >= 0 {
 			o := &d.entries[at]
-			o.paths, o.batches, o.batch = append(o.paths, e.paths...), o.batches+1, max(o.batch, len(units))
+			o.paths = append(o.paths, e.paths...)
+			o.batches++
+			o.batch = max(o.batch, len(units))
 			for _, later := range w.drafts[k+1:] {
-				d.entries, d.gates = append(d.entries, later.entries...),
-					slices.Compact(append(d.gates, later.gates...))
+				d.entries = append(d.entries, later.entries...)
+				d.gates = slices.Compact(append(d.gates, later.gates...))
 			}
-			d.Last, w.drafts = len(w.steps), w.drafts[:k+1]
+			d.Last = len(w.steps)
+			w.drafts = w.drafts[:k+1]
 			return
 		}
 		if d.NoReturn != "" {
@@ -124,11 +128,13 @@ func (w *writer) phase(e entry, units []*unit, write func()) {
 	}
 	w.say("")
 	d := &w.drafts[len(w.drafts)-1]
-	e.batches, e.batch = 1, len(units)
+	e.batches = 1
+	e.batch = len(units)
 	d.entries = []entry{e}
 	if job, l := w.irreversible(e.started); l != nil && !w.noReturn && !w.want.Back {
-		d.NoReturn, w.noReturn = i18n.Textf("nothing undoes the job %s, and %s forbids the way back",
-			job, l.Cite()), true
+		d.NoReturn = i18n.Textf("nothing undoes the job %s, and %s forbids the way back",
+			job, l.Cite())
+		w.noReturn = true
 		w.steps[first].noReturn = d.NoReturn
 	}
 }

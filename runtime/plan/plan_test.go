@@ -116,9 +116,9 @@ var everything = []string{
 // The text of the plan for each kind of change, while all instances run.
 func TestPlans(t *testing.T) {
 	graph := func(texts ...string) *model.Graph { return fsmtest.Graph(append([]string{"VM target"}, texts...)...) }
-	mysql, tomcat, apache := "MySQL < VM exports ip port=3306",
-		"Tomcat < VM exports ip portAJP=8009 imports MySQL.ip MySQL.port",
-		"Apache < VM imports Tomcat.ip Tomcat.portAJP"
+	mysql := "MySQL < VM exports ip port=3306"
+	tomcat := "Tomcat < VM exports ip portAJP=8009 imports MySQL.ip MySQL.port"
+	apache := "Apache < VM imports Tomcat.ip Tomcat.portAJP"
 	for _, c := range []struct {
 		name   string
 		change func(w *plan.Want, h *plan.Have)
@@ -217,10 +217,11 @@ func TestPlans(t *testing.T) {
 !  cannot change the name to shop   the name of an application cannot change, it is lamp; create the application again from its files
 !  cannot change the external exports  other applications may hold them; create the application again from its files`},
 		{"another version", func(w *plan.Want, h *plan.Have) {
-			h.Template, w.Template = manager.TemplateID{
+			h.Template = manager.TemplateID{
 				Name:    "lamp",
 				Version: "1",
-			}, manager.TemplateID{Name: "lamp", Version: "2"}
+			}
+			w.Template = manager.TemplateID{Name: "lamp", Version: "2"}
 			w.App.Instances = fsmtest.Tree(append(everything, "/tc-vm-2 VM")...)
 			w.Recipes = files("Tomcat/start.sh=b")
 		}, `
@@ -229,10 +230,11 @@ func TestPlans(t *testing.T) {
 3  after 1        move to lamp - 2              it was made from lamp - 1
 4  after 1 and 3  add instance /tc-vm-2       new`},
 		{"a version that cannot be reached", func(w *plan.Want, h *plan.Have) {
-			h.Template, w.Template = manager.TemplateID{
+			h.Template = manager.TemplateID{
 				Name:    "lamp",
 				Version: "1",
-			}, manager.TemplateID{Name: "lamp", Version: "2"}
+			}
+			w.Template = manager.TemplateID{Name: "lamp", Version: "2"}
 			w.App.Instances = fsmtest.Tree(everything...)
 			w.App.Instances[0].Data = map[string]string{"size": "large"}
 		}, `
@@ -240,7 +242,8 @@ func TestPlans(t *testing.T) {
 !  cannot move to lamp - 2   some of its changes are not possible, so the version stays lamp - 1`},
 		{"a port that was fixed is not any more", func(w *plan.Want, h *plan.Have) {
 			w.App.Graph = graph(strings.ReplaceAll(mysql, "3306", "random"), tomcat, apache)
-			h.Graph, h.Files = w.App.Graph, fsmtest.Tree(everything...)
+			h.Graph = w.App.Graph
+			h.Files = fsmtest.Tree(everything...)
 			h.Files[0].Children[0].Overrides = []model.Override{{Name: "port", Value: "3307"}}
 			h.Instances = h.Files
 		}, `
@@ -261,10 +264,13 @@ func TestPlans(t *testing.T) {
 			b := fsmtest.New(lamp())
 			b.Do(manager.DeployAndStart{})
 			settle(b)
-			w, h := plan.Want{App: lamp()}, have(b, nil)
+			w := plan.Want{App: lamp()}
+			h := have(b, nil)
 			c.change(&w, &h)
 			p := plan.Make(w, h)
-			if got, want := words(p.String()), words(strings.TrimPrefix(c.want, "\n")); got != want {
+			got := words(p.String())
+			want := words(strings.TrimPrefix(c.want, "\n"))
+			if got != want {
 				t.Errorf("the plan is\n%s\nwant\n%s", p, strings.TrimPrefix(c.want, "\n"))
 			}
 			if p.Empty() != (c.want == "" || len(p.Kept) > 0) {
@@ -334,8 +340,16 @@ func TestRandomChanges(t *testing.T) {
 		t.Run(fmt.Sprint("ROBOCONF_SEED=", n), func(t *testing.T) {
 			change(t, n, func(*plan.Want) {})
 			change(t, n, func(w *plan.Want) { w.AtOnce = true })
-			change(t, n, func(w *plan.Want) { *w = withLines(*w, "at most 99 VM"); w.Start, w.Resume = true, true })
-			change(t, n, func(w *plan.Want) { w.App.Rollout, w.Start, w.Resume = true, true, true })
+			change(t, n, func(w *plan.Want) {
+				*w = withLines(*w, "at most 99 VM")
+				w.Start = true
+				w.Resume = true
+			})
+			change(t, n, func(w *plan.Want) {
+				w.App.Rollout = true
+				w.Start = true
+				w.Resume = true
+			})
 		})
 	}
 }
@@ -343,7 +357,8 @@ func TestRandomChanges(t *testing.T) {
 func change(t *testing.T, seed uint64, adapt func(*plan.Want)) {
 	t.Helper()
 	chance := rand.New(rand.NewPCG(seed, 2))
-	old, now := random(chance), random(chance)
+	old := random(chance)
+	now := random(chance)
 	b := fsmtest.New(old)
 	for path := range model.Walk(old.Instances) {
 		switch s, _ := b.Manager.Status(fsmtest.App, path); {
@@ -375,8 +390,9 @@ func change(t *testing.T, seed uint64, adapt func(*plan.Want)) {
 	}
 	apply(t, b, p)
 	after := have(b, now.Instances)
-	if got, want := canonical(now.Graph, after.Instances, p.Kept...),
-		canonical(now.Graph, now.Instances); got != want && len(p.Refused) == 0 {
+	got := canonical(now.Graph, after.Instances, p.Kept...)
+	want := canonical(now.Graph, now.Instances)
+	if got != want && len(p.Refused) == 0 {
 		t.Errorf("seed %d:\n%s\ngave\n%s\nwant\n%s", seed, p, got, want)
 	}
 	for _, s := range before.Statuses {
@@ -490,7 +506,9 @@ func TestInstancesOfRulesStay(t *testing.T) {
 	app := fsmtest.Lamp()
 	add := func(data map[string]string) []*model.Instance {
 		extra := *app.Instances[0]
-		extra.Name, extra.Data, extra.Children = "more", data, nil
+		extra.Name = "more"
+		extra.Data = data
+		extra.Children = nil
 		return append(slices.Clone(app.Instances), &extra)
 	}
 	for _, tt := range []struct {
@@ -510,7 +528,8 @@ func TestInstancesOfRulesStay(t *testing.T) {
 
 // What a command added stays. Once the files declare it, it is theirs, without being replaced.
 func TestInstancesOfCommandsStayAndAreAdopted(t *testing.T) {
-	app, m := fsmtest.Lamp(), manager.New(manager.Config{Epoch: "m", Pretend: true})
+	app := fsmtest.Lamp()
+	m := manager.New(manager.Config{Epoch: "m", Pretend: true})
 	app.Scripts = []model.Script{{Name: "commands/c.commands", Text: "create VM as x\ncreate MySQL as db under /x\n"}}
 	do := func(op manager.Op) { m.Step(time.Unix(1, 0), manager.Do{App: "app", Op: op}) }
 	planFor := func(files *model.Application) plan.Plan {
@@ -523,15 +542,19 @@ func TestInstancesOfCommandsStayAndAreAdopted(t *testing.T) {
 	if p := planFor(app); !p.Empty() || !slices.Contains(p.Kept, "/x") {
 		t.Fatalf("after the command: %s", p)
 	}
-	declared, added := *app, fsmtest.Tree("/x VM", "/x/db MySQL")
+	declared := *app
+	added := fsmtest.Tree("/x VM", "/x/db MySQL")
 	added[0].Data = map[string]string{"application.name": "app"}
 	declared.Instances = slices.Concat(app.Instances, added)
 	for _, s := range planFor(&declared).Steps {
-		if do(s.Op); s.Kind != plan.Values {
+		do(s.Op)
+		if s.Kind != plan.Values {
 			t.Errorf("the files declare it: %+v", s)
 		}
 	}
-	if again, without := planFor(&declared), planFor(app); !again.Empty() || without.Empty() {
+	again := planFor(&declared)
+	without := planFor(app)
+	if !again.Empty() || without.Empty() {
 		t.Errorf("again: %s\nwithout it: %s", again, without)
 	}
 }

@@ -18,7 +18,8 @@ func (m *maker) competes(n added, g gone) bool {
 	if m.machineOf(n.parent) != m.machineOf(g.path) {
 		return false
 	}
-	used, needed := ports(m.have.Graph, g.old), ports(now, n.decl)
+	used := ports(m.have.Graph, g.old)
+	needed := ports(now, n.decl)
 	return used == nil || needed == nil ||
 		slices.ContainsFunc(used, func(p string) bool { return slices.Contains(needed, p) })
 }
@@ -68,7 +69,9 @@ func (m *maker) widened(g *model.Graph, leaves gone) *model.Graph {
 		return g
 	}
 	old := m.have.Graph
-	components, facets, policies := slices.Clone(g.Components()), slices.Clone(g.Facets()), map[string]model.Policy{}
+	components := slices.Clone(g.Components())
+	facets := slices.Clone(g.Facets())
+	policies := map[string]model.Policy{}
 	maps.Copy(policies, g.Policies())
 	for _, c := range old.Components() {
 		if g.Component(c.Name) == nil {

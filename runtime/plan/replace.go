@@ -67,7 +67,10 @@ func (w *writer) undeployMachines(units []*unit) {
 // restartClients requests the start of the images that stay while another one is replaced, because many programs end
 // when they lose their database. It changes nothing for those that still run, so the steps join the last phase.
 func (w *writer) restartClients() {
-	isImage := func(p part) bool { policy := w.graphOf(p).Policy(p.decl.Component); return policy.Image && !policy.Job }
+	isImage := func(p part) bool {
+		policy := w.graphOf(p).Policy(p.decl.Component)
+		return policy.Image && !policy.Job
+	}
 	interrupts := func(u *unit) bool { return (u.replaces || u.first) && slices.ContainsFunc(u.before, isImage) }
 	if !slices.ContainsFunc(w.units, interrupts) {
 		return

@@ -44,7 +44,8 @@ func (s *site) generation(machine string) int {
 
 func TestMachinesAreReplacedInTurn(t *testing.T) {
 	s := newSite(t, release("a", 80, 2))
-	front, web := s.generation("/front"), s.generation("/web2")
+	front := s.generation("/front")
+	web := s.generation("/web2")
 	p := s.push(replacing(release("b", 80, 2), false, "/web1", "/web2"))
 	if want := "replace /web1, then /web2: its image changed"; !strings.Contains(p.String(), want) ||
 		p.Destroys() != 2 {
@@ -58,7 +59,8 @@ func TestMachinesAreReplacedInTurn(t *testing.T) {
 }
 
 func TestSilentMachineIsReplacedWithoutItsAgent(t *testing.T) {
-	s, next := newSite(t, release("a", 80, 2)), release("a", 80, 2)
+	s := newSite(t, release("a", 80, 2))
+	next := release("a", 80, 2)
 	s.Kill("/web1")
 	s.Advance(5 * time.Minute)
 	next.Resume = true
@@ -105,7 +107,8 @@ func TestMachineThatHandsOverEndsFirst(t *testing.T) {
 		w.App.Instances = fsmtest.Tree(append([]string{"/front VM", "/front/lb Balancer"}, lines...)...)
 		return asImages(w, "Worker", "Balancer")
 	}
-	web1, web2 := []string{"/web1 VM", "/web1/worker Worker"}, []string{"/web2 VM", "/web2/worker Worker"}
+	web1 := []string{"/web1 VM", "/web1/worker Worker"}
+	web2 := []string{"/web2 VM", "/web2/worker Worker"}
 	for name, next := range map[string]plan.Want{
 		"removed":                 files(web2...),
 		"removed, with importer":  replacing(files(web2...), false, "/front"),
@@ -113,14 +116,16 @@ func TestMachineThatHandsOverEndsFirst(t *testing.T) {
 		"replaced, with importer": replacing(files(slices.Concat(web1, web2)...), false, "/web1", "/front"),
 	} {
 		s := newSite(t, files(web1...))
-		s.Effects, next.First = nil, []string{"/web1"}
+		s.Effects = nil
+		next.First = []string{"/web1"}
 		p := s.push(next)
 		settle(s.Harness)
 		if s.rollout().State != manager.RolloutDone || s.Effects[0] != "terminate /web1" ||
 			!slices.Contains(s.Effects, "create /web2") {
 			t.Errorf("%s: the rollout is %+v after %q:\n%s", name, s.rollout(), s.Effects, p)
 		}
-		next.Replace, next.First = nil, nil
+		next.Replace = nil
+		next.First = nil
 		s.expectUpToDate(next)
 	}
 }
@@ -128,10 +133,12 @@ func TestMachineThatHandsOverEndsFirst(t *testing.T) {
 // Two machines swap their ports, so both end first. The importer has the earlier name.
 func TestReplacedExporterStartsBeforeItsImporter(t *testing.T) {
 	files := func() plan.Want { return asImages(release("a", 80, 1), "Worker", "Balancer") }
-	s, next := newSite(t, files()), replacing(files(), false, "/front", "/web1")
+	s := newSite(t, files())
+	next := replacing(files(), false, "/front", "/web1")
 	next.First = []string{"/front", "/web1"}
 	p := s.push(next)
-	if settle(s.Harness); s.rollout().State != manager.RolloutDone {
+	settle(s.Harness)
+	if s.rollout().State != manager.RolloutDone {
 		t.Errorf("the rollout is %+v:\n%s", s.rollout(), p)
 	}
 	s.expectUpToDate(files())
@@ -166,7 +173,8 @@ func TestSaveReplacesAllCopiesOfAnImageAtOnce(t *testing.T) {
 func TestOnlyImageKeepsServingWithACanaryAndOnTheWayBack(t *testing.T) {
 	for _, lines := range []string{"surge Worker by 1", "canary Worker at 50%\nwatch Worker for 5s"} {
 		files := func(version string) plan.Want { return withLines(asImages(release(version, 80, 1), "Worker"), lines) }
-		s, next := newSite(t, files("a")), replacing(files("b"), true, "/web1")
+		s := newSite(t, files("a"))
+		next := replacing(files("b"), true, "/web1")
 		for _, next.Back = range []bool{false, true} {
 			if p := plan.Make(next, have(s.Harness, next.App.Instances)); len(p.Surge) != 1 {
 				t.Errorf("%q, back %t: no machine serves meanwhile:\n%s", lines, next.Back, p)

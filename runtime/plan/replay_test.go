@@ -10,7 +10,8 @@ import (
 
 // A worker that loses its disk at any moment of a rollout comes back with the version and the weight of its turn.
 func TestRolloutSurvivesLostDisks(t *testing.T) {
-	calm, next := newTiers(t, 3), tiers("baa", 3, "at least 2 Worker", "canary Worker at 10%")
+	calm := newTiers(t, 3)
+	next := tiers("baa", 3, "at least 2 Worker", "canary Worker at 10%")
 	calm.push(next)
 	calm.expect(manager.RolloutRunning, "baa")
 	for _, machine := range []string{"/web1", "/web3"} {
@@ -25,7 +26,8 @@ func TestRolloutSurvivesLostDisks(t *testing.T) {
 			s.Settle()
 			s.Boot(fsmtest.App, machine, "boot-2", nil)
 			s.Advance(time.Minute)
-			if s.expect(manager.RolloutRunning, "baa"); s.shares[len(s.shares)-1] != calm.shares[len(calm.shares)-1] {
+			s.expect(manager.RolloutRunning, "baa")
+			if s.shares[len(s.shares)-1] != calm.shares[len(calm.shares)-1] {
 				t.Fatalf("%s after %d events: the shares are %v", machine, events, s.shares)
 			}
 			s.must(manager.PromoteRollout{})

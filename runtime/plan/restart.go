@@ -93,7 +93,8 @@ func (m *maker) findRestarts() {
 func (f restartFinder) visit(above, machine string, children []*model.Instance, covered bool) {
 	for _, i := range children {
 		path := above + "/" + i.Name
-		switch f.visited[path] = i; {
+		f.visited[path] = i
+		switch {
 		case f.leaving[path]:
 		case f.isMachine(i):
 			f.visit(path, path, i.Children, false)
@@ -109,7 +110,8 @@ func (f restartFinder) visit(above, machine string, children []*model.Instance, 
 					top.reason = i18n.Join("; ", top.reason, i18n.Textf("%s is deployed again", path))
 				}
 			case stops:
-				f.restarts, f.restartAt[path] = append(f.restarts, r), true
+				f.restarts = append(f.restarts, r)
+				f.restartAt[path] = true
 			case needed:
 				f.reloads = append(f.reloads, r)
 			}
@@ -131,8 +133,10 @@ func (f restartFinder) covering(path string) *restart {
 // gets the new values when it starts, except if its agent is busy: then its start may come before the new model.
 func (f restartFinder) check(path, machine string, i *model.Instance) (r restart, needed bool) {
 	r = restart{path: path, old: i, detail: withValues}
-	state, inPlace := f.state[path], f.inPlace(i.Component)
-	started, active := state == lifecycle.DeployedStarted, f.active(path)
+	state := f.state[path]
+	inPlace := f.inPlace(i.Component)
+	started := state == lifecycle.DeployedStarted
+	active := f.active(path)
 	if started || inPlace && active || f.working[machine] || state.Waits() && len(f.working) > 0 {
 		r.reason, r.changed = f.otherValues(path, i)
 	}
@@ -147,12 +151,14 @@ func (f restartFinder) check(path, machine string, i *model.Instance) (r restart
 	case inPlace && (need != message.UpToDate || r.reason != ""):
 		f.describe(&r, need, started && !f.behind[path])
 	case state == lifecycle.Deploying && !onlyProbes(f.changedFiles[i.Component]): // the new files end its recipe
-		r.detail, r.reason = withRecipes, f.changeOf(i.Component, f.changedFiles[i.Component])
+		r.reason = f.changeOf(i.Component, f.changedFiles[i.Component])
+		r.detail = withRecipes
 	case started && (need == message.Redeploy || need == message.Restart && r.reason == "" && !f.behind[path]):
 		f.maker.outdated = append(f.maker.outdated, path)
 	}
 	if r.reason == "" && f.behind[path] {
-		r.detail, r.reason = withImports, "its update failed"
+		r.detail = withImports
+		r.reason = "its update failed"
 	}
 	return r, r.reason != ""
 }
@@ -195,12 +201,14 @@ func (f restartFinder) describe(r *restart, need message.Upgrade, serves bool) {
 		r.reason = cmp.Or(r.reason, variableChanges(f.have.Graph, f.want.App.Graph, r.old.Component))
 	}
 	values := r.reason != ""
-	if r.upgrade = need; values || !serves {
+	r.upgrade = need
+	if values || !serves {
 		r.upgrade = max(need, message.Restart)
 	}
 	switch {
 	case r.upgrade == message.Redeploy:
-		r.detail, r.changed = withDeploy, nil
+		r.detail = withDeploy
+		r.changed = nil
 	case r.upgrade == message.Reload:
 		r.detail = withTemplates
 	case r.upgrade == message.Copy:
@@ -216,7 +224,8 @@ func (f restartFinder) describe(r *restart, need message.Upgrade, serves bool) {
 		r.reason = f.changeOf(r.old.Component, files)
 	case values:
 	case f.decls[r.path] != nil:
-		r.detail, r.reason = withValues, cmp.Or(otherData(r.old, f.decls[r.path]), "its values changed")
+		r.reason = cmp.Or(otherData(r.old, f.decls[r.path]), "its values changed")
+		r.detail = withValues
 	case f.status[r.path].Upgrade == message.UpToDate && f.graphChanges != "":
 		r.reason = i18n.Textf("the definition of %s changed", r.old.Component)
 	default:
@@ -227,7 +236,8 @@ func (f restartFinder) describe(r *restart, need message.Upgrade, serves bool) {
 // otherValues describes how the values of an instance differ from those that it was started with; "" if they do not.
 func (f restartFinder) otherValues(path string, i *model.Instance) (reason i18n.Text, changed []Variable) {
 	g := f.want.App.Graph
-	was, is := message.ValuesOf(f.have.Graph, path, f.present), message.ValuesOf(g, path, f.wanted)
+	was := message.ValuesOf(f.have.Graph, path, f.present)
+	is := message.ValuesOf(g, path, f.wanted)
 	started := f.outdated[path]
 	if started == "" {
 		started = was.Digest()
@@ -264,7 +274,8 @@ func (f restartFinder) wanted(path string) *model.Instance {
 
 // differing returns the names of the variables that were changed, added or removed, sorted.
 func differing(before, after []model.Variable) []string {
-	was, is := byVariable(before), byVariable(after)
+	was := byVariable(before)
+	is := byVariable(after)
 	both := maps.Clone(was)
 	maps.Copy(both, is)
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(both)), func(name string) bool { return was[name] == is[name] })
@@ -291,7 +302,9 @@ func (m *maker) upgradeStep(r restart) Step {
 		Op: manager.Restart{Path: r.path}, Changed: r.changed, Upgrade: r.upgrade,
 	}
 	if !m.restartAt[r.path] {
-		s.Kind, s.Destroy, s.Op = Reload, false, manager.Reload{Path: r.path}
+		s.Kind = Reload
+		s.Destroy = false
+		s.Op = manager.Reload{Path: r.path}
 	}
 	return s
 }

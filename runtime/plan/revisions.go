@@ -43,7 +43,8 @@ func (r Revisions) below(parent string, children []*model.Instance) []*model.Ins
 func (r Revisions) inTree(path string, i *model.Instance) *model.Instance {
 	if children := r.below(path, i.Children); !slices.Equal(children, i.Children) {
 		with := *i
-		with.Children, i = children, &with
+		i = &with
+		with.Children = children
 	}
 	return r.in(path, i)
 }
@@ -57,7 +58,8 @@ func (r Revisions) in(path string, i *model.Instance) *model.Instance {
 	with := *i
 	with.Data = map[string]string{}
 	maps.Copy(with.Data, i.Data)
-	if with.Data[manager.RevisionsKey] = text; text == "" {
+	with.Data[manager.RevisionsKey] = text
+	if text == "" {
 		delete(with.Data, manager.RevisionsKey)
 	}
 	return &with

@@ -50,7 +50,8 @@ func newSite(t *testing.T, w plan.Want) *site {
 	s.Do(manager.SetRecipes{Recipes: w.Recipes})
 	s.Do(manager.DeployAndStart{})
 	settle(s.Harness)
-	s.Runs, s.lost = nil, nil
+	s.Runs = nil
+	s.lost = nil
 	return s
 }
 
@@ -131,7 +132,9 @@ func TestRolloutLosesNoRequest(t *testing.T) {
 		s.expectUpToDate(next)
 		one := "update /front/lb; stop /web%[1]d/worker; initialize /web%[1]d/worker; deploy /web%[1]d/worker; " +
 			"start /web%[1]d/worker; update /front/lb"
-		if got, want := strings.Join(s.Runs, "; "), fmt.Sprintf(one, 1)+"; "+fmt.Sprintf(one, 2); got != want {
+		got := strings.Join(s.Runs, "; ")
+		want := fmt.Sprintf(one, 1) + "; " + fmt.Sprintf(one, 2)
+		if got != want {
 			t.Errorf("the recipes are\n%s\nnot\n%s", got, want)
 		}
 	}
@@ -148,7 +151,8 @@ func TestRolloutWaitsForUpdates(t *testing.T) {
 		s.Advance(10 * time.Second)
 		machine := "/front"
 		if !strings.Contains(want, " ") {
-			machine, want = "/web1", want+" /web1/worker"
+			machine = "/web1"
+			want += " /web1/worker"
 		}
 		if got := s.Running("/front") + s.Running("/web1") + s.Running("/web2"); got != want {
 			t.Fatalf("%q runs, not only %q", got, want)
@@ -172,7 +176,8 @@ func TestRolloutWaitsForSlowExports(t *testing.T) {
 		return w
 	}
 	for _, slow := range []string{"/web1", "/web2", "/front", "/data"} {
-		s, next := newSite(t, withDB("a", "")), withDB("b", " imports DB.ip")
+		s := newSite(t, withDB("a", ""))
+		next := withDB("b", " imports DB.ip")
 		s.Slow = fsmtest.Key(fsmtest.App, slow)
 		s.push(next)
 		s.expect(manager.RolloutDone, "bb")
@@ -189,7 +194,8 @@ func TestRolloutWithoutDrainingLosesRequests(t *testing.T) {
 	}
 	s := newSite(t, undrained("a"))
 	s.push(undrained("b"))
-	if settle(s.Harness); s.lost == nil {
+	settle(s.Harness)
+	if s.lost == nil {
 		t.Errorf("no request failed: %q", s.Runs)
 	}
 }
@@ -232,7 +238,8 @@ func (s *site) restartManager(lose bool) {
 func TestRolloutSurvivesItsManager(t *testing.T) {
 	for _, lose := range []bool{false, true} {
 		for events, more := 0, true; more; events++ {
-			s, next := newSite(t, release("a", 80, 3)), release("b", 81, 2)
+			s := newSite(t, release("a", 80, 3))
+			next := release("b", 81, 2)
 			s.push(next)
 			for range events {
 				more = s.Move()
@@ -251,7 +258,8 @@ func TestRolloutSurvivesItsManager(t *testing.T) {
 func TestRolloutSurvivesAgents(t *testing.T) {
 	for _, machine := range []string{"/web1", "/front"} {
 		for events, more := 0, true; more; events++ {
-			s, next := newSite(t, release("a", 80, 2)), release("b", 81, 2)
+			s := newSite(t, release("a", 80, 2))
+			next := release("b", 81, 2)
 			s.push(next)
 			for range events {
 				more = s.Move()
@@ -368,10 +376,12 @@ func TestDrainThatFails(t *testing.T) {
 	}
 	s.Do(manager.ContinueRollout{})
 	s.Do(manager.Request{Path: "/web2/worker", State: lifecycle.DeployedStopped})
-	if s.Advance(59 * time.Second); s.Running("/web1")+s.Running("/web2") != "" {
+	s.Advance(59 * time.Second)
+	if s.Running("/web1")+s.Running("/web2") != "" {
 		t.Fatalf("too early: %q", s.Runs)
 	}
-	if s.Advance(2 * time.Second); s.Running("/web1") != "stop /web1/worker" ||
+	s.Advance(2 * time.Second)
+	if s.Running("/web1") != "stop /web1/worker" ||
 		s.Running("/web2") != "stop /web2/worker" {
 		t.Errorf("the stops still wait: %q", s.Runs)
 	}
@@ -474,8 +484,8 @@ func TestLeastUpgrade(t *testing.T) {
 		"files/app.py":       {message.Restart, message.Redeploy},
 	} {
 		for k, others := range [][]string{nil, {"Web/scripts/deploy.sh=a"}} {
-			was, is := version(service, append(others, "Web/"+file+"=a")...),
-				version(service, append(others, "Web/"+file+"=b")...)
+			was := version(service, append(others, "Web/"+file+"=a")...)
+			is := version(service, append(others, "Web/"+file+"=b")...)
 			if got := was.To(is); got != want[k] {
 				t.Errorf("%s beside %q needs %q, not %q", file, others, got, want[k])
 			}
@@ -514,7 +524,9 @@ func TestFailedStopPausesTheRollout(t *testing.T) {
 	s.fails = func(r agent.Run) bool { return r.Op == lifecycle.Stop }
 	s.push(release("b", 80, 2))
 	s.expect(manager.RolloutPaused, "ba")
-	if got, want := s.rollout().Reason, "/web1/worker: stop: exit code 1"; got != want {
+	got := s.rollout().Reason
+	want := "/web1/worker: stop: exit code 1"
+	if got != want {
 		t.Errorf("the reason is %q, not %q", got, want)
 	}
 	s.fails = nil
@@ -525,7 +537,8 @@ func TestFailedStopPausesTheRollout(t *testing.T) {
 
 // P3: a stop script that the end of its agent has interrupted runs again, before the files are replaced.
 func TestInterruptedStopIsRepeated(t *testing.T) {
-	s, next := newSite(t, release("a", 80, 2)), release("b", 80, 2)
+	s := newSite(t, release("a", 80, 2))
+	next := release("b", 80, 2)
 	s.Hold = true
 	s.push(next)
 	s.Advance(time.Second)
@@ -535,7 +548,8 @@ func TestInterruptedStopIsRepeated(t *testing.T) {
 	if got := s.Running("/web1"); got != "stop /web1/worker" {
 		t.Fatalf("%q runs", got)
 	}
-	s.Hold, s.Runs = false, nil
+	s.Hold = false
+	s.Runs = nil
 	s.Boot(fsmtest.App, "/web1", "boot-1", s.Kill("/web1"))
 	s.expect(manager.RolloutDone, "bb")
 	s.expectUpToDate(next)

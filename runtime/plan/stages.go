@@ -33,7 +33,8 @@ const fullWeight = message.MaxWeight
 
 // weightsFor returns the weights that give the new instances a percentage of the requests.
 func weightsFor(percent, olds, news int) weights {
-	old, now := float64((100-percent)*news), float64(percent*olds)
+	old := float64((100 - percent) * news)
+	now := float64(percent * olds)
 	if olds == 0 || news == 0 {
 		return weights{}
 	}
@@ -56,7 +57,8 @@ func (o *orderer) findStrategies() {
 		s := byType[l.Subject.Type]
 		if s == nil {
 			s = &strategy{gate: manager.Watch{Type: l.Subject.Type}, weighted: o.weighted(l.Subject)}
-			byType[l.Subject.Type], o.strategies = s, append(o.strategies, s)
+			byType[l.Subject.Type] = s
+			o.strategies = append(o.strategies, s)
 		}
 		if isSurge(l) {
 			s.copies += o.addSurge(l)
@@ -64,7 +66,8 @@ func (o *orderer) findStrategies() {
 		switch {
 		case o.want.Back:
 		case l.Kind == rollout.Watch:
-			if s.gate.For = max(s.gate.For, l.For); l.Event != "" {
+			s.gate.For = max(s.gate.For, l.For)
+			if l.Event != "" {
 				s.gate.Events = append(s.gate.Events, l.Event)
 			}
 		case o.before[oldOf(l.Subject.Type)] == 0:
@@ -82,10 +85,12 @@ func (o *orderer) findStrategies() {
 // countStages sets how many new instances each stage needs. If some already serve with their own weight, stages are
 // shares of the others, because a small weight for all new ones would overload the few old ones.
 func (o *orderer) countStages(s *strategy) {
-	subject, unchanged := newOf(s.gate.Type), 0
+	subject := newOf(s.gate.Type)
+	unchanged := 0
 	for _, u := range o.units {
 		if u.keeps && o.matches(u.top(), subject) && o.status[u.top().path].Weight == nil {
-			s.weighted, unchanged = false, unchanged+1-o.canaries(u)
+			s.weighted = false
+			unchanged = unchanged + 1 - o.canaries(u)
 		} else if o.change(u) == search.Rerun { // a job is no canary
 			unchanged += o.countIn(u.after, subject)
 		}
@@ -100,8 +105,8 @@ func (o *orderer) countStages(s *strategy) {
 			n = max(n, s.copies+min(all-1, o.abandoned(s.gate.Type)))
 		}
 		n = unchanged + max(1, n)
-		s.counts, o.problem.Stages = append(s.counts, n),
-			append(o.problem.Stages, search.Stage{Subject: subject, Count: n})
+		s.counts = append(s.counts, n)
+		o.problem.Stages = append(o.problem.Stages, search.Stage{Subject: subject, Count: n})
 	}
 }
 
@@ -133,7 +138,8 @@ func (o *orderer) weighted(s rollout.Subject) bool {
 // takeOverWeights decides about the weights that an unfinished rollout has left. Instances that stay get the full one.
 // On the way back they then take all requests at once, if they are enough.
 func (o *orderer) takeOverWeights() {
-	weighed, staying := map[string]bool{}, map[string]int{}
+	weighed := map[string]bool{}
+	staying := map[string]int{}
 	for _, u := range o.units {
 		for _, p := range u.before {
 			if o.status[p.path].Weight != nil {
@@ -189,7 +195,8 @@ func (w *writer) weighStage(s *strategy) {
 // setWeights writes the steps that change weights. Their order avoids that all have the weight 0, and that new
 // instances outweigh old ones whose own weight is small.
 func (w *writer) setWeights(s *strategy, next weights) {
-	own, was := next == weights{}, s.weights
+	own := next == weights{}
+	was := s.weights
 	both := own != (was == weights{})
 	var ops []manager.Weigh
 	if both || next.new != was.new {
@@ -217,7 +224,8 @@ func (w *writer) weigh(op manager.Weigh) {
 
 // writeStages writes the stages that the running instances have reached. It reports whether there were any.
 func (w *writer) writeStages(s *strategy) (some bool) {
-	olds, news := w.running[oldOf(s.gate.Type)], w.running[newOf(s.gate.Type)]
+	olds := w.running[oldOf(s.gate.Type)]
+	news := w.running[newOf(s.gate.Type)]
 	for ; s.passed < len(s.stages) && news >= s.counts[s.passed]; some = true {
 		switch stage := s.stages[s.passed]; {
 		case olds == 0 && stage != (rollout.Amount{N: 100, Percent: true}):
@@ -237,7 +245,8 @@ func (w *writer) writeStages(s *strategy) (some bool) {
 		}
 		s.passed++
 		stage := i18n.Textf("%s, stage %d of %d", share, s.passed, len(s.stages))
-		if w.watch(s, stage); s.passed == len(s.stages) {
+		w.watch(s, stage)
+		if s.passed == len(s.stages) {
 			w.setWeights(s, weights{})
 		}
 		w.say(i18n.Textf("%s: %s", stage, s.condition()))
@@ -257,7 +266,8 @@ func (w *writer) writeGates(s *strategy) {
 
 func (w *writer) watch(s *strategy, stage i18n.Text) {
 	op := s.gate
-	op.Stage, op.StageText = stage.String(), stage
+	op.Stage = stage.String()
+	op.StageText = stage
 	w.step(Step{Kind: Watch, Detail: stage, Reason: s.condition(), Op: op}, w.barrier()...)
 }
 

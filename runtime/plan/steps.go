@@ -38,13 +38,15 @@ func (m *maker) rename() {
 		if len(p[0]) != 1 || len(p[1]) != 1 {
 			continue
 		}
-		g, n := &m.gone[p[0][0]], &m.new[p[1][0]]
+		g := &m.gone[p[0][0]]
+		n := &m.new[p[1][0]]
 		switch {
 		case !m.alike(g.old, n.decl):
 		case m.machineDeployed(g.path):
 			g.reason = i18n.Textf("renamed to %s: a name cannot change while its machine is deployed", n.decl.Name)
 			n.reason = i18n.Textf("was %s", g.path)
-			n.again, n.takes = m.state[g.path], true
+			n.again = m.state[g.path]
+			n.takes = true
 		case m.fitsBelow(g.parent, g.old):
 			m.step(Step{
 				Kind:   Rename,
@@ -53,7 +55,8 @@ func (m *maker) rename() {
 				Reason: "only the name changed",
 				Op:     manager.Rename{Path: g.path, Name: n.decl.Name},
 			})
-			goneDone, newDone = append(goneDone, p[0][0]), append(newDone, p[1][0])
+			goneDone = append(goneDone, p[0][0])
+			newDone = append(newDone, p[1][0])
 		}
 	}
 	m.gone = without(m.gone, goneDone)
@@ -63,7 +66,9 @@ func (m *maker) rename() {
 // alike reports whether two instances with the same likeness are really equal, because likeness ignores random ports
 // fixed in the files.
 func (m *maker) alike(old, now *model.Instance) bool {
-	before, after, wanted := values(old), values(now), byName(now.Children)
+	before := values(old)
+	after := values(now)
+	wanted := byName(now.Children)
 	if !m.sameSettings(old, now) || slices.ContainsFunc(m.randoms(now),
 		func(name string) bool { return after[name] != "" && after[name] != before[name] }) {
 		return false
@@ -270,7 +275,8 @@ func onlyProbes(files []string) bool {
 
 // scripts changes the files of commands, rules, jobs and probes.
 func (m *maker) scripts() {
-	old, now := map[string]string{}, map[string]string{}
+	old := map[string]string{}
+	now := map[string]string{}
 	for _, s := range m.have.Scripts {
 		old[s.Name] = s.Text
 	}
@@ -298,7 +304,8 @@ func (m *maker) scripts() {
 // upgrade changes the template version of the application, whose targets are used for added machines. If a change is
 // refused, the application keeps its version (MG-16).
 func (m *maker) upgrade() {
-	old, now := m.have.Template, m.want.Template
+	old := m.have.Template
+	now := m.want.Template
 	if old == now || old.Name == "" {
 		return
 	}

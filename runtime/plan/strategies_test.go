@@ -72,7 +72,8 @@ func (s *tieredSite) balance(r agent.Run) {
 			values[v.Name] = n
 		}
 		code := s.serves[imp.Path]
-		if weights[code] += values["Worker.weight"]; code != "" && values["Worker.port"] != int(code[0]) {
+		weights[code] += values["Worker.weight"]
+		if code != "" && values["Worker.port"] != int(code[0]) {
 			s.t.Errorf("%s runs %s with the values %v", imp.Path, code, values)
 		}
 	}
@@ -110,7 +111,8 @@ func (s *tieredSite) runs(recipe string) int {
 }
 
 func back(w plan.Want) plan.Want {
-	w.Back, w.Restart = true, true
+	w.Back = true
+	w.Restart = true
 	return w
 }
 
@@ -123,7 +125,8 @@ func TestPlansOfStrategies(t *testing.T) {
 	atOnce := tiers("bbb", 2, gated...)
 	atOnce.AtOnce = true
 	moved := tiers("baa", 2, canary...)
-	moved.App.Instances[1].Name, moved.App.Instances[2].Name = "app1", "app2"
+	moved.App.Instances[1].Name = "app1"
+	moved.App.Instances[2].Name = "app2"
 	var text strings.Builder
 	for _, w := range []plan.Want{
 		tiers("baa", 2, gated...), tiers("baa", 2, "blue-green Worker"), tiers("baa", 12, "at least 10 Worker"),
@@ -159,7 +162,8 @@ func TestPlansOfStrategies(t *testing.T) {
 }
 
 func TestCanaryGetsItsShare(t *testing.T) {
-	s, next := newTiers(t, 2), tiers("baa", 2, canary...)
+	s := newTiers(t, 2)
+	next := tiers("baa", 2, canary...)
 	s.push(next)
 	for range 2 {
 		s.expect(manager.RolloutRunning, "baa")
@@ -167,7 +171,8 @@ func TestCanaryGetsItsShare(t *testing.T) {
 		s.must(manager.PromoteRollout{})
 	}
 	s.expect(manager.RolloutDone, "bb")
-	if s.expectUpToDate(next); s.shares[1] != 5 || !slices.Contains(s.shares, 50) {
+	s.expectUpToDate(next)
+	if s.shares[1] != 5 || !slices.Contains(s.shares, 50) {
 		t.Errorf("the shares are %v", s.shares)
 	}
 	if s.Do(manager.PromoteRollout{}) == nil {
@@ -193,7 +198,8 @@ func TestBlueGreenSwitchesOnceAndBack(t *testing.T) {
 		if s.Do(manager.AbortRollout{}) == nil {
 			t.Error("the way back was aborted")
 		}
-		if s.expect(manager.RolloutDone, "aa"); s.runs("stop /web1/") > 0 {
+		s.expect(manager.RolloutDone, "aa")
+		if s.runs("stop /web1/") > 0 {
 			t.Errorf("the old version was stopped: %q", s.Runs)
 		}
 	}
@@ -218,12 +224,14 @@ func TestGateAborts(t *testing.T) {
 		s.push(tiers("baa", 2, gated...))
 		fail(s)
 		s.Advance(11 * time.Minute)
-		if s.expectReason(reason); s.rollout().State != manager.RolloutAborted || !s.rollout().Back {
+		s.expectReason(reason)
+		if s.rollout().State != manager.RolloutAborted || !s.rollout().Back {
 			t.Fatalf("the rollout is %+v", s.rollout())
 		}
 		s.push(back(tiers("aaa", 2, gated...)))
 		s.expect(manager.RolloutDone, "aa")
-		if s.expectUpToDate(tiers("aaa", 2, gated...)); slices.Max(s.shares) > 5 {
+		s.expectUpToDate(tiers("aaa", 2, gated...))
+		if slices.Max(s.shares) > 5 {
 			t.Errorf("%s: the shares are %v", reason, s.shares)
 		}
 	}
@@ -237,7 +245,8 @@ func TestGateWithoutDataPauses(t *testing.T) {
 	s.must(op)
 	s.Advance(10 * time.Minute)
 	s.expect(manager.RolloutPaused, "baa")
-	if s.expectReason("no data: /web1-surge/worker: connection refused"); s.rollout().Back {
+	s.expectReason("no data: /web1-surge/worker: connection refused")
+	if s.rollout().Back {
 		t.Error("it wants the way back")
 	}
 	s.Probes = nil
@@ -253,7 +262,8 @@ func TestRolloutIsReplacedAtAnyMoment(t *testing.T) {
 	for _, lines := range [][]string{canary, inPlace, {"at least 2 Worker", "blue-green Worker"}} {
 		for _, code := range []string{"a", "b", "c"} {
 			for events := 0; ; events += stride() {
-				s, next := newTiers(t, 2, lines...), tiers(code+"aa", 2, lines...)
+				s := newTiers(t, 2, lines...)
+				next := tiers(code+"aa", 2, lines...)
 				s.push(tiers("baa", 2, lines...))
 				if !s.move(events) {
 					break
@@ -305,12 +315,14 @@ func TestStagesSurviveTheirManager(t *testing.T) {
 	lines := append(slices.Clip(canary), "watch Worker for 2s unless errors", "never old Worker with new Schema")
 	for _, lose := range []bool{false, true} {
 		for records, killed := 1, true; killed; records += stride() {
-			s, next := newTiers(t, 2), tiers("bba", 2, lines...)
+			s := newTiers(t, 2)
+			next := tiers("bba", 2, lines...)
 			var data []byte
 			saved := 0
 			s.Took = func(_ fsm.Event, effects []fsm.Effect) []fsm.Effect {
 				if len(effects) > 0 && effects[0] == (fsm.Save{}) {
-					if saved++; saved == records {
+					saved++
+					if saved == records {
 						data, _ = manager.EncodeJournal(s.Manager.Journal()) // a mistake shows when it is decoded
 					}
 				}
@@ -321,7 +333,8 @@ func TestStagesSurviveTheirManager(t *testing.T) {
 					s.Tick(time.Second)
 				}
 			}
-			if killed = data != nil; killed {
+			killed = data != nil
+			if killed {
 				stored, err := manager.DecodeJournal(data)
 				if err != nil || stored.Damaged() != nil {
 					t.Fatal(err, stored.Damaged())
@@ -335,7 +348,8 @@ func TestStagesSurviveTheirManager(t *testing.T) {
 				s.InjectManager(fsm.Connected{})
 			}
 			s.expect(manager.RolloutDone, "bb")
-			if s.expectUpToDate(next); s.runs("start /back/schema") != 1 ||
+			s.expectUpToDate(next)
+			if s.runs("start /back/schema") != 1 ||
 				s.runs("start /web") != 3 || s.shares[1] != 5 {
 				t.Fatalf("killed after %d records: shares %v, %q", records, s.shares, s.Runs)
 			}
@@ -373,7 +387,8 @@ func TestRepairDuringWayBack(t *testing.T) {
 }
 
 func TestCanaryAmongUnchangedInstancesHasNoWeight(t *testing.T) {
-	s, next := newTiers(t, 6), tiers("aaa", 6, "canary Worker at 5%")
+	s := newTiers(t, 6)
+	next := tiers("aaa", 6, "canary Worker at 5%")
 	for _, machine := range next.App.Instances[1:3] {
 		machine.Children[0].Overrides = []model.Override{{Name: "weight", Value: "2"}}
 	}
@@ -389,7 +404,8 @@ func TestPointOfNoReturn(t *testing.T) {
 	s.expect(manager.RolloutRunning, "ba")
 	s.must(manager.AbortRollout{})
 	s.push(back(tiers("aaa", 2)))
-	if s.expect(manager.RolloutDone, "aa"); s.runs("/back/schema") > 0 {
+	s.expect(manager.RolloutDone, "aa")
+	if s.runs("/back/schema") > 0 {
 		t.Fatalf("the job ran: %q", s.Runs)
 	}
 	s.fails = func(r agent.Run) bool { return r.View.Component == "Schema" && r.Op == lifecycle.Start }
@@ -433,7 +449,8 @@ func TestInterruptedJobPauses(t *testing.T) {
 	s.Hold = false
 	s.Boot(fsmtest.App, "/back", "boot-1", s.Kill("/back"))
 	s.expect(manager.RolloutPaused, "aa")
-	if s.expectReason("interrupted"); s.runs("start /back/schema") != 1 {
+	s.expectReason("interrupted")
+	if s.runs("start /back/schema") != 1 {
 		t.Fatalf("the recipes are %q", s.Runs)
 	}
 	s.must(manager.ContinueRollout{})
@@ -455,7 +472,8 @@ func TestStepWaitsForInvariant(t *testing.T) {
 
 // What is added, repaired or replaced at a gate has the old files and values. Nothing is removed.
 func TestRulesWorkBesideRollout(t *testing.T) {
-	s, next := newTiers(t, 3), tiers("baa", 3, "at least 2 Worker", "canary Worker at 10%")
+	s := newTiers(t, 3)
+	next := tiers("baa", 3, "at least 2 Worker", "canary Worker at 10%")
 	s.push(next)
 	s.expect(manager.RolloutRunning, "baa")
 	for _, event := range []string{"idle", "busy", "sick", "sick", "sick"} {
@@ -463,7 +481,8 @@ func TestRulesWorkBesideRollout(t *testing.T) {
 	}
 	s.must(manager.UndeployAll{Path: "/web3"})
 	s.must(manager.DeployAndStart{Path: "/web3"})
-	if s.expect(manager.RolloutRunning, "baaa"); s.runs("start /web2/") != 1 || s.shares[len(s.shares)-1] > 10 {
+	s.expect(manager.RolloutRunning, "baaa")
+	if s.runs("start /web2/") != 1 || s.shares[len(s.shares)-1] > 10 {
 		t.Fatalf("the shares are %v, the recipes %q", s.shares, s.Runs)
 	}
 	s.must(manager.PromoteRollout{})
@@ -483,7 +502,8 @@ func TestRulesKeepInvariants(t *testing.T) {
 	} {
 		s := newTiers(t, 2, c.line)
 		s.must(manager.Raise{Event: c.event, Path: "/front/lb"})
-		if s.Advance(time.Minute); len(s.Manager.Instances(fsmtest.App)) != c.machines ||
+		s.Advance(time.Minute)
+		if len(s.Manager.Instances(fsmtest.App)) != c.machines ||
 			len(s.Machines()) != c.machines {
 			t.Errorf("%s, %s: %s", c.line, c.event, s.States())
 		}

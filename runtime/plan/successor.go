@@ -30,7 +30,8 @@ func (o *orderer) addSuccessors() {
 	files := AsDeployed(o.want.App.Instances, o.have.Statuses)
 	for _, u := range o.units {
 		p := u.top()
-		c, parent := p.decl.Component, model.Parent(p.path)
+		c := p.decl.Component
+		parent := model.Parent(p.path)
 		if count[c] != 1 || p.idle || !u.restartable() || o.change(u) != search.Replace || !o.hasDefaults(c) {
 			continue
 		}

@@ -20,7 +20,9 @@ func isSurge(l rollout.Line) bool { return l.Kind == rollout.Surge || l.Kind == 
 func (o *orderer) addSurge(l rollout.Line) (instances int) {
 	files := byName(AsDeployed(o.want.App.Instances, o.have.Statuses))
 	var originals []*model.Instance
-	taken, seen, machines := map[string]bool{}, map[string]bool{}, 0
+	taken := map[string]bool{}
+	seen := map[string]bool{}
+	machines := 0
 	for _, u := range o.units {
 		root, _, _ := strings.Cut(u.top().path[1:], "/")
 		taken[root] = true
@@ -38,7 +40,8 @@ func (o *orderer) addSurge(l rollout.Line) (instances int) {
 	}
 	if l.Kind == rollout.Surge {
 		asked := l.Amount.Ceil(machines)
-		if machines = min(asked, max(machines, mostCopies)); machines < asked && originals != nil {
+		machines = min(asked, max(machines, mostCopies))
+		if machines < asked && originals != nil {
 			o.warn("%s is limited to %d, because no more copies are needed", l.Cite(), machines)
 		}
 	}
@@ -72,7 +75,8 @@ func (o *orderer) branch(i *model.Instance, typ string, inside bool) *model.Inst
 	needed := inside
 	for _, child := range i.Children {
 		if copied := o.branch(child, typ, inside); copied != nil {
-			c.Children, needed = append(c.Children, copied), true
+			c.Children = append(c.Children, copied)
+			needed = true
 		} else if model.IsStandIn(child) { // it serves only its own machine
 			c.Children = append(c.Children, child)
 		}

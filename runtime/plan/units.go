@@ -108,7 +108,8 @@ func (o *orderer) newUnit(u unit) *unit {
 // visit divides the children of an instance. covering is the restart that stops them; nil for none.
 func (f unitFinder) visit(above string, children []*model.Instance, covering *unit) {
 	for _, i := range children {
-		path, u := above+"/"+i.Name, covering
+		path := above + "/" + i.Name
+		u := covering
 		if f.isMachine(i) {
 			u = nil
 		}
@@ -153,7 +154,8 @@ func (f unitFinder) existing(path string, i *model.Instance, u *unit) {
 	}
 	was := part{path: path, decl: i, old: f.upgraded[path], idle: !f.serves(path)}
 	is := part{path: path, decl: cmp.Or(f.decls[path], i)}
-	unstarted, silent := Unstarted(*s), f.unreachable(path)
+	unstarted := Unstarted(*s)
+	silent := f.unreachable(path)
 	if f.ends(path) {
 		unstarted = "it is being stopped"
 	} else if u == nil && unstarted == "" {
@@ -164,7 +166,8 @@ func (f unitFinder) existing(path string, i *model.Instance, u *unit) {
 	case rerun >= 0 && (u == nil || !u.replaces):
 		f.newUnit(unit{before: []part{was}, after: []part{is}, first: true, reason: f.reruns[rerun].reason})
 	case u != nil && f.active(path):
-		u.before, u.after = append(u.before, was), append(u.after, is)
+		u.before = append(u.before, was)
+		u.after = append(u.after, is)
 		if unstarted != "" && !manager.Broken(s.State, s.Failure) && !s.Restarting {
 			u.restart = nil // a Restart would leave it stopped
 		}
@@ -226,14 +229,17 @@ func (f unitFinder) removal(g gone, u *unit) {
 	if u == nil || first {
 		u = f.newUnit(unit{first: first, reason: g.reason})
 	}
-	if u.before, u.gone = append(u.before, parts...), append(u.gone, g); !first {
+	u.before = append(u.before, parts...)
+	u.gone = append(u.gone, g)
+	if !first {
 		f.unitAt[g.path] = u
 	}
 }
 
 // blocksReplacement reports whether a removed instance has a port that an instance at another path needs.
 func (f unitFinder) blocksReplacement(g gone) bool {
-	used, machine := ports(f.have.Graph, g.old), f.machineOf(g.path)
+	used := ports(f.have.Graph, g.old)
+	machine := f.machineOf(g.path)
 	inUse := func(port string) bool { return port != "" && slices.Contains(used, port) }
 	return slices.ContainsFunc(f.new, func(n added) bool {
 		if n.path() != g.path && f.takesPort(n, g) {
@@ -266,7 +272,8 @@ func (f unitFinder) addition(n added, removals []*unit) bool {
 }
 
 func (u *unit) add(n added) {
-	u.added, u.after = append(u.added, n), append(u.after, partsOf(n.parent, n.decl)...)
+	u.added = append(u.added, n)
+	u.after = append(u.after, partsOf(n.parent, n.decl)...)
 }
 
 func partsOf(parent string, top *model.Instance) (parts []part) {

@@ -49,7 +49,8 @@ func (m *maker) resume() (unchanged int) {
 	}
 	for _, s := range m.have.Statuses {
 		var added []int
-		concerned, started := false, false
+		concerned := false
+		started := false
 		for at := len(s.Path); at > 0; at = strings.LastIndexByte(s.Path[:at], '/') {
 			for kind, number := range steps[s.Path[:at]] {
 				switch {
@@ -58,7 +59,8 @@ func (m *maker) resume() (unchanged int) {
 				case Kind(kind) == Add:
 					added = append(added, number)
 				default:
-					concerned, started = true, started || Kind(kind) == Start
+					concerned = true
+					started = started || Kind(kind) == Start
 				}
 			}
 		}

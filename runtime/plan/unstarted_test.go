@@ -43,7 +43,8 @@ func TestUnstarted(t *testing.T) {
 // An instance that is not started is started, also when it was replaced after a failure, unless another step does it.
 func TestResume(t *testing.T) {
 	failed := &lifecycle.Failure{Operation: "create machine", Message: "port 80 of this host is in use"}
-	old, now := lamp(), lamp()
+	old := lamp()
+	now := lamp()
 	statuses := []manager.Status{
 		{Path: "/db-vm", State: lifecycle.DeployedStarted},
 		{Path: "/db-vm/mysql", State: lifecycle.DeployedStopped},
@@ -75,7 +76,8 @@ func TestResume(t *testing.T) {
 }
 
 func TestRenamingAKeyOfAMachineChangesNothing(t *testing.T) {
-	old, now := lamp(), lamp()
+	old := lamp()
+	now := lamp()
 	have := plan.Have{Graph: old.Graph, Instances: old.Instances}
 	old.Instances[2].Data = map[string]string{"docker.ports": "0:80", "docker.volumes": "a:/a", "k": "v"}
 	now.Instances[2].Data = map[string]string{"machine.ports": "0:80", "machine.volumes": "a:/a", "k": "v"}

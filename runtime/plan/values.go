@@ -38,7 +38,9 @@ func (m *maker) ownValues(path string, old, now, said *model.Instance) (decl *mo
 		return decl, ""
 	}
 	g := m.want.App.Graph
-	was, is, byGraph := exports(m.have.Graph, path, old), exports(g, path, decl), exports(g, path, untouched)
+	was := exports(m.have.Graph, path, old)
+	is := exports(g, path, decl)
+	byGraph := exports(g, path, untouched)
 	random := m.randoms(now) // the manager may refuse such a port, which must not undeploy anything
 	for _, name := range slices.Concat(slices.Sorted(maps.Keys(is)), slices.Sorted(maps.Keys(byGraph))) {
 		if is[name] != was[name] && is[name] != byGraph[name] && !slices.Contains(random, name) {
@@ -73,7 +75,8 @@ func (m *maker) withoutFormerPorts(i *model.Instance) *model.Instance {
 	}
 	decl := *i
 	decl.Overrides = nil
-	before, after := model.Unset(m.have.Graph, &decl), model.Unset(m.want.App.Graph, &decl)
+	before := model.Unset(m.have.Graph, &decl)
+	after := model.Unset(m.want.App.Graph, &decl)
 	decl.Overrides = slices.DeleteFunc(slices.Clone(i.Overrides), func(o model.Override) bool {
 		return slices.Contains(before, local(o.Name)) && !slices.Contains(after, local(o.Name))
 	})
@@ -146,7 +149,8 @@ func (m *maker) setValues(after []int) {
 	for _, r := range m.revalued {
 		op := manager.SetValues{Path: r.path, Overrides: r.decl.Overrides}
 		if r.withData {
-			op.Data, op.WithData = r.decl.Data, true
+			op.Data = r.decl.Data
+			op.WithData = true
 		}
 		m.before = append(m.before, m.step(Step{Kind: Values, Path: r.path, Reason: r.reason, Op: op}, after...))
 	}

@@ -115,7 +115,8 @@ func TestValuesWhereverTheyAreWritten(t *testing.T) {
 		},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			b, w := started(shop(t)), plan.Want{App: shop(t, c.change...), Start: true, Resume: true}
+			b := started(shop(t))
+			w := plan.Want{App: shop(t, c.change...), Start: true, Resume: true}
 			p := plan.Make(w, have(b, nil))
 			if got := outline(p); got != c.want || (p.Destroys() > 0) != strings.Contains(got, "start /") {
 				t.Fatalf("the plan is\n%s\nwant %s", p, c.want)
@@ -130,7 +131,8 @@ func TestValuesWhereverTheyAreWritten(t *testing.T) {
 
 // A plan that was interrupted after the change of the graph leaves a restart to the next one, and none to the way back.
 func TestInterruptedChangeOfValues(t *testing.T) {
-	b, now := started(shop(t)), shop(t, "port = 1", "port = 2")
+	b := started(shop(t))
+	now := shop(t, "port = 1", "port = 2")
 	b.Do(manager.SetGraph{Graph: now.Graph})
 	const want = "1 restart /back/db with new values it still runs with former values"
 	if p := plan.Make(plan.Want{App: now}, have(b, nil)); words(p.String()) != want {
@@ -177,7 +179,8 @@ func TestValuesChangeDuringTheFirstStart(t *testing.T) {
 // Restarts go in waves. An instance that the new values broke holds up the others, also in the next plan.
 func TestRestartsStopAtTheFirstFailure(t *testing.T) {
 	const name, many = "name: front;", "name: front; count: 8;"
-	b, w := started(shop(t, name, many)), plan.Want{App: shop(t, name, many, "page = a", "page = b"), Resume: true}
+	b := started(shop(t, name, many))
+	w := plan.Want{App: shop(t, name, many, "page = a", "page = b"), Resume: true}
 	b.Recipe = func(r agent.Run) agent.Ended {
 		if r.Op == lifecycle.Start {
 			return agent.Ended{ExitCode: 1}
@@ -219,7 +222,8 @@ func TestOneCopyIsLeft(t *testing.T) {
 		{name + " page: b;", replace},
 		{name + " page: b;", ""},
 	} {
-		w, h := plan.Want{App: shop(t, name, c.text), Start: true}, have(b, nil)
+		w := plan.Want{App: shop(t, name, c.text), Start: true}
+		h := have(b, nil)
 		data, err := manager.EncodeJournal(b.Manager.Journal())
 		if err != nil {
 			t.Fatal(err)

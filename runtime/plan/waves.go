@@ -15,7 +15,8 @@ const share = 4
 // inWaves returns the plan for a change that needs no search: nothing is upgraded in place, or nothing takes over from
 // something else. Removals come first.
 func (m *maker) inWaves() Plan {
-	waves, turns := m.waves(), m.turns()
+	waves := m.waves()
+	turns := m.turns()
 	stops := m.stopJobs()
 	for _, g := range m.gone {
 		m.remove(g, stops...)
@@ -128,14 +129,17 @@ func (t *turn) follows(other *turn) bool {
 // turns returns the restarts by component. It moves the new instances that follow them to that list, because they may
 // need a variable that only the new graph has.
 func (m *maker) turns() (turns []*turn) {
-	byComponent, instances := map[string]*turn{}, map[*turn][]*model.Instance{}
+	byComponent := map[string]*turn{}
+	instances := map[*turn][]*model.Instance{}
 	for _, r := range m.restarts {
 		t := byComponent[r.old.Component]
 		if t == nil {
 			t = &turn{}
-			byComponent[r.old.Component], turns = t, append(turns, t)
+			byComponent[r.old.Component] = t
+			turns = append(turns, t)
 		}
-		t.restarts, instances[t] = append(t.restarts, r), append(instances[t], r.old)
+		t.restarts = append(t.restarts, r)
+		instances[t] = append(instances[t], r.old)
 	}
 	for _, t := range turns {
 		t.exported, t.imported = m.prefixes(instances[t]...)
@@ -181,7 +185,8 @@ func (m *maker) restartInWaves(turns []*turn) {
 				visit(other)
 			}
 		}
-		if m.restartSome(t.restarts, share, serving); t.added != nil {
+		m.restartSome(t.restarts, share, serving)
+		if t.added != nil {
 			m.add(*t.added)
 			m.awaitGates(len(m.steps) - 1)
 		}
@@ -221,8 +226,10 @@ func (m *maker) restartSome(list []restart, waves int, selected func(restart) bo
 
 // prefixes returns what some instances and those below them export and import in the new graph.
 func (m *maker) prefixes(list ...*model.Instance) (exported, imported map[string]bool) {
-	exported, imported = map[string]bool{}, map[string]bool{}
-	g, seen := m.want.App.Graph, map[string]bool{}
+	exported = map[string]bool{}
+	imported = map[string]bool{}
+	g := m.want.App.Graph
+	seen := map[string]bool{}
 	for _, i := range model.Walk(list) {
 		c := g.Component(i.Component)
 		if c == nil || seen[c.Name] {

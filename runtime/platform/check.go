@@ -39,7 +39,8 @@ func (p Platform) Check(
 	var places []i18n.Text
 	for element, properties := range target.Each(targets) {
 		place, more := provider.Check(ctx, Check{environment, element, properties, named, secrets})
-		if needs = append(needs, more...); !slices.Contains(places, place) {
+		needs = append(needs, more...)
+		if !slices.Contains(places, place) {
 			places = append(places, place)
 		}
 	}
@@ -57,7 +58,8 @@ func (c Check) Probe(place i18n.Text, probe func(properties map[string]string) e
 	}
 	for _, value := range c.Properties {
 		if !c.Named && len(secret.References(value)) > 0 {
-			need.Unchecked, need.Problem = true, "not checked, because its secrets are not read here"
+			need.Unchecked = true
+			need.Problem = "not checked, because its secrets are not read here"
 			need.Fix = i18n.Textf("roboconf push --to %s", shellword.Join(c.Environment))
 			return need
 		}
@@ -67,7 +69,8 @@ func (c Check) Probe(place i18n.Text, probe func(properties map[string]string) e
 		err = probe(known)
 	}
 	if err != nil {
-		need.Problem, need.Fix = i18n.FromError(err), FixTargets
+		need.Problem = i18n.FromError(err)
+		need.Fix = FixTargets
 	}
 	return need
 }
@@ -77,7 +80,10 @@ func (c Check) Probe(place i18n.Text, probe func(properties map[string]string) e
 func (r Registry) CheckTargets(
 	targets []template.Target, env func(string) (string, bool), secrets Secrets,
 ) (needs []api.Requirement) {
-	exists := func(name string) bool { _, err := secrets.Value(name); return err == nil }
+	exists := func(name string) bool {
+		_, err := secrets.Value(name)
+		return err == nil
+	}
 	for _, t := range targets {
 		properties := t.Properties()
 		n := api.Requirement{

@@ -53,7 +53,8 @@ func ShareDescription(shared, own map[string]string) {
 // Description returns those properties of a machine that describe it for clouds and hosts, and says which items it
 // leaves out: invalid ones, and those with a reference, which would run or read something on this host.
 func Description(properties map[string]string) (description map[string]string, unused []string) {
-	description, properties = map[string]string{}, model.WithDockerNames(properties)
+	description = map[string]string{}
+	properties = model.WithDockerNames(properties)
 	_, overridden := properties[model.DockerPackages]
 	for _, key := range slices.Sorted(maps.Keys(properties)) {
 		if !describes(key) {

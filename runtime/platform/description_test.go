@@ -34,9 +34,12 @@ func TestInstancesOverrideTheirTargetUnderEitherName(t *testing.T) {
 	for _, ofTarget := range []string{"docker", "machine"} {
 		for _, ofData := range []string{"docker", "machine", ""} {
 			data := properties{ofData + ".packages": "nginx, sed", ofData + ".ports": "0:81", ofData + ".volumes": ""}
-			host, image := "nginx, sed|0:81|", "nginx, sed|0:81|"
+			host := "nginx, sed|0:81|"
+			image := "nginx, sed|0:81|"
 			if ofData == "" {
-				data, host, image = nil, "curl|8080:80|data:/srv", "curl, nginx|8080:80|data:/srv"
+				data = nil
+				host = "curl|8080:80|data:/srv"
+				image = "curl, nginx|8080:80|data:/srv"
 			}
 			for m := range platform.ModelMachines(oneMachine(strings.ReplaceAll(text, "X", ofTarget), data)) {
 				p := ssh.Open(platform.Deployment{}).Properties(m, nil)

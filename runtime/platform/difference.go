@@ -21,14 +21,16 @@ const ImageChanged = "its image changed"
 // Difference says why a container with some properties of the model is not the wanted one; "" if it is. It names no
 // value, because those may be secrets. Of packages, only the declared ones count: an agent installs those of recipes.
 func Difference(has, wanted map[string]string, declared []string) i18n.Text {
-	has, wanted = ModelKeys(has), ModelKeys(wanted)
+	has = ModelKeys(has)
+	wanted = ModelKeys(wanted)
 	installed := targetkeys.Items(has[model.DockerPackages])
 	changed := manager.ChangedContainerSettings(has, wanted)
 	if slices.Contains(changed, model.DockerImageID) || slices.Contains(changed, model.DockerImage) ||
 		slices.ContainsFunc(declared, func(name string) bool { return !slices.Contains(installed, name) }) {
 		return ImageChanged
 	}
-	from, to := debian.Numbered(has[debian.Key]), debian.Numbered(wanted[debian.Key])
+	from := debian.Numbered(has[debian.Key])
+	to := debian.Numbered(wanted[debian.Key])
 	if from != to && wanted[model.DockerImage] == "" {
 		return i18n.Textf("its system changes from %s to %s", from.String(), to.String())
 	}

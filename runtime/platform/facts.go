@@ -13,7 +13,8 @@ const factsAtOnce = 8
 // ReadFacts asks for several machines at once, and leaves out facts without a kind. Docker 20.10 takes up to a second
 // for the statistics of each container.
 func ReadFacts(machines []manager.Status, read func(manager.Status) api.MachineFacts) map[string]api.MachineFacts {
-	found, slots := make([]api.MachineFacts, len(machines)), make(chan struct{}, factsAtOnce)
+	found := make([]api.MachineFacts, len(machines))
+	slots := make(chan struct{}, factsAtOnce)
 	var work sync.WaitGroup
 	for k, st := range machines {
 		slots <- struct{}{}

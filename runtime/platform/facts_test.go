@@ -12,7 +12,8 @@ import (
 // The address of an application is among the facts, so users wait for them.
 func TestSlowFactsDoNotAddUp(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		began, known := time.Now(), map[string]api.MachineFacts{"/a": {Kind: "a"}, "/b": {Kind: "b"}}
+		began := time.Now()
+		known := map[string]api.MachineFacts{"/a": {Kind: "a"}, "/b": {Kind: "b"}}
 		machines := []manager.Status{{Path: "/a"}, {Path: "/gone"}, {Path: "/b"}}
 		facts := ReadFacts(machines, func(st manager.Status) api.MachineFacts {
 			<-time.After(time.Second)

@@ -27,7 +27,8 @@ func (d Deployment) RemoveLeftovers(ctx context.Context, c target.Cleaner, prope
 		return err
 	}
 	limits, _ := target.LimitsOf(p, target.DefaultLimits()) // a wrong limit must not prevent a removal
-	deadline, tried := time.Now().Add(limits.Deleting), map[string]bool{}
+	deadline := time.Now().Add(limits.Deleting)
+	tried := map[string]bool{}
 	for {
 		left, err := c.Leftovers(ctx, p, d.Domain)
 		left = slices.DeleteFunc(left, func(l target.Leftover) bool { return l.Kept || l.Key.Domain != d.Domain })
@@ -37,7 +38,8 @@ func (d Deployment) RemoveLeftovers(ctx context.Context, c target.Cleaner, prope
 		again := err != nil
 		for _, l := range left {
 			what := l.Kind + " " + l.ID
-			if again = again || tried[what]; !tried[what] {
+			again = again || tried[what]
+			if !tried[what] {
 				d.Say(i18n.Textf("removing the %s", what))
 			}
 			tried[what] = true

@@ -47,7 +47,8 @@ func TestRemovalOfALeftoverIsAwaited(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				cloud, began := &slowCleaner{left: volume, takes: c.takes, fails: c.fails}, time.Now()
+				cloud := &slowCleaner{left: volume, takes: c.takes, fails: c.fails}
+				began := time.Now()
 				err := RemoveLeftover(t.Context(), cloud, map[string]string{"wait.deleting": "120"}, volume)
 				if took := time.Since(began); (err == nil) != c.removed || took != c.waits {
 					t.Errorf("after %s: %v", took, err)

@@ -48,7 +48,8 @@ func Mounts(machine string, properties map[string]string) map[string]Storage {
 // false if the path is in none of the mounts.
 func Locate(mounts map[string]Storage, file string) (storage Storage, below string, found bool) {
 	for folder := file; folder != "/" && folder != "."; folder = path.Dir(folder) {
-		if storage, found = mounts[folder]; found {
+		storage, found = mounts[folder]
+		if found {
 			return storage, strings.TrimPrefix(file, folder), true
 		}
 	}

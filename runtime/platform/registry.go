@@ -70,7 +70,8 @@ func (r Registry) ForEnvironment(environment map[string]string) (Platform, error
 	var chosen Platform
 	mixed := r.mixed(environment)
 	for element, properties := range target.Each(environment) {
-		own, handler := r.ForTarget(properties), HandlerOf(properties)
+		own := r.ForTarget(properties)
+		handler := HandlerOf(properties)
 		if slices.Contains(mixed.Includes, handler) {
 			own = mixed
 		}
@@ -94,7 +95,8 @@ func (r Registry) ForEnvironment(environment map[string]string) (Platform, error
 // or several of those that it includes; the zero value if there is none.
 func (r Registry) mixed(environment map[string]string) Platform {
 	for _, p := range r {
-		own, included := false, map[string]bool{}
+		own := false
+		included := map[string]bool{}
 		for _, properties := range target.Each(environment) {
 			handler := HandlerOf(properties)
 			own = own || slices.Contains(p.Handlers, handler)

@@ -37,7 +37,8 @@ func New(of measure.Check, every time.Duration) Check {
 	if c.Timeout == 0 {
 		c.Timeout = Timeout
 	}
-	c.raise, c.clear = parse(c.Comparison.Value), parse(c.Clear.Value)
+	c.raise = parse(c.Comparison.Value)
+	c.clear = parse(c.Clear.Value)
 	return c
 }
 

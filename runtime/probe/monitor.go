@@ -72,8 +72,12 @@ func (m *Monitor) Start(now time.Time, instance string, checks []Check) {
 		}
 		if w.id == 0 {
 			m.last++
-			w.id, w.next, w.busy, w.said = m.last, now, false, ""
-			w.last, w.reported = lastValue{}, time.Time{}
+			w.id = m.last
+			w.next = now
+			w.busy = false
+			w.said = ""
+			w.last = lastValue{}
+			w.reported = time.Time{}
 		}
 		w.position = position
 		m.list = append(m.list, w)
@@ -110,11 +114,13 @@ func (m *Monitor) Due(now time.Time) (runs []Run, next time.Time) {
 			continue
 		}
 		if !w.next.After(now) {
-			if w.next = w.next.Add(w.Check.Every); !w.next.After(now) {
+			w.next = w.next.Add(w.Check.Every)
+			if !w.next.After(now) {
 				w.next = now.Add(w.Check.Every)
 			}
 			if !w.busy {
-				w.busy, w.begun = true, now
+				w.busy = true
+				w.begun = now
 				runs = append(runs, Run{w.id, w.instance, w.Check})
 			}
 		}
@@ -174,8 +180,10 @@ func (m *Monitor) Measured(now time.Time, id uint64, all []Measurement, err erro
 	if err != nil {
 		w.Pause()
 		failure := short(m.masked(err.Error()), maxFailure)
-		r.Failed, w.last.failure = true, i18n.Textf("the check failed: %s", failure)
-		r.Note, r.Report = w.note(now, w.last.failure.String(), ""), w.newReport(now, "", failure)
+		w.last.failure = i18n.Textf("the check failed: %s", failure)
+		r.Failed = true
+		r.Note = w.note(now, w.last.failure.String(), "")
+		r.Report = w.newReport(now, "", failure)
 		return r
 	}
 	if !ok {
@@ -183,7 +191,8 @@ func (m *Monitor) Measured(now time.Time, id uint64, all []Measurement, err erro
 		return r
 	}
 	value := m.masked(first.Value())
-	if r.Event, r.Raised = w.Step(now, first); r.Raised {
+	r.Event, r.Raised = w.Step(now, first)
+	if r.Raised {
 		r.Event.Value, r.Event.Info = value, cmp.Or(m.masked(r.Event.Info), w.Check.describe(value).String())
 	}
 	w.last = lastValue{at: now, value: value, holds: w.Raised}
@@ -196,7 +205,8 @@ func (m *Monitor) Measured(now time.Time, id uint64, all []Measurement, err erro
 	case !w.Since.IsZero():
 		said = "no event yet"
 	}
-	r.Note, r.Report = w.note(now, said, value), w.newReport(now, short(value, maxValue), "")
+	r.Note = w.note(now, said, value)
+	r.Report = w.newReport(now, short(value, maxValue), "")
 	return r
 }
 
@@ -223,7 +233,8 @@ func (w *monitored) newReport(now time.Time, value, failure string) *Report {
 		(failure == "") == (w.report.Failure == "") {
 		return nil
 	}
-	w.report, w.reported = r, now
+	w.report = r
+	w.reported = now
 	return &r
 }
 
@@ -234,7 +245,9 @@ func (w *monitored) note(now time.Time, said, value string) string {
 	if state == w.said && (value == w.value || now.Sub(w.written) < noteInterval) {
 		return ""
 	}
-	w.said, w.value, w.written = state, value, now
+	w.said = state
+	w.value = value
+	w.written = now
 	c := &w.Check
 	text := c.Handler + " " + c.Event + ": "
 	if value != "" {
@@ -271,7 +284,8 @@ func (c *Check) describe(value string) i18n.Text {
 func short(value string, limit int) string {
 	line, _, more := strings.Cut(value, "\n")
 	if len(line) > limit {
-		line, more = strings.ToValidUTF8(line[:limit], ""), true
+		line = strings.ToValidUTF8(line[:limit], "")
+		more = true
 	}
 	if more {
 		line += "…"

@@ -26,7 +26,8 @@ func TestDefaults(t *testing.T) {
 		every time.Duration
 		want  string
 	}{{0, "20s 10s, 5s 2s"}, {time.Minute, "1m0s 10s, 5s 2s"}} {
-		a, b := New(f.Checks()[0], c.every), New(f.Checks()[1], c.every)
+		a := New(f.Checks()[0], c.every)
+		b := New(f.Checks()[1], c.every)
 		if got := fmt.Sprintf("%s %s, %s %s", a.Every, a.Timeout, b.Every, b.Timeout); got != c.want {
 			t.Errorf("got %s, want %s", got, c.want)
 		}
@@ -71,7 +72,8 @@ func TestSteps(t *testing.T) {
 				} else if e.Value != strings.Trim(v, `"`) {
 					t.Errorf("the value is %s, want %s", e.Value, v)
 				}
-				got, now = append(got, e.Name), now.Add(10*time.Second)
+				got = append(got, e.Name)
+				now = now.Add(10 * time.Second)
 			}
 			if s := strings.Join(got, " "); s != c.want {
 				t.Errorf("%s\ngot  %s\nwant %s", c.values, s, c.want)
@@ -109,17 +111,20 @@ func TestNumbersOfLoadCurves(t *testing.T) {
 
 // A changed section starts anew; the same one continues (AU-4: files are read again at each run).
 func TestUse(t *testing.T) {
-	one, other := check(t, "[EVENT rest e on change]\nCheck http://h THAT n > 1"),
-		check(t, "[EVENT rest e on change]\nCheck http://h THAT n > 2")
+	one := check(t, "[EVENT rest e on change]\nCheck http://h THAT n > 1")
+	other := check(t, "[EVENT rest e on change]\nCheck http://h THAT n > 2")
 	w := Watch{Check: one}
 	w.Step(time.Unix(1, 0), Number("n", 5))
-	if w.Use(one); !w.Raised {
+	w.Use(one)
+	if !w.Raised {
 		t.Error("the same check lost its state")
 	}
-	if w.Pause(); !w.Raised || !w.Since.IsZero() {
+	w.Pause()
+	if !w.Raised || !w.Since.IsZero() {
 		t.Errorf("after a pause: %+v", w)
 	}
-	if w.Use(other); w.Raised || w.Check != other {
+	w.Use(other)
+	if w.Raised || w.Check != other {
 		t.Errorf("the new check has a state: %+v", w)
 	}
 }

@@ -27,10 +27,16 @@ func TestQuery(t *testing.T) {
 			func() { c.now = c.now.Add(6 * second) },
 			Reading{Reason: "the check has given no value for 5s; it runs every 20s"},
 		},
-		{func() { measure(0); fail() }, Reading{Reason: "the check failed: refused"}},
+		{func() {
+			measure(0)
+			fail()
+		}, Reading{Reason: "the check failed: refused"}},
 		{func() { measure(3) }, Reading{true, true, "failed is 3 (raised if > 2)"}},
 		{fail, Reading{true, true, "failed is 3 (raised if > 2)"}},
-		{func() { c.Stop("/a"); start() }, Reading{Reason: "the check has given no value yet"}},
+		{func() {
+			c.Stop("/a")
+			start()
+		}, Reading{Reason: "the check has given no value yet"}},
 	} {
 		step.do()
 		if got := c.Query(c.now, "/a", "errors", 5*second); fmt.Sprint(got) != fmt.Sprint(step.want) {
@@ -40,7 +46,9 @@ func TestQuery(t *testing.T) {
 }
 
 func TestCombine(t *testing.T) {
-	none, good, bad := Reading{Reason: "none"}, Reading{Measured: true}, Reading{Measured: true, Holds: true}
+	none := Reading{Reason: "none"}
+	good := Reading{Measured: true}
+	bad := Reading{Measured: true, Holds: true}
 	for want, all := range map[Reading][]Reading{none: {none}, good: {none, good, none}, bad: {good, bad, good, none}} {
 		if got := Combine("e", all); got != want {
 			t.Errorf("%v: got %v", all, got)

@@ -50,7 +50,8 @@ func (c *Check) Select(all []Measurement, err error) (m Measurement, ok bool, fa
 		return m, false, err
 	}
 	usable := slices.DeleteFunc(slices.Clone(all), func(m Measurement) bool { return !c.usable(m.value) })
-	if m, ok = c.Foremost(usable); ok {
+	m, ok = c.Foremost(usable)
+	if ok {
 		return m, true, nil
 	}
 	if all[0].Value() == "" {
@@ -64,9 +65,11 @@ func (c *Check) timedOut() (m Measurement, ok bool, failure error) {
 	failure = fmt.Errorf("%w after %v", ErrTimeout, c.Timeout)
 	switch c.Handler + " " + c.Name {
 	case "rest status":
-		m, ok = Number("", 0), true
+		m = Number("", 0)
+		ok = true
 	case "exec exit":
-		m, ok = Number("", timeoutExit), true
+		m = Number("", timeoutExit)
+		ok = true
 	case "rest latency_ms", "tcp latency_ms":
 		m = Number("", float64(c.Timeout.Milliseconds()+1))
 		ok = m.Float() > c.raise.number // otherwise it is not known on which side of the threshold the latency is

@@ -20,7 +20,8 @@ func play(t *testing.T, section, values string, every time.Duration) (results []
 			all = []Measurement{Text("", word)}
 		}
 		err := map[string]error{"hangs": ErrTimeout, "fails": errors.New("refused")}[word]
-		results, c.now = append(results, c.Measured(c.now, 1, all, err)), c.now.Add(every)
+		results = append(results, c.Measured(c.now, 1, all, err))
+		c.now = c.now.Add(every)
 	}
 	return results
 }

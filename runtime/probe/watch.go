@@ -31,7 +31,8 @@ func (w *Watch) Step(now time.Time, m Measurement) (e Event, raised bool) {
 	}
 	before := w.Raised
 	if !w.holds(m.value) {
-		w.Since, w.Raised = time.Time{}, false
+		w.Since = time.Time{}
+		w.Raised = false
 		if before && w.Check.OnChange {
 			return Event{Name: w.Check.Event + measure.Cleared, Info: m.Info, Value: m.Value()}, true
 		}
@@ -67,7 +68,10 @@ func (w *Watch) holds(v value) bool {
 
 // Pause is called when a check fails, or its instance stops. The condition must then be fulfilled anew, for its whole
 // time. An event that is raised on change lasts, because only a value can clear it.
-func (w *Watch) Pause() { w.Since, w.Raised = time.Time{}, w.Raised && w.Check.OnChange }
+func (w *Watch) Pause() {
+	w.Since = time.Time{}
+	w.Raised = w.Raised && w.Check.OnChange
+}
 
 // Use replaces the check after its file has changed. A different check starts without a state.
 func (w *Watch) Use(c Check) {

@@ -90,8 +90,11 @@ func (c *cache) stamp(p Part) string {
 func (c *cache) complete(p *Part) bool {
 	stamp := c.stamp(*p)
 	found, known := c.former[stamp]
-	if known = known && isDigest(found.SHA256); known {
-		p.Size, p.SHA256, c.now[stamp] = found.Size, found.SHA256, found
+	known = known && isDigest(found.SHA256)
+	if known {
+		p.Size = found.Size
+		p.SHA256 = found.SHA256
+		c.now[stamp] = found
 	}
 	return known
 }

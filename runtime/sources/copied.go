@@ -32,12 +32,14 @@ func CopiedOf(app string) (list []Copied) {
 	if !load.MayHaveGitSources(fsys) {
 		return nil
 	}
-	loaded, used := load.Dir(fsys, load.Options{}, nil), map[string]bool{}
+	loaded := load.Dir(fsys, load.Options{}, nil)
+	used := map[string]bool{}
 	for _, i := range model.Walk(loaded.App.Instances) {
 		used[i.Component] = true
 	}
 	for _, name := range slices.Sorted(maps.Keys(loaded.Overlays)) {
-		o, component := loaded.Overlays[name], loaded.App.Graph.Component(name)
+		o := loaded.Overlays[name]
+		component := loaded.App.Graph.Component(name)
 		if !o.Git || component == nil {
 			continue
 		}

@@ -56,7 +56,8 @@ func TestLargeSource(t *testing.T) {
 	if got := tree(t, deliver(t, copies(t, app)[0])); !slices.Equal(got, want) {
 		t.Errorf("machines get %d files, not %d", len(got), len(want))
 	}
-	before, synced := partsOf(t, app), model.Policy{Sync: "*.css"}.Synced
+	before := partsOf(t, app)
+	synced := model.Policy{Sync: "*.css"}.Synced
 	for _, change := range []string{"p60/f3001.py=other", "p60/f3000.css=other", "p2/new.py"} {
 		write(t, top, change)
 		now := partsOf(t, app)
@@ -78,7 +79,8 @@ func TestCache(t *testing.T) {
 		return names
 	}
 	sources.SetTimePrecision(t, time.Hour)
-	if partsOf(t, app); cached() != nil {
+	partsOf(t, app)
+	if cached() != nil {
 		t.Fatal("files that may change within their time stamp are cached")
 	}
 	sources.SetTimePrecision(t, 0)

@@ -163,7 +163,8 @@ func (c *counter) Write(data []byte) (int, error) {
 
 // copyTo writes the content of a part, and returns its digest and size.
 func (p Part) copyTo(w io.Writer) (digest string, size int64, err error) {
-	sum, count := sha256.New(), &counter{}
+	sum := sha256.New()
+	count := &counter{}
 	err = p.Write(io.MultiWriter(w, sum, count))
 	return hex.EncodeToString(sum.Sum(nil)), count.n, err
 }
@@ -197,12 +198,14 @@ func (p Part) addTo(pack *tar.Writer, f gitfiles.File, buffer []byte) (err error
 	header := tar.Header{Name: load.SourceFiles + "/" + f.Name, Format: tar.FormatPAX}
 	if f.Info.Mode()&fs.ModeSymlink != 0 {
 		header.Typeflag = tar.TypeSymlink
-		if header.Linkname, err = p.target(f); err != nil {
+		header.Linkname, err = p.target(f)
+		if err != nil {
 			return err
 		}
 		return pack.WriteHeader(&header)
 	}
-	header.Size, header.Mode = f.Info.Size(), int64(permissions(f.Info))
+	header.Size = f.Info.Size()
+	header.Mode = int64(permissions(f.Info))
 	if err := pack.WriteHeader(&header); err != nil {
 		return err
 	}

@@ -93,7 +93,8 @@ func deliver(t *testing.T, app string) string {
 	t.Helper()
 	read, err := template.Read(app)
 	must(t, err)
-	r, dir := read.Recipes[0], filepath.Join(t.TempDir(), "instance")
+	r := read.Recipes[0]
+	dir := filepath.Join(t.TempDir(), "instance")
 	at := map[string]int{}
 	for i, f := range r.Files {
 		at[f.SHA256] = i
@@ -150,8 +151,8 @@ func TestTheSourceIsWhatGitSees(t *testing.T) {
 	} {
 		t.Run(layout.model+" "+layout.project, func(t *testing.T) {
 			top := t.TempDir()
-			app, project := writeModel(t, filepath.Join(top, layout.model), layout.settings),
-				filepath.Join(top, layout.project)
+			app := writeModel(t, filepath.Join(top, layout.model), layout.settings)
+			project := filepath.Join(top, layout.project)
 			write(t, app, ".rbcignore=*.md\n!README.md", "commands/note.commands=write a into output/note.txt\n")
 			write(t, top, ".gitignore=.env*\n*.log\n*.lock\nenv/\ntmp/", ".env=secret")
 			write(t, project, ".env.local=secret", "dev.log=secret", "env/python->/usr/bin/python3", "tmp/x=secret",
@@ -229,7 +230,8 @@ func TestRefusedSources(t *testing.T) {
 	} {
 		top := t.TempDir()
 		app := writeModel(t, filepath.Join(top, "roboconf"), tt.settings)
-		if write(t, top, tt.entries...); tt.size > 0 {
+		write(t, top, tt.entries...)
+		if tt.size > 0 {
 			dir := map[bool]string{true: top, false: app}[tt.settings == "source = .."]
 			write(t, dir, "data/dump")
 			must(t, os.Truncate(filepath.Join(dir, "data/dump"), tt.size))

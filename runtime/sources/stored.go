@@ -95,14 +95,16 @@ func Store(ctx context.Context, app string, loaded *load.Result, to, former stri
 	if len(names) == 0 {
 		return nil
 	}
-	dir, all := filepath.Join(to, load.StoredSources), index{indexFormat, map[string][]Part{}}
+	dir := filepath.Join(to, load.StoredSources)
+	all := index{indexFormat, map[string][]Part{}}
 	err := again(func() (err error) {
 		if err := errors.Join(os.RemoveAll(dir), os.MkdirAll(dir, 0o700)); err != nil {
 			return err
 		}
 		var contents []Part
 		for _, name := range names {
-			if all.Sources[name], err = Read(ctx, app, loaded, name); err != nil {
+			all.Sources[name], err = Read(ctx, app, loaded, name)
+			if err != nil {
 				return err
 			}
 			contents = append(contents, all.Sources[name]...)

@@ -43,7 +43,9 @@ func (a Automation) Acts() bool {
 
 // Stored returns the view for a reader that hears no manager: no value is current, and no job has a next run.
 func (a Automation) Stored() Automation {
-	a.Rules, a.Jobs, a.Probes = slices.Clone(a.Rules), slices.Clone(a.Jobs), slices.Clone(a.Probes)
+	a.Rules = slices.Clone(a.Rules)
+	a.Jobs = slices.Clone(a.Jobs)
+	a.Probes = slices.Clone(a.Probes)
 	for i, r := range a.Rules {
 		if r.Scale != nil {
 			a.Rules[i].Scale = new(*r.Scale)

@@ -18,10 +18,12 @@ func Preview(files []model.Script, name string, c command.Context) (list []Outco
 	if name == operation.TestAlarm {
 		return []Outcome{{Line: 1, Text: "send a test to the receivers of alarms"}}, nil
 	}
-	c.Commands, c.Scripts = nil, map[string]*command.File{}
+	c.Commands = nil
+	c.Scripts = map[string]*command.File{}
 	for _, s := range files {
 		if name, ok := strings.CutSuffix(path.Base(s.Name), ".commands"); ok {
-			c.Commands, c.Scripts[name] = append(c.Commands, name), command.Parse(s.Name, name, s.Text)
+			c.Commands = append(c.Commands, name)
+			c.Scripts[name] = command.Parse(s.Name, name, s.Text)
 		}
 	}
 	slices.Sort(c.Commands)

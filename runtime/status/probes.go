@@ -109,7 +109,8 @@ func (p ProbeStatus) Series(length int, now time.Time) (means []float64, span ti
 	}
 	age := func(point Point) int { return int(max(now.Sub(point.At), 0) / HistoryStep) }
 	each := age(p.History[0])/length + 1
-	means, counts := make([]float64, length), make([]int, length)
+	means = make([]float64, length)
+	counts := make([]int, length)
 	for _, point := range p.History {
 		k := max(0, length-1-age(point)/each)
 		counts[k]++

@@ -73,7 +73,8 @@ func Converge(ctx context.Context, h Handler, s Spec, goal Goal, o Options) (Mac
 		// a handler may return the id of a machine that does not exist yet
 		there := r.Err == nil && r.Machine.Phase != Absent
 		if there && r.Machine.ID != "" && r.Machine.ID != told && goal == Up {
-			told, s.ID = r.Machine.ID, r.Machine.ID
+			told = r.Machine.ID
+			s.ID = r.Machine.ID
 			if o.Created == nil {
 				continue
 			}

@@ -133,7 +133,9 @@ func Decide(now time.Time, c ConvergeState, r Result, l Limits, chance func() fl
 		return d.failed()
 	}
 	if r.Act != ActLook || !d.c.Acted {
-		d.c.Fails, d.c.First, d.c.Acted = 0, time.Time{}, false
+		d.c.Fails = 0
+		d.c.First = time.Time{}
+		d.c.Acted = false
 	}
 	switch {
 	case r.Act == ActDestroy:
@@ -205,7 +207,8 @@ func (d *decider) failed() Decision {
 func (d *decider) look() {
 	m := d.r.Machine
 	if m.Phase != d.c.Seen.Phase || d.c.Since.IsZero() {
-		d.c.Since, d.c.Polls = d.now, 0
+		d.c.Since = d.now
+		d.c.Polls = 0
 	}
 	d.c.Polls++
 	if m.Phase != Absent && m.Phase != Unknown {

@@ -192,11 +192,13 @@ func TestGivingUpNamesTheReason(t *testing.T) {
 // TG-113: pauses double up to a limit, vary at random, and are at least as long as the infrastructure asks for.
 func TestPauses(t *testing.T) {
 	l := target.Limits{Creating: time.Hour, Unknown: time.Hour, First: time.Second, Longest: 8 * time.Second}
-	c, pauses := target.ConvergeState{Seen: target.Machine{Phase: target.Creating}}, []time.Duration{}
+	c := target.ConvergeState{Seen: target.Machine{Phase: target.Creating}}
+	pauses := []time.Duration{}
 	for range 6 {
 		d := target.Decide(start, c, seen(target.Creating), l, never)
 		d = target.Decide(start, d.Course, target.Result{Any: true, Act: target.ActAdvance}, l, never)
-		c, pauses = d.Course, append(pauses, d.After/time.Second)
+		c = d.Course
+		pauses = append(pauses, d.After/time.Second)
 	}
 	if got := fmt.Sprint(pauses); got != "[1ns 2ns 4ns 8ns 8ns 8ns]" {
 		t.Errorf("pauses in seconds: %s", got)
@@ -223,7 +225,9 @@ func TestPauses(t *testing.T) {
 // Failures of a creation are counted, even if the observations between the attempts succeed.
 func TestFailuresCountAcrossLooks(t *testing.T) {
 	l := target.Limits{Unknown: time.Minute, First: time.Second, Longest: 8 * time.Second}
-	now, c, pauses := start, target.ConvergeState{}, []time.Duration{}
+	now := start
+	c := target.ConvergeState{}
+	pauses := []time.Duration{}
 	for {
 		d := target.Decide(now, c, failing(target.ActCreate, target.Unavailable), l, never)
 		if d.Act == target.ActGiveUp {
@@ -258,7 +262,8 @@ func TestDecideProperties(t *testing.T) {
 		Longest:  10 * time.Second,
 	}
 	for range 3000 {
-		now, c := start, target.ConvergeState{Goal: target.Goal(chance.IntN(2)), Made: chance.IntN(2) == 0}
+		now := start
+		c := target.ConvergeState{Goal: target.Goal(chance.IntN(2)), Made: chance.IntN(2) == 0}
 		d := target.Decide(now, c, target.Result{}, l, chance.Float64)
 		for n := 0; d.Act != target.ActDone && d.Act != target.ActGiveUp; n++ {
 			if n > 100_000 {
@@ -363,7 +368,8 @@ func FuzzLabels(f *testing.F) {
 }
 
 func BenchmarkDecide(b *testing.B) {
-	l, c := target.DefaultLimits(), target.ConvergeState{}
+	l := target.DefaultLimits()
+	c := target.ConvergeState{}
 	for b.Loop() {
 		c = target.Decide(start, c, seen(target.Creating), l, never).Course
 	}

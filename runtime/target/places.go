@@ -71,7 +71,9 @@ func NetworkOf(h Handler, properties map[string]string) Network {
 		n = networked.Network(properties)
 	}
 	if own := properties[NetworkKey]; own != "" {
-		n.Name, n.Closed, n.Far = own, false, false
+		n.Name = own
+		n.Closed = false
+		n.Far = false
 	}
 	n.Public = n.Public || properties[AddressKey] == AddressPublic && !n.Inner
 	return n

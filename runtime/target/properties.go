@@ -127,7 +127,8 @@ func seconds(text string) (time.Duration, error) {
 func (r *Reader) List(key string) []string {
 	var items []string
 	for _, item := range strings.Split(r.Text(key), ",") {
-		if item = strings.TrimSpace(item); item != "" {
+		item = strings.TrimSpace(item)
+		if item != "" {
 			items = append(items, item)
 		}
 	}
@@ -148,7 +149,8 @@ func (r *Reader) OneOf(key string, among ...string) string {
 
 // Family returns the values of a described family such as env.<NAME>, by the part that replaces the angle brackets.
 func (r *Reader) Family(key string) map[string]string {
-	prefix, values := family(r.property(key).Key), map[string]string{}
+	prefix := family(r.property(key).Key)
+	values := map[string]string{}
 	for k, v := range r.properties {
 		if name, ours := strings.CutPrefix(k, prefix); ours && prefix != "" && name != "" {
 			values[name] = v

@@ -136,7 +136,8 @@ func TestLimitsOf(t *testing.T) {
 }
 
 func TestRegistry(t *testing.T) {
-	one, two := fake.New(fake.Script{Handler: "IaaS-Two"}).Handler(), fake.New(fake.Script{}).Handler()
+	one := fake.New(fake.Script{Handler: "IaaS-Two"}).Handler()
+	two := fake.New(fake.Script{}).Handler()
 	r, err := target.NewRegistry(one, two)
 	if err != nil {
 		t.Fatal(err)
@@ -310,7 +311,8 @@ func TestWaitsAreDescribed(t *testing.T) {
 		from = limits
 	}
 	want := target.DefaultLimits()
-	from.First, from.Longest = want.First, want.Longest
+	from.First = want.First
+	from.Longest = want.Longest
 	if from != want {
 		t.Errorf("the described defaults are %+v, not %+v", from, want)
 	}

@@ -117,7 +117,8 @@ func (s Spec) ChooseVolume(named []Volume, kept bool) *Volume {
 	})
 	domain := ""
 	for _, v := range usable {
-		if domain = cmp.Or(v.Labels[LabelDomain], domain); domain == s.Key.Domain {
+		domain = cmp.Or(v.Labels[LabelDomain], domain)
+		if domain == s.Key.Domain {
 			break
 		}
 	}

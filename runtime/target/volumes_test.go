@@ -24,8 +24,9 @@ func TestChooseVolume(t *testing.T) {
 		}
 	}
 	s := machine("now", "shop", "live", "/db")
-	own, moved, movedAgain := of("own", 2, s), of("moved", 1, machine("a", "shop", "live", "/db")),
-		of("again", 3, machine("b", "shop", "live", "/db"))
+	own := of("own", 2, s)
+	moved := of("moved", 1, machine("a", "shop", "live", "/db"))
+	movedAgain := of("again", 3, machine("b", "shop", "live", "/db"))
 	scratch := own
 	scratch.Kept = false
 	s.Key.Gen++

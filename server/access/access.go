@@ -104,7 +104,8 @@ func (s *Store) add(kept []entry, k kind, g api.Grant) (api.Credential, error) {
 		return api.Credential{}, api.ErrBadRequest.Errorf(
 			"there is no role %q: use reader, operator, author or admin", g.Role)
 	}
-	now, secret := time.Now().UTC().Truncate(time.Second), k.prefix()+rand.Text()
+	now := time.Now().UTC().Truncate(time.Second)
+	secret := k.prefix() + rand.Text()
 	if end := now.Add(SessionLife); k != token && (g.Expires.IsZero() || g.Expires.After(end)) {
 		g.Expires = end
 	}
@@ -210,7 +211,8 @@ func (s *Store) List() []api.Token {
 			return t.Name == e.Name && (!t.Link || t.Role == e.Role && t.Application == e.Application)
 		})
 		if at < 0 {
-			at, list = len(list), append(list, api.Token{Grant: e.grant(), Created: e.Created, Link: e.Kind != token})
+			at = len(list)
+			list = append(list, api.Token{Grant: e.grant(), Created: e.Created, Link: e.Kind != token})
 		}
 		if e.Expires.After(list[at].Expires) {
 			list[at].Expires = e.Expires

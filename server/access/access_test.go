@@ -36,7 +36,8 @@ func expect(t *testing.T, s *Store, c api.Credential, want error) {
 
 func TestSecretsSurviveARestartButAreNotStored(t *testing.T) {
 	withStore(t, func(t *testing.T, s *Store) {
-		token, link := must(s.AddToken(operator("équipe", time.Hour))), must(s.AddLink(operator("a@b", time.Hour)))
+		token := must(s.AddToken(operator("équipe", time.Hour)))
+		link := must(s.AddLink(operator("a@b", time.Hour)))
 		session := must(s.Login(" " + link.Secret + "\r\n"))
 		if text := string(must(os.ReadFile(s.file))); strings.Contains(text, "rbc_") {
 			t.Errorf("the file has a secret:\n%s", text)
@@ -53,13 +54,15 @@ func TestSecretsSurviveARestartButAreNotStored(t *testing.T) {
 func TestNothingOutlastsWhatItWasMadeOf(t *testing.T) {
 	withStore(t, func(t *testing.T, s *Store) {
 		token := must(s.AddToken(operator("ci", 13*time.Hour)))
-		first, link := must(s.Login(token.Secret)), must(s.AddLink(token.Grant))
+		first := must(s.Login(token.Secret))
+		link := must(s.AddLink(token.Grant))
 		time.Sleep(LinkLife)
 		if _, err := s.Login(link.Secret); !errors.Is(err, api.ErrExpired) {
 			t.Errorf("an old link: %v", err)
 		}
 		time.Sleep(11 * time.Hour)
-		renewed, late := must(s.Login(must(s.AddLink(first.Grant)).Secret)), must(s.Login(token.Secret))
+		renewed := must(s.Login(must(s.AddLink(first.Grant)).Secret))
+		late := must(s.Login(token.Secret))
 		time.Sleep(time.Hour)
 		expect(t, s, first, api.ErrExpired)
 		expect(t, s, renewed, api.ErrExpired)
@@ -73,7 +76,8 @@ func TestNothingOutlastsWhatItWasMadeOf(t *testing.T) {
 
 func TestRemovingATokenEndsItsSessions(t *testing.T) {
 	withStore(t, func(t *testing.T, s *Store) {
-		token, other := must(s.AddToken(operator("ci", time.Hour))), must(s.AddToken(operator("ops", time.Hour)))
+		token := must(s.AddToken(operator("ci", time.Hour)))
+		other := must(s.AddToken(operator("ops", time.Hour)))
 		session := must(s.Login(token.Secret))
 		if s.Remove("ci", "typo") == nil || s.Logout(token.Grant) != nil || s.List()[0].Sessions != 1 {
 			t.Fatalf("after a typo and a logout: %+v", s.List())
@@ -93,7 +97,8 @@ func TestRemovingATokenEndsItsSessions(t *testing.T) {
 func TestTheOldestOfTooManySessionsEnds(t *testing.T) {
 	withStore(t, func(t *testing.T, s *Store) {
 		token := must(s.AddToken(operator("class", time.Hour)))
-		first, second := must(s.Login(token.Secret)), must(s.Login(token.Secret))
+		first := must(s.Login(token.Secret))
+		second := must(s.Login(token.Secret))
 		for range maxSessions - 1 {
 			must(s.Login(token.Secret))
 		}

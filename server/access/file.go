@@ -50,6 +50,7 @@ func (s *Store) save(entries []entry) error {
 		return i18n.Errorf("store the tokens: %w", err)
 	}
 	close(s.changed)
-	s.entries, s.changed = entries, make(chan struct{})
+	s.entries = entries
+	s.changed = make(chan struct{})
 	return nil
 }

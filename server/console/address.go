@@ -33,7 +33,8 @@ func followAddress(
 		for version := uint64(0); ctx.Err() == nil; {
 			if now := app(); now.Version != version || time.Since(asked) >= addressAtRest {
 				address.Store(read(ctx, now))
-				version, asked = now.Version, time.Now()
+				version = now.Version
+				asked = time.Now()
 				known()
 			}
 			select {
@@ -43,7 +44,13 @@ func followAddress(
 		}
 	})
 	<-first.Done()
-	return func() string { text, _ := address.Load().(string); return text }, func() { cancel(); reader.Wait() }
+	return func() string {
+			text, _ := address.Load().(string)
+			return text
+		}, func() {
+			cancel()
+			reader.Wait()
+		}
 }
 
 // addressFact returns the address, as a link if it is one of the web.

@@ -25,10 +25,12 @@ func TestSlowPlatformDelaysOnlyTheAddress(t *testing.T) {
 		current, stop := followAddress(t.Context(), func() api.App { return api.App{} },
 			func(context.Context, api.App) string { return <-answer })
 		defer stop()
-		before, began := current(), time.Now()
+		before := current()
+		began := time.Now()
 		answer <- "first"
 		answer <- "moved"
-		if synctest.Wait(); before != "" || current() != "moved" || time.Since(began) != addressAtRest {
+		synctest.Wait()
+		if before != "" || current() != "moved" || time.Since(began) != addressAtRest {
 			t.Errorf("%q, then %q after %s", before, current(), time.Since(began))
 		}
 	})

@@ -21,7 +21,8 @@ func served(t *testing.T) string {
 	files, _ := fs.Glob(assets, "assets/*")
 	for _, file := range append(files, wordsFile) {
 		req := httptest.NewRequest(http.MethodGet, "/"+path.Base(file), nil)
-		first, second := httptest.NewRecorder(), httptest.NewRecorder()
+		first := httptest.NewRecorder()
+		second := httptest.NewRecorder()
 		Handler().ServeHTTP(first, req)
 		req.Header.Set("If-None-Match", first.Header().Get("ETag"))
 		Handler().ServeHTTP(second, req)
@@ -35,7 +36,8 @@ func served(t *testing.T) string {
 
 func TestPageIsSmall(t *testing.T) {
 	size := len(served(t))
-	if t.Logf("%d bytes", size); size == 0 || size > 300_000 {
+	t.Logf("%d bytes", size)
+	if size == 0 || size > 300_000 {
 		t.Error("the limit is 300 kB")
 	}
 }

@@ -47,7 +47,8 @@ func toneOf(s manager.Status) api.Tone {
 }
 
 func (p presenter) rows(app api.App) []api.InstanceRow {
-	rows, now := make([]api.InstanceRow, len(app.Statuses)), explain.At(time.Now(), app.Graph, app.Statuses)
+	rows := make([]api.InstanceRow, len(app.Statuses))
+	now := explain.At(time.Now(), app.Graph, app.Statuses)
 	for i, s := range app.Statuses {
 		rows[i] = p.row(now, s)
 	}
@@ -81,7 +82,10 @@ func (p presenter) row(now *explain.Present, s manager.Status) api.InstanceRow {
 func (p presenter) health(app api.App) api.Card {
 	card := api.Card{Title: sanitize.Plain(p.Title()), Lines: p.sayAll(i18n.Raw(app.Damaged))}
 	card.Facts = known(p.fact("Environment", p.Environment))
-	count, started, outdated, worst := map[api.Tone]int{}, 0, 0, api.ToneOff
+	count := map[api.Tone]int{}
+	started := 0
+	outdated := 0
+	worst := api.ToneOff
 	for _, s := range app.Statuses {
 		count[toneOf(s)]++
 		if s.State == lifecycle.DeployedStarted && !s.Unknown && s.Unreachable == nil {
@@ -95,7 +99,8 @@ func (p presenter) health(app api.App) api.Card {
 		api.ToneOK, api.ToneOff, api.ToneWaiting, api.ToneBusy, api.ToneUnknown, api.ToneFailed,
 	} {
 		if count[t] > 0 {
-			card.Shares, worst = append(card.Shares, api.Share{Tone: t, Count: count[t]}), t
+			card.Shares = append(card.Shares, api.Share{Tone: t, Count: count[t]})
+			worst = t
 		}
 	}
 	card.Badges = []api.Badge{p.badge(worst, startedWords(started, count[api.ToneUnknown], len(app.Statuses)))}
@@ -195,7 +200,8 @@ func (p presenter) instance(path string) ([]api.Section, error) {
 
 func (p presenter) instanceActs(s manager.Status) []api.Act {
 	request := func(state lifecycle.State) manager.Op { return manager.Request{Path: s.Path, State: state} }
-	undeploy, unstoppable := request(lifecycle.NotDeployed), explain.NotStoppable(s.State, s.Machine)
+	undeploy := request(lifecycle.NotDeployed)
+	unstoppable := explain.NotStoppable(s.State, s.Machine)
 	if s.Machine {
 		undeploy = manager.UndeployAll{Path: s.Path}
 	}

@@ -67,7 +67,8 @@ func (p presenter) timelineEntry(r api.Record) (api.JournalEntry, bool) {
 	}
 	out := api.JournalEntry{Seq: r.Seq, Time: r.At, Path: e.Path, Text: p.Say(e.Words)}
 	if state, err := lifecycle.ParseState(e.To); e.Kind == trace.State && err == nil {
-		if out.State = p.badge(toneOfState(state), state.Words()); e.Problem {
+		out.State = p.badge(toneOfState(state), state.Words())
+		if e.Problem {
 			out.State.Tone = api.ToneFailed
 		}
 	} else if r.Kind == "refusal" {
@@ -97,12 +98,16 @@ func (p presenter) openLog(ctx context.Context, q api.ConsoleQuery) (journal, er
 		}
 		return entries, context.Cause(ctx)
 	}
-	return journal{next, func() { cancel(nil); reader.Wait() }}, nil
+	return journal{next, func() {
+		cancel(nil)
+		reader.Wait()
+	}}, nil
 }
 
 func (p presenter) logEntry(l api.LogLine) api.JournalEntry {
 	e := api.JournalEntry{Seq: l.Seq, Time: l.Time, Path: l.Path}
-	e.Source, e.Text = sanitize.Plain(l.Op), sanitize.Plain(l.Text)
+	e.Source = sanitize.Plain(l.Op)
+	e.Text = sanitize.Plain(l.Text)
 	switch {
 	case l.Skipped > 0:
 		e.State = p.badge(api.ToneWaiting, i18n.Textf("lines missing before this one: %d", l.Skipped))
@@ -135,6 +140,7 @@ func (t *tail) add(l api.LogLine) error {
 func (t *tail) take() (lines []api.LogLine) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	lines, t.lines = t.lines, nil
+	lines = t.lines
+	t.lines = nil
 	return lines
 }

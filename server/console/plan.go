@@ -55,7 +55,8 @@ func (p presenter) plan(ctx context.Context, q api.PlanQuery) ([]api.Section, er
 		return []api.Section{section}, nil
 	}
 	if r, err := p.Rehearse(ctx, query); err == nil { // the plan does not depend on it
-		if section.Cards[0].Output = p.lines(slices.Concat(present.PlanLead(plan.Lines, r.Visitor))); !r.Quick {
+		section.Cards[0].Output = p.lines(slices.Concat(present.PlanLead(plan.Lines, r.Visitor)))
+		if !r.Quick {
 			section.Cards = append(section.Cards, api.Card{
 				Title:  p.Say("Simulation"),
 				Lines:  p.lines(present.Rehearsal(r)),

@@ -18,7 +18,8 @@ import (
 func (p presenter) releases() ([]api.Section, error) {
 	app := p.Present()
 	list, err := p.Current().Releases().Describe(app)
-	open, kept := api.Section{Note: p.Say("No rollout is open.")}, api.Section{Title: p.Say("Releases")}
+	open := api.Section{Note: p.Say("No rollout is open.")}
+	kept := api.Section{Title: p.Say("Releases")}
 	if app.Rollout.HasSteps() {
 		open = api.Section{Cards: []api.Card{p.rollout(app.Rollout)}}
 	}
@@ -26,7 +27,8 @@ func (p presenter) releases() ([]api.Section, error) {
 		card := p.release(r)
 		if k > 0 {
 			changes := p.diffLink(list[k-1].Number, r.Number)
-			if card.Links = append(card.Links, changes); open.Cards != nil && r.Number == app.Rollout.Release {
+			card.Links = append(card.Links, changes)
+			if open.Cards != nil && r.Number == app.Rollout.Release {
 				open.Cards[0].Links = append(open.Cards[0].Links, changes)
 			}
 		}

@@ -112,7 +112,8 @@ func (p presenter) job(j manager.JobStatus) api.Card {
 	card := api.Card{Title: sanitize.Plain(j.Name), Badges: p.failure(j.Result)}
 	card.Lines = []string{sanitize.Plain(j.Times + " → " + j.Command)}
 	if j.Suspended {
-		card.Badges, j.Next = append(card.Badges, p.badge(api.ToneOff, "the job is suspended")), time.Time{}
+		card.Badges = append(card.Badges, p.badge(api.ToneOff, "the job is suspended"))
+		j.Next = time.Time{}
 	}
 	card.Facts = known(p.timeFact("Last run", j.Last), p.timeFact("Next run", j.Next))
 	return card

@@ -33,7 +33,8 @@ func (v Views) Follow(ctx context.Context, q api.ConsoleQuery, send func(api.Con
 	if err != nil {
 		return err
 	}
-	if q.Limit = cmp.Or(q.Limit, defaultEntries); q.Limit < 0 || q.Limit > maxEntries {
+	q.Limit = cmp.Or(q.Limit, defaultEntries)
+	if q.Limit < 0 || q.Limit > maxEntries {
 		return api.ErrBadRequest.Errorf("the limit of entries is between 1 and %d", maxEntries)
 	}
 	entries, err := p.openJournal(ctx, q)
@@ -53,9 +54,12 @@ func (v Views) Follow(ctx context.Context, q api.ConsoleQuery, send func(api.Con
 		due := app.Version != last.app.Version || time.Since(compared) >= heartbeat-journalInterval
 		if due {
 			now := shown{app, p.summary(app, address()), p.rows(app)}
-			u, last, compared = now.since(last), now, time.Now()
+			u = now.since(last)
+			last = now
+			compared = time.Now()
 		}
-		if u.Entries, err = entries.next(); err == nil && (due || len(u.Entries) > 0) {
+		u.Entries, err = entries.next()
+		if err == nil && (due || len(u.Entries) > 0) {
 			err = send(u)
 		}
 		if err != nil || !v.awaitChange(ctx, app.Version) {

@@ -17,7 +17,8 @@ const mostImports = 50
 
 // values returns the cards with the imports and the exports of an instance.
 func (p presenter) values(app api.App, s manager.Status) []api.Card {
-	imports, exports := api.Card{Title: p.Say("[[heading]]Imports")}, api.Card{Title: p.Say(present.ExportsTitle(s))}
+	imports := api.Card{Title: p.Say("[[heading]]Imports")}
+	exports := api.Card{Title: p.Say(present.ExportsTitle(s))}
 	redactor := release.NewRedactor(app.Graph, app.Instances)
 	for _, i := range s.Imports[:min(len(s.Imports), mostImports)] {
 		lines := []string{p.Say(i18n.Textf("from %s", i.Path))}

@@ -75,7 +75,8 @@ func (v Views) presenterFor(ctx context.Context, l api.Locale) (presenter, error
 	}
 	p.site = []string{"--site", v.Name}
 	if v.Environment != "" { // for the folder of the application, because the manager does not know where users have it
-		p.site, p.confirm = []string{"--at", v.Environment}, v.Environment
+		p.site = []string{"--at", v.Environment}
+		p.confirm = v.Environment
 	}
 	switch l.Lang {
 	case "", "en":

@@ -157,7 +157,8 @@ func TestTheHostNeedsTrust(t *testing.T) {
 		s.fails(403, s.upload("other", nil), "would run on the host of the manager")
 		s.fails(403, create("other", "web"), "would run on the host of the manager")
 	}, func(d *fixture.Deployment) {
-		d.Options.Recipes, d.Options.Secret = platform.Run, func(string) (string, error) { return "gold", nil }
+		d.Options.Recipes = platform.Run
+		d.Options.Secret = func(string) (string, error) { return "gold", nil }
 	})
 }
 

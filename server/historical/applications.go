@@ -22,8 +22,11 @@ type applicationForm struct {
 
 func (h *handler) applicationForm(a application) applicationForm {
 	f := applicationForm{Template: a.Template.Name, Version: a.Template.Version, Prefix: a.ExportsPrefix}
-	f.Name, f.DisplayName, f.Description = a.Name, a.running.Title(), a.Description
-	f.Icon, f.Info = iconPath(h.applicationIcon(a), a.Name), info(a.Statuses)
+	f.Name = a.Name
+	f.DisplayName = a.running.Title()
+	f.Description = a.Description
+	f.Icon = iconPath(h.applicationIcon(a), a.Name)
+	f.Info = info(a.Statuses)
 	f.setExternals(a.Graph, a.ExportsPrefix, a.Exports)
 	return f
 }

@@ -21,7 +21,9 @@ type associationForm struct {
 func listAssociations(c *call) error {
 	name := c.req.PathValue("name")
 	return replyState(c, func(m *manager.Manager) []associationForm {
-		g, associations, chosen := m.Graph(name), m.Associations(name), map[string]targetForm{}
+		g := m.Graph(name)
+		associations := m.Associations(name)
+		chosen := map[string]targetForm{}
 		if g == nil {
 			return nil
 		}
@@ -57,7 +59,8 @@ type usageForm struct {
 }
 
 func usageOf(m *manager.Manager, id string) (list []usageForm) {
-	refers, machines := func(a manager.Association) bool { return a.Target == id }, m.Users(id)
+	refers := func(a manager.Association) bool { return a.Target == id }
+	machines := m.Users(id)
 	for _, name := range m.Apps() {
 		f := usageForm{Name: name, Referencing: slices.ContainsFunc(m.Associations(name), refers)}
 		f.Using = slices.ContainsFunc(machines, func(machine manager.Machine) bool { return machine.App == name })

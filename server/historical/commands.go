@@ -57,7 +57,8 @@ func execute(c *call, a application) error {
 	if err = cmp.Or(err, c.confirm(c.ctx(), a.running.Current(), op)); err != nil {
 		return err
 	}
-	events, id := c.manager().Feed().Subscribe(0, 0), ""
+	events := c.manager().Feed().Subscribe(0, 0)
+	id := ""
 	defer events.Close()
 	err = a.running.Audit(c.ctx(), operation.Words(op), func() (err error) {
 		id, err = a.running.Submit(c.ctx(), op)
@@ -110,7 +111,8 @@ type runForm struct {
 func (c *call) runs() (list []runForm, _ error) {
 	records, err := c.manager().History(store.Query{App: c.query.Get("name"), Kind: runRecord, Limit: math.MaxInt})
 	for _, r := range slices.Backward(records) {
-		run, start := r.Run, r.At.Add(-r.Run.Took)
+		run := r.Run
+		start := r.At.Add(-r.Run.Took)
 		f := runForm{r.App, run.Command, run.By, start.UnixMilli(), run.Took.Milliseconds(), runDone, run.Origin}
 		switch {
 		case run.Command == "":
@@ -159,7 +161,9 @@ func listRuns(c *call) error {
 	if strings.EqualFold(c.query.Get("sortingOrder"), "desc") {
 		slices.Reverse(list)
 	}
-	if pages, page := c.pages(list), c.positive("page", 1); page <= len(pages) {
+	pages := c.pages(list)
+	page := c.positive("page", 1)
+	if page <= len(pages) {
 		return reply(c, pages[page-1])
 	}
 	return reply(c, []runForm{})

@@ -81,11 +81,13 @@ func (c *call) fail(err error, kind errorKind) {
 	needed, untrusted := errors.AsType[*trust.Needed](err)
 	switch {
 	case hasKind:
-		kind, form.Errors = own.kind, own.findings
+		kind = own.kind
+		form.Errors = own.findings
 	case untrusted:
 		form.Help = "run this on the host of the manager: " + shellword.Join("roboconf", "trust", needed.Folder)
 	case errors.Is(err, api.ErrConfirm), errors.Is(err, api.ErrWrongName):
-		kind, form.Help = refused, "send the name of the environment in the header "+api.HeaderConfirm
+		kind = refused
+		form.Help = "send the name of the environment in the header " + api.HeaderConfirm
 	case errors.As(err, new(*manager.NoInstanceError)), errors.Is(err, api.ErrNoApplication):
 		kind = notFound
 	}

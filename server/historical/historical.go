@@ -130,7 +130,8 @@ func login(c *call) error {
 	}
 	marker := http.Cookie{Name: markerCookie, Value: newID()}
 	if c.req.Header.Get("Origin") == "" { // browsers send it with each POST (Fetch standard, "Origin header")
-		marker.Value, marker.HttpOnly = session.Secret, true
+		marker.Value = session.Secret
+		marker.HttpOnly = true
 	}
 	c.setCookie(marker)
 	c.setCookie(http.Cookie{Name: sessionCookie, Value: session.Secret, HttpOnly: true})
@@ -147,7 +148,8 @@ func logout(c *call) error {
 }
 
 func (c *call) setCookie(cookie http.Cookie) {
-	cookie.Path, cookie.SameSite = "/", http.SameSiteStrictMode
+	cookie.Path = "/"
+	cookie.SameSite = http.SameSiteStrictMode
 	cookie.Secure = c.req.TLS != nil || c.req.Header.Get("X-Forwarded-Proto") == "https"
 	http.SetCookie(c.w, &cookie)
 }

@@ -102,15 +102,19 @@ func indexOf(a api.App, showsValues bool) instanceIndex {
 // form describes an instance; an unknown one only by name and path. Secrets in exports stay references.
 func (x instanceIndex) form(path string) instanceForm {
 	f := instanceForm{Name: path[strings.LastIndexByte(path, '/')+1:], Path: path, Exports: map[string]string{}}
-	i, st := x.instances[path], x.statuses[path]
+	i := x.instances[path]
+	st := x.statuses[path]
 	if i == nil || st == nil {
 		return f
 	}
-	f.Status, f.Channels, f.Data = st.State.String(), i.Channels, masked(i.Data, nil)
+	f.Status = st.State.String()
+	f.Channels = i.Channels
+	f.Data = masked(i.Data, nil)
 	if x.redactor != nil {
 		f.Data = release.RedactValues(f.Data)
 	}
-	f.Data[addressKey], f.Data[machineKey] = st.Address, st.MachineID
+	f.Data[addressKey] = st.Address
+	f.Data[machineKey] = st.MachineID
 	if model.Parent(path) == "" { // the loader has given it the name of the template
 		f.Data[applicationKey] = x.app
 	}
@@ -147,7 +151,8 @@ func (a application) status(path string) (manager.Status, error) {
 
 func listInstances(c *call, a application) (list []instanceForm) {
 	x := indexOf(a.App, release.MaySeeValues(c.ctx()))
-	parent, all := c.instancePath(), c.flag("all-children")
+	parent := c.instancePath()
+	all := c.flag("all-children")
 	for _, path := range slices.Sorted(maps.Keys(x.instances)) {
 		if model.Parent(path) == parent || all && strings.HasPrefix(path, parent+"/") {
 			list = append(list, x.form(path))

@@ -84,7 +84,8 @@ func saveJob(c *call) error {
 	if err != nil {
 		return err
 	}
-	id, command := cmp.Or(c.query.Get("job-id"), newID()), strings.TrimSuffix(c.query.Get("cmd-name"), commandExt)
+	id := cmp.Or(c.query.Get("job-id"), newID())
+	command := strings.TrimSuffix(c.query.Get("cmd-name"), commandExt)
 	old, _ := c.job(id) // an unknown id makes a new job
 	s := old.script
 	if old.Application != a.Name {

@@ -40,7 +40,10 @@ func notify(c *call) error {
 	defer conn.CloseNow()
 	ctx, cancel := context.WithCancel(c.ctx())
 	defer cancel()
-	reader.Go(func() { discardFrames(ctx, conn); cancel() })
+	reader.Go(func() {
+		discardFrames(ctx, conn)
+		cancel()
+	})
 	_ = events.Follow(ctx, func(e feed.Event) error { // the client only learns that the connection has ended
 		next, is := n.translate(e)
 		if !is {
@@ -131,7 +134,8 @@ func (n notifier) translate(e feed.Event) (notification, bool) {
 		next.Application, next.Instance = known.form, known.now.form(e.Path)
 		next.Instance.Status = e.To.String() // the snapshot may be ahead
 	default:
-		if next.Application = n.readApp(e.App, true).form; e.What == feed.Deleted {
+		next.Application = n.readApp(e.App, true).form
+		if e.What == feed.Deleted {
 			delete(n.knownApps, e.App)
 		}
 	}

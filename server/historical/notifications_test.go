@@ -20,7 +20,9 @@ import (
 type oneConnection struct{ conn net.Conn }
 
 func (l *oneConnection) Accept() (conn net.Conn, err error) {
-	if conn, l.conn = l.conn, nil; conn == nil {
+	conn = l.conn
+	l.conn = nil
+	if conn == nil {
 		err = net.ErrClosed
 	}
 	return conn, err
@@ -49,7 +51,8 @@ func (s *site) receive(conn *websocket.Conn, patterns ...string) {
 		if err != nil || kind != websocket.MessageText {
 			s.t.Fatalf("waiting for %s: %v, after%s", patterns[0], err, seen)
 		}
-		if seen += "\n" + string(text); fits(string(text), patterns[0]) {
+		seen += "\n" + string(text)
+		if fits(string(text), patterns[0]) {
 			patterns = patterns[1:]
 		}
 	}
@@ -104,7 +107,8 @@ func (s *site) expectEnd(conn *websocket.Conn) {
 func TestSlowClient(t *testing.T) { // RA-72
 	run(t, func(s *site) {
 		const burst = 1500 // more than a subscription holds
-		slow, others := s.listen(), []*websocket.Conn{s.listen(), s.listen()}
+		slow := s.listen()
+		others := []*websocket.Conn{s.listen(), s.listen()}
 		for n := range burst {
 			s.Feed().Publish(feed.Event{What: feed.Said, Op: "echo", Text: i18n.Raw(fmt.Sprint(n))})
 		}

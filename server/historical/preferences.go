@@ -98,7 +98,8 @@ func (h *handler) preferences() (map[string]string, error) {
 	maps.Copy(all, s.Preferences)
 	for _, a := range h.applications() { // all have the same limits
 		if limits := a.Automation.Limits; limits.Limited {
-			all[maximumKey], all[strictKey] = strconv.Itoa(limits.Machines), strconv.FormatBool(!limits.Lenient)
+			all[maximumKey] = strconv.Itoa(limits.Machines)
+			all[strictKey] = strconv.FormatBool(!limits.Lenient)
 		} else if all[maximumKey] != "" {
 			all[maximumKey] = "-1"
 		}
@@ -124,7 +125,8 @@ func listPreferences(c *call) error {
 func savePreference(c *call) error {
 	c.changing.Lock()
 	defer c.changing.Unlock()
-	key, value := c.query.Get("key"), c.query.Get("value")
+	key := c.query.Get("key")
+	value := c.query.Get("value")
 	all, err := c.preferences()
 	if err != nil || value == target.Masked { // it stands for the stored secret
 		return err

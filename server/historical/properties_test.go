@@ -12,7 +12,8 @@ func FuzzWithValues(f *testing.F) {
 	f.Add("\uFEFFother = 1\r\n", `\`)
 	f.Fuzz(func(t *testing.T, text, value string) {
 		values := map[string]string{"key": value}
-		before, after := properties.Parse(text), properties.Parse(withValues(text, values))
+		before := properties.Parse(text)
+		after := properties.Parse(withValues(text, values))
 		if got := after.Value("key"); got != value && got != properties.Parse(withValues("", values)).Value("key") {
 			t.Errorf("the value is %q in %q", got, after.Text())
 		}

@@ -81,7 +81,8 @@ func (s *site) send(request string) *httptest.ResponseRecorder {
 	defer cancel()
 	req := httptest.NewRequestWithContext(ctx, method, strings.ReplaceAll(path, " ", "%20"), strings.NewReader(body))
 	req.Header = s.header.Clone()
-	if req.Header.Set("Content-Type", "application/json"); strings.HasPrefix(body, "--"+boundary) {
+	req.Header.Set("Content-Type", "application/json")
+	if strings.HasPrefix(body, "--"+boundary) {
 		req.Header.Set("Content-Type", "multipart/form-data; boundary="+boundary)
 	}
 	w := httptest.NewRecorder()

@@ -34,7 +34,8 @@ type targetForm struct {
 
 // targetFormOf describes a target for an application or a template with some associations.
 func targetFormOf(t manager.Target, of []manager.Association) targetForm {
-	p, isDefault := t.Properties, slices.Contains(of, manager.Association{Target: t.ID})
+	p := t.Properties
+	isDefault := slices.Contains(of, manager.Association{Target: t.ID})
 	return targetForm{t.ID, p["name"], p["handler"], p["description"], isDefault}
 }
 
@@ -62,11 +63,13 @@ var errNoTarget = errors.New("there is no target")
 func listTargets(c *call) error {
 	id := manager.TemplateID{Name: c.query.Get("name"), Version: c.query.Get("qualifier")}
 	return replyState(c, func(m *manager.Manager) (list []targetForm) {
-		targets, associations := m.Targets(), m.TemplateAssociations(id)
+		targets := m.Targets()
+		associations := m.TemplateAssociations(id)
 		switch {
 		case id.Name == "":
 		case id.Version == "":
-			targets, associations = m.Possible(id.Name), m.Associations(id.Name)
+			targets = m.Possible(id.Name)
+			associations = m.Associations(id.Name)
 		case !slices.Contains(m.Templates(), id):
 			return nil
 		default:

@@ -31,7 +31,8 @@ type commonForm struct {
 
 // setExternals sets what other applications get, by the variables of the graph (MOD-130), and what they must give.
 func (f *commonForm) setExternals(g *model.Graph, prefix string, exports []model.Export) {
-	f.Imports, f.Exports = deployment.ExternalPrefixes(g, g.Components()...), map[string]string{}
+	f.Imports = deployment.ExternalPrefixes(g, g.Components()...)
+	f.Exports = map[string]string{}
 	for _, e := range exports {
 		f.Exports[e.Variable] = prefix + "." + e.Alias
 	}
@@ -52,7 +53,10 @@ func (h *handler) templateForm(t *template.Template, s settings) templateForm {
 		tags = d.Tags
 	}
 	f := templateForm{Version: d.Version, Prefix: d.ExportsPrefix, Applications: []string{}}
-	f.Name, f.DisplayName, f.Description, f.Tags = d.Name, d.DisplayName, d.Description, append([]string{}, tags...)
+	f.Name = d.Name
+	f.DisplayName = d.DisplayName
+	f.Description = d.Description
+	f.Tags = append([]string{}, tags...)
 	f.Icon = iconPath(h.templateIcon(t), t.Name+"/"+t.Version)
 	f.setExternals(t.App.Graph, d.ExportsPrefix, d.Exports)
 	for _, a := range h.manager().Apps() {

@@ -38,7 +38,8 @@ func (c *Cache) Of(name string, find func(name string) (api.App, bool)) api.Pict
 	if app.Graph == nil || len(app.Instances) == 0 {
 		return api.Picture{Layouts: []api.Layout{}}
 	}
-	now, last := &model.Application{Graph: app.Graph, Instances: app.Instances}, c.byName[name]
+	now := &model.Application{Graph: app.Graph, Instances: app.Instances}
+	last := c.byName[name]
 	if now.Alike(last.model) && last.folded.Shows(now) {
 		return last.picture
 	}

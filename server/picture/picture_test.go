@@ -36,7 +36,8 @@ func TestArrowsPointFromImportersIntoExporters(t *testing.T) {
 			ends := l.Wires[0].Ends
 			tail := ends[slices.IndexFunc(ends, func(e api.WireEnd) bool { return e.Imports })]
 			head := ends[slices.IndexFunc(ends, func(e api.WireEnd) bool { return e.Exports })]
-			from, to := l.Boxes[tail.Box], l.Boxes[head.Box]
+			from := l.Boxes[tail.Box]
+			to := l.Boxes[head.Box]
 			if got := slices.Concat([]string{from.Path}, from.Hidden,
 				[]string{to.Path}, to.Hidden); !slices.Equal(got, want) {
 				t.Errorf("the wire connects %q, want %q", got, want)
@@ -50,7 +51,8 @@ func TestArrowsPointFromImportersIntoExporters(t *testing.T) {
 
 func TestOnePictureForEachModel(t *testing.T) {
 	fixture.Run(t, func(t *testing.T) {
-		d, c := shop(t), Cache{}
+		d := shop(t)
+		c := Cache{}
 		boxes := func() []api.Box { return c.Of("shop", d.Manager().App).Layouts[0].Boxes }
 		first := boxes()
 		d.Set("/front/web", lifecycle.DeployedStopped)

@@ -15,7 +15,9 @@ func serviceLayouts(f *scene.Folded, app *model.Application) (layouts []api.Layo
 	if len(f.Graph.Nodes) > large {
 		return nil
 	}
-	graph, members, jobs := f.WithStates(), map[string][]string{}, map[string]bool{}
+	graph := f.WithStates()
+	members := map[string][]string{}
+	jobs := map[string]bool{}
 	for path, i := range model.Walk(app.Instances) {
 		members[f.NodeOf[path]] = append(members[f.NodeOf[path]], path)
 		jobs[path] = app.Graph.Policy(i.Component).Job
@@ -33,7 +35,8 @@ func serviceLayouts(f *scene.Folded, app *model.Application) (layouts []api.Layo
 				parts := slices.DeleteFunc(slices.Clone(c.Parts), func(path string) bool { return jobs[path] })
 				b.Copies = append(b.Copies, append([]string{c.Path}, parts...))
 			}
-			b.Path, b.Hidden = b.Copies[0][0], members[drawn.ID]
+			b.Path = b.Copies[0][0]
+			b.Hidden = members[drawn.ID]
 			l.Labels = append(l.Labels, addBadges(b, drawn.Texts[1:])...)
 		}
 		layouts = append(layouts, l)
@@ -48,7 +51,8 @@ func addBadges(b *api.Box, texts []diagram.Text) (others []api.PictureLabel) {
 		case diagram.Kind:
 			b.Name += " " + t.Text
 		case diagram.States:
-			b.StateAt, b.States = api.Cell(t.Point), len(t.Text)
+			b.StateAt = api.Cell(t.Point)
+			b.States = len(t.Text)
 		default:
 			others = append(others, api.PictureLabel{Cell: api.Cell(t.Point), Text: t.Text})
 		}

@@ -111,7 +111,8 @@ func exchangeOf(ctx context.Context) *exchange {
 
 // admit chooses the file for a request that needs a role, and lets its body take any time.
 func (x *exchange) admit(needed api.Role) {
-	if x.log = changes; api.Reader.Includes(needed) {
+	x.log = changes
+	if api.Reader.Includes(needed) {
 		x.log = otherRequests
 	}
 	x.setReadDeadline(time.Time{})

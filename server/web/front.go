@@ -57,7 +57,8 @@ func (s *Site) finish(x *exchange) {
 }
 
 func (s *Site) route(x *exchange, req *http.Request) error {
-	p, path := s.port.Load(), req.URL.Path
+	p := s.port.Load()
+	path := req.URL.Path
 	if err := cmp.Or(p.checkHost(req), p.checkOrigin(req)); err != nil {
 		return s.refuse(x, err)
 	}
@@ -86,12 +87,14 @@ func (s *Site) serveAPI(x *exchange, req *http.Request, application, path string
 		}
 	}
 	if role == api.Anyone { // the error for an unknown application would name the others
-		application, req = "", req.Clone(api.WithGrant(req.Context(), api.Grant{Role: api.Anyone}))
+		application = ""
+		req = req.Clone(api.WithGrant(req.Context(), api.Grant{Role: api.Anyone}))
 	} else if req, err = s.Admit(req, Bearer(req), role); err != nil {
 		return err
 	}
 	if g, _ := api.GrantOf(req.Context()); g.Application != "" {
-		if application = cmp.Or(application, g.Application); application != g.Application {
+		application = cmp.Or(application, g.Application)
+		if application != g.Application {
 			return api.ErrForbidden.Errorf("%s only has access to the application %s", g.Name, g.Application)
 		}
 	}
@@ -131,7 +134,8 @@ func (p *port) checkOrigin(req *http.Request) error {
 	if req.TLS != nil {
 		own = "https://" + req.Host
 	}
-	origin, site := req.Header.Get("Origin"), req.Header.Get("Sec-Fetch-Site")
+	origin := req.Header.Get("Origin")
+	site := req.Header.Get("Sec-Fetch-Site")
 	if origin != "" && !strings.EqualFold(origin, own) && !strings.EqualFold(origin, p.Address) ||
 		(site == "cross-site" || site == "same-site") && req.URL.Path != "/" {
 		return api.ErrForeign

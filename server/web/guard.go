@@ -35,7 +35,8 @@ func (g *Guard) Admit(req *http.Request, secret string, role api.Role) (*http.Re
 	if err != nil {
 		return nil, g.refuse(x, err)
 	}
-	x.record.Name, x.record.Role = grant.Name, grant.Role
+	x.record.Name = grant.Name
+	x.record.Role = grant.Role
 	ctx := api.WithGrant(req.Context(), grant)
 	if err := api.Require(ctx, role); err != nil {
 		return nil, g.refuse(x, err)
@@ -47,7 +48,8 @@ func (g *Guard) Admit(req *http.Request, secret string, role api.Role) (*http.Re
 	context.AfterFunc(ctx, func() { g.count(grant.Name, -1) })
 	x.admit(role)
 	caller := api.ReadCaller(req.Header)
-	if caller.Name = grant.Name; access.IsTokenName(grant.Name) {
+	caller.Name = grant.Name
+	if access.IsTokenName(grant.Name) {
 		caller.Name = "token:" + grant.Name
 	}
 	req = req.Clone(api.WithCaller(g.Tokens.While(ctx, grant), caller))
@@ -66,7 +68,9 @@ func (g *Guard) Login(ctx context.Context, secret string) (api.Credential, error
 		return c, g.refuse(x, err)
 	}
 	g.logins.add(x.record.Client, 1)
-	x.record.Name, x.record.Role, x.log = c.Name, c.Role, otherRequests
+	x.record.Name = c.Name
+	x.record.Role = c.Role
+	x.log = otherRequests
 	return c, nil
 }
 
@@ -111,7 +115,8 @@ func (r *rate) add(client string, n int) int {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if time.Since(r.since) >= time.Minute {
-		r.since, r.counts = time.Now(), map[string]int{}
+		r.since = time.Now()
+		r.counts = map[string]int{}
 	}
 	if _, known := r.counts[client]; !known && len(r.counts) >= maxClients {
 		client = "" // the rest share a count, which bounds the memory

@@ -105,14 +105,17 @@ func (p *port) identify(dir, host string) (err error) {
 	case p.Certificate != "":
 		p.certificate, err = loadCertificate(p.Certificate, p.Key)
 	case !at.IP.IsLoopback():
-		if p.certificate, err = ownCertificate(filepath.Join(dir, "certificate.pem"), u.Hostname()); err == nil {
+		p.certificate, err = ownCertificate(filepath.Join(dir, "certificate.pem"), u.Hostname())
+		if err == nil {
 			der := p.certificate.current().Leaf.Raw
-			p.Fingerprint, p.PEM = fmt.Sprintf("sha256:%x", sha256.Sum256(der)), string(certificatePEM(der))
+			p.Fingerprint = fmt.Sprintf("sha256:%x", sha256.Sum256(der))
+			p.PEM = string(certificatePEM(der))
 		}
 	case p.URL == "": // otherwise a proxy has the certificate
 		u.Scheme = "http"
 	}
-	p.Address, p.names = u.String(), []string{strings.ToLower(host), strings.ToLower(u.Hostname())}
+	p.Address = u.String()
+	p.names = []string{strings.ToLower(host), strings.ToLower(u.Hostname())}
 	return err
 }
 
@@ -121,7 +124,8 @@ func (s *Site) serve(p *port) {
 	ctx, stop := context.WithCancel(context.Background())
 	p.stop = stop
 	s.port.Store(p)
-	server, l := s.NewServer(ctx), netutil.LimitListener(p.listener, maxConnections)
+	server := s.NewServer(ctx)
+	l := netutil.LimitListener(p.listener, maxConnections)
 	server.ConnState = s.countConnection
 	if p.certificate != nil {
 		l = tls.NewListener(l, &tls.Config{

@@ -57,7 +57,8 @@ func Open(dir string, log *slog.Logger, handlers func(*Guard) Handlers) (*Site, 
 	}
 	s := &Site{Guard: &Guard{Tokens: tokens}, dir: dir, log: log, audit: audit{dir: dir}}
 	s.handlers = sync.OnceValue(func() Handlers { return handlers(s.Guard) })
-	if s.settings, err = jsonfile.Read[settings](filepath.Join(dir, settingsFile), formatVersion); err != nil {
+	s.settings, err = jsonfile.Read[settings](filepath.Join(dir, settingsFile), formatVersion)
+	if err != nil {
 		return nil, i18n.Errorf("read where the manager listens: %w", err)
 	}
 	isValid := func(t api.Token) bool { return time.Now().Before(t.Expires) }
@@ -145,7 +146,8 @@ func (s *Site) open(wanted settings) error {
 }
 
 func (s *Site) save(next settings) error {
-	if next.Version = formatVersion; next == s.settings {
+	next.Version = formatVersion
+	if next == s.settings {
 		return nil
 	}
 	if err := jsonfile.Write(filepath.Join(s.dir, settingsFile), next); err != nil {

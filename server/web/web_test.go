@@ -99,12 +99,15 @@ func FuzzAReaderReachesOnlyItsRoutes(f *testing.F) {
 	} {
 		f.Add(path)
 	}
-	one, all := openSite(f, f.TempDir()), openSite(f, f.TempDir())
+	one := openSite(f, f.TempDir())
+	all := openSite(f, f.TempDir())
 	tokens := map[*Site]string{one: one.token(api.Reader, "shop"), all: all.token(api.Reader, "")}
 	f.Fuzz(func(t *testing.T, path string) {
 		for s, token := range tokens {
-			req, err := get("http://localhost/"), error(nil)
-			if req.URL, err = url.ParseRequestURI(path); err != nil {
+			req := get("http://localhost/")
+			err := error(nil)
+			req.URL, err = url.ParseRequestURI(path)
+			if err != nil {
 				return
 			}
 			body := s.send(req, "Authorization", "Bearer "+token).Body.String()
@@ -131,7 +134,8 @@ func TestTheSiteIsClosedUntilItIsNeeded(t *testing.T) {
 	s.token(api.Reader, "")
 	first := must(s.EnsureListening()).Address
 	s.Close()
-	if s = openSite(t, dir); !strings.HasPrefix(first, "http://127.0.0.1:") || s.Listening().Address != first {
+	s = openSite(t, dir)
+	if !strings.HasPrefix(first, "http://127.0.0.1:") || s.Listening().Address != first {
 		t.Errorf("it listened on %s, and after a restart on %s", first, s.Listening().Address)
 	}
 	must(0, s.Tokens.Remove("reader"))
@@ -181,7 +185,8 @@ func TestSettingsThatDoNotWorkKeepThePort(t *testing.T) {
 }
 
 func TestAStoredPortThatIsTakenIsReportedAndTriedAgain(t *testing.T) {
-	other, dir := openSite(t, t.TempDir()), t.TempDir()
+	other := openSite(t, t.TempDir())
+	dir := t.TempDir()
 	address := must(other.EnsureListening()).Address
 	format1 := fmt.Appendf(nil, `{"version":1,"listen":"127.0.0.1:%d","historical":true,"port":%[1]d}`,
 		other.settings.Port)
@@ -191,7 +196,8 @@ func TestAStoredPortThatIsTakenIsReportedAndTriedAgain(t *testing.T) {
 		t.Errorf("with a port that is taken: %+v", l)
 	}
 	other.Close()
-	if s.Resume(); s.Listening().Address != address || s.send(get("http://localhost/roboconf-dm")).Code != 200 {
+	s.Resume()
+	if s.Listening().Address != address || s.send(get("http://localhost/roboconf-dm")).Code != 200 {
 		t.Errorf("with a free port: %+v", s.Listening())
 	}
 }
@@ -201,11 +207,13 @@ func TestARenewedCertificateIsUsed(t *testing.T) {
 		file := filepath.Join(t.TempDir(), "both.pem")
 		c := must(ownCertificate(file, "old.example"))
 		must(0, os.WriteFile(file, nil, 0o600))
-		if time.Sleep(time.Minute); !c.covers("old.example") {
+		time.Sleep(time.Minute)
+		if !c.covers("old.example") {
 			t.Error("a file that is being written replaced the certificate")
 		}
 		must(ownCertificate(file, "new.example"))
-		if time.Sleep(time.Minute); !c.covers("new.example") {
+		time.Sleep(time.Minute)
+		if !c.covers("new.example") {
 			t.Error("the new certificate is not used")
 		}
 	})
@@ -215,7 +223,8 @@ func TestLimitsOfLoginsAndRequests(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := openSite(t, t.TempDir())
 		ctx, cancel := context.WithCancel(t.Context())
-		token, req := s.token(api.Reader, ""), get("/").WithContext(ctx)
+		token := s.token(api.Reader, "")
+		req := get("/").WithContext(ctx)
 		for range maxLogins {
 			must(s.Login(ctx, token))
 		}

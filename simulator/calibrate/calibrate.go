@@ -199,9 +199,12 @@ func split(component, what string, all []sample) []Line {
 }
 
 func line(subject, what string, all []sample) Line {
-	m, least, most := mean(all), all[0].took, all[0].took
+	m := mean(all)
+	least := all[0].took
+	most := all[0].took
 	for _, s := range all {
-		least, most = min(least, s.took), max(most, s.took)
+		least = min(least, s.took)
+		most = max(most, s.took)
 	}
 	half := min(m-least, most-m)
 	return Line{Subject: subject, What: what, Min: neat(m - half), Max: neat(m + half), Runs: len(all)}

@@ -41,7 +41,8 @@ func story(t *testing.T, text string) (list []Event) {
 		case "configured":
 			e.What = Configured
 		default:
-			e.From, e.To = state(t, f[2]), state(t, f[3])
+			e.From = state(t, f[2])
+			e.To = state(t, f[3])
 			e.Operation = strings.Join(f[4:], " ")
 		}
 		list = append(list, e)
@@ -172,7 +173,8 @@ network   latency  9ms     # measured, runs: 1
 + /my vm  create  1s`},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			before, after := strings.TrimPrefix(tt.before, "\n"), strings.TrimPrefix(tt.after, "\n")
+			before := strings.TrimPrefix(tt.before, "\n")
+			after := strings.TrimPrefix(tt.after, "\n")
 			got, told, err := Rewrite("profile", before, learned)
 			if err != nil || got != after {
 				t.Errorf("%v, got\n%s\nwant\n%s", err, got, after)
@@ -285,11 +287,13 @@ func simulated(app *model.Application, tr *trace.Trace) (list []Event) {
 			list = append(list, Event{At: time.Time{}.Add(e.At), What: Created, Path: e.Path})
 		}
 		if e.Kind == trace.State {
-			list, moves = append(list, moves[0]), moves[1:]
+			list = append(list, moves[0])
+			moves = moves[1:]
 		}
 	}
 	for i, e := range list {
-		list[i].Component, list[i].Machine = of[e.Path].Name, app.Graph.IsMachine(of[e.Path])
+		list[i].Component = of[e.Path].Name
+		list[i].Machine = app.Graph.IsMachine(of[e.Path])
 	}
 	return list
 }

@@ -24,7 +24,8 @@ func Started(events []Event) (time.Duration, bool) {
 		if first == nil {
 			first = &events[i]
 		}
-		if open[e.Path] = e.To != lifecycle.DeployedStarted; !open[e.Path] {
+		open[e.Path] = e.To != lifecycle.DeployedStarted
+		if !open[e.Path] {
 			last = &events[i]
 		}
 	}

@@ -24,7 +24,8 @@ func Rewrite(file, text string, learned []Line) (next string, told []string, err
 	own, at := apartFrom(text)
 	yours, _ := profile.Parse(file, strings.Join(own, "")) // the lines were checked before
 	var block, news strings.Builder
-	table, list := tabwriter.NewWriter(&block, 0, 0, 2, ' ', 0), tabwriter.NewWriter(&news, 0, 0, 2, ' ', 0)
+	table := tabwriter.NewWriter(&block, 0, 0, 2, ' ', 0)
+	list := tabwriter.NewWriter(&news, 0, 0, 2, ' ', 0)
 	for _, l := range learned {
 		if l.Runs == 0 && covers(yours, l) {
 			continue
@@ -42,13 +43,16 @@ func Rewrite(file, text string, learned []Line) (next string, told []string, err
 			fmt.Fprintf(list, "~ %s\t%s\t%s\twas %s\n", l.Subject, l.What, rule.Span(), was.Span())
 		}
 	}
-	_, _ = table.Flush(), list.Flush() // writes to memory cannot fail
+	// writes to memory cannot fail
+	_ = table.Flush()
+	_ = list.Flush()
 	if at == len(own) && at > 0 {
 		if !strings.HasSuffix(own[at-1], "\n") {
 			own[at-1] += "\n"
 		}
 		if strings.TrimSpace(own[at-1]) != "" {
-			own, at = append(own, "\n"), at+1
+			own = append(own, "\n")
+			at++
 		}
 	}
 	for line := range strings.Lines(news.String()) {
@@ -69,7 +73,8 @@ func apartFrom(text string) (own []string, at int) {
 	at = -1
 	for line := range strings.Lines(text) {
 		before, _, found := strings.Cut(line, mark)
-		if before = strings.TrimSpace(before); !found || before == "" || before[0] == '#' {
+		before = strings.TrimSpace(before)
+		if !found || before == "" || before[0] == '#' {
 			own = append(own, line)
 		} else if at < 0 {
 			at = len(own)

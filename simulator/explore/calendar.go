@@ -38,7 +38,8 @@ func (s *subject) seasonStories() (list []story) {
 	seen := []string{distances(0)}
 	for _, begin := range seasons {
 		if d := distances(begin); !slices.Contains(seen, d) {
-			seen, list = append(seen, d), append(list, story{begin: begin, long: true, summer: true})
+			seen = append(seen, d)
+			list = append(list, story{begin: begin, long: true, summer: true})
 		}
 	}
 	return list

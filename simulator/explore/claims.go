@@ -72,7 +72,8 @@ func (r *run) judgeCommands(wait ...scenario.Step) {
 
 // judgeEffects looks for a command that has succeeded in vain.
 func (r *run) judgeEffects(wait ...scenario.Step) {
-	if r.looked = r.world.Now(); !slices.Contains(r.kinds, Effect) {
+	r.looked = r.world.Now()
+	if !slices.Contains(r.kinds, Effect) {
 		return
 	}
 	if d := r.world.Check(scenario.ExpectEffects{}); r.inexcusable(d) {

@@ -32,7 +32,8 @@ func (s *subject) directed() (list []story) {
 	seen := map[string]bool{}
 	return slices.DeleteFunc(list, func(st story) (twice bool) {
 		key := fmt.Sprint(st.steps(), st.long, st.regrown, st.begin, st.claim)
-		twice, seen[key] = seen[key], true
+		twice = seen[key]
+		seen[key] = true
 		return twice
 	})
 }
@@ -136,7 +137,8 @@ func (s *subject) unevenStories() (list []story) {
 func (s *subject) waveStories() (list []story) {
 	rest := pause(s.adaptation())
 	for _, q := range s.scaling() {
-		low, high := episodeOf(s.even(q, q.low())), episodeOf(s.busy(q))
+		low := episodeOf(s.even(q, q.low()))
+		high := episodeOf(s.busy(q))
 		again := storyOf(s.all(s.scaling(), (*quantity).low), rest, s.all(s.scaling(), (*quantity).high))
 		if q.grows && !slices.ContainsFunc(s.jobs, func(j timedJob) bool { return j.stops && !j.starts }) {
 			again.regrown = q.sharer

@@ -122,7 +122,8 @@ func Search(app *model.Application, o Options) Report {
 	s.playAll(directed, &s.report.Directed)
 	if s.begun == len(directed) && s.report.Findings == nil { // a finding may be why a rule has not run
 		silent := s.silentStories(s.ran)
-		if directed = append(directed, silent...); !s.over() {
+		directed = append(directed, silent...)
+		if !s.over() {
 			s.playAll(silent, &s.report.Directed)
 		}
 	}
@@ -131,7 +132,8 @@ func Search(app *model.Application, o Options) Report {
 		s.report.Unplayed = left
 		s.notTried(i18n.Textf("%d of the %d directed stories: the search ended before", left, len(directed)))
 	}
-	automated, limited := len(s.rules)+len(s.jobs) > 0, o.Stories > 0 || o.Enough != nil
+	automated := len(s.rules)+len(s.jobs) > 0
+	limited := o.Stories > 0 || o.Enough != nil
 	for automated && limited && s.report.Findings == nil && !s.over() {
 		stories := make([]story, batch)
 		for k := range stories {

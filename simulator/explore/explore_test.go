@@ -338,7 +338,8 @@ func TestOvertimeCompletesTheDirectedStories(t *testing.T) {
 
 // BenchmarkStories searches an application of four machines, with rules that add, remove and repair.
 func BenchmarkStories(b *testing.B) {
-	app, played := appOf(site, elastic, healing), 0
+	app := appOf(site, elastic, healing)
+	played := 0
 	for b.Loop() {
 		r := Search(app, Options{Stories: 300})
 		played += r.Directed + r.Random

@@ -149,8 +149,11 @@ func (s *subject) illness(r reaction, path string) (e episode) {
 			continue
 		}
 		l := q.raising(q.checks[k])
-		if l.Of, l.Curable = path, true; writable(l) {
-			e.steps, events[q.checks[k].Event] = append(e.steps, l), true
+		l.Of = path
+		l.Curable = true
+		if writable(l) {
+			e.steps = append(e.steps, l)
+			events[q.checks[k].Event] = true
 		}
 	}
 	raised := 0

@@ -16,10 +16,13 @@ func describe(u simulator.Unrest) i18n.Text {
 	if len(u.By) == 1 {
 		who = i18n.Textf("%s undoes its own work", names)
 	}
-	period, added, removed := i18n.Text("an hour"), hourly(u, u.Added), hourly(u, u.Removed)
+	period := i18n.Text("an hour")
+	added := hourly(u, u.Added)
+	removed := hourly(u, u.Removed)
 	if u.Braked || min(added, removed) < 2 {
 		period = i18n.Raw(rollout.Duration(max(u.During.Round(time.Minute), time.Minute)))
-		added, removed = u.Added, u.Removed
+		added = u.Added
+		removed = u.Removed
 	}
 	text := i18n.Textf("%s: in %s, %d instances are added and %d removed", who, period, added, removed)
 	switch {
@@ -46,7 +49,8 @@ func (f *Finding) remedyText(say Language) (text string) {
 	}
 	var format i18n.Text = "This ends it: %s in %s"
 	for _, m := range f.Remedies {
-		text, format = text+say.line(format, m.Text, m.File), "This also ends it: %s in %s"
+		text += say.line(format, m.Text, m.File)
+		format = "This also ends it: %s in %s"
 	}
 	return text
 }
@@ -96,7 +100,8 @@ func (r Report) FlappingJSON() FlappingJSON {
 	u := f.Unrest
 	out.Found = &flapJSON{Rules: u.By, Steps: []string{}, Remedies: nonNil(f.Remedies)}
 	if u.Turns >= simulator.Lasting {
-		out.Found.Added, out.Found.Removed = hourly(u, u.Added), hourly(u, u.Removed)
+		out.Found.Added = hourly(u, u.Added)
+		out.Found.Removed = hourly(u, u.Removed)
 	} else {
 		out.Found.Restarted = hourly(u, u.Restarted)
 	}

@@ -20,9 +20,11 @@ import (
 func lamp(t *testing.T, changes ...string) *model.Application {
 	t.Helper()
 	app := load.Dir(samplestest.TwoRuleLamp(t), load.Options{}, nil).App
-	replace, found := strings.NewReplacer(changes...), 0
+	replace := strings.NewReplacer(changes...)
+	found := 0
 	for i, s := range app.Scripts {
-		if app.Scripts[i].Text = replace.Replace(s.Text); app.Scripts[i].Text != s.Text {
+		app.Scripts[i].Text = replace.Replace(s.Text)
+		if app.Scripts[i].Text != s.Text {
 			found++
 		}
 	}

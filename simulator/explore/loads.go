@@ -69,7 +69,8 @@ func (r reaction) awaits(c probe.Check) bool {
 func (q *quantity) addThresholds(r reaction) {
 	add := func(operator string, threshold float64) {
 		if strings.HasPrefix(operator, ">") {
-			q.highs, q.grows = union(q.highs, threshold), q.grows || r.starts || r.adds || r.Scale != nil
+			q.highs = union(q.highs, threshold)
+			q.grows = q.grows || r.starts || r.adds || r.Scale != nil
 		} else {
 			q.lows = union(q.lows, threshold)
 		}
@@ -187,7 +188,8 @@ func (q *quantity) raising(c probe.Check) scenario.Load {
 	threshold, _ := c.Threshold()
 	for _, v := range []float64{above(threshold), below(threshold), threshold, 0} {
 		watch := probe.Watch{Check: c}
-		if watch.Step(simulator.Epoch, probe.Number("", v)); !watch.Since.IsZero() {
+		watch.Step(simulator.Epoch, probe.Number("", v))
+		if !watch.Since.IsZero() {
 			return q.load(v)
 		}
 	}
@@ -230,7 +232,8 @@ func (s *subject) all(group []*quantity, level func(*quantity) float64) (e episo
 func (s *subject) sizes(q *quantity) (declared, most int) {
 	declared = max(1, len(s.paths[q.sharer]))
 	for _, r := range s.rules {
-		if most = max(most, r.Most.Count); r.Scale != nil {
+		most = max(most, r.Most.Count)
+		if r.Scale != nil {
 			most = max(most, r.Scale.Max)
 		}
 	}

@@ -80,7 +80,8 @@ func (q *quantity) mixed() bool {
 
 // alias reports whether two quantities are names for one value.
 func (q *quantity) alias(o *quantity) bool {
-	a, b := q.checks[0], o.checks[0]
+	a := q.checks[0]
+	b := o.checks[0]
 	return q == o || q.component == o.component && a.Source == b.Source && (a.Name == b.Name || q.resource() != "")
 }
 
@@ -111,7 +112,8 @@ type trigger struct {
 func (t trigger) side() side { return sideOf(t.check.Operator) }
 
 func (t trigger) holds(l scenario.Load) bool {
-	watch, m := probe.Watch{Check: t.check}, probe.Number("", l.Value)
+	watch := probe.Watch{Check: t.check}
+	m := probe.Number("", l.Value)
 	if l.Text != "" {
 		m = probe.Text("", l.Text)
 	}
@@ -170,7 +172,8 @@ func (s *subject) causeOf(r reaction) (c cause, ok bool) {
 		if t.mixed() || !writable(l) {
 			return c, false
 		}
-		c.loads, c.contradictory = union(c.loads, l), c.contradictory || !found
+		c.loads = union(c.loads, l)
+		c.contradictory = c.contradictory || !found
 	}
 	return c, len(c.loads) > 0
 }
@@ -186,7 +189,8 @@ func fulfilling(all []trigger) (l scenario.Load, found bool) {
 	}
 	for _, t := range slices.Backward(all) {
 		threshold, _ := t.check.Threshold()
-		if l = q.raising(t.check); t.side() != noSide {
+		l = q.raising(t.check)
+		if t.side() != noSide {
 			l.Text = ""
 		}
 		candidates = append(candidates, q.load(threshold+float64(t.side())*threshold/100), l)
@@ -195,7 +199,8 @@ func fulfilling(all []trigger) (l scenario.Load, found bool) {
 		if q.percentage() {
 			l.Value = min(l.Value, 100)
 		}
-		if l.Value = round(l.Value, 6); !slices.ContainsFunc(all, func(t trigger) bool { return !t.holds(l) }) {
+		l.Value = round(l.Value, 6)
+		if !slices.ContainsFunc(all, func(t trigger) bool { return !t.holds(l) }) {
 			return l, true
 		}
 	}

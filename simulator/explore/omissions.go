@@ -25,7 +25,8 @@ func (s *subject) unchecked() map[Kind]i18n.Text {
 		}
 	}
 	if len(s.rules)+len(job.Of(s.app.Scripts)) == 0 {
-		reasons[Command], reasons[Trigger] = "there is no rule or schedule", "there is no rule or schedule"
+		reasons[Command] = "there is no rule or schedule"
+		reasons[Trigger] = "there is no rule or schedule"
 	}
 	scales := func(r reaction) bool { return r.Scale != nil || r.grows() || r.shrinks() }
 	if reasons[Scaling] == "" && !slices.ContainsFunc(s.rules, scales) {

@@ -24,7 +24,8 @@ func readArchive(t *testing.T, file string) (header string, own, mended files) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	own, mended = files{}, files{}
+	own = files{}
+	mended = files{}
 	for _, f := range a.Files {
 		if name, is := strings.CutPrefix(f.Name, "mended/"); is {
 			mended[name] = string(f.Data)

@@ -25,7 +25,8 @@ func pause(d time.Duration) episode { return episodeOf(scenario.Run{For: d}) }
 
 func join(list ...episode) (all episode) {
 	for _, e := range list {
-		all.steps, all.hopeless = append(all.steps, e.steps...), all.hopeless || e.hopeless
+		all.steps = append(all.steps, e.steps...)
+		all.hopeless = all.hopeless || e.hopeless
 	}
 	return all
 }
@@ -67,13 +68,19 @@ func (st story) duration() (d time.Duration) {
 }
 
 func (st story) faulty() bool {
-	return slices.ContainsFunc(st.steps(), func(s scenario.Step) bool { _, is := s.(scenario.Break); return is })
+	return slices.ContainsFunc(st.steps(), func(s scenario.Step) bool {
+		_, is := s.(scenario.Break)
+		return is
+	})
 }
 
 // disturbed reports whether a story has a fault or a push, either of which may excuse a command.
 func (st story) disturbed() bool {
 	return st.faulty() ||
-		slices.ContainsFunc(st.steps(), func(s scenario.Step) bool { _, is := s.(scenario.Push); return is })
+		slices.ContainsFunc(st.steps(), func(s scenario.Step) bool {
+			_, is := s.(scenario.Push)
+			return is
+		})
 }
 
 // hasOutage reports whether a story has a fault that ends.
@@ -122,7 +129,8 @@ func (s *subject) adaptation() time.Duration { return max(time.Hour, 3*s.pace) }
 
 // periods returns how long automation may adapt after a story, and how long it is observed then.
 func (s *subject) periods(st story) (adapt, observe time.Duration) {
-	adapt, observe = s.adaptation(), max(2*time.Hour, 5*s.pace)
+	adapt = s.adaptation()
+	observe = max(2*time.Hour, 5*s.pace)
 	if st.long {
 		return max(adapt, s.cycle), max(observe, s.cycle, simulator.Lasting*day)
 	}
@@ -205,7 +213,8 @@ func (r *run) pass(d time.Duration) {
 func (r *run) over() bool {
 	if r.ended > 0 {
 		wait := scenario.Run{For: r.world.Now() - r.ended + 5*time.Minute}
-		if r.judgeCommands(wait); r.world.Now()-max(r.looked, r.ended) >= effectsEvery {
+		r.judgeCommands(wait)
+		if r.world.Now()-max(r.looked, r.ended) >= effectsEvery {
 			r.judgeEffects(wait)
 		}
 		r.blame(Invariant, r.world.BrokenInvariantWords(), wait, scenario.ExpectInvariants{})
@@ -245,7 +254,9 @@ func (r *run) judge() {
 	adapt, observe := r.periods(r.story)
 	r.ended = w.Now()
 	r.pass(adapt)
-	wait, from, regrown := scenario.Run{For: adapt}, w.Now(), w.Working(r.story.regrown)
+	wait := scenario.Run{For: adapt}
+	from := w.Now()
+	regrown := w.Working(r.story.regrown)
 	broken := w.RecoveryWords(observe, r.over)
 	r.over()
 	r.judgeEffects(scenario.Run{For: max(w.Now()-r.ended, time.Minute)})
@@ -260,7 +271,8 @@ func (r *run) judge() {
 	r.unrest = w.Unrest(from)
 	r.blame(Flapping, describe(r.unrest), wait, scenario.ExpectSteady{For: observe})
 	rollout := w.Rollout() // one that has failed waits for a user
-	if r.unlucky = w.Unlucky(); r.unlucky || join(r.story.episodes...).hopeless ||
+	r.unlucky = w.Unlucky()
+	if r.unlucky || join(r.story.episodes...).hopeless ||
 		rollout.ID > 0 && rollout.State != manager.RolloutDone {
 		return
 	}

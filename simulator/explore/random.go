@@ -48,7 +48,9 @@ func (d *dice) load() episode {
 	}
 	value := round(pick(d, q.thresholds())*d.Float64()*2, 3)
 	l := d.shared(q, round(value*pick(d, d.counts(q)), 3))
-	switch path, n := pick(d, d.paths[q.component]), d.IntN(8); {
+	path := pick(d, d.paths[q.component])
+	n := d.IntN(8)
+	switch {
 	case n == 0:
 		return d.blindness(q, pick(d, durations))
 	case n == 1:
@@ -93,7 +95,8 @@ func (d *dice) damage() episode {
 	}
 	m := d.machineOf(path)
 	e := pick(d, []episode{d.death(m), d.destruction(m), d.failedStart(path, d.tries(path)), pick(d, d.illnesses())})
-	e.hopeless, d.harmed = e.hopeless || d.harmed, true
+	e.hopeless = e.hopeless || d.harmed
+	d.harmed = true
 	return e
 }
 

@@ -96,10 +96,12 @@ func withRepair(f *rule.File) []edit {
 
 func withLongerSleep(f *rule.File) (list []edit) {
 	when, _ := f.Find(rule.KeywordWhen)
-	from, to := when.Span.Start, when.Span.Start
+	from := when.Span.Start
+	to := when.Span.Start
 	for _, p := range f.Parts() {
 		if p.Key == "sleep period is" {
-			from, to = p.Span.Start, p.Span.End
+			from = p.Span.Start
+			to = p.Span.End
 		}
 	}
 	for _, seconds := range sleepPeriods {

@@ -133,7 +133,8 @@ func (r Result) details(say Language, f *Finding) string {
 	if len(f.Sources) > 0 {
 		text += say.line("Look at %s", strings.Join(f.Sources, ", "))
 	}
-	if text += f.remedyText(say); f.Cure != "" {
+	text += f.remedyText(say)
+	if f.Cure != "" {
 		text += say.line("To mend it: %s", f.Cure)
 	}
 	if file := r.Files[f.Kind]; file != "" {

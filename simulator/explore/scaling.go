@@ -113,7 +113,8 @@ func (s *subject) aimStories(r reaction) []story {
 	var q *quantity
 	added := r.copies
 	if r.Scale != nil {
-		q, added = s.scaledBy(r.Scale), r.Scale.Component.Text
+		q = s.scaledBy(r.Scale)
+		added = r.Scale.Component.Text
 	} else if c, ok := s.causeOf(r); ok && r.grows() && c.triggers[0].side() == highSide {
 		q = c.triggers[0].quantity
 	}
@@ -160,13 +161,17 @@ func (s *subject) perMachine(component string) (n int) {
 
 // rangeStories claim that a scale rule can use its range.
 func (s *subject) rangeStories(r reaction) []story {
-	z, component := r.Scale, r.Scale.Component.Text
-	q, declared := s.scaledBy(z), len(s.paths[component])
+	z := r.Scale
+	component := r.Scale.Component.Text
+	q := s.scaledBy(z)
+	declared := len(s.paths[component])
 	if q == nil || z.Min == z.Max {
 		return nil
 	}
-	most, load := min(z.Max, declared+furthest), q.load(round(z.Target*float64(z.Max)*1.25, 6))
-	most, load.Shared = most-(most-declared)%s.perMachine(component), component
+	most := min(z.Max, declared+furthest)
+	load := q.load(round(z.Target*float64(z.Max)*1.25, 6))
+	most -= (most - declared) % s.perMachine(component)
+	load.Shared = component
 	c := claim{
 		kind: Scaling, expect: scenario.ExpectAtLeast{Count: most, Component: component}, rule: r.Name.Text,
 		text:  i18n.Textf("rule %s does not reach %d %s under load", r.Name.Text, most, component),
@@ -175,20 +180,24 @@ func (s *subject) rangeStories(r reaction) []story {
 	}
 	switch {
 	case declared >= z.Max:
-		load, c.expect = q.load(q.low()), scenario.ExpectAtMost{Count: z.Max - 1, Component: component}
+		load = q.load(q.low())
+		c.expect = scenario.ExpectAtMost{Count: z.Max - 1, Component: component}
 		c.text = i18n.Textf("rule %s can neither add nor remove %s, because the files declare its maximum",
 			r.Name.Text, component)
 		c.cure = "declare only the minimum in the instances files, or raise the maximum"
 	case q.percentage() && z.Target*tolerance >= 100:
-		load, c.expect = q.load(100), scenario.ExpectAtLeast{Count: declared + 1, Component: component}
+		load = q.load(100)
+		c.expect = scenario.ExpectAtLeast{Count: declared + 1, Component: component}
 		c.text = i18n.Textf("rule %s adds no %s with %s at 100 %%", r.Name.Text, component, q.name)
 		c.cure = "choose a target of 90 or less"
 	case q.percentage() && z.Target < 1:
-		load, c.expect = q.load(2), scenario.ExpectAtMost{Count: s.floor(component), Component: component}
+		load = q.load(2)
+		c.expect = scenario.ExpectAtMost{Count: s.floor(component), Component: component}
 		c.text = i18n.Textf("rule %s adds %s with %s at 2 %%", r.Name.Text, component, q.name)
 		c.cure = "write the target as a percentage, such as 70"
 	case q.strain() == lowSide:
-		load, c.expect = q.load(q.low()), scenario.ExpectAtLeast{Count: declared + 1, Component: component}
+		load = q.load(q.low())
+		c.expect = scenario.ExpectAtLeast{Count: declared + 1, Component: component}
 		c.text = i18n.Textf("rule %s adds no %s when %s runs out", r.Name.Text, component, q.name)
 		c.cure = "scale by a value that rises with the load. That this one falls is a guess from its name"
 	}
@@ -228,14 +237,16 @@ func (s *subject) peakStories(component string, peak episode) []story {
 
 // growthStories claim that a rule goes on adding while its cause lasts, and that its counterparts remove that again.
 func (s *subject) growthStories(r reaction, c cause) (list []story) {
-	component, t := r.copies, c.triggers[0]
+	component := r.copies
+	t := c.triggers[0]
 	if s.together(r.Most.Component.Text, component) {
 		component = r.Most.Component.Text
 	}
 	if _, wrong := s.inverted(r); wrong || component == "" || len(s.paths[t.component]) == 0 {
 		return nil
 	}
-	declared, peak := len(s.paths[component]), join(c.episode(), pause(min(s.adaptation(), longestRush)))
+	declared := len(s.paths[component])
+	peak := join(c.episode(), pause(min(s.adaptation(), longestRush)))
 	want := declared + 1
 	if r.Most.Component.Text == component {
 		want = min(r.Most.Count, declared+2)

@@ -27,18 +27,22 @@ func (s *subject) shrink(kind Kind, st story) story {
 func (st story) simpler(kind Kind) iter.Seq[story] {
 	return func(yield func(story) bool) {
 		if short := st; st.long && kind != Growth {
-			if short.long = false; !yield(short) {
+			short.long = false
+			if !yield(short) {
 				return
 			}
 		}
 		if winter := st; st.summer {
-			if winter.begin, winter.summer = 0, false; !yield(winter) {
+			winter.begin = 0
+			winter.summer = false
+			if !yield(winter) {
 				return
 			}
 		}
 		replace := func(k int, with ...episode) bool {
 			less := st
-			if less.episodes = slices.Concat(st.episodes[:k], with, st.episodes[k+1:]); k == len(st.episodes)-1 {
+			less.episodes = slices.Concat(st.episodes[:k], with, st.episodes[k+1:])
+			if k == len(st.episodes)-1 {
 				less.regrown = "" // the load does not return any more
 			}
 			return yield(less)
@@ -68,7 +72,9 @@ func (s *subject) confirm(kind Kind, st story) *Finding {
 		return nil
 	}
 	f := &Finding{Kind: kind, Text: v.Text, Steps: st.steps(), Story: &scenario.Story{}, Unrest: out.unrest}
-	if f.Sources, f.Cure = v.Files, v.Cure; st.summer {
+	f.Sources = v.Files
+	f.Cure = v.Cure
+	if st.summer {
 		f.Text = i18n.Textf("%s, once summer time has moved some schedules against the others", f.Text)
 		f.Cure = "give these schedules the same time-zone, or keep them one more hour apart"
 	}
@@ -78,7 +84,8 @@ func (s *subject) confirm(kind Kind, st story) *Finding {
 	o := s.simulation
 	o.Scenario = f.Story
 	again := simulator.Run(s.app, o)
-	if f.Trace = again.Trace; len(again.Failed) == 0 {
+	f.Trace = again.Trace
+	if len(again.Failed) == 0 {
 		return nil
 	}
 	return f

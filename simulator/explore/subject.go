@@ -87,14 +87,17 @@ func read(app *model.Application, o Options) *subject {
 		app: app, simulation: o.Simulation, commands: simulator.Commands(app.Scripts), paths: map[string][]string{},
 		stateful: o.Stateful, kinds: o.Kinds,
 	}
-	s.simulation.Scenario, s.simulation.Until = nil, 0
+	s.simulation.Scenario = nil
+	s.simulation.Until = 0
 	for path, i := range model.Walk(app.Instances) {
-		if s.paths[i.Component] = append(s.paths[i.Component], path); !s.isMachine(i) && !model.IsStandIn(i) {
+		s.paths[i.Component] = append(s.paths[i.Component], path)
+		if !s.isMachine(i) && !model.IsStandIn(i) {
 			s.software = union(s.software, i.Component)
 		}
 	}
 	if s.stateful == nil {
-		s.stateful, s.guessed = s.simulation.Stateful(app), true
+		s.stateful = s.simulation.Stateful(app)
+		s.guessed = true
 	}
 	s.readRules()
 	s.readJobs()
@@ -120,22 +123,27 @@ func (s *subject) machineOf(path string) string {
 // addEffects adds those of a command.
 func (s *subject) addEffects(e *effects, name string) {
 	if name == rule.Repair {
-		e.starts, e.stops, e.follows = true, true, true
+		e.starts = true
+		e.stops = true
+		e.follows = true
 		return
 	}
 	f := s.commands[name]
 	effect := command.EffectOf(f, s.commands)
-	e.adds, e.removes = e.adds || effect.Adds, e.removes || effect.Removes
+	e.adds = e.adds || effect.Adds
+	e.removes = e.removes || effect.Removes
 	e.starts = e.starts || command.Starts(f, s.commands)
 	for _, in := range command.AsWritten(f, s.commands) {
 		s.addCreations(e, in)
-		if e.waits += in.For; in.Kind != command.Bulk && in.Kind != command.Change && in.Kind != command.Replicate {
+		e.waits += in.For
+		if in.Kind != command.Bulk && in.Kind != command.Change && in.Kind != command.Replicate {
 			continue
 		}
 		starts := strings.Contains(strings.ToLower(in.Verb+in.Status.Text), "start")
 		e.stops = e.stops || !starts && in.Kind != command.Replicate
 		e.follows = e.follows || strings.Contains(in.Path.Text, "$(EVENT_")
-		if e.named = union(e.named, s.paths[in.Component.Text]...); s.instance(in.Path.Text) != nil {
+		e.named = union(e.named, s.paths[in.Component.Text]...)
+		if s.instance(in.Path.Text) != nil {
 			e.named = union(e.named, in.Path.Text)
 		}
 	}
@@ -149,7 +157,8 @@ func (s *subject) addCreations(e *effects, in *command.Instruction) {
 		added = append(added, &model.Instance{Component: in.Component.Text})
 	}
 	for _, i := range model.Walk(added) {
-		if e.creates = union(e.creates, i.Component); !s.isMachine(i) && !s.app.Graph.Policy(i.Component).Job {
+		e.creates = union(e.creates, i.Component)
+		if !s.isMachine(i) && !s.app.Graph.Policy(i.Component).Job {
 			e.copies = i.Component
 		}
 	}
@@ -185,7 +194,8 @@ func (s *subject) readJobs() {
 		}
 		s.addEffects(&j.effects, j.Command)
 		if cycle := cycleOf(j.next); cycle > 0 {
-			s.jobs, s.cycle = append(s.jobs, j), max(s.cycle, cycle)
+			s.jobs = append(s.jobs, j)
+			s.cycle = max(s.cycle, cycle)
 		} else {
 			s.rareJobs = append(s.rareJobs, j.Name)
 		}
@@ -221,7 +231,8 @@ func cycleOf(next func(time.Time) time.Time) time.Duration {
 
 // findOpening finds the steps with which each story begins. Frequent jobs may keep an application from settling.
 func (s *subject) findOpening() {
-	accept, deploy := manager.SetRule{Do: manager.Accept}, manager.DeployAndStart{}
+	accept := manager.SetRule{Do: manager.Accept}
+	deploy := manager.DeployAndStart{}
 	w := simulator.New(s.app, s.simulation)
 	w.Do(accept)
 	w.Do(deploy)
@@ -234,5 +245,6 @@ func (s *subject) findOpening() {
 			s.blocked = cmp.Or(s.blocked, status.Path)
 		}
 	}
-	s.opening, s.start = []scenario.Step{scenario.Do{Op: accept}, scenario.Do{Op: deploy}, wait}, w.Now()
+	s.opening = []scenario.Step{scenario.Do{Op: accept}, scenario.Do{Op: deploy}, wait}
+	s.start = w.Now()
 }

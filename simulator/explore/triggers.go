@@ -47,7 +47,9 @@ func (s *subject) norms(t trigger) (list []norm) {
 func normsOf(r reaction, t trigger) []norm {
 	threshold, _ := t.check.Threshold()
 	step := threshold / 100 * float64(t.side())
-	switch before, after := round(threshold-step, 6), round(threshold+step, 6); {
+	before := round(threshold-step, 6)
+	after := round(threshold+step, 6)
+	switch {
 	case t.side()*t.strain() > 0 && r.grows() && r.adds:
 		return []norm{
 			{value: before, reason: i18n.Textf("too little for rule %s to add instances", r.Name.Text)},
@@ -96,7 +98,8 @@ func (s *subject) gateStories() (list []story) {
 			load, possible := fulfilling([]trigger{t})
 			switch norms := slices.DeleteFunc(s.norms(t), func(n norm) bool { return n.rush }); {
 			case len(norms) > 0:
-				load, c.expect = t.load(norms[0].value), scenario.ExpectRollout{}
+				load = t.load(norms[0].value)
+				c.expect = scenario.ExpectRollout{}
 				c.text = i18n.Textf("%s stops a release with %s at %s, %s", l.Cite(), t.name,
 					number(load.Value), norms[0].reason)
 				c.cure = "let it watch an event that only a bad release raises, or correct the condition of the probe"
@@ -123,7 +126,8 @@ func (s *subject) silentStories(ran []string) (list []story) {
 		if slices.Contains(ran, r.Name.Text) && !byChance || !ok && !rule.IsPlatform(wrong) || s.dependent(r, c) {
 			continue
 		}
-		silent.text, silent.files = i18n.Textf("rule %s never reacts to its events", r.Name.Text), s.filesOf(meant)
+		silent.text = i18n.Textf("rule %s never reacts to its events", r.Name.Text)
+		silent.files = s.filesOf(meant)
 		silent.cure = s.triggerCure(r, c, "compare its limits, and the names in its commands, with the instances")
 		if wrong != "" {
 			silent.text = i18n.Textf("rule %s waits for %s, which nothing raises", r.Name.Text, wrong)
@@ -158,7 +162,10 @@ func (s *subject) dependent(r reaction, c cause) bool {
 	for _, name := range slices.Sorted(maps.Keys(s.commands)) {
 		s.addEffects(&all, name)
 	}
-	aboutAll := func(e rule.Word) bool { _, is := rule.ConditionOf(e.Text); return is }
+	aboutAll := func(e rule.Word) bool {
+		_, is := rule.ConditionOf(e.Text)
+		return is
+	}
 	return r.shrinks() && all.adds && len(s.scaling()) == 0 ||
 		r.restarts() && slices.ContainsFunc(r.Events, aboutAll) ||
 		slices.ContainsFunc(c.triggers, func(t trigger) bool {
@@ -175,7 +182,8 @@ func (s *subject) respelled(r reaction) (meant reaction, wrong string, right i18
 			if c.Gauge {
 				continue
 			}
-			if events = union(events, c.Event); !s.awaited(c.Event) && !s.awaited(c.Event+measure.Cleared) {
+			events = union(events, c.Event)
+			if !s.awaited(c.Event) && !s.awaited(c.Event+measure.Cleared) {
 				unused = union(unused, c.Event)
 			}
 		}
@@ -191,7 +199,8 @@ func (s *subject) respelled(r reaction) (meant reaction, wrong string, right i18
 		}
 		if similar := near.Names(e.Text, events); len(similar) > 0 || len(unused) == 1 {
 			r.Events[k].Text = append(similar, unused...)[0]
-			wrong, right = e.Text, i18n.Raw(r.Events[k].Text)
+			wrong = e.Text
+			right = i18n.Raw(r.Events[k].Text)
 		}
 	}
 	return r, wrong, right

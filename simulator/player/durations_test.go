@@ -15,7 +15,8 @@ import (
 
 func TestTheProfileIsReadInAnyEncoding(t *testing.T) {
 	t.Parallel()
-	dir, data := t.TempDir(), []byte{0xff, 0xfe}
+	dir := t.TempDir()
+	data := []byte{0xff, 0xfe}
 	for _, c := range []byte("* start 4s\r\n") {
 		data = append(data, c, 0)
 	}

@@ -114,15 +114,18 @@ func (p *play) resetCounts() {
 	now := p.app.Feed().Revision()
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.since, p.moves, p.refused = now, 0, 0
+	p.since = now
+	p.moves = 0
+	p.refused = 0
 	clear(p.runs)
 }
 
 // Play runs a scenario to its end. It returns the steps that failed, with their reasons. It returns an error only if
 // ctx ends.
 func Play(ctx context.Context, story *scenario.Story, cast Application, o Options) (failed []string, err error) {
-	o.Quiet, o.Limit, o.Settle = cmp.Or(o.Quiet, 5*time.Second),
-		cmp.Or(o.Limit, 30*time.Second), cmp.Or(o.Settle, 10*time.Minute)
+	o.Quiet = cmp.Or(o.Quiet, 5*time.Second)
+	o.Limit = cmp.Or(o.Limit, 30*time.Second)
+	o.Settle = cmp.Or(o.Settle, 10*time.Minute)
 	p := &play{app: cast, o: o, runs: map[run]int{}, seen: cast.Feed().Revision()}
 	following, stop := context.WithCancel(ctx)
 	var work sync.WaitGroup

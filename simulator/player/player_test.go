@@ -131,7 +131,8 @@ func TestRecipesAreCounted(t *testing.T) {
 		{Path: "/vm/a", From: lifecycle.DeployedStarted, To: lifecycle.Stopping, Why: message.WhyRequest},
 		{Path: "/vm/a/b", From: lifecycle.DeployedStarted, To: lifecycle.Stopping, Why: message.WhyAncestor},
 	} {
-		e.What, e.Rev = feed.Changed, uint64(n+1)
+		e.What = feed.Changed
+		e.Rev = uint64(n + 1)
 		if err := p.take(e); err != nil {
 			t.Fatal(err)
 		}

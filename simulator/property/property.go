@@ -64,7 +64,8 @@ func Hierarchy(i *Instance) (Broken, bool) {
 	if i.Machine || p == nil || p.Machine {
 		return Broken{}, false
 	}
-	s, above := i.State, p.State
+	s := i.State
+	above := p.State
 	switch {
 	case (s == lifecycle.DeployedStarted || s == lifecycle.Unresolved) && above != lifecycle.DeployedStarted,
 		s == lifecycle.WaitingForAncestor && !above.Waits() && !p.started() && above != lifecycle.Starting,

@@ -78,7 +78,8 @@ func TestNothingIsBroken(t *testing.T) {
 // LC-63: what counts are the values of the last start, not those of the model.
 func TestValuesOfTheLastStart(t *testing.T) {
 	s := system()
-	db, held := s.Instances[1], s.Instances[3].Imports[0].Vars
+	db := s.Instances[1]
+	held := s.Instances[3].Imports[0].Vars
 	db.StartedWith = []model.Variable{{Name: "Db.ip", Value: model.Text("10.0.0.9")}}
 	if got := told(s.AtRest()); !strings.Contains(got, "published are /vm1/db{Db.ip=10.0.0.9}") {
 		t.Error(got)
@@ -106,10 +107,12 @@ func TestWhatIsBrokenIsFound(t *testing.T) {
 			"LC-43: /vm2/app/mod is DEPLOYED_STARTED below /vm2/app",
 		},
 		{"waiting below stopped", func(s *System) {
-			s.Instances[3].State, s.Instances[4].State = lifecycle.DeployedStopped, lifecycle.WaitingForAncestor
+			s.Instances[3].State = lifecycle.DeployedStopped
+			s.Instances[4].State = lifecycle.WaitingForAncestor
 		}, "LC-43: /vm2/app/mod is WAITING_FOR_ANCESTOR"},
 		{"deployed below nothing", func(s *System) {
-			s.Instances[3].State, s.Instances[4].State = lifecycle.NotDeployed, lifecycle.DeployedStopped
+			s.Instances[3].State = lifecycle.NotDeployed
+			s.Instances[4].State = lifecycle.DeployedStopped
 		}, "LC-43: /vm2/app/mod is DEPLOYED_STOPPED"},
 		{
 			"half done",
@@ -149,7 +152,8 @@ func TestExportsOfUnheardMachines(t *testing.T) {
 	if got := told(s.AtRest()); got != "" {
 		t.Error(got)
 	}
-	s.Graph, s.Instances[3].Imports = graph, nil
+	s.Graph = graph
+	s.Instances[3].Imports = nil
 	if got := told(s.AtRest()); got != "" {
 		t.Error(got)
 	}
@@ -164,7 +168,8 @@ func TestEverythingThatCanStart(t *testing.T) {
 	}
 	s = system()
 	s.Instances = append(s.Instances[:1], s.Instances[2:]...) // remove the database
-	s.Instances[2].State, s.Instances[3].State = lifecycle.Unresolved, lifecycle.WaitingForAncestor
+	s.Instances[2].State = lifecycle.Unresolved
+	s.Instances[3].State = lifecycle.WaitingForAncestor
 	if got := told(s.Everything()); got != "" {
 		t.Error(got)
 	}

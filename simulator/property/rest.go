@@ -213,7 +213,8 @@ func (s *System) CanStart() map[*Instance]bool {
 		grown = false
 		for _, i := range s.Instances {
 			if !can[i] && s.canNow(i, can, givers) {
-				can[i], grown = true, true
+				can[i] = true
+				grown = true
 			}
 		}
 	}

@@ -21,9 +21,12 @@ type ages struct {
 // agesOf returns the ages of an execution that has ended with some statuses.
 func agesOf(x *execution, after []manager.Status) ages {
 	a := ages{changing: map[string]bool{}, old: map[string]int32{}}
-	first, had, has := map[string]property.Presence{}, map[string]bool{}, map[string]bool{}
+	first := map[string]property.Presence{}
+	had := map[string]bool{}
+	has := map[string]bool{}
 	for _, p := range x.initial {
-		first[p.Path], had[p.Component] = p, true
+		had[p.Component] = true
+		first[p.Path] = p
 	}
 	for _, m := range x.moments {
 		for _, p := range m.changes {
@@ -34,7 +37,8 @@ func agesOf(x *execution, after []manager.Status) ages {
 		}
 	}
 	for _, st := range after {
-		if has[st.Component] = true; isOutdated(st) {
+		has[st.Component] = true
+		if isOutdated(st) {
 			a.old[st.Path] = first[st.Path].Version
 		}
 		a.changing[st.Component] = a.changing[st.Component] || isOutdated(st) || !had[st.Component]
@@ -54,7 +58,8 @@ func agesOf(x *execution, after []manager.Status) ages {
 // instances of a world begin with one.
 func plannedAges(x *execution) ages {
 	a := ages{changing: map[string]bool{}, old: map[string]int32{}}
-	order, versions := x.plan.Rollout().Order, map[string]int32{}
+	order := x.plan.Rollout().Order
+	versions := map[string]int32{}
 	for _, p := range x.initial {
 		versions[p.Path] = p.Version
 	}
@@ -73,10 +78,13 @@ func (a ages) withImages(g *model.Graph, x *execution) ages {
 	if x.plan.Rollout().Order == nil {
 		return a
 	}
-	a, planned := ages{maps.Clone(a.changing), maps.Clone(a.old), map[string]bool{}}, plannedAges(x)
+	a = ages{maps.Clone(a.changing), maps.Clone(a.old), map[string]bool{}}
+	planned := plannedAges(x)
 	for _, p := range x.initial {
 		if version, leaves := planned.old[p.Path]; leaves && g.Policy(p.Component).Image {
-			a.changing[p.Component], a.images[p.Component], a.old[p.Path] = true, true, version
+			a.changing[p.Component] = true
+			a.images[p.Component] = true
+			a.old[p.Path] = version
 		}
 	}
 	return a
@@ -131,9 +139,11 @@ func (c *census) typesOf(component string) []string {
 
 // update counts a change, and returns what the instance did before.
 func (c *census) update(p property.Presence) (was property.Presence) {
-	was, c.now[p.Path] = c.now[p.Path], p
+	was = c.now[p.Path]
+	c.now[p.Path] = p
 	c.add(was, -1)
-	if c.add(p, 1); p.Gone || p.Machine == "" && c.images[p.Component] {
+	c.add(p, 1)
+	if p.Gone || p.Machine == "" && c.images[p.Component] {
 		c.removed[p.Path] = true
 	}
 	return was
@@ -143,7 +153,8 @@ func (c *census) add(p property.Presence, n int) {
 	if !p.Running {
 		return
 	}
-	runs, serves := c.age(p, p.Version), c.age(p, p.Served)
+	runs := c.age(p, p.Version)
+	serves := c.age(p, p.Served)
 	for _, typ := range c.typesOf(p.Component) {
 		for _, age := range [...]rollout.Age{rollout.AnyAge, rollout.Old, rollout.New} {
 			subject := rollout.Subject{Age: age, Type: typ}

@@ -91,7 +91,8 @@ func (x *execution) reach(step int) bool {
 		begun, before := len(x.begins), x.Now()
 		x.passGate()
 		x.runFor(time.Second, func() bool { return len(x.begins) > begun })
-		switch x.abandoned = x.Abandoned() || x.enough != nil && x.enough(); {
+		x.abandoned = x.Abandoned() || x.enough != nil && x.enough()
+		switch {
 		case x.abandoned:
 			return false
 		case len(x.begins) > begun:
@@ -126,7 +127,8 @@ func (x *execution) passGate() {
 	case left <= longestWatch:
 		return
 	default:
-		if x.skipped += left; x.visitor != nil {
+		x.skipped += left
+		if x.visitor != nil {
 			x.visitor.Pass(left)
 		}
 	}

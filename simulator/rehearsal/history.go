@@ -34,21 +34,25 @@ func newHistory(w World, before []manager.Status, from int) history {
 			continue
 		}
 		for path := e.Path; ; path = model.Parent(path) {
-			if h.below[path] = append(h.below[path], len(h.states)); path == "" {
+			h.below[path] = append(h.below[path], len(h.states))
+			if path == "" {
 				break
 			}
 		}
 		count := h.healthy[len(h.states)]
 		was, kept := started[e.Path]
 		if is := e.To == lifecycle.DeployedStarted.String(); was && !is {
-			started[e.Path], count = false, count-1
+			started[e.Path] = false
+			count--
 		} else if kept && !was && is {
-			started[e.Path], count = true, count+1
+			started[e.Path] = true
+			count++
 		}
 		if kept && losesImport(e) {
 			h.waits = append(h.waits, e)
 		}
-		h.states, h.healthy = append(h.states, e), append(h.healthy, count)
+		h.states = append(h.states, e)
+		h.healthy = append(h.healthy, count)
 	}
 	return h
 }
@@ -73,7 +77,9 @@ func (h history) kept() map[string]bool {
 // outages returns how long the kept instances are not started, the longest first. An instance on another one that
 // stops counts for that one.
 func (h history) outages() (list []api.Outage) {
-	kept, since, sum := h.kept(), map[string]time.Duration{}, map[string]time.Duration{}
+	kept := h.kept()
+	since := map[string]time.Duration{}
+	sum := map[string]time.Duration{}
 	for _, e := range h.states {
 		began, stopped := since[e.Path]
 		switch started := e.To == lifecycle.DeployedStarted.String(); {
@@ -122,7 +128,8 @@ func (h history) during(begins, ends time.Duration) api.RehearsedStep {
 	seen := map[string]bool{}
 	for _, e := range h.waits[from:to] {
 		if !seen[e.Path] {
-			seen[e.Path], out.Waiting = true, append(out.Waiting, e.Path)
+			seen[e.Path] = true
+			out.Waiting = append(out.Waiting, e.Path)
 		}
 	}
 	return out

@@ -23,7 +23,8 @@ func always(_, _ property.Presence, _ int) bool { return true }
 // start.
 func violations(c *census, x *execution, blamed blame) (list []api.Violation) {
 	lines := x.plan.Invariants
-	allowed, found := make([]int, len(lines)), make([]bool, len(lines))
+	allowed := make([]int, len(lines))
+	found := make([]bool, len(lines))
 	for k := range lines {
 		allowed[k] = c.excess(&lines[k])
 	}
@@ -36,12 +37,15 @@ func violations(c *census, x *execution, blamed blame) (list []api.Violation) {
 			}
 		}
 		for k := range lines {
-			l, before := &lines[k], excess[k]
-			if excess[k] = c.excess(l); found[k] || excess[k] <= max(before, allowed[k]) {
+			l := &lines[k]
+			before := excess[k]
+			excess[k] = c.excess(l)
+			if found[k] || excess[k] <= max(before, allowed[k]) {
 				continue
 			}
 			at := slices.IndexFunc(causes, func(p property.Presence) bool { return c.concerns(l, p.Component) })
-			if found[k] = at >= 0; found[k] {
+			found[k] = at >= 0
+			if found[k] {
 				v := api.Violation{
 					Invariant: i18n.Raw(l.Cite()),
 					Number:    shownNumber(x.plan, m.begun),
@@ -87,7 +91,8 @@ func holding(r *api.Rehearsal, lines []rollout.Line) (texts []i18n.Text) {
 
 // serving returns the series of the types that change, have a minimum, or stop to serve altogether.
 func serving(c *census, x *execution) (list []api.Series) {
-	all, shown := map[string][]api.Sample{}, maps.Clone(c.changing)
+	all := map[string][]api.Sample{}
+	shown := maps.Clone(c.changing)
 	for _, l := range x.plan.Invariants {
 		shown[l.Subject.Type] = shown[l.Subject.Type] || l.Kind == rollout.AtLeast
 	}
@@ -99,7 +104,8 @@ func serving(c *census, x *execution) (list []api.Series) {
 		}
 		if n := len(all[typ]); n > 0 {
 			last := all[typ][n-1]
-			if last.At = at; last == now {
+			last.At = at
+			if last == now {
 				return
 			}
 			shown[typ] = shown[typ] || now.Serving == 0

@@ -42,7 +42,8 @@ func application(t testing.TB, graph, instances, lines string) *model.Applicatio
 
 // site returns three web servers with a balancer, a database and its schema. Some components have their second version.
 func site(t testing.TB, lines string, changed ...string) *model.Application {
-	graph, instances := "VM {\ninstaller: target;\nchildren: DB, Schema, Web, Balancer;\n}\n", ""
+	graph := "VM {\ninstaller: target;\nchildren: DB, Schema, Web, Balancer;\n}\n"
+	instances := ""
 	for _, c := range [][3]string{
 		{"DB", "", "1"},
 		{"Schema", "imports: DB.ip;", "1"},
@@ -152,7 +153,10 @@ func TestFaultsThatWereNotTriedAreNamed(t *testing.T) {
 	s := release(t, "at least 2 Web", "Web")
 	all := Rehearse(s).Faults
 	for _, calls := range []int{0, 3, 150} {
-		s.Enough = func() bool { calls--; return calls < 0 }
+		s.Enough = func() bool {
+			calls--
+			return calls < 0
+		}
 		r := Rehearse(s)
 		text := report(s, r)
 		if r.Faults == all || strings.Count(text, "not tried: ") != all-r.Faults || strings.Contains(text, "the same") {
@@ -176,11 +180,13 @@ func TestPlansThatReplaceARolloutAreAccepted(t *testing.T) {
 			x.Do(manager.AbortRollout{})
 			x.Settle(x.Now() + time.Hour)
 			now := api.App{Graph: x.Graph(), Instances: x.Instances(), Statuses: x.Statuses()}
-			now.Name, now.Automation.Scripts = first.New.Descriptor.Name, first.New.Scripts
+			now.Name = first.New.Descriptor.Name
+			now.Automation.Scripts = first.New.Scripts
 			for _, want := range []plan.Want{
 				{App: first.Old, Back: true}, {App: first.New}, {App: first.New, AtOnce: true},
 			} {
-				want.Start, want.Resume = true, true
+				want.Start = true
+				want.Resume = true
 				s := Scene{
 					New:  want.App,
 					Plan: plan.Make(want, deployed.Have(now)),
@@ -204,7 +210,8 @@ func TestFixOfBrokenInstancesIsAccepted(t *testing.T) {
 	now.Name = first.New.Descriptor.Name
 	for k := range now.Statuses {
 		if st := &now.Statuses[k]; st.Component == "Web" {
-			st.State, st.Failure = lifecycle.Starting, &lifecycle.Failure{Operation: lifecycle.Crashed}
+			st.State = lifecycle.Starting
+			st.Failure = &lifecycle.Failure{Operation: lifecycle.Crashed}
 		}
 	}
 	p := plan.Make(plan.Want{App: first.New, Start: true, Resume: true}, deployed.Have(now))
@@ -252,10 +259,12 @@ func fleet(b *testing.B, version int) *model.Application {
 // BenchmarkRehearseFleet plans and simulates the upgrade of 8,990 of 10,000 instances on 1,000 machines, and its way
 // back. As for a push, faults are only tried during the first 2 seconds.
 func BenchmarkRehearseFleet(b *testing.B) {
-	old, want := fleet(b, 1), plan.Want{App: fleet(b, 2), Start: true, Resume: true}
+	old := fleet(b, 1)
+	want := plan.Want{App: fleet(b, 2), Start: true, Resume: true}
 	w := Between(old, simulator.Options{Seed: 1}, want).Fresh()
 	now := api.App{Graph: w.Graph(), Instances: w.Instances(), Statuses: w.Statuses()}
-	now.Name, now.Automation.Scripts = old.Descriptor.Name, old.Scripts
+	now.Name = old.Descriptor.Name
+	now.Automation.Scripts = old.Scripts
 	for b.Loop() {
 		s := Scene{New: want.App, Plan: plan.Make(want, deployed.Have(now))}.From(now, simulator.Options{Seed: 1})
 		begun := time.Now()
@@ -283,12 +292,14 @@ func TestNewImagesHaveOldAndNewRows(t *testing.T) {
 	})
 	r := simulate(s).Rehearsal
 	if !slices.ContainsFunc(r.Serving, func(of api.Series) bool {
-		first, last := of.Samples[0], of.Samples[len(of.Samples)-1]
+		first := of.Samples[0]
+		last := of.Samples[len(of.Samples)-1]
 		return of.Type == "Web" && first.Old == 3 && first.New == 0 && last.Old == 0 && last.New == 3
 	}) {
 		t.Error(report(s, r))
 	}
-	if r.Serving = nil; present.Timeline(r, 80, i18n.Text.String) != nil {
+	r.Serving = nil
+	if present.Timeline(r, 80, i18n.Text.String) != nil {
 		t.Error("there is a table without instances")
 	}
 }

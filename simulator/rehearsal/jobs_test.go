@@ -81,7 +81,8 @@ func perform(w World, p plan.Plan, i interruption) {
 // push applies a model, which must break no property. It returns the changes of state, such as "STARTING /web/web".
 func push(t *testing.T, w *simulator.World, app *model.Application, during interruption) (changes []string) {
 	t.Helper()
-	from, p := w.Trace().Len(), planFor(w, app)
+	from := w.Trace().Len()
+	p := planFor(w, app)
 	perform(w, p, during)
 	for _, b := range slices.Concat(w.Broken(), w.System().AtRest()) {
 		t.Fatalf("%s, after\n%s", b, p)
@@ -111,7 +112,9 @@ func held(w *simulator.World, path string) string {
 func TestUpgradeOfAJobStopsNoImporter(t *testing.T) {
 	db := database("/db", "Release,Web")
 	for _, f := range []api.TrialFault{"", api.NetworkFault, api.AgentFault, api.ManagerFault} {
-		w, next, during := startedShop(t, shop("1", db...)), shop("2", db...), interruption{}
+		w := startedShop(t, shop("1", db...))
+		next := shop("2", db...)
+		during := interruption{}
 		if f != "" {
 			during = interruption{
 				api.RehearsedStep{Number: len(planFor(w, next).Steps), Lasts: api.Span(time.Minute)}, f,
@@ -141,7 +144,8 @@ func TestFailedJobKeepsItsExports(t *testing.T) {
 			held(w, web), w.Runs(worker, lifecycle.Stop))
 	}
 	play(t, w, "stop "+job+"\nsettle\nexpect "+web+" unresolved")
-	if push(t, w, shop("2", db...), interruption{}); !strings.HasSuffix(held(w, web), job+" 2") {
+	push(t, w, shop("2", db...), interruption{})
+	if !strings.HasSuffix(held(w, web), job+" 2") {
 		t.Errorf("at last it holds %s", held(w, web))
 	}
 }
@@ -149,7 +153,8 @@ func TestFailedJobKeepsItsExports(t *testing.T) {
 // LC-175: the job runs once with the new binding, and the processes start once, after it.
 func TestJobRunsAgainWithAnotherBinding(t *testing.T) {
 	const all = "Release,Web"
-	first, second := database("/db", all), database("/db2", all)
+	first := database("/db", all)
+	second := database("/db2", all)
 	bound := func(url string) *model.Application {
 		app, _, err := external.Bind(shop("1", first...), map[string]string{binding: url})
 		if err != nil {
@@ -196,11 +201,13 @@ func TestJobRunsAgainWithAnotherBinding(t *testing.T) {
 				t.Errorf("the job holds %s, the rollout is %+v\n%s", held(w, job), w.Rollout(), p)
 			}
 			for cut := range p.Steps { // later plans complete one that was interrupted
-				w, part := startedShop(t, c.from), plan.Plan{Steps: p.Steps[:cut+1]}
+				w := startedShop(t, c.from)
+				part := plan.Plan{Steps: p.Steps[:cut+1]}
 				perform(w, part, interruption{})
 				push(t, w, c.to, interruption{})
 				push(t, w, c.to, interruption{}) // what was renamed while it was not deployed starts only now
-				if play(t, w, "expect "+web+" started"); w.Runs(job, lifecycle.Start) != 2 {
+				play(t, w, "expect "+web+" started")
+				if w.Runs(job, lifecycle.Start) != 2 {
 					t.Errorf("after step %d the job has run %d times\n%s", cut+1, w.Runs(job, lifecycle.Start), p)
 				}
 			}

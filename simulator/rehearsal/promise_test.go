@@ -26,7 +26,9 @@ var seeds = flag.Int("seeds", 100, "number of the stories of TestPlansKeepTheirP
 // always gets that promise.
 func TestPlansKeepTheirPromise(t *testing.T) {
 	t.Parallel()
-	pushes, promises, count := 0, 0, *seeds
+	pushes := 0
+	promises := 0
+	count := *seeds
 	pinned := []uint64{
 		46, 112, 349, 486, 698, 1143, 1328, 1387, 1406, 1483, 2561,
 		11182, 14106, 15721, 34058, 34669, 34792, 43989, 45783, 70892, 75719,
@@ -41,7 +43,8 @@ func TestPlansKeepTheirPromise(t *testing.T) {
 			s := newStory(t, n)
 			for k := range 3 {
 				s.edit()
-				if pushes++; s.push(k < 2 && s.IntN(3) == 0) {
+				pushes++
+				if s.push(k < 2 && s.IntN(3) == 0) {
 					promises++
 				}
 			}
@@ -89,10 +92,14 @@ func newStory(t *testing.T, n uint64) *story {
 		c.script = s.oneOf("", "", "", "update")
 		optional := ""
 		if k == 0 {
-			c.count, c.settings, c.machine = 1, reloads, published
+			c.count = 1
+			c.settings = reloads
+			c.machine = published
 			optional = s.oneOf("", " (optional)")
 		} else if k == 1 && s.redundant && n%5 == 0 {
-			c.count, c.settings, c.graph = 1, reloads, stateless
+			c.count = 1
+			c.settings = reloads
+			c.graph = stateless
 		} else if s.IntN(3) == 0 {
 			s.lines += fmt.Sprintf(s.oneOf("at least 1 %s\n", "surge %s by 1\n", "roll %s by 1\n"), name)
 		}
@@ -132,7 +139,8 @@ func (s *story) files() plan.Want {
 
 func (s *story) edit() {
 	for range 1 + s.IntN(2) {
-		switch c, kind := &s.tiers[1+s.IntN(len(s.tiers)-1)], s.IntN(10); {
+		c, kind := &s.tiers[1+s.IntN(len(s.tiers)-1)], s.IntN(10)
+		switch {
 		case kind < 2:
 			c.count = s.count()
 		case kind == 2:
@@ -188,17 +196,21 @@ func (s *story) slowLinks() {
 func (s *story) upTo(d time.Duration) time.Duration { return time.Duration(s.Int64N(int64(d))) }
 
 func (s *story) execute(x *execution, promised, cut bool) {
-	w, end, kill := s.w, x.start+whatif.Longest, x.start+s.upTo(time.Minute)
+	w := s.w
+	end := x.start + whatif.Longest
+	kill := x.start + s.upTo(time.Minute)
 	if cut {
 		end = x.start + s.upTo(20*time.Second)
 	}
 	step := func() {
-		if w.Step(); promised && x.visitor.Result().Interrupted {
+		w.Step()
+		if promised && x.visitor.Result().Interrupted {
 			s.fail("broken promise at %v: %s", w.Now(), x.visitor.Result().Path)
 		}
 	}
 	for w.Rollout().Open() && w.Now() < end {
-		if step(); w.Now() > kill {
+		step()
+		if w.Now() > kill {
 			fmt.Fprintf(&s.log, "the manager is killed at %v\n", w.Now())
 			w.RestartManager()
 			kill = w.Now() + s.upTo(2*time.Minute)

@@ -105,22 +105,26 @@ func Rehearse(s Scene) api.Rehearsal {
 	if r.Abandoned {
 		return r.Rehearsal
 	}
-	if r.Quick = s.Quick; !s.Quick {
+	r.Quick = s.Quick
+	if !s.Quick {
 		r.try()
 	}
 	if s.Old != nil && !s.Quick && !s.mixed { // otherwise Old is not the release that the way back brings
 		r.Back = api.Span(back(r.plain.World, s, r.history.before))
 	}
-	r.Held, r.Profiled = holding(&r.Rehearsal, s.Plan.Invariants), s.profiled
+	r.Held = holding(&r.Rehearsal, s.Plan.Invariants)
+	r.Profiled = s.profiled
 	return r.Rehearsal
 }
 
 // simulate executes a plan without faults.
 func simulate(s Scene) *result {
 	w := s.Fresh()
-	before, from := w.Statuses(), w.Trace().Len()
+	before := w.Statuses()
+	from := w.Trace().Len()
 	x := s.begin(w, true)
-	if x.finish(); x.abandoned {
+	x.finish()
+	if x.abandoned {
 		return &result{Rehearsal: api.Rehearsal{Abandoned: true, Quick: s.Quick}}
 	}
 	h := newHistory(w, before, from)
@@ -147,8 +151,11 @@ func simulate(s Scene) *result {
 	for k, step := range s.Plan.Steps {
 		end := h.end(step, x.begins[k])
 		one := h.during(x.begins[k], end)
-		one.Number, one.Begins, one.Lasts = step.Number, api.Span(x.shown[k]), api.Span(end-x.begins[k])
-		r.Steps, r.Lasts = append(r.Steps, one), max(r.Lasts, one.Begins+one.Lasts)
+		one.Number = step.Number
+		one.Begins = api.Span(x.shown[k])
+		one.Lasts = api.Span(end - x.begins[k])
+		r.Steps = append(r.Steps, one)
+		r.Lasts = max(r.Lasts, one.Begins+one.Lasts)
 	}
 	return r
 }
@@ -156,7 +163,8 @@ func simulate(s Scene) *result {
 // addLosses lists the steps that undeploy something with data. Surge copies have none of their own, and an image has
 // its data in volumes, which outlive its machine.
 func (r *result) addLosses() {
-	s, harmless := r.scene, map[string]bool{}
+	s := r.scene
+	harmless := map[string]bool{}
 	for _, st := range s.statuses {
 		harmless[st.Path] = st.Surge
 	}
@@ -173,12 +181,15 @@ func (r *result) addLosses() {
 func (r *result) addPhases() {
 	x := r.plain
 	for k, p := range x.plan.Phases {
-		end, shownEnd := x.Now(), r.Lasts
+		end := x.Now()
+		shownEnd := r.Lasts
 		if p.Last < len(x.begins) {
-			end, shownEnd = x.begins[p.Last], api.Span(x.shown[p.Last])
+			end = x.begins[p.Last]
+			shownEnd = api.Span(x.shown[p.Last])
 		}
 		one := r.history.during(x.begins[p.First-1], end)
-		one.Number, one.Begins = k+1, api.Span(x.shown[p.First-1])
+		one.Number = k + 1
+		one.Begins = api.Span(x.shown[p.First-1])
 		one.Lasts = max(0, shownEnd-one.Begins)
 		r.Steps = append(r.Steps, one)
 		r.Phases = append(r.Phases, api.RehearsedPhase{
@@ -194,7 +205,8 @@ func (r *result) addPhases() {
 // addInvariants counts the instances after each event.
 func (r *result) addInvariants() {
 	x := r.plain
-	if r.ages = agesOf(x, r.history.after); r.scene.mixed {
+	r.ages = agesOf(x, r.history.after)
+	if r.scene.mixed {
 		r.ages = plannedAges(x)
 	}
 	c := newCensus(r.scene, x, r.ages)
@@ -264,7 +276,8 @@ func back(w World, s Scene, before []manager.Status) time.Duration {
 	from := w.Trace().Len()
 	w.Release(s.Old)
 	x := begin(w, p)
-	if x.finish(); x.abandoned {
+	x.finish()
+	if x.abandoned {
 		return 0
 	}
 	now := map[string]lifecycle.State{}

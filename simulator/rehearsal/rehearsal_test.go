@@ -51,7 +51,8 @@ func lamp(t testing.TB, change ...string) *model.Application {
 
 // scripted makes an application of the lamp without services and without a rollout file.
 func scripted(app *model.Application) *model.Application {
-	app.Graph, app.Rollout = app.Graph.WithPolicies(nil), false
+	app.Graph = app.Graph.WithPolicies(nil)
+	app.Rollout = false
 	return app
 }
 
@@ -154,12 +155,14 @@ func TestWaitingForImports(t *testing.T) {
 func TestUnsafeSteps(t *testing.T) {
 	app := lamp(t)
 	s := from(app, app)
-	fresh, worlds := s.Fresh, 0
+	fresh := s.Fresh
+	worlds := 0
 	s.Fresh = func() World {
 		w := fresh()
 		w.Do(manager.Request{Path: "/back/mysql", State: lifecycle.DeployedStopped})
 		w.Settle(w.Now() + whatif.Longest)
-		if worlds++; worlds == 4 { // the trial with a cut network
+		worlds++
+		if worlds == 4 { // the trial with a cut network
 			if err := w.Break(fault.Destroy{Machine: "/app1"}); err != nil {
 				t.Fatal(err)
 			}

@@ -31,11 +31,14 @@ func Between(old *model.Application, o simulator.Options, want plan.Want) Scene 
 	unused := deploy()
 	s := Scene{Old: old, New: want.App, OldRecipes: o.Recipes, NewRecipes: want.Recipes}
 	s.profiled = profiled(o.Profile, s.New)
-	if s.Abandoned = unused.Abandoned(); !s.Abandoned {
+	s.Abandoned = unused.Abandoned()
+	if !s.Abandoned {
 		s.Plan = plan.Make(want, have(unused, old, o.Recipes))
 	}
 	s.Fresh = func() (w World) {
-		if w, unused = unused, nil; w == nil {
+		w = unused
+		unused = nil
+		if w == nil {
 			w = deploy()
 		}
 		return w
@@ -66,19 +69,23 @@ func (s Scene) From(now api.App, o simulator.Options) Scene {
 		Scripts:    now.Automation.Scripts,
 		Traits:     formerTraits(now, s.New),
 	}
-	s.OldRecipes, s.statuses, o.Recipes = now.Recipes, now.Statuses, now.Recipes
+	s.OldRecipes = now.Recipes
+	s.statuses = now.Statuses
+	o.Recipes = now.Recipes
 	s.recovering = now.Recovering
 	o.EarlierAgents = slices.ContainsFunc(now.Statuses, func(st manager.Status) bool {
 		return st.Machine && st.State == lifecycle.DeployedStarted && st.Protocol < message.SyncProtocol
 	})
 	between := func(st manager.Status) bool { return isOutdated(st) || st.Age != rollout.AnyAge }
-	if s.mixed = (s.Plan.Ordered() || s.Plan.Conflict != nil) && slices.ContainsFunc(now.Statuses, between); s.mixed {
+	s.mixed = (s.Plan.Ordered() || s.Plan.Conflict != nil) && slices.ContainsFunc(now.Statuses, between)
+	if s.mixed {
 		o.Recipes = earlierRecipes(now)
 	}
 	initial := withoutEarlyStarts(withoutRetiring(withKeptJobs(now.Statuses)), s.Plan)
 	s.Fresh = func() World {
 		w := simulator.New(s.Old, o)
-		if whatif.Bring(w, initial, nil); s.mixed {
+		whatif.Bring(w, initial, nil)
+		if s.mixed {
 			w.Do(unfinishedRollout(now))
 			w.Settle(w.Now() + whatif.Longest)
 		}
@@ -125,13 +132,16 @@ func withKeptJobs(statuses []manager.Status) []manager.Status {
 // withoutRetiring completes the requested stops, and the undeployments of machines. Their software runs only until it
 // is drained.
 func withoutRetiring(statuses []manager.Status) []manager.Status {
-	list, retiring := slices.Clone(statuses), map[string]bool{}
+	list := slices.Clone(statuses)
+	retiring := map[string]bool{}
 	for k, st := range list {
 		retiring[st.Path] = st.Machine && st.State == lifecycle.Undeploying
 		if retiring[model.Parent(st.Path)] {
-			retiring[st.Path], list[k].State = true, lifecycle.NotDeployed
+			retiring[st.Path] = true
+			list[k].State = lifecycle.NotDeployed
 		} else if st.Requested != nil && *st.Requested != lifecycle.DeployedStarted {
-			list[k].State, list[k].Restarting = *st.Requested, false
+			list[k].State = *st.Requested
+			list[k].Restarting = false
 		}
 	}
 	return list
@@ -140,7 +150,9 @@ func withoutRetiring(statuses []manager.Status) []manager.Status {
 // withoutEarlyStarts drops the open requests of the instances that a plan deploys or removes. No earlier step waits for
 // them, and their machines may take any time.
 func withoutEarlyStarts(statuses []manager.Status, p plan.Plan) []manager.Status {
-	list, starts, removes := slices.Clone(statuses), map[string]bool{}, map[string]bool{}
+	list := slices.Clone(statuses)
+	starts := map[string]bool{}
+	removes := map[string]bool{}
 	for _, step := range p.Steps {
 		switch step.Kind {
 		case plan.Start:
@@ -202,7 +214,8 @@ func repeatStarts(w World, statuses []manager.Status) {
 // must show in their version, so each of their components gets another file of settings.
 func earlierRecipes(now api.App) []manager.Recipe {
 	earlier := message.File{Name: "recipe.properties", Mode: "0644", SHA256: strings.Repeat("0", 64)}
-	recipes, seen := slices.Clone(now.Recipes), map[string]bool{}
+	recipes := slices.Clone(now.Recipes)
+	seen := map[string]bool{}
 	for _, st := range now.Statuses {
 		if !isOutdated(st) || seen[st.Component] {
 			continue
@@ -210,7 +223,8 @@ func earlierRecipes(now api.App) []manager.Recipe {
 		seen[st.Component] = true
 		at := slices.IndexFunc(recipes, func(r manager.Recipe) bool { return r.Component == st.Component })
 		if at < 0 {
-			at, recipes = len(recipes), append(recipes, manager.Recipe{Component: st.Component})
+			at = len(recipes)
+			recipes = append(recipes, manager.Recipe{Component: st.Component})
 		}
 		replaced := func(f message.File) bool { return f.Name == earlier.Name }
 		recipes[at].Files = append(slices.DeleteFunc(slices.Clone(recipes[at].Files), replaced), earlier)
@@ -220,7 +234,8 @@ func earlierRecipes(now api.App) []manager.Recipe {
 
 // unfinishedRollout returns a rollout that brings the recipes and the weights of a deployment, then stays at a gate.
 func unfinishedRollout(now api.App) manager.Rollout {
-	order, weighed := &manager.Order{}, map[rollout.Subject]bool{}
+	order := &manager.Order{}
+	weighed := map[rollout.Subject]bool{}
 	steps := []manager.RolloutStep{{Op: manager.SetRecipes{Recipes: now.Recipes}}}
 	for _, st := range now.Statuses {
 		if st.Age != rollout.AnyAge {
@@ -259,7 +274,8 @@ func profiled(p *profile.Profile, app *model.Application) bool {
 		for _, super := range app.Graph.Supers(c) {
 			subjects = append(subjects, super.Name)
 		}
-		if software = true; !slices.ContainsFunc(subjects, says) {
+		software = true
+		if !slices.ContainsFunc(subjects, says) {
 			return false
 		}
 	}

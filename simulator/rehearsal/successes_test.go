@@ -37,7 +37,10 @@ func (f form) release(version, server string) *model.Application {
 }
 
 func (f form) plan(w *simulator.World, version string, want plan.Want) plan.Plan {
-	want.App, want.Start, want.Resume, want.Restart = f.release(version, "/db"), true, true, true
+	want.App = f.release(version, "/db")
+	want.Start = true
+	want.Resume = true
+	want.Restart = true
 	if f.image {
 		want.Replace = map[string]plan.Replacement{"/work": {Reason: "its image changed"}}
 	}
@@ -154,7 +157,8 @@ func TestNewDatabaseRunsTheJob(t *testing.T) {
 			perform(w, f.plan(w, "1", plan.Want{Back: true, AtOnce: true}), interruption{})
 			uses := func() int { return w.Runs(web, lifecycle.Start) + w.Runs(web, lifecycle.Update) }
 			done := func(s manager.Status) bool { return s.Path == job && s.State == lifecycle.DeployedStarted }
-			before, end := uses(), w.Now()+10*outage
+			before := uses()
+			end := w.Now() + 10*outage
 			for change(w); uses() == before && w.Now() < end && w.Step(); {
 				continue
 			}
@@ -170,7 +174,8 @@ func TestNewDatabaseRunsTheJob(t *testing.T) {
 // LC-179: another value of a binding may name an empty database. The rollout ends only after the job.
 func TestChangedBindingRunsTheJob(t *testing.T) {
 	eachForm(t, func(t *testing.T, f form) {
-		w, next := startedShop(t, withVolume(f.release("1", "/db"))), withVolume(f.release("1", "/db"))
+		w := startedShop(t, withVolume(f.release("1", "/db")))
+		next := withVolume(f.release("1", "/db"))
 		model.Find(next.Instances, binding).Overrides = append(model.Find(next.Instances, binding).Overrides,
 			model.Override{Name: "url", Value: "postgres://db/other"})
 		for w.Do(planFor(w, next).Rollout()); w.Rollout().State == manager.RolloutRunning && w.Step(); {
@@ -194,7 +199,8 @@ func TestChangedAccountRunsNoJob(t *testing.T) {
 	eachForm(t, func(t *testing.T, f form) {
 		w := startedShop(t, withURL(f.release("1", "/db"), "postgres://ann:a@db/shop"))
 		perform(w, planFor(w, withURL(f.release("1", "/db"), "postgres://bob:b@db/shop")), interruption{})
-		if expectRuns(t, w, 1, "1"); !strings.Contains(held(w, web), "bob") {
+		expectRuns(t, w, 1, "1")
+		if !strings.Contains(held(w, web), "bob") {
 			t.Errorf("the web process holds %s", held(w, web))
 		}
 	})
@@ -203,15 +209,16 @@ func TestChangedAccountRunsNoJob(t *testing.T) {
 // LC-177: the former database may have a later schema, which the job would refuse.
 func TestReturnToAFormerDatabaseRunsNoJob(t *testing.T) {
 	eachForm(t, func(t *testing.T, f form) {
-		own, other := withURL(f.release("1", "/db"), "postgres://db/own"),
-			withURL(f.release("1", "/db"), "postgres://db/other")
+		own := withURL(f.release("1", "/db"), "postgres://db/own")
+		other := withURL(f.release("1", "/db"), "postgres://db/other")
 		w := startedShop(t, own)
 		perform(w, planFor(w, other), interruption{})
 		w.RestartManager()
 		expectRuns(t, w, 2, "1")
 		back := plan.Want{App: own, Start: true, Resume: true, Restart: true, Back: true}
 		perform(w, plan.Make(back, have(w, other, nil)), interruption{})
-		if expectRuns(t, w, 2, "1"); !strings.Contains(held(w, web), "/own") {
+		expectRuns(t, w, 2, "1")
+		if !strings.Contains(held(w, web), "/own") {
 			t.Errorf("the web process holds %s", held(w, web))
 		}
 	})
@@ -238,7 +245,9 @@ func TestProgramsMeetOnlyTheirOwnDatabase(t *testing.T) {
 // move applies another release with another database. Each changed program starts at most once, after that database.
 func (f form) move(t *testing.T, w *simulator.World, runs *model.Application, want plan.Want) {
 	t.Helper()
-	want.Start, want.Resume, want.Restart = true, true, true
+	want.Start = true
+	want.Resume = true
+	want.Restart = true
 	changed := []string{job}
 	if f.image {
 		changed = append(changed, web)
@@ -247,9 +256,11 @@ func (f form) move(t *testing.T, w *simulator.World, runs *model.Application, wa
 			"/web":  {Reason: "its image changed"},
 		}
 	}
-	from, p := w.Trace().Len(), plan.Make(want, have(w, runs, nil))
+	from := w.Trace().Len()
+	p := plan.Make(want, have(w, runs, nil))
 	perform(w, p, interruption{})
-	moved, started := false, map[string]bool{}
+	moved := false
+	started := map[string]bool{}
 	for e := range w.Trace().Since(from) {
 		switch {
 		case e.Kind != trace.State:

@@ -34,11 +34,13 @@ func (r *result) try() {
 		if !simulated(step) || seen[step.Kind] {
 			continue
 		}
-		if seen[step.Kind] = r.Phases != nil; r.Phases == nil && r.scene.enough() {
+		seen[step.Kind] = r.Phases != nil
+		if r.Phases == nil && r.scene.enough() {
 			r.Untried++
 			continue
 		}
-		unsafe, skipped := len(r.Unsafe), len(r.Skipped)
+		unsafe := len(r.Unsafe)
+		skipped := len(r.Skipped)
 		for _, t := range r.trials(step) {
 			r.run(t)
 		}
@@ -59,7 +61,8 @@ func (r *result) trials(s plan.Step) []trial {
 	if r.Phases == nil {
 		return list
 	}
-	c, later := newCensus(r.scene, r.plain, r.ages), r.plain.moments
+	c := newCensus(r.scene, r.plain, r.ages)
+	later := r.plain.moments
 	for ; len(later) > 0 && later[0].at <= r.plain.shown[s.Number-1]; later = later[1:] {
 		for _, p := range later[0].changes {
 			c.update(p)
@@ -79,18 +82,21 @@ func (r *result) trials(s plan.Step) []trial {
 func (r *result) neededMachine(c *census, s plan.Step) (machine string) {
 	best := 0
 	for _, st := range r.history.after {
-		p, rank := c.now[st.Path], 1
+		p := c.now[st.Path]
+		rank := 1
 		needs := func(l rollout.Line) bool { return l.Kind == rollout.AtLeast && c.concerns(&l, p.Component) }
 		for _, good := range []bool{
 			slices.ContainsFunc(r.scene.Plan.Invariants, needs),
 			c.changing[p.Component], !model.Within(s.Path, p.Machine),
 		} {
-			if rank *= 2; good {
+			rank *= 2
+			if good {
 				rank++
 			}
 		}
 		if p.Serving && rank >= best {
-			best, machine = rank, p.Machine
+			best = rank
+			machine = p.Machine
 		}
 	}
 	return machine
@@ -113,7 +119,8 @@ func nextStart(c *census, later []moment) string {
 
 // run executes the plan with a fault, and adds the outcome.
 func (r *result) run(t trial) {
-	s, phased := r.scene, r.Phases != nil
+	s := r.scene
+	phased := r.Phases != nil
 	name := api.Trial{Kind: t.step.Kind.String(), Number: shownNumber(s.Plan, t.step.Number), Fault: t.fault}
 	if phased && s.enough() {
 		r.Skipped = append(r.Skipped, name)
@@ -123,11 +130,13 @@ func (r *result) run(t trial) {
 	if phased {
 		x.enough = s.Enough
 	}
-	reached, earlier := x.reach(t.step.Number), 0
+	reached := x.reach(t.step.Number)
+	earlier := 0
 	if reached {
 		earlier = t.inject(x, r.history.end(t.step, x.Now())-x.Now())
 	}
-	if x.finish(); x.abandoned {
+	x.finish()
+	if x.abandoned {
 		r.Skipped = append(r.Skipped, name)
 		return
 	}
@@ -145,7 +154,8 @@ func (r *result) run(t trial) {
 	}
 	r.Faults++
 	for _, v := range violations(newCensus(s, x, r.ages), x, stepsAfter(s.Plan, earlier)) {
-		if v.Trial = name; !isViolated(&r.Rehearsal, v.Invariant.String()) {
+		v.Trial = name
+		if !isViolated(&r.Rehearsal, v.Invariant.String()) {
 			r.Violations = append(r.Violations, v)
 		}
 	}
@@ -153,7 +163,9 @@ func (r *result) run(t trial) {
 
 // stepsAfter blames the rollout for the changes that the steps after a number cause.
 func stepsAfter(p plan.Plan, earlier int) blame {
-	first, weighs := map[string]int{}, 0 // by path: the first of these steps
+	// by path: the first of these steps
+	first := map[string]int{}
+	weighs := 0
 	for _, s := range slices.Backward(p.Steps[earlier:]) {
 		switch s.Kind {
 		case plan.Weigh:

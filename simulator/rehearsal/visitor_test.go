@@ -37,7 +37,8 @@ const (
 // releaseOf returns the files of some tiers with a rollout file.
 func releaseOf(t testing.TB, lines string, tiers ...tier) plan.Want {
 	t.Helper()
-	want, files := plan.Want{Start: true, Resume: true}, fstest.MapFS{}
+	want := plan.Want{Start: true, Resume: true}
+	files := fstest.MapFS{}
 	write := func(name, text string) { files[name] = &fstest.MapFile{Data: []byte(text)} }
 	var graph, instances, children string
 	for _, c := range tiers {
@@ -65,7 +66,8 @@ func releaseOf(t testing.TB, lines string, tiers ...tier) plan.Want {
 	write("graph/a.graph", graph+"VM {\ninstaller: target;\nchildren:"+children[1:]+";\n}\n")
 	write("instances/a.instances", instances)
 	r := load.Dir(files, load.Options{}, nil)
-	if want.App = r.App; len(r.Problems) > 0 {
+	want.App = r.App
+	if len(r.Problems) > 0 {
 		t.Fatal(r.Problems)
 	}
 	return want
@@ -74,7 +76,8 @@ func releaseOf(t testing.TB, lines string, tiers ...tier) plan.Want {
 func TestWhatTheVisitorSees(t *testing.T) {
 	type shop struct{ front, web, db, job, admin tier }
 	const none, outage = "no interruption", `unavailable for about \d+ s, because `
-	same, newWeb := func(*shop) {}, func(s *shop) { s.web.version++ }
+	same := func(*shop) {}
+	newWeb := func(s *shop) { s.web.version++ }
 	newAdmin := func(s *shop) { s.admin.version++ }
 	for name, c := range map[string]struct {
 		before, change func(*shop)
@@ -91,7 +94,11 @@ func TestWhatTheVisitorSees(t *testing.T) {
 		},
 		"no reload": {func(s *shop) { s.front.settings = restarts }, newWeb, outage + "Front restarts"},
 		"no update script": {
-			func(s *shop) { s.web.settings, s.web.script, s.db.count = "", "start", 2 },
+			func(s *shop) {
+				s.web.settings = ""
+				s.web.script = "start"
+				s.db.count = 2
+			},
 			func(s *shop) { s.db.version++ }, ".* because DB restarts",
 		},
 	} {
@@ -189,7 +196,10 @@ func TestAbandonedSimulation(t *testing.T) {
 	old := files(1)
 	for budget, planned := 0, false; ; budget++ {
 		left := budget
-		o := simulator.Options{Recipes: old.Recipes, Abandon: func() bool { left--; return left < 0 }}
+		o := simulator.Options{Recipes: old.Recipes, Abandon: func() bool {
+			left--
+			return left < 0
+		}}
 		s := Between(old.App, o, files(2))
 		if s.Abandoned {
 			continue
@@ -199,7 +209,8 @@ func TestAbandonedSimulation(t *testing.T) {
 		if r.Abandoned != (r.Visitor == nil) || left < -2 || r.Unsafe != nil || !planned && !r.Abandoned {
 			t.Fatalf("%d of %d are left: %+v", left, budget, r)
 		}
-		if planned = true; !r.Abandoned {
+		planned = true
+		if !r.Abandoned {
 			return
 		}
 	}
@@ -216,7 +227,8 @@ func TestCallsWithoutImports(t *testing.T) {
 			return releaseOf(t, "", tier{name: "Web", settings: "image = shop\nports = 80:80\n" + c.env, count: 1},
 				tier{name: c.name, settings: fmt.Sprintf("aliases = store\nimage = %s:%d", c.image, version), count: 1})
 		}
-		old, next := files(1), files(2)
+		old := files(1)
+		next := files(2)
 		next.Replace = map[string]plan.Replacement{"/" + strings.ToLower(c.name) + "1": {}}
 		r := simulate(Between(old.App, simulator.Options{Seed: 1, Recipes: old.Recipes}, next))
 		if !regexp.MustCompile(c.sees).MatchString(fmt.Sprint(r.Visitor)) || r.Violations != nil || r.Started != r.Of {

@@ -53,7 +53,8 @@ func Parse(file, text string) (*Story, error) {
 				problems = append(problems, l.errorAt(strings.Index(l.text, "-"), "---- belongs below a step"))
 			} else {
 				last := &s.Acts[len(s.Acts)-1]
-				last.HasGolden, last.Golden = true, expected(lines[i+1:i+1+n])
+				last.HasGolden = true
+				last.Golden = expected(lines[i+1 : i+1+n])
 			}
 			i += n
 		default:

@@ -135,7 +135,9 @@ func TestBlocks(t *testing.T) {
 	if err != nil || len(s.Acts) != 3 {
 		t.Fatalf("got %+v, %v", s.Acts, err)
 	}
-	first, second, third := s.Acts[0], s.Acts[1], s.Acts[2]
+	first := s.Acts[0]
+	second := s.Acts[1]
+	third := s.Acts[2]
 	if first.Golden != " 0.0s something # no comment\n 1.0s more\n" ||
 		!first.HasGolden || !second.HasGolden || second.Golden != "" || third.HasGolden {
 		t.Errorf("got %+v", s.Acts)

@@ -63,7 +63,8 @@ func elasticAsSimulated(t *testing.T) {
 			if !slices.Contains(got, "/more1/worker STOPPING") || !slices.Contains(got, "/more1/worker UNDEPLOYING") {
 				t.Fatalf("the worker is not stopped and undeployed:\n%s", strings.Join(got, "\n"))
 			}
-			got, want = slices.DeleteFunc(got, ofWorker), slices.DeleteFunc(want, ofWorker)
+			got = slices.DeleteFunc(got, ofWorker)
+			want = slices.DeleteFunc(want, ofWorker)
 		}
 		if !slices.Equal(got, want) {
 			t.Fatalf("got\n%s\nsimulated\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))

@@ -67,7 +67,8 @@ func Simulate(t testing.TB, sample string, story ...Chapter) *Forecast {
 	if err != nil {
 		t.Fatal(err)
 	}
-	app, f := loadApp(t, files.FS), &Forecast{Recipes: restarts}
+	app := loadApp(t, files.FS)
+	f := &Forecast{Recipes: restarts}
 	f.simulate = func(t testing.TB, seed uint64) []trace.Move { return f.run(t, app, story, seed) }
 	shared, _ := forecasts.LoadOrStore(key, f)
 	return shared.(*Forecast).begin(t)
@@ -128,7 +129,8 @@ func (f *Forecast) Check(t testing.TB, moves []trace.Move) {
 	var differences []string
 	for n := range rounds {
 		order, _ := f.round(t, n)
-		if differences = order.Differs(moves); len(differences) == 0 {
+		differences = order.Differs(moves)
+		if len(differences) == 0 {
 			t.Logf("%d moves keep the order of %d simulated pairs", len(moves), order.Pairs())
 			return
 		}

@@ -36,7 +36,8 @@ type story struct {
 func (s *story) awaitRuns(t *testing.T, what string, holds func([]fixture.Recipe) bool) (list []fixture.Recipe) {
 	t.Helper()
 	s.Events.Until(t, 0, what, func() error {
-		if list = s.recipes.Runs(); !holds(list) {
+		list = s.recipes.Runs()
+		if !holds(list) {
 			return fmt.Errorf("these recipes ran: %v", list)
 		}
 		return nil

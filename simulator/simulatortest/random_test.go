@@ -225,7 +225,9 @@ func (c *comparison) sameOrder(t *testing.T) {
 		if slices.ContainsFunc(on(c.paths), imports) {
 			continue
 		}
-		if got, want := on(started), on(predicted); !slices.Equal(got, want) {
+		got := on(started)
+		want := on(predicted)
+		if !slices.Equal(got, want) {
 			t.Errorf("on %s start %v, simulated %v", machine, got, want)
 		}
 	}

@@ -25,7 +25,10 @@ func (c Chapter) Await(t testing.TB, o *deploymenttest.Observer) {
 		o.Reach(t, c.State, c.Paths...)
 		return
 	}
-	o.Await(t, "the removal of "+c.Gone, func(a managerd.App) bool { _, there := a.Status(c.Gone); return !there })
+	o.Await(t, "the removal of "+c.Gone, func(a managerd.App) bool {
+		_, there := a.Status(c.Gone)
+		return !there
+	})
 }
 
 // move is a move with its time, which is before the manager hears of it. All clocks are that of this host.
@@ -120,7 +123,8 @@ func Lamp(restarts bool) []Chapter {
 			State: lifecycle.DeployedStarted,
 		},
 	}
-	story[0].Restart, story[5].Restart = restarts, restarts
+	story[0].Restart = restarts
+	story[5].Restart = restarts
 	return story
 }
 
@@ -129,16 +133,23 @@ func CheckLampRecipes(t testing.TB, recipes fixture.Recorder) {
 	t.Helper()
 	want := map[string]int{}
 	for _, path := range []string{"/front/haproxy", "/app1/tomcat", "/app2/tomcat", "/app3/tomcat", "/back/mysql"} {
-		want["deploy "+path], want["start "+path] = 1, 1
+		want["deploy "+path] = 1
+		want["start "+path] = 1
 	}
 	for _, path := range []string{"/app1/tomcat/guestbook", "/app2/tomcat/guestbook"} {
-		want["deploy "+path], want["start "+path], want["stop "+path] = 1, 2, 1
+		want["deploy "+path] = 1
+		want["start "+path] = 2
+		want["stop "+path] = 1
 	}
-	want["start /back/mysql"], want["stop /back/mysql"] = 2, 1
-	want["stop /app3/tomcat"], want["undeploy /app3/tomcat"] = 1, 1
+	want["start /back/mysql"] = 2
+	want["stop /back/mysql"] = 1
+	want["stop /app3/tomcat"] = 1
+	want["undeploy /app3/tomcat"] = 1
 	// What is in a server goes with it, without recipes of its own (lifecycle.md 4, step 3 of stop and of undeploy).
-	want["deploy /app3/tomcat/guestbook"], want["start /app3/tomcat/guestbook"] = 1, 1
-	want["start /front/haproxy"], want["stop /front/haproxy"] = 2, 1
+	want["deploy /app3/tomcat/guestbook"] = 1
+	want["start /app3/tomcat/guestbook"] = 1
+	want["start /front/haproxy"] = 2
+	want["stop /front/haproxy"] = 1
 	// The number of updates depends on the guest books that start or stop together. Each update is about one more or
 	// less.
 	known := 0

@@ -74,7 +74,10 @@ func (o *Order) agree(first []Move, places []map[occurrence]int) {
 	for _, m := range first {
 		seen[m]++
 		at := occurrence{m, seen[m]}
-		everywhere := !slices.ContainsFunc(places, func(p map[occurrence]int) bool { _, ok := p[at]; return !ok })
+		everywhere := !slices.ContainsFunc(places, func(p map[occurrence]int) bool {
+			_, ok := p[at]
+			return !ok
+		})
 		if everywhere {
 			o.common = append(o.common, at)
 		}

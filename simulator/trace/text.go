@@ -147,7 +147,8 @@ func NewEncoder(w io.Writer) *Encoder {
 func (w *Encoder) Encode(e Entry) error {
 	line := lineJSON{entryJSON: e.json()}
 	if !w.begun {
-		w.begun, line.Format = true, format
+		w.begun = true
+		line.Format = format
 	}
 	if !w.Texts && line.Format == 0 {
 		return w.lines.Encode(e)

@@ -98,7 +98,8 @@ func TestFormatOfSavedTraces(t *testing.T) {
 
 // The hash can be computed at any time. It depends only on the entries.
 func TestHashGrows(t *testing.T) {
-	whole, asked := &Trace{}, &Trace{}
+	whole := &Trace{}
+	asked := &Trace{}
 	seen := map[string]bool{}
 	for i := range 3 * chunk {
 		e := Entry{At: time.Duration(i) * time.Millisecond, Kind: Note, Text: "x"}

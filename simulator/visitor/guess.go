@@ -15,10 +15,13 @@ var background = regexp.MustCompile(`(?i)worker|cron|scheduler|celery|sidekiq`)
 // may have the host name of an image in its code, so it is not enough that a worker calls one.
 // Visitors also enter at the proxied paths. hasCommand reports whether the image of a component is given a command.
 func Unconnected(g *model.Graph, m *services.Map, proxied []string, hasCommand func(string) bool) (names []string) {
-	calls, called, reached := map[string][]string{}, map[string]bool{}, map[string]bool{}
+	calls := map[string][]string{}
+	called := map[string]bool{}
+	reached := map[string]bool{}
 	for _, d := range slices.Concat(m.Dependencies, m.Guessed) {
 		if !m.Named(d.From).Job {
-			calls[d.From], called[d.To] = append(calls[d.From], d.To), true
+			calls[d.From] = append(calls[d.From], d.To)
+			called[d.To] = true
 		}
 	}
 	var reach func(name string)
@@ -71,7 +74,9 @@ func (v *Visitor) Follow(m *services.Map, unconnected []string) {
 			}
 		}
 	}
-	v.checked, v.total = false, false // a host may be down from the start
+	// a host may be down from the start
+	v.checked = false
+	v.total = false
 	v.Check(v.since)
 }
 

@@ -15,7 +15,8 @@ func TestNewCopiesShareAssumedCalls(t *testing.T) {
 	set("/api", "API", false)
 	for _, up := range []bool{true, false} {
 		set("/api2", "API", up)
-		if v.Check(0); v.Result().Unnoticed() != up {
+		v.Check(0)
+		if v.Result().Unnoticed() != up {
 			t.Errorf("the last copy is up: %v; %s", up, v.Result())
 		}
 	}

@@ -13,7 +13,8 @@ func TestProxyUsesACopyOfItsEntry(t *testing.T) {
 		v.Check(0)
 		v.Set(Process{Path: "/copy/it", Component: component, Up: true})
 		v.Set(Process{Path: "/web/it", Component: "Web"})
-		if v.Check(time.Second); v.Result().Interrupted != interrupted {
+		v.Check(time.Second)
+		if v.Result().Interrupted != interrupted {
 			t.Errorf("beside %s: %s", component, v.Result())
 		}
 	}

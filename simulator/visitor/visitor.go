@@ -82,7 +82,8 @@ func (v *Visitor) node(path string) *node {
 			v.nodes = map[string]*node{}
 		}
 		n = &node{Process: Process{Path: path, Component: path}, callers: map[Address]int{}}
-		v.nodes[path], v.all = n, append(v.all, n)
+		v.nodes[path] = n
+		v.all = append(v.all, n)
 	}
 	return n
 }
@@ -107,7 +108,8 @@ func (v *Visitor) Set(p Process) {
 	}
 	v.countCalls(n, -1)
 	v.defects -= n.misled()
-	n.Process, n.calls = p, make([][]*node, len(p.Calls))
+	n.calls = make([][]*node, len(p.Calls))
+	n.Process = p
 	for k, c := range p.Calls {
 		n.calls[k] = make([]*node, len(c.To))
 		for j, to := range c.To {
@@ -141,7 +143,8 @@ func (v *Visitor) countCalls(n *node, sign int) {
 		}
 		for j, to := range c.To {
 			callee := n.calls[k][j]
-			if callee.callers[to.Address] += sign; !callee.answers(to.Address) {
+			callee.callers[to.Address] += sign
+			if !callee.answers(to.Address) {
 				v.defects += sign
 			}
 		}
@@ -175,7 +178,8 @@ func (v *Visitor) Avoid(entry func(path string) bool) {
 
 // Assume adds a call that no import declares. It goes by a host name, to any of some processes that answers.
 func (v *Visitor) Assume(from string, to []string) {
-	n, call := v.nodes[from], Call{byName: true}
+	n := v.nodes[from]
+	call := Call{byName: true}
 	for _, path := range to {
 		if v.nodes[path] != nil { // a deployment may lack what its files have
 			call.To = append(call.To, Endpoint{Path: path})
@@ -214,9 +218,11 @@ func (v *Visitor) LockedOut() bool {
 // Check sends all possible requests, after the calls of Set for one event.
 func (v *Visitor) Check(now time.Duration) {
 	v.Pass(now - v.since)
-	v.since, v.cause = now, v.origin(v.failure())
+	v.since = now
+	v.cause = v.origin(v.failure())
 	if !v.checked {
-		v.checked, v.first = true, v.cause
+		v.checked = true
+		v.first = v.cause
 	}
 	if v.cause != nil && !v.total {
 		v.walks++
@@ -233,7 +239,8 @@ func (v *Visitor) Pass(d time.Duration) {
 		return
 	}
 	v.sum += d
-	if v.cause.blamed += d; v.main == nil || v.cause.blamed > v.main.blamed {
+	v.cause.blamed += d
+	if v.main == nil || v.cause.blamed > v.main.blamed {
 		v.main = v.cause
 	}
 }
@@ -245,7 +252,8 @@ func (v *Visitor) failure() *node {
 	}
 	v.walks++
 	for _, n := range v.entries {
-		if n = v.receiver(n); !n.Up && !n.Gone {
+		n = v.receiver(n)
+		if !n.Up && !n.Gone {
 			return n
 		}
 		if cause := v.failureBehind(n); cause != nil {
@@ -298,7 +306,8 @@ func (v *Visitor) mayServe(n *node) bool {
 	if n.seen == v.walks {
 		return n.serves
 	}
-	n.seen, n.serves = v.walks, true
+	n.seen = v.walks
+	n.serves = true
 	for k, c := range n.Calls {
 		some := false
 		for j, callee := range n.calls[k] {
@@ -314,7 +323,8 @@ func (v *Visitor) origin(n *node) *node {
 	isUp := func(n *node) bool { return n.Up }
 	lost := func(call []*node) bool { return len(call) > 0 && !slices.ContainsFunc(call, isUp) }
 	for v.walks++; n != nil && n.seen != v.walks; {
-		if n.seen = v.walks; n.Because != "" {
+		n.seen = v.walks
+		if n.Because != "" {
 			n = v.node(n.Because)
 		} else if at := slices.IndexFunc(n.needs, lost); at >= 0 {
 			n.behind = n.needs[at][0]
@@ -329,7 +339,8 @@ func (v *Visitor) Result() *visit.Result {
 	if len(v.entries) == 0 {
 		return nil
 	}
-	r, cause := &visit.Result{Lasting: v.cause != nil}, v.main
+	r := &visit.Result{Lasting: v.cause != nil}
+	cause := v.main
 	for _, n := range v.entries {
 		r.Entries = append(r.Entries, n.Path)
 	}
@@ -337,14 +348,19 @@ func (v *Visitor) Result() *visit.Result {
 		cause = v.cause
 	}
 	for v.walks++; !r.Lasting && cause != v.first && cause != nil && cause.behind != nil && cause.seen != v.walks; {
-		cause.seen, cause = v.walks, cause.behind
+		cause.seen = v.walks
+		cause = cause.behind
 	}
 	if cause == nil {
 		r.Unknown = slices.Sorted(slices.Values(v.unknown))
 		return r
 	}
-	r.Interrupted, r.Partial, r.Seconds = true, !v.total, float64(v.sum.Milliseconds())/1000
-	r.Path, r.Component, r.Reason = cause.Path, cause.Component, visit.Stops
+	r.Interrupted = true
+	r.Partial = !v.total
+	r.Seconds = float64(v.sum.Milliseconds()) / 1000
+	r.Path = cause.Path
+	r.Component = cause.Component
+	r.Reason = visit.Stops
 	if cause == v.first {
 		r.Reason = visit.Down
 	} else if cause.Up {

@@ -126,7 +126,8 @@ func (b bench) check(ctx context.Context) (entries []string, err error) {
 			return nil, i18n.Errorf("%s does not start even without a fault; roboconf sim says why", st.Path)
 		}
 	}
-	entries, b.idle[""] = []string{}, w
+	entries = []string{}
+	b.idle[""] = w
 	seen := b.Instruct(w.Visit()).Result()
 	if seen == nil {
 		return entries, nil
@@ -150,11 +151,13 @@ func (b bench) try(ctx context.Context, l *Loss) (err error) {
 		if l.Kind == Server || repairs && b.hosting[l.Path] == onHost {
 			continue
 		}
-		if all = append(all, r.Name.Text); slices.Contains(b.Accepted, r.Name.Text) {
+		all = append(all, r.Name.Text)
+		if slices.Contains(b.Accepted, r.Name.Text) {
 			accepted = append(accepted, r.Name.Text)
 		}
 	}
-	if l.Outcome, err = b.outcome(ctx, *l, accepted); err != nil || !l.NeedsHelp() || len(all) == len(accepted) {
+	l.Outcome, err = b.outcome(ctx, *l, accepted)
+	if err != nil || !l.NeedsHelp() || len(all) == len(accepted) {
 		return err
 	}
 	helped, err := b.outcome(ctx, *l, all)
@@ -167,7 +170,8 @@ func (b bench) try(ctx context.Context, l *Loss) (err error) {
 func (b bench) outcome(ctx context.Context, l Loss, accepted []string) (Outcome, error) {
 	key := strings.Join(accepted, "\n")
 	w := b.idle[key]
-	if delete(b.idle, key); w == nil {
+	delete(b.idle, key)
+	if w == nil {
 		w = b.deploy(ctx, accepted)
 	}
 	v := b.Instruct(w.Visit())
@@ -187,7 +191,8 @@ func (b bench) outcome(ctx context.Context, l Loss, accepted []string) (Outcome,
 		w.Settle(w.Now() + longest)
 	}
 	o := b.Judge(l, v)
-	if o.Stopped = b.stopped(w, l); l.Kind != Server && b.restore(w, l) {
+	o.Stopped = b.stopped(w, l)
+	if l.Kind != Server && b.restore(w, l) {
 		b.idle[key] = w
 	}
 	return o, nil
@@ -217,7 +222,8 @@ func (b bench) restore(w *simulator.World, l Loss) bool {
 
 // stopped returns the services of which no copy runs, not even one that a rule has added.
 func (b bench) stopped(w *simulator.World, l Loss) (names []string) {
-	works, added := map[string]bool{}, map[string]bool{}
+	works := map[string]bool{}
+	added := map[string]bool{}
 	for _, st := range w.Statuses() {
 		works[st.Path] = st.State == lifecycle.DeployedStarted && st.Unreachable == nil &&
 			(!l.Unwatched || st.Path != l.Path)
@@ -259,7 +265,8 @@ func Seen(v *visitor.Visitor) Outcome {
 func (s *Subject) capacity(ctx context.Context, r rule.Rule) Capacity {
 	const mostSimulated, patience = 50, 20 * time.Minute
 	c := Capacity{Rule: r.Name.Text, Component: r.Scale.Component.Text, Quantity: r.Scale.Quantity.Text}
-	c.Target, c.Max = r.Scale.Target, r.Scale.Max
+	c.Target = r.Scale.Target
+	c.Max = r.Scale.Max
 	for _, i := range model.Walk(s.App.Instances) {
 		if i.Component == c.Component {
 			c.Declared++
@@ -268,13 +275,17 @@ func (s *Subject) capacity(ctx context.Context, r rule.Rule) Capacity {
 	w := s.deploy(ctx, []string{c.Rule})
 	load := scenario.Load{Of: "@" + s.measurer(c), Name: c.Quantity, Shared: c.Component}
 	load.Value = 2 * c.Target * float64(c.Max)
-	if c.Reached = c.Declared; c.Max > mostSimulated || w.Load(load) != nil {
-		c.Reached, c.Guessed = c.Max, true
+	c.Reached = c.Declared
+	if c.Max > mostSimulated || w.Load(load) != nil {
+		c.Reached = c.Max
+		c.Guessed = true
 	}
 	for began, grown := w.Now(), w.Now(); c.Reached < c.Max && w.Now() < grown+patience; {
 		w.Run(w.Now() + time.Second)
 		if working := w.Working(c.Component); working > c.Reached {
-			c.Reached, c.Seconds, grown = working, (w.Now() - began).Seconds(), w.Now()
+			c.Reached = working
+			c.Seconds = (w.Now() - began).Seconds()
+			grown = w.Now()
 		}
 	}
 	c.Load = c.Target * float64(c.Reached)

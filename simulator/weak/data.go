@@ -45,7 +45,8 @@ var dataOption = regexp.MustCompile(`(--data-?dir|--dbpath|ETCD_DATA_DIR|PGDATA)
 
 func (s *Subject) findStores(files fs.FS, r *load.Result, disposable []string) {
 	s.stores = map[string]store{}
-	g, stateful := s.App.Graph, s.world.Stateful(s.App)
+	g := s.App.Graph
+	stateful := s.world.Stateful(s.App)
 	for _, service := range s.Services.Services {
 		if service.Job || service.External {
 			continue
@@ -72,7 +73,8 @@ func (s *Subject) findStores(files fs.FS, r *load.Result, disposable []string) {
 				})
 				st.guessed = !st.volume
 			} else if s.usesDataDir(service.Name) {
-				st.volume, st.guessed = false, true
+				st.volume = false
+				st.guessed = true
 			}
 			writes := slices.ContainsFunc(c.Parts, func(at string) bool {
 				return slices.Contains(stateful, model.Find(s.App.Instances, at).Component)
@@ -80,9 +82,12 @@ func (s *Subject) findStores(files fs.FS, r *load.Result, disposable []string) {
 			if spec := r.Images[service.Component]; spec != nil {
 				official := storeImage.MatchString(spec.Values[image.KeyImage])
 				mounts := slices.ContainsFunc(spec.List(image.KeyVolumes), holdsData)
-				st.volume, st.guessed = st.volume || mounts || official, st.guessed && !mounts
+				st.volume = st.volume || mounts || official
+				st.guessed = st.guessed && !mounts
 				if some, bare := namedData(spec, s.Volumes(machine)); some {
-					writes, st.volume, st.guessed = true, !bare, st.guessed || bare
+					writes = true
+					st.volume = !bare
+					st.guessed = st.guessed || bare
 				}
 			}
 			st.unsaved, st.unread = s.unsavedOf(files, r, c)
@@ -128,7 +133,8 @@ func namedData(spec *image.Spec, volumes []string) (some, bare bool) {
 			continue
 		}
 		file := path.Clean(strings.Join(found[1:], ""))
-		some, bare = true, bare || !slices.ContainsFunc(mounts, func(mount string) bool {
+		some = true
+		bare = bare || !slices.ContainsFunc(mounts, func(mount string) bool {
 			v, err := parseMount(mount)
 			return err == nil && (model.Within(file, v.Target) || !path.IsAbs(file) && holdsData(mount))
 		})
@@ -159,7 +165,10 @@ func (s *Subject) DataFolder(c services.Copy) string {
 
 // HasData reports whether a service may have data of its own, also if this environment calls them disposable.
 func (s *Subject) HasData(service *services.Service) bool {
-	return slices.ContainsFunc(service.Copies, func(c services.Copy) bool { _, has := s.stores[c.Path]; return has })
+	return slices.ContainsFunc(service.Copies, func(c services.Copy) bool {
+		_, has := s.stores[c.Path]
+		return has
+	})
 }
 
 // HasBareData reports whether a copy of a service has data outside of volumes.
@@ -184,8 +193,11 @@ func (s *Subject) dataOf(l Loss) (list []Data) {
 			case l.Kind == Server && s.backup > 0 && !s.NoBackupYet && (st.volume || s.usesDataDir(name)):
 				d.Fate = SinceBackup
 			case l.Kind == Process, l.Kind == Machine && st.volume && s.hosting[c.Machine] != onHost:
-				if d.Fate = Kept; st.unsaved != "" {
-					d.Fate, d.Unsaved, d.Guessed = SinceSave, st.unsaved, st.unread
+				d.Fate = Kept
+				if st.unsaved != "" {
+					d.Fate = SinceSave
+					d.Unsaved = st.unsaved
+					d.Guessed = st.unread
 				}
 			case st.replicated && slices.ContainsFunc(copies, func(c services.Copy) bool { return !l.hits(c) }):
 				d.Fate = Replicated

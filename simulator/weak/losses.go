@@ -32,7 +32,8 @@ func (s *Subject) Losses() (list []Loss) {
 			if slices.ContainsFunc(list, func(other Loss) bool { return other.Name == l.Name }) {
 				l.Name = l.Path
 			}
-			first[like], list = len(list), append(list, l)
+			first[like] = len(list)
+			list = append(list, l)
 		}
 	}
 	if len(s.hosting) == 0 && list != nil {

@@ -23,13 +23,15 @@ func (s *Subject) Play(l Loss, real bool) (begin, end []scenario.Step, err error
 		return nil, nil, i18n.Errorf("a rule could replace the machine with its data; freeze the rules first")
 	}
 	for _, at := range s.victims(l) {
-		f, undo := fault.Fault(fault.Crash{Machine: at}), scenario.Step(scenario.Break{Fault: fault.Heal{Machine: at}})
+		f := fault.Fault(fault.Crash{Machine: at})
+		undo := scenario.Step(scenario.Break{Fault: fault.Heal{Machine: at}})
 		if l.Kind == Process {
 			undo = scenario.Do{Op: manager.Request{Path: at, State: lifecycle.DeployedStarted}}
 		} else if real && l.Data != nil {
 			f = fault.Pause{Machine: at}
 		}
-		if begin = append(begin, scenario.Break{Fault: f}); l.Kind != Process || !s.Restarts(l) {
+		begin = append(begin, scenario.Break{Fault: f})
+		if l.Kind != Process || !s.Restarts(l) {
 			end = append(end, undo)
 		}
 	}

@@ -34,8 +34,11 @@ func (s *Subject) splitsData(l Loss) bool {
 
 // markSplit corrects the outcome of a loss that splits data. Requests may succeed again soon, but on the wrong data.
 func (l *Loss) markSplit() {
-	l.Split, l.Seconds, l.OnceAccepted = true, 0, nil
+	l.Split = true
+	l.Seconds = 0
+	l.OnceAccepted = nil
 	if l.Visitors != NoVisitors {
-		l.Visitors, l.Lasting = Partial, true
+		l.Visitors = Partial
+		l.Lasting = true
 	}
 }

@@ -104,8 +104,10 @@ func Read(files fs.FS, r *load.Result, o Options) (*Subject, error) {
 	s := &Subject{Options: o, App: r.App, balancers: Balancers(files, r)}
 	s.world = simulator.Options{Seed: o.Seed, Limits: o.Limits, Targets: defaultTargets(files, r)}
 	var err error
-	if s.durations = textOf(files, check.ProfileFile); s.durations != "" {
-		if s.world.Profile, err = profile.Parse(check.ProfileFile, s.durations); err != nil {
+	s.durations = textOf(files, check.ProfileFile)
+	if s.durations != "" {
+		s.world.Profile, err = profile.Parse(check.ProfileFile, s.durations)
+		if err != nil {
 			return nil, err
 		}
 	}
@@ -168,7 +170,8 @@ func mentions(files fs.FS, r *load.Result, c *model.Component, folder string, pa
 
 func defaultTargets(files fs.FS, r *load.Result) map[string]map[string]string {
 	const file = "target.properties"
-	g, all := r.App.Graph, map[string]map[string]string{}
+	g := r.App.Graph
+	all := map[string]map[string]string{}
 	for _, c := range g.Components() {
 		for _, owner := range g.Supers(c) {
 			if all[c.Name] == nil && slices.Contains(r.Resources[owner.Name], file) {
@@ -197,10 +200,12 @@ func (s *Subject) readEnvironment(files fs.FS) (disposable []string, err error) 
 			urls[binding] = e.Map[key]
 		}
 	}
-	if s.App, _, err = external.Bind(s.App, urls); err != nil {
+	s.App, _, err = external.Bind(s.App, urls)
+	if err != nil {
 		return nil, err
 	}
-	if s.OneServer = e.Map[targetkeys.OneServer] == "true"; !s.OneServer {
+	s.OneServer = e.Map[targetkeys.OneServer] == "true"
+	if !s.OneServer {
 		err = s.readTargets(files, e)
 	} else if e.Map[targetkeys.Backup] != "" {
 		s.backup, err = longestGap(cmp.Or(e.Map[targetkeys.BackupSchedule], "0 0 * * *")) // daily by default
@@ -248,7 +253,8 @@ func longestGap(expression string) (gap time.Duration, err error) {
 	at, more := schedule.Next(simulator.Epoch)
 	for n := 0; more && n < runs; n++ {
 		last := at
-		if at, more = schedule.Next(last); more {
+		at, more = schedule.Next(last)
+		if more {
 			gap = max(gap, at.Sub(last))
 		}
 	}

@@ -11,9 +11,12 @@ import (
 // Table returns the lines of each loss, in columns. What does not fit into the width goes to further lines. say
 // finishes a text, and wrap breaks it into lines.
 func (r *Report) Table(width int, say func(i18n.Text) string, wrap func(string, int) []string) (rows [][]string) {
-	titles, effects, count := 0, 0, utf8.RuneCountInString
+	titles := 0
+	effects := 0
+	count := utf8.RuneCountInString
 	for _, l := range r.Losses {
-		titles, effects = max(titles, count(say(l.Title()))), max(effects, count(say(l.Effect())))
+		titles = max(titles, count(say(l.Title())))
+		effects = max(effects, count(say(l.Effect())))
 	}
 	titles = min(titles, width*2/5)
 	for _, l := range r.Losses {

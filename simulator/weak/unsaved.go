@@ -46,7 +46,8 @@ var (
 // unsavedOf returns why a crash of a copy loses writes; "" if nothing says so. It is a guess if the server may have
 // settings that are not in the model.
 func (s *Subject) unsavedOf(files fs.FS, r *load.Result, c services.Copy) (why Unsaved, guess bool) {
-	name, text := model.Find(s.App.Instances, c.Path).Component, ""
+	name := model.Find(s.App.Instances, c.Path).Component
+	text := ""
 	for _, at := range append([]string{c.Path}, c.Parts...) {
 		text += settingsOf(files, r, model.Find(s.App.Instances, at).Component)
 	}

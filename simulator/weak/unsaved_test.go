@@ -22,12 +22,14 @@ func TestWritesThatAreOnlyInMemory(t *testing.T) {
 		"bitnami/redis\nenv.REDIS_AOF_ENABLED = no": recent,
 		"eclipse-mosquitto:2":                       recent + " (?)",
 	} {
-		r, seen := analyze(t, shop(t, Options{}, composed("", recipe+"\nvolumes = data:/data")...)), 0
+		r := analyze(t, shop(t, Options{}, composed("", recipe+"\nvolumes = data:/data")...))
+		seen := 0
 		for _, l := range r.Losses {
 			if !l.Loses(SinceSave) {
 				continue
 			}
-			if seen++; l.DataWords().String() != want || !l.Weak() || r.Notes(l)[0] != l.Data[0].cure() {
+			seen++
+			if l.DataWords().String() != want || !l.Weak() || r.Notes(l)[0] != l.Data[0].cure() {
 				t.Errorf("%q: %s: %s, %v", recipe, l.Title(), l.DataWords(), r.Notes(l))
 			}
 		}

@@ -44,7 +44,8 @@ func composed(web, db string) []edit {
 }
 
 func shop(t testing.TB, o Options, edits ...edit) *Subject {
-	files, disk := fstest.MapFS{}, os.DirFS("testdata/shop")
+	files := fstest.MapFS{}
+	disk := os.DirFS("testdata/shop")
 	for _, name := range load.Dir(disk, load.Options{}, nil).All {
 		files[name] = &fstest.MapFile{Data: []byte(textOf(disk, name))}
 	}
@@ -109,7 +110,8 @@ func TestLosses(t *testing.T) {
 		{"last backup|the changes of up to 24 h", on("ssh", "one-server = true\nbackup = /b"), nil},
 		{"up to 72 h", on("ssh", "one-server = true\nbackup = /b\nbackup.schedule = 0 3 * * MON-FRI"), nil},
 	} {
-		r, text := analyze(t, shop(t, Options{Accepted: c.accepted}, c.edits...)), ""
+		r := analyze(t, shop(t, Options{Accepted: c.accepted}, c.edits...))
+		text := ""
 		for _, l := range r.Losses {
 			text += i18n.Join("|", append([]i18n.Text{l.Title(), l.Effect(), l.DataWords()}, r.Notes(l)...)...).
 				String() + "\n"
@@ -210,7 +212,8 @@ func BenchmarkTwentyServices(b *testing.B) {
 	const graph = "graph/main.graph"
 	edits := []edit{twoWebs, volume, {graph, "imports: Db.ip", "imports: S1.ip, Db.ip"}}
 	for n := 1; n <= 16; n++ {
-		name, imports := fmt.Sprint("S", n), "Db.ip"
+		name := fmt.Sprint("S", n)
+		imports := "Db.ip"
 		for k := 2 * n; k <= min(2*n+1, 16); k++ {
 			imports += fmt.Sprintf(", S%d.ip", k)
 		}

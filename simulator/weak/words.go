@@ -103,7 +103,9 @@ func (l Loss) DataWords() i18n.Text {
 
 // Words says what a fix changes for a loss.
 func (g Gain) Words() i18n.Text {
-	switch before, after := g.Before, g.After; {
+	before := g.Before
+	after := g.After
+	switch {
 	case after.harm() < before.harm():
 		return i18n.Textf("%s: %s -> %s", before.Title(), before.Words(), after.Words())
 	case after.saves(before):

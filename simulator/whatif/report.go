@@ -32,7 +32,9 @@ type (
 // JSON returns the JSON form of an outcome.
 func JSON(o Outcome) OutcomeJSON {
 	v := OutcomeJSON{Refused: o.Refused, Started: o.Started, Of: o.Of, Lasts: virtual(o.Lasts), Effects: []effectJSON{}}
-	v.Visitor, v.Alarms, v.Scales = o.Visitor, o.Alarms, o.Scales
+	v.Visitor = o.Visitor
+	v.Alarms = o.Alarms
+	v.Scales = o.Scales
 	for _, e := range o.Effects {
 		v.Effects = append(v.Effects, effectJSON{Path: e.Path, State: e.To.String(), Effect: e.Text(virtual)})
 	}

@@ -138,15 +138,18 @@ func Do(w World, steps []scenario.Step) error {
 // happen in any case are not reported as effects. Both worlds are changed afterwards. guides tell the visitor
 // what only the files say.
 func Try(without, with World, change []scenario.Step, guides ...func(*visitor.Visitor)) Outcome {
-	at, from := with.Now(), with.Trace().Len()
-	before, guest := len(with.Statuses()), with.Visit()
+	at := with.Now()
+	from := with.Trace().Len()
+	before := len(with.Statuses())
+	guest := with.Visit()
 	for _, guide := range guides {
 		guide(guest)
 	}
 	err := Do(with, change)
 	o := Outcome{OfBefore: before, Settled: with.Settle(at + Longest)}
 	without.Settle(at + Longest)
-	if o.Refused = refusal(with.Trace(), from); err != nil {
+	o.Refused = refusal(with.Trace(), from)
+	if err != nil {
 		o.Refused = i18n.FromError(err)
 	}
 	if o.Refused != "" {
@@ -154,17 +157,21 @@ func Try(without, with World, change []scenario.Step, guides ...func(*visitor.Vi
 	}
 	o.Visitor = guest.Result()
 	o.addAutomation(without.Automation(), with.Automation())
-	had, has := livesSince(without, from), livesSince(with, from)
+	had := livesSince(without, from)
+	has := livesSince(with, from)
 	astray := silenced(without.Statuses(), with.Statuses())
 	for _, path := range paths(without, with) {
 		e, some := effect(had[path], has[path])
 		if other, led := astray[path]; led && (!some || e.Kind == Hears) {
-			e, some = other, true
+			e = other
+			some = true
 		}
 		if !some {
 			continue
 		}
-		e.Path, e.Away, e.Back = path, max(0, e.Away-at), max(0, e.Back-at)
+		e.Path = path
+		e.Away = max(0, e.Away-at)
+		e.Back = max(0, e.Back-at)
 		if e.Kind == Recovers && endsAtOnce(change, path) {
 			e.Away = 0
 		}
@@ -224,7 +231,8 @@ func silenced(without, with []manager.Status) map[string]Effect {
 	for _, s := range without {
 		known[s.Path] = s.Machine && s.State == lifecycle.Problem
 	}
-	list, machine := map[string]Effect{}, ""
+	list := map[string]Effect{}
+	machine := ""
 	for _, s := range with {
 		if machine != "" && !strings.HasPrefix(s.Path, machine+"/") {
 			machine = ""
@@ -284,15 +292,18 @@ func livesSince(w World, from int) map[string]*life {
 		case e.Path == "":
 		case e.Kind == trace.State:
 			l := of(e.Path)
-			l.moves, l.last = append(l.moves, e), e.At
+			l.moves = append(l.moves, e)
+			l.last = e.At
 		case e.Kind == trace.Recipe && e.From == lifecycle.Update.String() && e.To == trace.Began:
 			l := of(e.Path)
-			l.updates, l.last = l.updates+1, e.At
+			l.updates++
+			l.last = e.At
 		}
 	}
 	for _, s := range w.Statuses() {
 		l := of(s.Path)
-		l.there, l.state = true, s.State
+		l.there = true
+		l.state = s.State
 	}
 	return all
 }
@@ -330,12 +341,14 @@ func effect(had, has *life) (Effect, bool) {
 	}
 	e := Effect{To: has.state, Back: has.last}
 	if n < len(has.moves) {
-		e.Away, e.Reason = has.moves[n].At, has.moves[n].Words
+		e.Away = has.moves[n].At
+		e.Reason = has.moves[n].Words
 	}
 	started := lifecycle.DeployedStarted
 	switch {
 	case n == len(had.moves) && n == len(has.moves):
-		e.Kind, e.Away = Hears, has.last
+		e.Kind = Hears
+		e.Away = has.last
 		return e, has.updates > had.updates && has.state == started
 	case has.state == started && had.state == started:
 		e.Kind = Recovers

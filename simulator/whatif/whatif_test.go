@@ -173,7 +173,9 @@ func TestBring(t *testing.T) {
 			}
 			return list
 		}
-		if a, b := fmt.Sprint(states(here)), fmt.Sprint(states(there)); a != b {
+		a := fmt.Sprint(states(here))
+		b := fmt.Sprint(states(there))
+		if a != b {
 			t.Errorf("%s:\n%s\nthere\n%s", story, a, b)
 		}
 	}

@@ -41,7 +41,10 @@ func compete(ctx context.Context, rounds int, files []string) error {
 		}
 		files[i] = whole
 	}
-	workbench, lazygit, micro, compose := files[0], files[1], files[2], files[3]
+	workbench := files[0]
+	lazygit := files[1]
+	micro := files[2]
+	compose := files[3]
 	dir, err := os.MkdirTemp("", "contest")
 	if err != nil {
 		return fmt.Errorf("make a folder for the programs: %w", err)

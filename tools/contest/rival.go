@@ -31,7 +31,8 @@ const (
 
 // rivals creates the files that each program opens, and returns the programs.
 func rivals(ctx context.Context, dir, workbench, lazygit, micro string) ([]rival, error) {
-	project, repository := filepath.Join(dir, "project"), filepath.Join(dir, "repository")
+	project := filepath.Join(dir, "project")
+	repository := filepath.Join(dir, "repository")
 	if err := run(ctx, dir, workbench, "new", "project"); err != nil {
 		return nil, err
 	}
@@ -56,7 +57,8 @@ func rivals(ctx context.Context, dir, workbench, lazygit, micro string) ([]rival
 		{name: "micro", file: micro, args: []string{graph}, show: "first of many", goes: end, keys: typing},
 	}
 	for i := range list {
-		list[i].dir, list[i].home = dir, filepath.Join(dir, list[i].name)
+		list[i].home = filepath.Join(dir, list[i].name)
+		list[i].dir = dir
 		if err := os.MkdirAll(list[i].home, 0o755); err != nil {
 			return nil, fmt.Errorf("make a home for %s: %w", list[i].name, err)
 		}
@@ -107,7 +109,8 @@ func history(ctx context.Context, dir string) error {
 		return err
 	}
 	cmd := exec.CommandContext(ctx, "git", "fast-import", "--quiet")
-	cmd.Dir, cmd.Stdin = dir, strings.NewReader(b.String())
+	cmd.Dir = dir
+	cmd.Stdin = strings.NewReader(b.String())
 	if out, err := cmd.CombinedOutput(); err != nil {
 		return fmt.Errorf("make commits: %w: %s", err, out)
 	}

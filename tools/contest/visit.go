@@ -107,7 +107,8 @@ func (r rival) rest(ctx context.Context, t *terminal.Terminal, seen *figures) er
 		return err
 	}
 	after, _ := t.Written()
-	seen.memory, seen.private = append(seen.memory, memory), append(seen.private, private)
+	seen.memory = append(seen.memory, memory)
+	seen.private = append(seen.private, private)
 	seen.processor = append(seen.processor, (more-used).Seconds()/idle.Seconds())
 	seen.written = append(seen.written, float64(after-bytes)/idle.Seconds())
 	return nil

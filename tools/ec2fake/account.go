@@ -187,7 +187,8 @@ func known(values map[string]string) func(filter string) ([]string, bool) {
 
 // page returns a part of a list, and the token of the next one.
 func (a *account) page(q query, all []object) ([]object, string, error) {
-	from, most := 0, a.Page
+	from := 0
+	most := a.Page
 	if q.MaxResults > 0 {
 		most = min(most, q.MaxResults)
 	}

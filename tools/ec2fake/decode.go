@@ -131,7 +131,8 @@ func scalar(s *shape, text string) (value any, fine bool) {
 	case "integer", "long":
 		var n int64
 		n, err = strconv.ParseInt(text, 10, map[string]int{"integer": 32, "long": 64}[s.Type])
-		value, size = n, float64(n)
+		value = n
+		size = float64(n)
 	case "float", "double":
 		size, err = strconv.ParseFloat(text, 64)
 		value = size

@@ -124,7 +124,8 @@ func (a *account) rulesOf(in ingress) (*group, []rule, error) {
 		r := rule{protocol: p.IPProtocol}
 		switch {
 		case slices.Contains([]string{"tcp", "udp", "icmp"}, r.protocol) && p.FromPort != nil && p.ToPort != nil:
-			r.first, r.last = *p.FromPort, *p.ToPort
+			r.first = *p.FromPort
+			r.last = *p.ToPort
 		case r.protocol != "-1" && r.protocol != "132":
 			return nil, nil, refuse("InvalidParameterValue",
 				"Invalid value '%s' for IP protocol, or no ports", r.protocol)
@@ -186,10 +187,12 @@ func (g *group) describe() object {
 	for _, r := range g.rules {
 		o := object{"IpProtocol": r.protocol, "IpRanges": []object{{"CidrIp": r.cidr}}}
 		if r.group != "" {
-			o["IpRanges"], o["UserIdGroupPairs"] = nil, []object{{"GroupId": r.group, "UserId": owner}}
+			o["IpRanges"] = nil
+			o["UserIdGroupPairs"] = []object{{"GroupId": r.group, "UserId": owner}}
 		}
 		if r.last != 0 {
-			o["FromPort"], o["ToPort"] = r.first, r.last
+			o["FromPort"] = r.first
+			o["ToPort"] = r.last
 		}
 		all = append(all, o)
 	}

@@ -42,12 +42,15 @@ func (p *process) start() {
 	if p.gone != nil {
 		<-p.gone
 	}
-	p.address, p.ended = "", false
+	p.address = ""
+	p.ended = false
 	ctx, end := context.WithCancel(context.Background())
-	p.end, p.gone = end, make(chan struct{})
+	p.end = end
+	p.gone = make(chan struct{})
 	cmd := exec.CommandContext(ctx, "sh", "-c", p.command)
 	cmd.Env = append(os.Environ(), "EC2_INSTANCE="+p.id, "EC2_METADATA="+p.metadata+p.id)
-	cmd.Stdin, cmd.Stderr = bytes.NewReader(p.userData), os.Stderr
+	cmd.Stdin = bytes.NewReader(p.userData)
+	cmd.Stderr = os.Stderr
 	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) }
 	cmd.WaitDelay = 10 * time.Second
 	out, err := cmd.StdoutPipe()
@@ -90,8 +93,15 @@ func (p *process) addresses() (private, public string) {
 	return address, address
 }
 
-func (p *process) busy() bool       { address, ended := p.get(); return address == "" && !ended }
-func (p *process) poweredOff() bool { _, ended := p.get(); return ended }
-func (p *process) stop()            { p.end() }
-func (p *process) remove()          { p.end() }
-func (p *process) wait()            { <-p.gone }
+func (p *process) busy() bool {
+	address, ended := p.get()
+	return address == "" && !ended
+}
+
+func (p *process) poweredOff() bool {
+	_, ended := p.get()
+	return ended
+}
+func (p *process) stop()   { p.end() }
+func (p *process) remove() { p.end() }
+func (p *process) wait()   { <-p.gone }

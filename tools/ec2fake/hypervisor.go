@@ -59,7 +59,8 @@ func (g *guest) call(operation string, argument any) (out guestAnswer, ok bool) 
 }
 
 func (g *guest) change(operation string, argument any) {
-	before, done := g.last, make(chan struct{})
+	before := g.last
+	done := make(chan struct{})
 	g.last = done
 	g.pending++
 	go func() {
@@ -69,7 +70,8 @@ func (g *guest) change(operation string, argument any) {
 		g.account.mu.Lock()
 		defer g.account.mu.Unlock()
 		if out.Private != "" {
-			g.private, g.public = out.Private, out.Public
+			g.private = out.Private
+			g.public = out.Public
 		}
 		g.pending--
 		g.account.enforce()
@@ -79,8 +81,11 @@ func (g *guest) change(operation string, argument any) {
 func (g *guest) addresses() (private, public string) { return g.private, g.public }
 func (g *guest) busy() bool                          { return g.pending > 0 }
 func (g *guest) stop()                               { g.change("stop", nil) }
-func (g *guest) start()                              { g.rules = nil; g.change("start", nil) }
-func (g *guest) wait()                               { <-g.last }
+func (g *guest) start() {
+	g.rules = nil
+	g.change("start", nil)
+}
+func (g *guest) wait() { <-g.last }
 
 func (g *guest) remove() {
 	if !g.removed {

@@ -137,7 +137,8 @@ func (a *account) newInstance(in runInstances, userData []byte) (object, error) 
 	a.instances = append(a.instances, i)
 	root.AvailabilityZone = i.zone
 	a.newVolume(root, in.of("volume")).attach(i, rootDevice, true)
-	if i.run = (noMachine{}); a.launch != nil {
+	i.run = (noMachine{})
+	if a.launch != nil {
 		i.run = a.launch(a, i, userData)
 	}
 	return a.reservation(i), nil
@@ -208,7 +209,9 @@ func (a *account) describe(i *instance) object {
 		return o
 	}
 	private, public := i.run.addresses()
-	o["PrivateIpAddress"], o["VpcId"], o["SubnetId"] = cmp.Or(private, i.private), i.subnet.vpc, i.subnet.id
+	o["PrivateIpAddress"] = cmp.Or(private, i.private)
+	o["VpcId"] = i.subnet.vpc
+	o["SubnetId"] = i.subnet.id
 	if state == "running" && (i.hasPublic || a.elastic(i) != "") {
 		o["PublicIpAddress"] = cmp.Or(a.elastic(i), public, i.public)
 	}
@@ -223,7 +226,8 @@ func (a *account) describe(i *instance) object {
 			}})
 		}
 	}
-	o["SecurityGroups"], o["BlockDeviceMappings"] = groups, disks
+	o["SecurityGroups"] = groups
+	o["BlockDeviceMappings"] = disks
 	return o
 }
 
@@ -286,7 +290,9 @@ func (a *account) startInstances(in instanceIDs) (object, error) {
 		case "pending", "running":
 			return nil
 		case "stopped":
-			i.stopped, i.started, i.code = time.Time{}, time.Now(), ""
+			i.stopped = time.Time{}
+			i.started = time.Now()
+			i.code = ""
 			i.public = a.nextPublic()
 			i.run.start()
 			return nil
@@ -322,7 +328,9 @@ func (a *account) end(i *instance, code, reason string) {
 	if !i.ended.IsZero() {
 		return
 	}
-	i.ended, i.code, i.reason = time.Now(), code, reason
+	i.ended = time.Now()
+	i.code = code
+	i.reason = reason
 	i.run.remove()
 	for _, x := range a.addresses {
 		if x.at == i {
@@ -332,7 +340,9 @@ func (a *account) end(i *instance, code, reason string) {
 }
 
 func (a *account) stop(i *instance, code, reason string) {
-	i.stopped, i.code, i.reason = time.Now().Add(-ms(a.Shutdown)), code, reason
+	i.stopped = time.Now().Add(-ms(a.Shutdown))
+	i.code = code
+	i.reason = reason
 	i.run.stop()
 }
 

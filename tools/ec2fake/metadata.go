@@ -30,7 +30,10 @@ func (s *server) serveMetadata(w http.ResponseWriter, r *http.Request) {
 	}
 	data, _ := base64.StdEncoding.DecodeString(i.asked.UserData) // it was valid at the start
 	shown := a.describe(i)
-	text := func(name string) string { value, _ := shown[name].(string); return value }
+	text := func(name string) string {
+		value, _ := shown[name].(string)
+		return value
+	}
 	answer, known := map[string]string{
 		"latest/user-data":                             string(data),
 		"latest/meta-data/instance-id":                 i.id,

@@ -63,14 +63,18 @@ type card struct {
 
 // cardOf checks the network of a new instance (API reference, RunInstances).
 func (a *account) cardOf(in runInstances) (c card, err error) {
-	id, groupIDs, zone := in.SubnetID, in.SecurityGroupIDs, in.Placement.AvailabilityZone
+	id := in.SubnetID
+	groupIDs := in.SecurityGroupIDs
+	zone := in.Placement.AvailabilityZone
 	var public *bool
 	for _, n := range in.NetworkInterfaces {
 		if in.SubnetID != "" || len(in.SecurityGroupIDs)+len(in.SecurityGroups) > 0 || n.DeviceIndex == nil {
 			return c, refuse("InvalidParameterCombination",
 				"Network interfaces need an index, and exclude an instance-level subnet ID and security groups")
 		}
-		id, groupIDs, public = n.SubnetID, n.Groups, n.AssociatePublicIPAddress
+		id = n.SubnetID
+		groupIDs = n.Groups
+		public = n.AssociatePublicIPAddress
 	}
 	switch {
 	case id != "" && len(in.SecurityGroups) > 0:
@@ -79,7 +83,8 @@ func (a *account) cardOf(in runInstances) (c card, err error) {
 	case id == "" && a.NoDefaultVPC:
 		return c, errNoDefaultVPC
 	}
-	if c.subnet, err = a.subnet(cmp.Or(id, map[string]string{"eu-west-1b": "subnet-b"}[zone], "subnet-a")); err != nil {
+	c.subnet, err = a.subnet(cmp.Or(id, map[string]string{"eu-west-1b": "subnet-b"}[zone], "subnet-a"))
+	if err != nil {
 		return c, err
 	}
 	if zone != "" && zone != c.subnet.zone {

@@ -82,7 +82,8 @@ func (a *account) admits(in runInstances) (root createVolume, err error) {
 	}
 	root = createVolume{Size: from.gb, VolumeType: "gp3"}
 	for _, m := range in.BlockDeviceMappings {
-		if root.Size = m.EBS.VolumeSize; m.DeviceName != rootDevice || root.Size < from.gb {
+		root.Size = m.EBS.VolumeSize
+		if m.DeviceName != rootDevice || root.Size < from.gb {
 			return root, refuse("InvalidBlockDeviceMapping",
 				"Volume of size %dGB is smaller than its snapshot, expect size >= %dGB", root.Size, from.gb)
 		}

@@ -54,7 +54,8 @@ func (s *server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if err == nil {
 		a := s.account(name)
 		a.mu.Lock()
-		silent, cut := a.Silent, a.Cut
+		silent := a.Silent
+		cut := a.Cut
 		a.mu.Unlock()
 		if silent {
 			<-r.Context().Done()
@@ -140,7 +141,8 @@ func (s *server) act(a *account, r *http.Request, body []byte, id string) (strin
 	if err != nil {
 		return "", refuse("MalformedQueryString", "%v", err)
 	}
-	action, version := parameters.Get("Action"), parameters.Get("Version")
+	action := parameters.Get("Action")
+	version := parameters.Get("Version")
 	operation, known := s.model.Operations[action]
 	if !known || version != s.model.Metadata.APIVersion {
 		return "", refuse("InvalidAction", "The action %s is not valid for this web service.", action)

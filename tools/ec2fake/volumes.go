@@ -38,7 +38,10 @@ func (a *account) newVolume(in createVolume, labels []tag) *volume {
 }
 
 func (v *volume) attach(i *instance, device string, ends bool) {
-	v.at, v.device, v.ends, v.attached = i, device, ends, time.Now()
+	v.at = i
+	v.device = device
+	v.ends = ends
+	v.attached = time.Now()
 }
 
 func (a *account) createVolume(in createVolume) (object, error) {
@@ -270,7 +273,8 @@ func (a *account) describeAddresses(in struct {
 		x := a.addresses[n]
 		o := object{"PublicIp": x.ip, "AllocationId": x.id, "Domain": "vpc"}
 		if x.at != nil {
-			o["InstanceId"], o["AssociationId"] = x.at.id, fmt.Sprintf("eipassoc-%d", n)
+			o["InstanceId"] = x.at.id
+			o["AssociationId"] = fmt.Sprintf("eipassoc-%d", n)
 		}
 		all = append(all, o)
 	}

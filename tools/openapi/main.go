@@ -28,7 +28,8 @@ func main() {
 	if len(os.Args) != 4 {
 		log.Fatal("usage: openapi ADDRESS NAME DIR")
 	}
-	ctx, name := context.Background(), os.Args[2]
+	ctx := context.Background()
+	name := os.Args[2]
 	authorize := client.WithRequestEditorFn(func(_ context.Context, req *http.Request) error {
 		req.Header.Set("Authorization", "Bearer "+os.Getenv("ROBOCONF_TOKEN"))
 		return nil

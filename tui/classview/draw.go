@@ -27,7 +27,8 @@ type layout struct {
 
 func (m *Model) layout() layout {
 	const shortName, longName = 14, 28
-	n, free := len(m.room.Exercises), m.w-figuresWidth-3
+	n := len(m.room.Exercises)
+	free := m.w - figuresWidth - 3
 	l := layout{shown: n, wide: 3*n <= free-shortName}
 	if l.offset(n) > free-shortName {
 		l.shown = min(max((free-shortName)/(group+1), 1)*group, n)
@@ -54,7 +55,8 @@ func (m *Model) put(g *cell.Grid, x, y int, role theme.Role, text string) int {
 
 // Draw returns the screen.
 func (m *Model) Draw() *cell.Grid {
-	g, say := cell.New(m.w, m.h), m.look.Say
+	g := cell.New(m.w, m.h)
+	say := m.look.Say
 	if m.w < minWidth || m.h < minHeight {
 		m.put(g, 0, 0, theme.Strong, m.room.Code.String())
 		m.put(g, 0, 1, theme.Text, say("The table needs %dx%d.", minWidth, minHeight))
@@ -74,9 +76,11 @@ func (m *Model) Draw() *cell.Grid {
 	}
 	role := theme.Status
 	if m.removing != nil {
-		keys, role = say("Remove %s? y yes, n no", m.cutName(m.removing.Name, m.w/2)), theme.Selection
+		keys = say("Remove %s? y yes, n no", m.cutName(m.removing.Name, m.w/2))
+		role = theme.Selection
 	} else if m.err != nil {
-		keys, role = m.look.SayPlain(i18n.FromError(m.err)), theme.Severe
+		keys = m.look.SayPlain(i18n.FromError(m.err))
+		role = theme.Severe
 	}
 	g.Fill(cell.Rect{Y: m.h - 1, W: m.w, H: 1}, " ", m.look.Style(role))
 	m.put(g, 1, m.h-1, role, keys)
@@ -96,7 +100,9 @@ func (m *Model) drawInvitation(g *cell.Grid) {
 
 // drawTable draws all between the first and the last line, and returns the keys.
 func (m *Model) drawTable(g *cell.Grid) (keys string) {
-	l, say, glyphs := m.layout(), m.look.Say, m.look.Glyphs()
+	l := m.layout()
+	say := m.look.Say
+	glyphs := m.look.Glyphs()
 	shorten := func(name string) string { return m.cutName(name, l.name) }
 	for i, text := range attention(m.room.Rows(m.now, class.ByTime), shorten) {
 		m.put(g, 1, 1+i, theme.Text, say(text))
@@ -151,14 +157,18 @@ func (m *Model) drawRow(g *cell.Grid, l layout, y int, r class.Row) {
 	roles := map[class.State]theme.Role{class.Stuck: theme.Warning, class.Away: theme.Muted, class.Finished: theme.Good}
 	m.put(g, 1, y, roles[r.State], m.cutName(r.Name, l.name))
 	for i, result := range r.Results[m.left:min(m.left+l.shown, len(r.Results))] {
-		sign, role := ".", theme.Muted
+		sign := "."
+		role := theme.Muted
 		switch {
 		case result.Solved:
-			sign, role = m.look.Glyphs().Started, theme.Good
+			sign = m.look.Glyphs().Started
+			role = theme.Good
 		case result.Skipped:
-			sign, role = "-", theme.Text
+			sign = "-"
+			role = theme.Text
 		case m.left+i+1 == r.Number:
-			sign, role = m.look.Glyphs().ArrowR, theme.Strong
+			sign = m.look.Glyphs().ArrowR
+			role = theme.Strong
 		}
 		if x := m.put(g, l.x(i), y, role, sign); l.wide && result.Hints > 0 {
 			m.put(g, x, y, theme.Muted, fmt.Sprint(result.Hints))
@@ -167,7 +177,8 @@ func (m *Model) drawRow(g *cell.Grid, l layout, y int, r class.Row) {
 	var number, step, spent, state string
 	hints := fmt.Sprint(r.Hints)
 	if r.Number > 0 {
-		number, hints = fmt.Sprint(r.Number), fmt.Sprintf("%d (%d)", r.Results[r.Number-1].Hints, r.Hints)
+		number = fmt.Sprint(r.Number)
+		hints = fmt.Sprintf("%d (%d)", r.Results[r.Number-1].Hints, r.Hints)
 	}
 	if r.Busy() {
 		step = fmt.Sprintf("%d/%d", r.At.Step, r.At.Steps)
@@ -180,7 +191,8 @@ func (m *Model) drawRow(g *cell.Grid, l layout, y int, r class.Row) {
 	}
 	x := l.x(l.shown) + 1
 	m.put(g, x, y, roles[r.State], fmt.Sprintf(figures, number, step, spent, hints, state))
-	if x += figuresWidth; m.w-x >= 12 {
+	x += figuresWidth
+	if m.w-x >= 12 {
 		m.put(g, x, y, theme.Muted, m.title(r))
 	}
 }

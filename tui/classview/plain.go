@@ -41,7 +41,9 @@ func Speak(ctx context.Context, cfg Config, in io.Reader, say func(i18n.Text)) {
 		for _, line := range append(lines, news(before, rows)...) {
 			say(line)
 		}
-		lines, before, failed = nil, rows, err != nil
+		lines = nil
+		before = rows
+		failed = err != nil
 		select {
 		case <-ctx.Done():
 			return

@@ -103,13 +103,16 @@ func (m *Model) View() tea.View {
 func (m *Model) Update(msg tea.Msg) (_ tea.Model, cmd tea.Cmd) {
 	switch msg := msg.(type) {
 	case tea.WindowSizeMsg:
-		m.w, m.h = msg.Width, msg.Height
+		m.w = msg.Width
+		m.h = msg.Height
 	case tea.BackgroundColorMsg:
 		m.look = theme.Choose(m.cfg.Getenv, msg.IsDark()).Speaking(m.cfg.Language)
 	case tick:
 		cmd = tea.Batch(m.load, nextTick())
 	case snapshot:
-		m.room, m.now, m.err = msg.room, msg.now, msg.err
+		m.room = msg.room
+		m.now = msg.now
+		m.err = msg.err
 	case tea.KeyPressMsg:
 		cmd = m.press(msg.String())
 	}
@@ -151,7 +154,8 @@ func (m *Model) press(key string) tea.Cmd {
 	case key == "right":
 		m.left += group
 	case key == "s":
-		m.order, m.selected = (m.order+1)%class.Orders, ""
+		m.order = (m.order + 1) % class.Orders
+		m.selected = ""
 	case key == "c":
 		m.inviting = true
 	case key == "x" || key == "delete":

@@ -18,7 +18,10 @@ import (
 type source struct{ room class.Room }
 
 func (s *source) Room() (class.Room, error) { return s.room, nil }
-func (s *source) Remove(id string) error    { s.room.Remove(id); return nil }
+func (s *source) Remove(id string) error {
+	s.room.Remove(id)
+	return nil
+}
 
 // thirty returns a class of 30 students.
 func thirty(exercises int, lang diag.Language) Config {
@@ -33,7 +36,9 @@ func thirty(exercises int, lang diag.Language) Config {
 	names := []string{"Ann", "Marie-Charlotte de La Tour", "山田太郎山田太郎山田太郎", "=1+1;@A1", "\x1b[2J\u202eEve", "Zoé"}
 	for i := range 30 {
 		var r class.Record
-		r.Key, r.Name, r.Code = fmt.Sprint(i), names[i%len(names)], s.room.Code
+		r.Key = fmt.Sprint(i)
+		r.Name = names[i%len(names)]
+		r.Code = s.room.Code
 		at := i * 7 % exercises
 		for n, e := range s.room.Exercises[:at+1] {
 			r.Note(class.Result{Exercise: e, Solved: n < at && n != 17, Skipped: n == 17, Hints: max((i+n)%9-5, 0)})
@@ -92,11 +97,13 @@ func TestEveryExerciseCanBeReached(t *testing.T) {
 
 func TestRemovalHitsWhoWasNamed(t *testing.T) {
 	cfg := thirty(22, diag.English)
-	m, s := sized(cfg, 80, 24), cfg.Source.(*source)
+	m := sized(cfg, 80, 24)
+	s := cfg.Source.(*source)
 	contains(t, m.after('x', tea.KeyEnter, tea.KeyHome, 'x'), "Remove Ann?", "30 students")
 	s.room.Students[0].Seconds = 0 // her row moves down
 	m.Update(m.load())
-	if contains(t, m.after('y'), "29 students"); s.room.Students[0].Label == "Ann" {
+	contains(t, m.after('y'), "29 students")
+	if s.room.Students[0].Label == "Ann" {
 		t.Error("another student was removed")
 	}
 }

@@ -47,7 +47,9 @@ func TestEarlierAgreements(t *testing.T) {
 	timed := func(topic planline.Topic, clock string) live.Plan {
 		return planWith(planline.Notef("x %s", "2026-12-01 "+clock).About(topic))
 	}
-	plain, ordered, chosen := planWith(), planWith(), Request{Chosen: true}
+	plain := planWith()
+	ordered := planWith()
+	chosen := Request{Chosen: true}
 	ordered.Ordered = true
 	expiry := Request{Seen: timed(planline.Expiry, "17:00").Steps}
 	for name, tt := range map[string]struct {
@@ -102,7 +104,8 @@ func TestConfirmation(t *testing.T) {
 		!slices.Equal(lab.names, []string{"prod"}) {
 		t.Errorf("the lab got %q: %v", lab.names, err)
 	}
-	if r.Show(nil); r.Confirm("prod") != nil {
+	r.Show(nil)
+	if r.Confirm("prod") != nil {
 		t.Error("approved twice")
 	}
 	for _, p := range []live.Plan{{}, {Doable: 1, Conflict: true}} {
@@ -123,7 +126,8 @@ func TestReplacementInheritsNoAgreement(t *testing.T) {
 
 func TestWarningsOfARolloutComeFirst(t *testing.T) {
 	p := planWith()
-	p.Ordered, p.Rehearsal = true, []planline.Line{{Kind: planline.Warning, Text: "risk"}, planline.Notef("note")}
+	p.Rehearsal = []planline.Line{{Kind: planline.Warning, Text: "risk"}, planline.Notef("note")}
+	p.Ordered = true
 	got := planline.Strings(NewReview(Request{}, p, runningLab).Show([]i18n.Text{"table"}).Lines)
 	if want := []string{"risk", "+ a", "table", "", "note"}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
@@ -131,7 +135,8 @@ func TestWarningsOfARolloutComeFirst(t *testing.T) {
 }
 
 func TestReload(t *testing.T) {
-	plain, same := planWith(), live.Plan{Doable: 1, Same: true}
+	plain := planWith()
+	same := live.Plan{Doable: 1, Same: true}
 	for name, tt := range map[string]struct {
 		plans          []live.Plan
 		force, applied bool

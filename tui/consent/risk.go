@@ -114,7 +114,8 @@ func instructions(v *live.View, command string) (lines []string) {
 			continue
 		}
 		for line := range strings.Lines(s.Text) {
-			if line = strings.TrimSpace(line); line != "" && line[0] != '#' {
+			line = strings.TrimSpace(line)
+			if line != "" && line[0] != '#' {
 				lines = append(lines, line)
 			}
 		}
@@ -158,11 +159,13 @@ func Losses(v *live.View, path string) []i18n.Text {
 		}
 	}
 	removed := i18n.Plural(len(machines), "%d machine will be removed", "%d machines will be removed")
-	ends, text := indented(machines), i18n.Textf("%s, with %s:",
+	ends := indented(machines)
+	text := i18n.Textf("%s, with %s:",
 		removed, i18n.Plural(len(others), "%d instance", "%d instances"))
 	switch {
 	case len(machines) == 0:
-		ends, text = indented(others), i18n.Plural(len(others), "%d instance ends:", "%d instances end:")
+		ends = indented(others)
+		text = i18n.Plural(len(others), "%d instance ends:", "%d instances end:")
 	case len(others) == 0:
 		text = i18n.Plural(len(machines), "%d machine will be removed:", "%d machines will be removed:")
 	}

@@ -73,7 +73,8 @@ func (a Application) Find(ctx context.Context) (out live.Preflight, err error) {
 				return live.Preflight{}, err
 			}
 		}
-		out.Destinations, out.Targets = append(out.Destinations, place), found.Targets
+		out.Destinations = append(out.Destinations, place)
+		out.Targets = found.Targets
 	}
 	if there, unknown := describe(a.status(ctx, "")); there != "" || unknown != "" {
 		out.Destinations = withDeployedLab(out.Destinations, a.Deployed, there, unknown)
@@ -90,7 +91,8 @@ func addPlan(ctx context.Context, c *client.Client, to *live.Destination, machin
 	if err != nil && !to.Unplanned {
 		to.Off = i18n.FromError(err)
 	}
-	to.Steps, to.Remarks = p.Lines, len(p.Lines)-p.Doable
+	to.Steps = p.Lines
+	to.Remarks = len(p.Lines) - p.Doable
 	if p.Blocked() != nil {
 		to.Remarks = len(p.Lines)
 	}
@@ -111,9 +113,12 @@ func withDeployedLab(places []live.Destination, deployed Lab, there, unknown i18
 	}
 	for i := range places {
 		place := &places[i]
-		place.Steps, place.Remarks, place.Unplanned = nil, 0, false
+		place.Steps = nil
+		place.Remarks = 0
+		place.Unplanned = false
 		if isDeployed(*place) {
-			place.Deployed, place.Unknown = there, unknown
+			place.Deployed = there
+			place.Unknown = unknown
 		} else {
 			place.Needs = append(slices.DeleteFunc(place.Needs, api.Requirement.Fine), taken)
 		}
@@ -143,7 +148,8 @@ func (a Application) inEnvironment(ctx context.Context, e Environment) live.Dest
 			config.Path(config.Environments, e.Name), shellword.Join("roboconf", "down", e.Reference))
 		return place
 	case err != nil:
-		place.Off, place.Invalid = i18n.FromError(err), err
+		place.Off = i18n.FromError(err)
+		place.Invalid = err
 		return place
 	case e.Server != "":
 		place.Unplanned = true
@@ -154,7 +160,8 @@ func (a Application) inEnvironment(ctx context.Context, e Environment) live.Dest
 		place.Title = i18n.Textf("%s, managed on %s", place.Title, e.Manager)
 		return place
 	}
-	place.Title, place.Needs = i18n.Textf("%s: %s", place.Title, found.Where), found.Needs
+	place.Title = i18n.Textf("%s: %s", place.Title, found.Where)
+	place.Needs = found.Needs
 	if e.Manager != "" {
 		place.Title = i18n.Textf("%s, managed on %s", place.Title, e.Manager)
 	}

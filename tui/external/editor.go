@@ -19,7 +19,8 @@ func Chosen(getenv func(string) string) string {
 func Editor(getenv func(string) string, file string, line int) (cmd *exec.Cmd, name string) {
 	chosen := cmp.Or(Chosen(getenv), "vi")
 	words := strings.Fields(chosen)
-	if name = words[0]; chosen[0] == '"' || chosen[0] == '\'' {
+	name = words[0]
+	if chosen[0] == '"' || chosen[0] == '\'' {
 		name, _, _ = strings.Cut(chosen[1:], chosen[:1])
 	}
 	args := arguments(strings.TrimSuffix(filepath.Base(name), ".exe"), file, line)

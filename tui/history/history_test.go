@@ -51,7 +51,9 @@ func same(t *testing.T, what string, got, want []manager.Status) {
 		}
 		return all
 	}
-	if a, b := strings.Join(texts(got), "\n"), strings.Join(texts(want), "\n"); a != b {
+	a := strings.Join(texts(got), "\n")
+	b := strings.Join(texts(want), "\n")
+	if a != b {
 		t.Errorf("%s:\n%s\nwant\n%s", what, a, b)
 	}
 }
@@ -117,7 +119,8 @@ func large(entries int) *live.View {
 	}
 	states := lifecycle.States()
 	for i := range entries {
-		from, to := states[i/instances%len(states)], states[(i/instances+1)%len(states)]
+		from := states[i/instances%len(states)]
+		to := states[(i/instances+1)%len(states)]
 		v.Trace.Add(trace.Entry{
 			At: time.Duration(i) * time.Millisecond, Kind: trace.State, Path: v.Statuses[i*7919%instances].Path,
 			From: from.String(), To: to.String(), Text: "because",
@@ -140,7 +143,9 @@ func TestCheckpointsChangeNothing(t *testing.T) {
 		short.Len = entry + 1
 		from := &Recording{}
 		from.Take(&short)
-		if got, want := tape.marks(entry), from.now; !slices.Equal(got, want) {
+		got := tape.marks(entry)
+		want := from.now
+		if !slices.Equal(got, want) {
 			t.Fatalf("entry %d differs", entry)
 		}
 	}

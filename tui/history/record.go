@@ -48,7 +48,8 @@ func Strangers(t *trace.Trace, app *model.Application) []string {
 		if e.Kind == trace.State && e.From == "" {
 			continue
 		}
-		if list = append(list, e.Path); len(list) == most {
+		list = append(list, e.Path)
+		if len(list) == most {
 			break
 		}
 	}

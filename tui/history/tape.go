@@ -158,7 +158,8 @@ func (t *Recording) step(m mark, e trace.Entry) mark {
 	case e.Kind == trace.State:
 		m.moved = int32(e.Seq)
 		if !recipe { // a failed recipe is kept until the recipe works (LC-140)
-			if m.failed = -1; e.Problem {
+			m.failed = -1
+			if e.Problem {
 				m.failed = int32(e.Seq)
 			}
 		}
@@ -179,7 +180,8 @@ func (t *Recording) meet(v *live.View) {
 	}
 	for _, s := range v.Statuses {
 		if l, known := t.byPath[s.Path]; known && t.lives[l].component == "" {
-			t.lives[l].component, t.lives[l].machine = s.Component, s.Machine
+			t.lives[l].component = s.Component
+			t.lives[l].machine = s.Machine
 		}
 	}
 	for _, l := range t.unread { // instances that the run removed in the meantime, or never reported

@@ -26,8 +26,13 @@ func (t *Recording) At(entry int) *live.View {
 	entry = max(0, min(entry, t.read-1))
 	g := t.given(entry)
 	v := *t.last
-	v.Now, v.Pace, v.Behind, v.Faults, v.App = t.trace.At(entry).At, "", false, nil, g.app
-	v.Time, v.Rollout = time.Time{}, manager.RolloutStatus{}
+	v.Now = t.trace.At(entry).At
+	v.Pace = ""
+	v.Behind = false
+	v.Faults = nil
+	v.App = g.app
+	v.Time = time.Time{}
+	v.Rollout = manager.RolloutStatus{}
 	v.Past = &live.Past{Entry: entry, Of: t.last.Now}
 	v.Statuses, v.Reasons = t.statuses(entry)
 	hold(g, v.Statuses)
@@ -61,7 +66,8 @@ func (t *Recording) statuses(entry int) ([]manager.Status, map[string]i18n.Text)
 			below[parent] = append(below[parent], int32(l))
 		}
 	}
-	list, reasons := make([]manager.Status, 0, len(t.byPath)), make(map[string]i18n.Text, len(t.byPath))
+	list := make([]manager.Status, 0, len(t.byPath))
+	reasons := make(map[string]i18n.Text, len(t.byPath))
 	addresses := t.addresses()
 	var add func(l int32)
 	add = func(l int32) {
@@ -102,7 +108,8 @@ func (t *Recording) status(l *life, m mark, addresses map[string]string) manager
 		s.Failure = failure(t.trace.At(int(m.failed)))
 	}
 	if l.machine && s.State != lifecycle.NotDeployed {
-		if s.Address = addresses[l.path]; m.made >= 0 {
+		s.Address = addresses[l.path]
+		if m.made >= 0 {
 			s.Address = address(t.trace.At(int(m.made)))
 		}
 	}
@@ -122,10 +129,12 @@ type published map[string][]manager.Import
 
 // hold sets the imports of each deployed instance from the exports of started instances.
 func hold(g *given, statuses []manager.Status) {
-	all, consumers := publish(g, statuses), map[string][]string{}
+	all := publish(g, statuses)
+	consumers := map[string][]string{}
 	for i := range statuses {
 		if declared := g.instance(statuses[i].Path); declared != nil {
-			if statuses[i].For = model.Consumers(g.app.Graph, declared); statuses[i].For != nil {
+			statuses[i].For = model.Consumers(g.app.Graph, declared)
+			if statuses[i].For != nil {
 				consumers[statuses[i].Path] = statuses[i].For
 			}
 		}
@@ -246,7 +255,8 @@ func (t *Recording) Longer(v *live.View) *live.View {
 		return v
 	}
 	longer := *v
-	longer.Len, longer.Printed = t.last.Len, t.last.Printed
+	longer.Len = t.last.Len
+	longer.Printed = t.last.Printed
 	longer.Past = &live.Past{Entry: v.Past.Entry, Of: t.last.Now}
 	return &longer
 }

@@ -129,7 +129,8 @@ func (r *Run) learn(entries []trace.Entry) {
 		r.trace.Add(e)
 		if e.Kind == trace.State && e.Path != "" {
 			if !cloned {
-				r.reasons, cloned = maps.Clone(r.reasons), true
+				r.reasons = maps.Clone(r.reasons)
+				cloned = true
 			}
 			r.reasons[e.Path] = i18n.Raw(e.Text)
 		}
@@ -144,7 +145,8 @@ const historyLimit = 5000
 func (r *Run) follow(ctx context.Context, opened chan<- error) {
 	q := api.EventQuery{Each: true, State: true, History: historyLimit, Output: true, Machines: true}
 	err := client.Follow(ctx, r.c, api.GetEvents, q, func(u api.Update) error {
-		if r.take(u); u.State != nil && opened != nil {
+		r.take(u)
+		if u.State != nil && opened != nil {
 			opened <- nil
 			opened = nil
 		}

@@ -18,7 +18,8 @@ func (r *Run) prepend(earlier []trace.Entry, first time.Time) {
 		for i := range r.entries {
 			r.entries[i].At += shift
 		}
-		r.began, r.entries = r.began.Add(-shift), append(earlier, r.entries...)
+		r.began = r.began.Add(-shift)
+		r.entries = append(earlier, r.entries...)
 	}
 }
 

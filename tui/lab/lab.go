@@ -142,7 +142,8 @@ func Open(ctx context.Context, in Deployment, progress func(i18n.Text)) (*Run, e
 		r.change = in.Changes()
 	}
 	following, cancel := context.WithCancel(context.WithoutCancel(ctx))
-	r.cancel, r.builder = cancel, make(chan struct{}, 1)
+	r.cancel = cancel
+	r.builder = make(chan struct{}, 1)
 	r.atEnd = func(f func()) func() bool { return context.AfterFunc(following, f) }
 	r.tunnel = sync.OnceValues(func() (*client.Tunnel, error) { return r.c.OpenTunnel(following) })
 	opened := make(chan error, 1)
@@ -162,7 +163,10 @@ func Open(ctx context.Context, in Deployment, progress func(i18n.Text)) (*Run, e
 	}
 	if in.Watch != nil {
 		r.session = in.Watch(following, r.saved)
-		r.work.Go(func() { <-following.Done(); r.session.Close() })
+		r.work.Go(func() {
+			<-following.Done()
+			r.session.Close()
+		})
 	}
 	r.work.Go(func() { r.operate(following) })
 	r.work.Go(func() { r.followManager(following) })
@@ -180,13 +184,24 @@ func (r *Run) Busy() bool { return r.View().Moving() }
 // View returns the deployment as it is now.
 func (r *Run) View() *live.View {
 	r.mu.Lock()
-	entries, lines, machines, fresh, pace, state := r.entries, r.lines, r.facts, r.fresh, r.over, r.state
-	silent, question, usage, gate := r.silent, r.question, r.usage, r.gate
-	builds, building := r.builds, r.building
+	entries := r.entries
+	lines := r.lines
+	machines := r.facts
+	fresh := r.fresh
+	pace := r.over
+	state := r.state
+	silent := r.silent
+	question := r.question
+	usage := r.usage
+	gate := r.gate
+	builds := r.builds
+	building := r.building
 	if fresh || r.view == nil {
 		state.App.Statuses = r.marked(state.App)
 	}
-	r.entries, r.lines, r.fresh = nil, nil, false
+	r.entries = nil
+	r.lines = nil
+	r.fresh = false
 	r.mu.Unlock()
 	if r.view != nil && !fresh {
 		return r.view
@@ -263,7 +278,8 @@ func (r *Run) Compare(want *model.Application) {
 	}
 	app := r.current().App
 	if behind := deployed.Behind(app, withVariablesOf(app.Graph, want)); behind != r.behind {
-		r.behind, r.view = behind, nil
+		r.behind = behind
+		r.view = nil
 	}
 }
 
@@ -406,7 +422,8 @@ func (r *Run) end(why i18n.Text, last func()) {
 		last()
 		r.cancel()
 		r.mu.Lock()
-		r.over, r.fresh = why, true
+		r.over = why
+		r.fresh = true
 		close(r.news)
 		r.mu.Unlock()
 	})

@@ -31,10 +31,12 @@ func lineOf(machine, text string) live.Line {
 	if !strings.HasPrefix(text, "time=") {
 		return l
 	}
-	message, rest := "", ""
+	message := ""
+	rest := ""
 	for text != "" {
 		var name, value string
-		if name, value, text = field(text); name == "" {
+		name, value, text = field(text)
+		if name == "" {
 			return l // it only looks like one
 		}
 		plain, err := strconv.Unquote(value)

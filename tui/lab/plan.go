@@ -139,7 +139,8 @@ func (r *Run) planOf(p api.Plan, q api.PlanQuery) live.Plan {
 		return plan
 	}
 	if first, has := present.ManagerStep(p); has {
-		plan.Steps, plan.Doable = slices.Concat([]planline.Line{first}, plan.Steps), p.Doable+1
+		plan.Steps = slices.Concat([]planline.Line{first}, plan.Steps)
+		plan.Doable = p.Doable + 1
 	} else if p.Empty || p.Rollout != nil && p.Rollout.State == status.RolloutRunning { // that needs no step
 		return live.Plan{}
 	}
@@ -154,8 +155,14 @@ func (r *Run) planOf(p api.Plan, q api.PlanQuery) live.Plan {
 // restart opens the deployment again, with the manager that a plan needs. The run was left before.
 func (r *Run) restart(ctx context.Context, p proposal, progress func(i18n.Text)) (live.Lab, error) {
 	q := r.in.Manager
-	q.Keep, q.Known, q.Back, q.Restart, q.Shown = false, p.query.Back, p.query.Back, p.query.Restart, p.Digest
-	q.AtOnce, q.FreePorts, q.Release = p.query.AtOnce, p.query.FreePorts, p.query.Release
+	q.Keep = false
+	q.Known = p.query.Back
+	q.Back = p.query.Back
+	q.Restart = p.query.Restart
+	q.Shown = p.Digest
+	q.AtOnce = p.query.AtOnce
+	q.FreePorts = p.query.FreePorts
+	q.Release = p.query.Release
 	next, err := r.in.Reopen(ctx, q, progress)
 	if errors.Is(err, api.ErrOtherPlan) {
 		err = live.ErrOtherPlan

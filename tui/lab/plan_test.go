@@ -28,9 +28,12 @@ func TestManagerGetsNothingBeforeItsPlan(t *testing.T) {
 		{first: "~ restart the manager  it is an older version", outdated: true, empty: true, settings: true},
 	} {
 		p := api.Plan{Outdated: tt.outdated, Digest: "shown"}
-		p.Empty, p.Retargeted, p.Settings = tt.empty, tt.retargeted, tt.settings
+		p.Empty = tt.empty
+		p.Retargeted = tt.retargeted
+		p.Settings = tt.settings
 		if !tt.empty {
-			p.Lines, p.Doable = []planline.Line{planline.Additionf("add")}, 1
+			p.Lines = []planline.Line{planline.Additionf("add")}
+			p.Doable = 1
 		}
 		approve := func(a api.Approval) error { // as the server does
 			err := p.Is(a.Shown)
@@ -57,7 +60,8 @@ func TestManagerGetsNothingBeforeItsPlan(t *testing.T) {
 			plan.Doable != len(plan.Steps) || (plan.Restart != nil) != strings.Contains(tt.first, "restart") {
 			t.Fatalf("%+v: %+v, %v", tt, plan, err)
 		}
-		switch p.Digest = "another"; {
+		p.Digest = "another"
+		switch {
 		case lines == "":
 			continue
 		case plan.Restart != nil:

@@ -62,7 +62,8 @@ func (r *Run) setUnapplied(upgrades map[string]message.Upgrade) {
 			delete(upgrades, s.Path)
 		}
 	}
-	r.unapplied, r.unappliedTo = upgrades, r.state.App
+	r.unapplied = upgrades
+	r.unappliedTo = r.state.App
 	r.notify()
 }
 

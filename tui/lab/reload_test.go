@@ -28,7 +28,8 @@ func TestSavedFilesMarkInstances(t *testing.T) {
 	}
 	applied := r.state
 	applied.App.Recipes = []manager.Recipe{{Component: "Web"}}
-	if r.setState(applied); r.View().Statuses[0].Upgrade != message.UpToDate {
+	r.setState(applied)
+	if r.View().Statuses[0].Upgrade != message.UpToDate {
 		t.Errorf("after the reload: %+v", r.View().Statuses)
 	}
 }

@@ -38,7 +38,8 @@ func (r *Run) FollowSaves(on bool) (list []present.Save) {
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	list, r.saves = r.saves, nil
+	list = r.saves
+	r.saves = nil
 	return list
 }
 

@@ -41,7 +41,8 @@ func (r *Run) followUsage(ctx context.Context) {
 		}
 		var usage api.Usage
 		var gate api.Gate
-		if next = nil; r.measuring.Load() {
+		next = nil
+		if r.measuring.Load() {
 			limited, cancel := context.WithTimeout(ctx, measureLimit)
 			usage, _ = r.c.Usage(limited) // the figures are unknown then; followManager reports a silent manager
 			if r.current().App.Rollout.Stage != "" {
@@ -58,7 +59,8 @@ func (r *Run) setUsage(usage api.Usage, gate api.Gate) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if len(usage)+len(r.usage) > 0 && !reflect.DeepEqual(usage, r.usage) || !reflect.DeepEqual(gate, r.gate) {
-		r.usage, r.gate = usage, gate
+		r.usage = usage
+		r.gate = gate
 		r.notify()
 	}
 }
@@ -68,7 +70,8 @@ func (r *Run) setBuild(component string, s live.BuildState) {
 	defer r.mu.Unlock()
 	builds := map[string]live.BuildState{}
 	maps.Copy(builds, r.builds)
-	builds[component], r.builds = s, builds
+	r.builds = builds
+	builds[component] = s
 	r.notify()
 }
 

@@ -26,7 +26,8 @@ func Deliveries(before, after []manager.Status) []Delivery {
 	var out []Delivery
 	for i := range after {
 		to := after[i].Path
-		had, has := old[to], after[i].Imports
+		had := old[to]
+		has := after[i].Imports
 		if len(had) == 0 && len(has) == 0 || len(had) == len(has) && len(had) > 0 && &had[0] == &has[0] {
 			continue // both views share the list
 		}

@@ -24,7 +24,8 @@ func (l *Log) scan(line Line) traceback.Role {
 	}
 	e := l.errors[line.Path]
 	if e == nil {
-		if e = (&instanceErrors{last: -1}); l.errors == nil {
+		e = (&instanceErrors{last: -1})
+		if l.errors == nil {
 			l.errors = map[string]*instanceErrors{}
 		}
 		l.errors[line.Path] = e
@@ -88,7 +89,8 @@ func (l *Log) ErrorAt(n int) iter.Seq2[int, Line] {
 		if l.At(n).Role == traceback.None {
 			return
 		}
-		path, first := l.At(n).Path, n
+		path := l.At(n).Path
+		first := n
 		begins := func(k int) bool { return l.At(k).Role == traceback.Begins && l.At(k).Path == path }
 		for first > max(l.first, n-reach) && !begins(first) {
 			first--

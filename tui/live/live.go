@@ -178,7 +178,8 @@ func (p Plan) Lines(serving []planline.Line) []planline.Line {
 
 // SetRehearsal adds the result of its simulation to a plan.
 func (p *Plan) SetRehearsal(r api.Rehearsal) {
-	if p.Timeline = r; !r.Quick {
+	p.Timeline = r
+	if !r.Quick {
 		p.Rehearsal, p.Faults = present.Rehearsal(r), present.Faults(r)
 	}
 }

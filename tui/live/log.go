@@ -44,7 +44,8 @@ func (l *Log) Add(line Line) {
 	const mostPrinted = 4 * mostWidth // agents cut lines at this length
 	line.Text = sanitize.Plain(line.Text[:min(len(line.Text), mostPrinted)])
 	if len(line.Text) > mostWidth {
-		line.Text, line.Cut = strings.ToValidUTF8(line.Text[:mostWidth], "")+CutMark.String(), true
+		line.Text = strings.ToValidUTF8(line.Text[:mostWidth], "") + CutMark.String()
+		line.Cut = true
 	}
 	line.Text = strings.Clone(line.Text) // it may be a slice of a much larger string
 	for l.Len() == Most || l.Len() > 0 && l.bytes+len(line.Text) > mostBytes {

@@ -21,7 +21,8 @@ func wrapColumns(line string, w int) []string {
 	if m == nil {
 		return cell.Wrap(line, w)
 	}
-	head, text := m[1]+m[2], m[3]
+	head := m[1] + m[2]
+	text := m[3]
 	if x := cell.Width(head); w-x >= narrowestColumn {
 		lines := indented(text, x, w)
 		lines[0] = head + lines[0][x:]
@@ -53,10 +54,13 @@ func realign(original, translated []string) {
 		}
 	}
 	for _, group := range groups {
-		heads, texts, widest := map[int]string{}, map[int]string{}, 0
+		heads := map[int]string{}
+		texts := map[int]string{}
+		widest := 0
 		for _, i := range group {
 			if m := columnsPattern.FindStringSubmatch(translated[i]); m != nil {
-				heads[i], texts[i] = strings.TrimRight(m[1]+m[2], " "), m[3]
+				heads[i] = strings.TrimRight(m[1]+m[2], " ")
+				texts[i] = m[3]
 				widest = max(widest, cell.Width(heads[i]))
 			}
 		}

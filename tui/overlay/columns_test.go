@@ -38,7 +38,8 @@ func TestPlanKeepsItsColumns(t *testing.T) {
 	} {
 		d := NewChoice(pane.Choose{Title: "Plan", Lines: planLines})
 		d.speak(tt.theme)
-		shown, columns := screen(d, 80, 24), map[int]bool{}
+		shown := screen(d, 80, 24)
+		columns := map[int]bool{}
 		for _, reason := range tt.reasons {
 			before, _, found := strings.Cut(shown, reason)
 			if !found {

@@ -119,7 +119,10 @@ func (d *Dialog) Actions() []pane.Action {
 			ID:    "dialog.choose",
 			Key:   "enter",
 			Title: "Choose",
-			Do:    func() []pane.Intent { intents, _ := d.choose(); return intents },
+			Do: func() []pane.Intent {
+				intents, _ := d.choose()
+				return intents
+			},
 		},
 		{ID: "dialog.close", Key: "esc", Title: "Cancel", Do: nothing},
 	}, d.options...)
@@ -160,7 +163,8 @@ func (d *Dialog) fit(w int) {
 	if w == d.width {
 		return
 	}
-	d.width, d.lines = w, nil
+	d.width = w
+	d.lines = nil
 	for _, l := range d.whole {
 		if most := w - 6; cell.Width(l) > most {
 			d.lines = append(d.lines, wrapColumns(l, most)...)
@@ -194,7 +198,8 @@ func (d *Dialog) Draw(g *cell.Grid, f pane.Frame) {
 // take.
 func (d *Dialog) drawLines(in *cell.Grid, t *theme.Theme) int {
 	w, h := in.Size()
-	if d.room = min(len(d.lines), max(h-len(d.options)-1, 0)); d.room == 0 {
+	d.room = min(len(d.lines), max(h-len(d.options)-1, 0))
+	if d.room == 0 {
 		return 0
 	}
 	d.top = min(d.top, len(d.lines)-d.room)
@@ -254,7 +259,10 @@ func (p *Prompt) Actions() []pane.Action {
 			ID:    "prompt.answer",
 			Key:   "enter",
 			Title: "OK",
-			Do:    func() []pane.Intent { intents, _ := p.answer(); return intents },
+			Do: func() []pane.Intent {
+				intents, _ := p.answer()
+				return intents
+			},
 		},
 		{ID: "prompt.close", Key: "esc", Title: "Cancel", Do: nothing},
 	}

@@ -81,8 +81,10 @@ func NewForm(title, button, waitText i18n.Text, do FormActions) *Form {
 
 // Show replaces the content. It selects a field that is wrong, and what is next once there is none.
 func (f *Form) Show(c FormContent) {
-	selected, ready := f.selected().ID, len(f.content.Fields) > 0 && !f.content.Failed
-	f.content, f.waiting = c, false
+	selected := f.selected().ID
+	ready := len(f.content.Fields) > 0 && !f.content.Failed
+	f.content = c
+	f.waiting = false
 	f.list.Resize(len(c.Fields) + 1)
 	switch {
 	case f.edit != nil:
@@ -92,7 +94,8 @@ func (f *Form) Show(c FormContent) {
 	case !ready:
 		selected = f.next()
 	}
-	if f.selectField(selected); c.Empty && f.edit == nil {
+	f.selectField(selected)
+	if c.Empty && f.edit == nil {
 		f.begin()
 	}
 }
@@ -101,7 +104,8 @@ func (f *Form) Show(c FormContent) {
 func (f *Form) selectField(id string) {
 	at := slices.IndexFunc(f.content.Fields, func(field Field) bool { return field.ID == id })
 	if at < 0 {
-		at, f.edit = len(f.content.Fields), nil
+		at = len(f.content.Fields)
+		f.edit = nil
 	}
 	f.list.Select(at)
 }
@@ -196,13 +200,15 @@ func (f *Form) begin() {
 }
 
 func (f *Form) beginWith(msg tea.Msg) {
-	if f.begin(); f.edit != nil {
+	f.begin()
+	if f.edit != nil {
 		f.updateEdit(msg)
 	}
 }
 
 func (f *Form) updateEdit(msg tea.Msg) {
-	e, key := f.edit, ""
+	e := f.edit
+	key := ""
 	if press, is := msg.(tea.KeyPressMsg); is {
 		key = press.String()
 	}
@@ -225,7 +231,8 @@ func (f *Form) updateEdit(msg tea.Msg) {
 		e.picked = true
 		e.input.Propose(e.choices[e.list.At].Value)
 	default:
-		if e.input.Update(msg); e.input.Text != before {
+		e.input.Update(msg)
+		if e.input.Text != before {
 			e.filter(f.theme)
 		}
 	}
@@ -235,12 +242,14 @@ func (e *fieldEdit) filter(t *theme.Theme) {
 	e.choices = slices.DeleteFunc(slices.Clone(e.Choices), func(c Choice) bool {
 		return !strings.Contains(Bare(c.Value+" "+t.Say(c.Detail)), Bare(e.input.Text))
 	})
-	e.list, e.picked = widget.List{Len: len(e.choices)}, false
+	e.list = widget.List{Len: len(e.choices)}
+	e.picked = false
 }
 
 // commit ends the edit of a field. A value that was wrong is tried again, even if it is the same.
 func (f *Form) commit(value string) {
-	field, at := f.edit.Field, f.list.At
+	field := f.edit.Field
+	at := f.list.At
 	value = f.edit.completed(value)
 	f.edit = nil
 	same := value == field.Value || field.Secret && value == ""
@@ -248,7 +257,8 @@ func (f *Form) commit(value string) {
 	case !same:
 		if !field.Secret {
 			f.content.Fields = slices.Clone(f.content.Fields)
-			f.content.Fields[at].Value, f.content.Fields[at].Detail = value, ""
+			f.content.Fields[at].Value = value
+			f.content.Fields[at].Detail = ""
 		}
 		f.waiting = true
 		f.do.Change(field.ID, value)

@@ -44,7 +44,8 @@ func (e *fieldEdit) complete() {
 		e.choices = append(e.choices, Choice{Value: value})
 	}
 	e.input.Set(string(common))
-	e.list, e.picked = widget.List{Len: len(e.choices)}, false
+	e.list = widget.List{Len: len(e.choices)}
+	e.picked = false
 }
 
 // Folders returns a Field.Complete for the paths of folders. Relative ones begin at a folder.

@@ -72,7 +72,8 @@ func (f *Form) drawRows(g *cell.Grid, frame pane.Frame) {
 	f.list.Resize(len(f.content.Fields) + 1)
 	from, to := f.list.Fit(h)
 	for i := from; i < to; i++ {
-		y, selected := i-from, i == f.list.At
+		y := i - from
+		selected := i == f.list.At
 		if i == len(f.content.Fields) {
 			g.Put(1, y, cell.Cut("[ "+t.Say(f.buttonTitle())+" ]", w-2, t.Glyphs().Ellipsis), t.Style(theme.Link))
 		} else if field := f.content.Fields[i]; selected && f.edit != nil {

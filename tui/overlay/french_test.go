@@ -11,11 +11,15 @@ import (
 func TestOAnswersYesOnlyInFrench(t *testing.T) {
 	for lang, want := range map[diag.Language]int{diag.English: 1, diag.French: 3} {
 		agreed := 0
-		d := NewConfirm(pane.Confirm{Then: func() []pane.Intent { agreed++; return nil }}).(*Dialog)
+		d := NewConfirm(pane.Confirm{Then: func() []pane.Intent {
+			agreed++
+			return nil
+		}}).(*Dialog)
 		d.speak(theme.Plain().Speaking(lang))
 		d.key("y")
 		d.key("o")
-		if d.reply("o"); agreed != want {
+		d.reply("o")
+		if agreed != want {
 			t.Errorf("language %d: %d answers were yes, want %d", lang, agreed, want)
 		}
 	}

@@ -71,7 +71,8 @@ func Lines(g *cell.Grid) []string {
 	for line := range strings.SplitSeq(g.Plain(), "\n") {
 		var columns []string
 		for part := range strings.SplitSeq(line, "  ") {
-			if part = strings.TrimSpace(part); part != "" {
+			part = strings.TrimSpace(part)
+			if part != "" {
 				columns = append(columns, part)
 			}
 		}
@@ -140,7 +141,8 @@ func (p *Palette) reply(line string) ([]pane.Intent, bool) {
 		return p.choose()
 	}
 	p.input.Set(line)
-	if p.search(); len(p.found) == 1 {
+	p.search()
+	if len(p.found) == 1 {
 		return p.choose()
 	}
 	return nil, false

@@ -25,7 +25,10 @@ func newNamed(c pane.Confirm) *Named {
 	n.Dialog = NewChoice(pane.Choose{Title: c.Title, Lines: c.Lines, Options: []pane.Action{
 		{
 			ID: "confirm.name", Key: "enter", Title: i18n.Textf("To confirm, type %s", c.Name),
-			Do: func() []pane.Intent { intents, _ := n.answer(); return intents },
+			Do: func() []pane.Intent {
+				intents, _ := n.answer()
+				return intents
+			},
 		},
 		{ID: "dialog.close", Key: "esc", Title: "Cancel", Do: nothing},
 	}})

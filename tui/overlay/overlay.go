@@ -22,7 +22,8 @@ type Overlay interface {
 
 // centred returns a rectangle near the middle of the screen, which never covers the last line.
 func centred(w, h, wantW, wantH int) cell.Rect {
-	wantW, wantH = max(0, min(wantW, w-2)), max(0, min(wantH, h-2))
+	wantW = max(0, min(wantW, w-2))
+	wantH = max(0, min(wantH, h-2))
 	return cell.Rect{X: (w - wantW) / 2, Y: min(h, max(1, (h-wantH)/3)), W: wantW, H: wantH}
 }
 

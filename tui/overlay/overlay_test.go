@@ -463,7 +463,8 @@ func TestLayersFitEverywhere(t *testing.T) {
 // fits checks that an overlay lies on a screen of this size, is visible if there is room for it, and changes no cell
 // outside of its rectangle.
 func fits(o Overlay, w, h int) error {
-	g, area := cell.New(w, h), o.Place(w, h)
+	g := cell.New(w, h)
+	area := o.Place(w, h)
 	if area.X < 0 || area.Y < 0 || area.W < 0 || area.H < 0 || area.X+area.W > w || area.Y+area.H > h {
 		return fmt.Errorf("its rectangle %v is not on the screen", area)
 	}
@@ -496,7 +497,8 @@ func TestActionsOfLayersHaveNames(t *testing.T) {
 			if a.ID == "" || a.Title == "" || a.Key == "" || a.Do == nil || seen[a.ID] || seen[a.Key] {
 				t.Errorf("%T: %q %q %q", o, a.ID, a.Key, a.Title)
 			}
-			seen[a.ID], seen[a.Key] = true, true
+			seen[a.ID] = true
+			seen[a.Key] = true
 			a.Do()
 		}
 	}

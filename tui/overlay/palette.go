@@ -111,16 +111,19 @@ func (p *Palette) search() {
 // match searches the translated titles, then the English ones, because documentation may use them. Titles that contain
 // the query come before those that only have its letters.
 func (p *Palette) match(query string, items []Item) {
-	shown, english := make([]string, len(items)), make([]string, len(items))
+	shown := make([]string, len(items))
+	english := make([]string, len(items))
 	for i, it := range items {
 		shown[i], english[i] = unaccented.Replace(p.say(it.Title)), it.Title.String()
 	}
 	found := map[int]bool{}
 	for _, m := range fuzzy.Find(unaccented.Replace(query), shown) {
 		title := p.say(items[m.Index].Title)
-		p.found, found[m.Index] = append(p.found, hit{items[m.Index], title, places(title, m.MatchedIndexes)}), true
+		p.found = append(p.found, hit{items[m.Index], title, places(title, m.MatchedIndexes)})
+		found[m.Index] = true
 	}
-	bare, none := Bare(query), len(p.found) == 0
+	bare := Bare(query)
+	none := len(p.found) == 0
 	for _, m := range fuzzy.Find(query, english) {
 		if !found[m.Index] && (none || strings.Contains(Bare(m.Str), bare)) {
 			p.found = append(p.found, hit{Item: items[m.Index], shown: p.say(items[m.Index].Title)})
@@ -189,7 +192,10 @@ func (p *Palette) Actions() []pane.Action {
 			ID:    "palette.choose",
 			Key:   "enter",
 			Title: "Run",
-			Do:    func() []pane.Intent { intents, _ := p.choose(); return intents },
+			Do: func() []pane.Intent {
+				intents, _ := p.choose()
+				return intents
+			},
 		},
 		{ID: "palette.close", Key: "esc", Title: "Close", Do: nothing},
 	}
@@ -234,9 +240,11 @@ func (p *Palette) Draw(g *cell.Grid, f pane.Frame) {
 func drawItem(g *cell.Grid, y int, it hit, t *theme.Theme) {
 	w, _ := g.Size()
 	w -= 2
-	style, detail := t.Style(theme.Text), t.Say(it.Detail)
+	style := t.Style(theme.Text)
+	detail := t.Say(it.Detail)
 	if it.Off != "" {
-		style, detail = t.Style(theme.Muted), t.Say(it.Off)
+		style = t.Style(theme.Muted)
+		detail = t.Say(it.Off)
 	}
 	key := t.Say(KeyName(it.Key))
 	w -= cell.Width(key)

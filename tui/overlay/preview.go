@@ -84,7 +84,10 @@ func (p *Preview) Actions() []pane.Action {
 			ID:    "preview.take",
 			Key:   "enter",
 			Title: accept,
-			Do:    func() []pane.Intent { intents, _ := p.take(); return intents },
+			Do: func() []pane.Intent {
+				intents, _ := p.take()
+				return intents
+			},
 		},
 		{ID: "preview.close", Key: "esc", Title: "Cancel", Do: nothing},
 	}, p.look.Options...)
@@ -114,7 +117,10 @@ func (p *Preview) Draw(g *cell.Grid, f pane.Frame) {
 	rule := p.above() + listed
 	in.Fill(cell.Rect{Y: rule, W: w, H: 1}, t.Glyphs().H, t.Style(theme.Border))
 	if (p.of != p.list.At || p.wide != w) && p.list.At < len(p.look.Sights) {
-		p.rows, p.of, p.wide, p.top = rowsOf(p.look.Sights[p.list.At], t, w), p.list.At, w, 0
+		p.rows = rowsOf(p.look.Sights[p.list.At], t, w)
+		p.of = p.list.At
+		p.wide = w
+		p.top = 0
 	}
 	p.room = max(0, h-rule-2)
 	p.turn(0)

@@ -29,7 +29,8 @@ func (d *Dialog) speak(t *theme.Theme) {
 		d.whole[i] = d.say(text)
 	}
 	realign(i18n.Strings(d.texts), d.whole)
-	d.lines, d.width = d.whole, 0
+	d.lines = d.whole
+	d.width = 0
 }
 
 func (p *Page) speak(t *theme.Theme) {
@@ -54,7 +55,8 @@ func Bare(s string) string { return strings.ToLower(unaccented.Replace(s)) }
 // places maps the positions of letters in the text without accents to byte offsets of the original text.
 func places(text string, plain []int) map[int]bool {
 	at := make(map[int]bool, len(plain))
-	offset, next := 0, 0
+	offset := 0
+	next := 0
 	for i, r := range text {
 		if next < len(plain) && plain[next] == offset {
 			at[i] = true

@@ -66,7 +66,8 @@ func (p *Page) Amend(lines []Line, actions ...pane.Action) {
 // OnEnter gives Enter an action. The page closes with it.
 func (p *Page) OnEnter(a pane.Action) {
 	a.Key = "enter"
-	p.enter, p.more = []pane.Action{a}, append([]pane.Action{a}, p.more...)
+	p.enter = []pane.Action{a}
+	p.more = append([]pane.Action{a}, p.more...)
 }
 
 // Help returns a page with the actions of each context, and why some are disabled.
@@ -200,7 +201,8 @@ func (p *Page) Draw(g *cell.Grid, f pane.Frame) {
 	rows := p.wrapped()
 	p.list.Resize(len(rows))
 	body := in.Sub(cell.Rect{W: w, H: h - 1})
-	from, to := p.list.Top, min(len(rows), p.list.Top+h-1)
+	from := p.list.Top
+	to := min(len(rows), p.list.Top+h-1)
 	p.list.Fit(h - 1)
 	for i := from; i < to; i++ {
 		r := rows[i]
@@ -270,7 +272,8 @@ func (l *Leader) Draw(g *cell.Grid, f pane.Frame) {
 	in := widget.Box(g, t, "then press")
 	w, _ := in.Size()
 	columns := max(1, w/leaderColumn)
-	rows, wide := (len(l.actions)+columns-1)/columns, max(w/columns, leaderColumn)
+	rows := (len(l.actions) + columns - 1) / columns
+	wide := max(w/columns, leaderColumn)
 	x := 1
 	for column := range slices.Chunk(l.actions, rows) {
 		for y, a := range column {

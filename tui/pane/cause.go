@@ -44,7 +44,8 @@ func RecipeOf(snap *workspace.Snapshot, component string) Recipe {
 	if snap == nil || snap.Result.App.Graph.Component(component) == nil {
 		return Recipe{}
 	}
-	r, loaded := Recipe{snap: snap, paths: map[string]string{}}, snap.Result
+	r := Recipe{snap: snap, paths: map[string]string{}}
+	loaded := snap.Result
 	if o := loaded.Overlays[component]; o != nil && o.Source != "" {
 		r.addFolder(o.Source, load.SourceFiles)
 	}
@@ -66,11 +67,13 @@ func (r *Recipe) addFolder(dir, below string) {
 		if top, _, _ := strings.Cut(file, "/"); dir == "." && load.OutsideSource(top) {
 			continue
 		}
-		if file = path.Join(below, file); file == load.RecipeFile {
+		file = path.Join(below, file)
+		if file == load.RecipeFile {
 			r.settings = append(r.settings, name)
 		}
 		if r.paths[file] == "" {
-			r.files, r.paths[file] = append(r.files, file), name
+			r.files = append(r.files, file)
+			r.paths[file] = name
 		}
 	}
 }
@@ -81,7 +84,8 @@ func (r Recipe) Cause(f *lifecycle.Failure) (at Open, found bool) {
 	if slices.Contains(r.files, f.Cause.File) {
 		return Open{File: r.paths[f.Cause.File], Line: f.Cause.Line}, true
 	}
-	if at, found = r.Named(f.Cause.Output); found {
+	at, found = r.Named(f.Cause.Output)
+	if found {
 		return at, true
 	}
 	for _, file := range r.files {
@@ -126,7 +130,8 @@ var fileAndLine = regexp.MustCompile(`([^\s"'(:]+)(?:: line |: |", line |:)(\d+)
 // loops move the lines.
 func (r Recipe) Named(output string) (Open, bool) {
 	for _, m := range fileAndLine.FindAllStringSubmatch(output, -1) {
-		named, best := path.Clean("/"+m[1]), ""
+		named := path.Clean("/" + m[1])
+		best := ""
 		for _, file := range r.files {
 			_, inner, _ := strings.Cut(file, "/") // services run in files/, and templates are rendered elsewhere
 			if strings.HasSuffix(named, "/"+file) || named == "/"+inner ||

@@ -66,14 +66,18 @@ func (p Project) Named(snap *workspace.Snapshot, component, text string) (at Ope
 // its line. Without such a frame, that is the given one, and the place is empty.
 func (p Project) Innermost(snap *workspace.Snapshot, v *live.View, around int) (at Open, n int) {
 	s, _ := v.StatusOrOriginal(v.Log.At(around).Path)
-	n, wanted := around, true
+	n = around
+	wanted := true
 	for k, line := range v.Log.ErrorAt(around) {
-		if wanted = wanted || traceback.IsCause(line.Text); !wanted {
+		wanted = wanted || traceback.IsCause(line.Text)
+		if !wanted {
 			continue
 		}
 		if place, own := p.Named(snap, s.Component, line.Text); own {
 			f, _ := traceback.Find(line.Text)
-			at, n, wanted = place, k, f.InnermostLast()
+			at = place
+			n = k
+			wanted = f.InnermostLast()
 		}
 	}
 	return at, n

@@ -20,38 +20,51 @@ func LookOf(t *theme.Theme, s lifecycle.State) Look {
 	look := Look{g.NotDeployed, t.Say(s.Words()), theme.StateNotDeployed}
 	switch s {
 	case lifecycle.Deploying, lifecycle.Starting, lifecycle.Stopping, lifecycle.Undeploying:
-		look.Glyph, look.Role = g.Moving, theme.StateMoving
+		look.Glyph = g.Moving
+		look.Role = theme.StateMoving
 	case lifecycle.DeployedStopped:
-		look.Glyph, look.Role = g.Stopped, theme.StateStopped
+		look.Glyph = g.Stopped
+		look.Role = theme.StateStopped
 	case lifecycle.Unresolved:
-		look.Glyph, look.Role = g.Unresolved, theme.StateUnresolved
+		look.Glyph = g.Unresolved
+		look.Role = theme.StateUnresolved
 	case lifecycle.WaitingForAncestor:
-		look.Glyph, look.Role = g.Waiting, theme.StateWaiting
+		look.Glyph = g.Waiting
+		look.Role = theme.StateWaiting
 	case lifecycle.DeployedStarted:
-		look.Glyph, look.Role = g.Started, theme.StateStarted
+		look.Glyph = g.Started
+		look.Role = theme.StateStarted
 	case lifecycle.Problem:
-		look.Glyph, look.Role = g.Problem, theme.StateProblem
+		look.Glyph = g.Problem
+		look.Role = theme.StateProblem
 	}
 	return look
 }
 
 // LookAt returns the look of an instance. If its machine is unreachable, the last known state is not shown.
 func LookAt(t *theme.Theme, s manager.Status) Look {
-	look, g := LookOf(t, s.State), t.Glyphs()
+	look := LookOf(t, s.State)
+	g := t.Glyphs()
 	look.Word = t.Say(explain.Word(s))
 	switch started := s.State == lifecycle.DeployedStarted; {
 	case s.Unknown:
-		look.Glyph, look.Role = g.Unsure, theme.StateUnresolved
+		look.Glyph = g.Unsure
+		look.Role = theme.StateUnresolved
 	case s.Unreachable != nil && !s.Machine:
-		look.Glyph, look.Role = g.Unreachable, theme.StateProblem
+		look.Glyph = g.Unreachable
+		look.Role = theme.StateProblem
 	case explain.Failing(s) && !s.State.Transitive(), RecipeFailed(s), JobRetries(s):
-		look.Glyph, look.Role = g.Problem, theme.StateProblem
+		look.Glyph = g.Problem
+		look.Role = theme.StateProblem
 	case len(s.Draining) > 0:
-		look.Glyph, look.Role = g.Moving, theme.StateMoving
+		look.Glyph = g.Moving
+		look.Role = theme.StateMoving
 	case started && explain.Needs(s) != message.UpToDate:
-		look.Glyph, look.Role = g.Outdated, theme.Warning
+		look.Glyph = g.Outdated
+		look.Role = theme.Warning
 	case started && len(s.UsesUnreachable) > 0:
-		look.Glyph, look.Role = g.Unsure, theme.StateUnresolved
+		look.Glyph = g.Unsure
+		look.Role = theme.StateUnresolved
 	}
 	return look
 }

@@ -23,10 +23,12 @@ type Target struct {
 // Actions returns the operations; id is the prefix of their names.
 func (t Target) Actions(id string) []Action {
 	s, _ := t.View.Status(t.Path)
-	forService, briefs := t.forService(), t.briefs(s)
+	forService := t.forService()
+	briefs := t.briefs(s)
 	wish := func(name, key string, title, off i18n.Text, intents ...Intent) Action {
 		if all := forService[name]; all != nil {
-			off, intents = "", []Intent{all}
+			off = ""
+			intents = []Intent{all}
 		}
 		return Action{
 			ID: id + "." + name, Key: key, Title: title, Off: First(t.Off, off), Brief: briefs[name],
@@ -78,7 +80,9 @@ func (t Target) briefs(s manager.Status) map[string]i18n.Text {
 // OrCause returns an action that opens the cause of a failed recipe. Without such a failure it returns usual.
 func (t Target) OrCause(usual Action) Action {
 	if s, _ := t.View.Status(t.Path); t.Off == "" && RecipeFailed(s) {
-		usual.Title, usual.Off, usual.Main = CauseTitle, "", true
+		usual.Title = CauseTitle
+		usual.Off = ""
+		usual.Main = true
 		usual.Do = func() []Intent { return []Intent{ShowCause{Path: t.Path}} }
 	}
 	return usual

@@ -26,7 +26,8 @@ func (t Target) forService() map[string]Intent {
 	if t.Service == nil || t.View == nil || len(t.Service.Copies) == 0 {
 		return nil
 	}
-	ops, isCopy := map[string][]manager.Op{}, map[string]bool{}
+	ops := map[string][]manager.Op{}
+	isCopy := map[string]bool{}
 	for _, c := range t.Service.Copies {
 		isCopy[c.Path] = true
 		for _, part := range c.Parts {
@@ -55,7 +56,8 @@ func (t Target) forService() map[string]Intent {
 		if machine.State == lifecycle.NotDeployed {
 			deploy.Path = t.View.MachineOf(s.Path)
 		}
-		if ops["deploy"] = append(ops["deploy"], deploy); Works(s) {
+		ops["deploy"] = append(ops["deploy"], deploy)
+		if Works(s) {
 			working = append(working, s.Path)
 		} else if RecipeFailed(s) && s.State != lifecycle.NotDeployed {
 			broken = append(broken, s.Path)
@@ -74,7 +76,8 @@ func (t Target) serviceIntents(ops map[string][]manager.Op, restarted, omitted [
 		ops["restart"] = []manager.Op{manager.Restart{Path: restarted[0]}}
 	}
 	for name, list := range ops {
-		if intents[name] = (OperateAll{list}); len(list) == 1 {
+		intents[name] = (OperateAll{list})
+		if len(list) == 1 {
 			intents[name] = Operate{list[0]}
 		}
 	}

@@ -32,7 +32,8 @@ func Read(ctx context.Context, url, language string) (text string, failure i18n.
 			return statusError{answer.StatusCode, answer.Status}
 		}
 		body, err := io.ReadAll(io.LimitReader(answer.Body, mostBytes))
-		if text = string(body); strings.Contains(answer.Header.Get("Content-Type"), "html") {
+		text = string(body)
+		if strings.Contains(answer.Header.Get("Content-Type"), "html") {
 			text = withoutMarkup(text)
 		}
 		return err

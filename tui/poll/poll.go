@@ -66,21 +66,27 @@ func During(ctx context.Context, d, usual time.Duration, get func() error) (r Re
 	}, d/period)
 	var open sync.WaitGroup
 	for ; r.Requests < len(answers) && ctx.Err() == nil; r.Requests++ {
-		a, began := &answers[r.Requests], time.Now()
-		open.Go(func() { a.err = get(); a.took = time.Since(began) })
+		a := &answers[r.Requests]
+		began := time.Now()
+		open.Go(func() {
+			a.err = get()
+			a.took = time.Since(began)
+		})
 		time.Sleep(period)
 	}
 	open.Wait()
 	first := 0
 	for k, a := range answers[:r.Requests] {
-		if r.Lasting = a.err != nil; !r.Lasting {
+		r.Lasting = a.err != nil
+		if !r.Lasting {
 			r.Slowest = max(r.Slowest, a.took)
 			continue
 		}
 		if errors.Is(a.err, context.DeadlineExceeded) {
 			r.Late++
 		}
-		if r.Failed++; r.Failed == 1 {
+		r.Failed++
+		if r.Failed == 1 {
 			first = k
 		}
 		r.Outage = time.Duration(k-first+1) * period

@@ -29,13 +29,16 @@ const patience = time.Minute
 
 // Next returns the copy that is restarted now. One must be waiting.
 func (t *Turns) Next(v *live.View) (path string) {
-	path, t.Waiting, t.awaited = t.Waiting[0], t.Waiting[1:], map[string]time.Time{}
+	path = t.Waiting[0]
+	t.Waiting = t.Waiting[1:]
+	t.awaited = map[string]time.Time{}
 	for _, s := range v.Statuses {
 		if s.Path == path || strings.HasPrefix(s.Path, path+"/") && pane.Works(s) {
 			t.awaited[s.Path] = s.Since
 		}
 	}
-	t.imports, t.limit = nil, 0
+	t.imports = nil
+	t.limit = 0
 	for _, s := range v.Statuses {
 		for _, i := range s.Imports {
 			if _, awaited := t.awaited[i.Path]; awaited && pane.Works(s) && !s.Job {

@@ -78,7 +78,8 @@ func (s *Screen) Write(p []byte) (int, error) {
 // forwardHeld ends the suspension, and writes the output that was held back.
 func (s *Screen) forwardHeld() error {
 	held := s.held
-	s.suspended, s.held = false, nil
+	s.suspended = false
+	s.held = nil
 	for _, p := range held {
 		if _, err := s.forward(p); err != nil {
 			return err
@@ -199,7 +200,8 @@ func (s *Screen) Hear(msg tea.Msg) {
 	switch msg := msg.(type) {
 	case tea.ColorProfileMsg:
 		s.pen.SetColorProfile(msg.Profile)
-		s.hued, s.torn = true, true
+		s.hued = true
+		s.torn = true
 	case tea.ModeReportMsg:
 		switch {
 		case msg.Mode == ansi.ModeSynchronizedOutput && msg.Value == ansi.ModeReset:
@@ -232,7 +234,8 @@ func (s *Screen) Show(g *cell.Grid, cursor *tea.Cursor) error {
 	}
 	text := s.wrap(now)
 	s.ink.Reset()
-	s.torn, s.point = false, now
+	s.torn = false
+	s.point = now
 	if len(text) == 0 {
 		return nil
 	}

@@ -83,7 +83,8 @@ func TestTheTerminalShowsTheFrame(t *testing.T) {
 		if chance.IntN(10) == 0 {
 			g.Resize(20+chance.IntN(40), 5+chance.IntN(15))
 		}
-		w, h := g.Width(), g.Height()
+		w := g.Width()
+		h := g.Height()
 		if g.frame == nil || g.frame.Bounds() != (cell.Rect{W: w, H: h}) || chance.IntN(5) == 0 {
 			g.frame = cell.New(w, h)
 		}
@@ -161,7 +162,10 @@ func TestSuspendReleasesTheTerminal(t *testing.T) {
 func TestModesWaitForTheEndOfASuspension(t *testing.T) {
 	for name, end := range map[string]func(*Screen) error{
 		"resume": func(s *Screen) error { return s.Resume(nil, tea.View{}) },
-		"leave":  func(s *Screen) error { s.Leave(); return nil },
+		"leave": func(s *Screen) error {
+			s.Leave()
+			return nil
+		},
 	} {
 		var out strings.Builder
 		s := Over(&out, nil, func() {})
@@ -211,7 +215,8 @@ func TestTypingAndScrolling(t *testing.T) {
 			text[top+chance.IntN(h)] = strings.Repeat(string(rune('a'+chance.IntN(26))), chance.IntN(w))
 		}
 		shown := slices.Clone(text[top : top+h])
-		shown[0], shown[h/2] = "title", "border"
+		shown[0] = "title"
+		shown[h/2] = "border"
 		g.frame.Clear()
 		for y, line := range shown {
 			g.frame.Put(0, y, line, cell.Style{})

@@ -17,7 +17,8 @@ func (s *Session) Branch(world World, app *model.Application) *Session {
 // up to now if it is negative. fresh creates a world in its initial state. The returned function may be slow, and can
 // be called from any goroutine. This session does not change.
 func (s *Session) Again(fresh func() World, entry int) func() World {
-	deeds, now := s.world.Deeds(), s.world.Now()
+	deeds := s.world.Deeds()
+	now := s.world.Now()
 	last := s.world.Trace().Len() - 1
 	return func() World {
 		w := fresh()

@@ -30,7 +30,9 @@ func TestBranch(t *testing.T) {
 	other.Do(manager.Request{Path: "/back/mysql", State: lifecycle.DeployedStopped})
 	rest(t, other)
 	for i := range started {
-		if a, b := other.View().Trace.At(i), before.Trace.At(i); a != b {
+		a := other.View().Trace.At(i)
+		b := before.Trace.At(i)
+		if a != b {
 			t.Fatalf("the past is another one: %v, %v", a, b)
 		}
 	}

@@ -55,7 +55,8 @@ type compared struct {
 func (s *Session) Compare(want *model.Application) {
 	now := compared{want: want, idle: s.rest && !s.waitsForUser() || s.over()}
 	if list := s.world.Statuses(); len(list) > 0 {
-		now.have, now.len = &list[0], len(list)
+		now.have = &list[0]
+		now.len = len(list)
 	}
 	if now == s.compared {
 		return
@@ -63,14 +64,16 @@ func (s *Session) Compare(want *model.Application) {
 	s.compared = now
 	behind := (now.idle || s.doing.want != want) && plan.Differs(plan.Want{App: want}, s.have())
 	if behind != s.behind {
-		s.behind, s.view = behind, nil
+		s.behind = behind
+		s.view = nil
 	}
 }
 
 // merged returns the instances of two lists, with everything below them. For an instance in both, the first list
 // counts.
 func merged(list, other []*model.Instance) []*model.Instance {
-	all, at := slices.Clone(list), make(map[string]int, len(list))
+	all := slices.Clone(list)
+	at := make(map[string]int, len(list))
 	for i, one := range list {
 		at[one.Name] = i
 	}
@@ -97,7 +100,8 @@ func (s *Session) Apply(want *model.Application, p plan.Plan) {
 	s.world.Do(p.Rollout())
 	s.former[s.world.Rollout().ID] = former
 	s.descriptor.Description = want.Descriptor.Description
-	s.app, s.files = want, merged(want.Instances, s.files)
+	s.app = want
+	s.files = merged(want.Instances, s.files)
 	s.touch()
 	s.Compare(want)
 }

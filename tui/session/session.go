@@ -91,7 +91,8 @@ type Session struct {
 
 // Refusal explains why a model cannot be run: the first severe problem, and how many there are.
 func Refusal(problems []diag.Problem) error {
-	severe, first := 0, diag.Problem{}
+	severe := 0
+	first := diag.Problem{}
 	for _, p := range problems {
 		if !check.Blocks(p) {
 			continue
@@ -153,7 +154,8 @@ func (s *Session) Load(l scenario.Load) error {
 
 // touch invalidates the current view.
 func (s *Session) touch() {
-	s.view, s.rest = nil, false
+	s.view = nil
+	s.rest = false
 	s.target = s.world.Now()
 }
 
@@ -185,7 +187,8 @@ func (s *Session) Step() bool {
 
 // Pause pauses or resumes virtual time.
 func (s *Session) Pause(paused bool) {
-	s.paused, s.view = paused, nil
+	s.paused = paused
+	s.view = nil
 	s.target = s.world.Now()
 }
 
@@ -197,7 +200,8 @@ func (s *Session) Speed() Speed { return s.speed }
 
 // SetSpeed changes the speed.
 func (s *Session) SetSpeed(v Speed) {
-	s.speed, s.view = v, nil
+	s.speed = v
+	s.view = nil
 	s.target = s.world.Now()
 }
 
@@ -247,7 +251,8 @@ func (s *Session) learn() {
 			continue
 		}
 		if !fresh {
-			s.reasons, fresh = maps.Clone(s.reasons), true
+			s.reasons = maps.Clone(s.reasons)
+			fresh = true
 		}
 		s.reasons[e.Path] = e.Words
 	}

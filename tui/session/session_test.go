@@ -53,7 +53,8 @@ func (w *pretended) Step() bool {
 }
 
 func (w *pretended) Run(until time.Duration) {
-	w.runs, w.now = append(w.runs, until), max(w.now, until)
+	w.runs = append(w.runs, until)
+	w.now = max(w.now, until)
 }
 
 func (w *pretended) Settle(time.Duration) bool        { return w.quiet }
@@ -129,7 +130,9 @@ func TestPauseHoldsTime(t *testing.T) {
 	if w.now != 5*time.Second {
 		t.Errorf("time went on to %v", w.now)
 	}
-	first, second, third := s.Step(), s.Step(), s.Step()
+	first := s.Step()
+	second := s.Step()
+	third := s.Step()
 	if !first || !second || third {
 		t.Error("a step says whether an event was left")
 	}
@@ -223,7 +226,8 @@ func TestRefusal(t *testing.T) {
 		p.Range.Start.Line = line
 		return p
 	}
-	severe, worse := at(diag.PInvalidProperty, "main.graph", 3), at(diag.POCBracketMissing, "main.graph", 9)
+	severe := at(diag.PInvalidProperty, "main.graph", 3)
+	worse := at(diag.POCBracketMissing, "main.graph", 9)
 	mild := diag.Problem{Code: diag.PEmptyFile}
 	if severe.Level() != diag.Severe || mild.Level() == diag.Severe {
 		t.Fatal("the levels of the codes are not those that the test needs")
@@ -467,7 +471,8 @@ func TestApplyBringsTheRunToTheText(t *testing.T) {
 
 // A step that the manager rejects ends the plan, and the plan is not reported as applied.
 func TestARefusedStepIsTold(t *testing.T) {
-	app, without := application(t, ""), application(t, instances, "count: 2;", "")
+	app := application(t, "")
+	without := application(t, instances, "count: 2;", "")
 	s := New(simulator.New(without, simulator.Options{Seed: 1}), without, 0)
 	stale := s.Difference(app)
 	s.Apply(app, stale)
@@ -490,7 +495,8 @@ func TestARefusedStepIsTold(t *testing.T) {
 
 // Changes that are impossible while the application runs are rejected with a reason before any step starts.
 func TestWhatCannotBeChangedIsNotDoable(t *testing.T) {
-	app, now := application(t, ""), application(t, instances, "8080-8179:80", "8081:80")
+	app := application(t, "")
+	now := application(t, instances, "8080-8179:80", "8081:80")
 	s := New(simulator.New(app, simulator.Options{Seed: 1}), app, 0)
 	s.Do(manager.DeployAndStart{})
 	rest(t, s)
@@ -502,7 +508,8 @@ func TestWhatCannotBeChangedIsNotDoable(t *testing.T) {
 
 // An instance that is removed, added and removed again is a difference each time.
 func TestRemovedTwice(t *testing.T) {
-	with, without := application(t, ""), application(t, instances, "count: 2;", "")
+	with := application(t, "")
+	without := application(t, instances, "count: 2;", "")
 	s := New(simulator.New(with, simulator.Options{Seed: 1}), with, 0)
 	s.Do(manager.DeployAndStart{})
 	rest(t, s)
@@ -561,7 +568,8 @@ func BenchmarkBeat(b *testing.B) {
 // What a command added while the application ran is no difference from the files. What was in the files is one, also if
 // it is removed from them twice in a row.
 func TestAddedByCommandsStays(t *testing.T) {
-	with, without := application(t, ""), application(t, instances, "count: 2;", "")
+	with := application(t, "")
+	without := application(t, instances, "count: 2;", "")
 	s := New(simulator.New(with, simulator.Options{Seed: 1}), with, 0)
 	s.Do(manager.DeployAndStart{})
 	rest(t, s)
@@ -585,7 +593,8 @@ func TestAddedByCommandsStays(t *testing.T) {
 
 // Rules are held while a plan is applied, and run again afterwards.
 func TestApplyHoldsRules(t *testing.T) {
-	with, without := application(t, ""), application(t, instances, "count: 2;", "")
+	with := application(t, "")
+	without := application(t, instances, "count: 2;", "")
 	with.Scripts = load.Dir(samplestest.TwoRuleLamp(t), load.Options{}, nil).App.Scripts
 	without.Scripts = with.Scripts
 	s := New(simulator.New(with, simulator.Options{Seed: 1}), with, 0)

@@ -46,14 +46,19 @@ func in256(c color.Color, lighter bool) color.Color {
 	if c == nil {
 		return nil
 	}
-	want, best, least := shadeOf(c), 0, math.Inf(1)
+	want := shadeOf(c)
+	best := 0
+	least := math.Inf(1)
 	for i, s := range shades() {
 		if s.light < want.light && lighter || s.light > want.light && !lighter {
 			continue
 		}
-		r, g, b := s.r-want.r, s.g-want.g, s.b-want.b
+		r := s.r - want.r
+		g := s.g - want.g
+		b := s.b - want.b
 		if far := 2*r*r + 4*g*g + 3*b*b; far < least {
-			best, least = i, far
+			best = i
+			least = far
 		}
 	}
 	return ansi.IndexedColor(firstShade + best)

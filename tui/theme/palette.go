@@ -173,7 +173,8 @@ func colours(name string, p palette) *Theme {
 // Plain has no colours, only attributes.
 func Plain() *Theme {
 	t := &Theme{name: "plain", glyphs: Unicode()}
-	bold, faint := cell.Style{Attrs: uv.AttrBold}, cell.Style{Attrs: uv.AttrFaint}
+	bold := cell.Style{Attrs: uv.AttrBold}
+	faint := cell.Style{Attrs: uv.AttrFaint}
 	reverse := cell.Style{Attrs: uv.AttrReverse}
 	t.styles = [roles]cell.Style{
 		Muted: faint, Strong: bold, BorderFocused: bold, TitleFocused: bold,

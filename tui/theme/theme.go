@@ -83,7 +83,8 @@ func (t *Theme) Underlined(s cell.Style, r Role) cell.Style {
 	s.UnderlineColor = t.Style(r).Fg
 	if !t.curly && s.UnderlineColor != nil {
 		// terminals without curly underlines rarely support coloured ones, so the text gets the colour
-		s.Fg, s.UnderlineColor = s.UnderlineColor, nil
+		s.Fg = s.UnderlineColor
+		s.UnderlineColor = nil
 	}
 	return s
 }

@@ -76,7 +76,8 @@ func checkRole(t *testing.T, look *Theme, r Role, ground uint32, palette [16]uin
 	}
 	measure := func(s cell.Style, on string) {
 		t.Helper()
-		fg, bg := text, color.Color(rgb(ground))
+		fg := text
+		bg := color.Color(rgb(ground))
 		if s.Fg != nil {
 			fg = drawn(s.Fg, palette)
 		}

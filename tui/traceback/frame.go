@@ -120,7 +120,8 @@ func (x Index) Resolve(f Frame, folder string) (file string) {
 	if f.inLibrary() {
 		return ""
 	}
-	named, best := strings.Split(path.Clean(f.File), "/"), 0
+	named := strings.Split(path.Clean(f.File), "/")
+	best := 0
 	for _, name := range x[path.Base(f.File)] {
 		inner, inside := strings.CutPrefix(name, folder+"/")
 		parts := strings.Split(inner, "/")
@@ -132,7 +133,8 @@ func (x Index) Resolve(f Frame, folder string) (file string) {
 		switch {
 		case !inside && folder != ".", f.syntax == java && common < len(named):
 		case score > best:
-			file, best = name, score
+			file = name
+			best = score
 		case score == best:
 			file = ""
 		}

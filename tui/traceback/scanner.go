@@ -74,20 +74,25 @@ func (s *Scanner) Scan(text string, at time.Time) Role {
 		*s = Scanner{}
 	}
 	role := s.roleOf(text)
-	if s.gap++; role != None {
-		s.open, s.last, s.gap = true, at, 0
+	s.gap++
+	if role != None {
+		s.open = true
+		s.last = at
+		s.gap = 0
 	}
 	return role
 }
 
 func (s *Scanner) roleOf(text string) Role {
 	starts := func(prefix string) bool { return strings.HasPrefix(text, prefix) }
-	indented, awaited := starts(" ") || starts("\t"), s.awaits
+	indented := starts(" ") || starts("\t")
+	awaited := s.awaits
 	level, exception := classify(text)
 	frame, named := Find(text)
 	switch {
 	case strings.HasSuffix(text, "Traceback (most recent call last):"):
-		s.traceback, s.awaits = true, false
+		s.traceback = true
+		s.awaits = false
 		return continuesIf(awaited || s.open && indented)
 	case s.traceback:
 		s.traceback = indented || text == ""
@@ -102,7 +107,9 @@ func (s *Scanner) roleOf(text string) Role {
 		s.awaits = true
 		return Begins
 	case named && patterns().stack.MatchString(text):
-		s.awaits, s.traceback = false, frame.syntax == python // a SyntaxError has no heading
+		// a SyntaxError has no heading
+		s.awaits = false
+		s.traceback = frame.syntax == python
 		return continuesIf(awaited || s.open && !s.traceback)
 	case s.open && s.gap == 0 && (text == "" || slices.ContainsFunc(sequels, starts)):
 		return Continues

@@ -119,7 +119,8 @@ func FuzzOutput(f *testing.F) {
 		begun := false
 		for line := range strings.SplitSeq(text, "\n") {
 			role := s.Scan(line, time.Time{})
-			if begun = begun || role == Begins; role == Continues && !begun {
+			begun = begun || role == Begins
+			if role == Continues && !begun {
 				t.Errorf("%q continues nothing", line)
 			}
 			if frame, named := Find(line); named {

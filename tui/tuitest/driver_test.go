@@ -53,7 +53,8 @@ func (e *echo) Update(msg tea.Msg) (tea.Model, tea.Cmd) {
 	case string:
 		e.lines = append(e.lines, msg)
 	case tea.WindowSizeMsg:
-		e.w, e.h = msg.Width, msg.Height
+		e.w = msg.Width
+		e.h = msg.Height
 	case tea.PasteMsg:
 		e.lines = append(e.lines, "pasted "+msg.Content)
 	case tea.MouseMsg:
@@ -62,7 +63,8 @@ func (e *echo) Update(msg tea.Msg) (tea.Model, tea.Cmd) {
 		e.lines = append(e.lines, map[bool]string{true: "dark", false: "light"}[msg.IsDark()])
 	case ticked:
 		e.lines = append(e.lines, time.Time(msg).Sub(Begin).String())
-		if e.ticks--; e.ticks > 0 {
+		e.ticks--
+		if e.ticks > 0 {
 			return e, e.tick()
 		}
 	case tea.KeyPressMsg:
@@ -135,7 +137,9 @@ func TestDriverHasAMouse(t *testing.T) {
 	if got := strings.Count(d.Screen(), "left"); got != 2 { // press and release
 		t.Errorf("%d clicks\n%s", got, d.Screen())
 	}
-	if up, down := strings.Count(d.Screen(), "wheelup"), strings.Count(d.Screen(), "wheeldown"); up != 1 || down != 2 {
+	up := strings.Count(d.Screen(), "wheelup")
+	down := strings.Count(d.Screen(), "wheeldown")
+	if up != 1 || down != 2 {
 		t.Errorf("%d turns up, %d down\n%s", up, down, d.Screen())
 	}
 }

@@ -39,7 +39,8 @@ func NamedKeys(text string) (keys []string) {
 		}
 		switch {
 		case key == "ctrl+k" && len(next) == 1 && next != ":":
-			key, i = key+" "+next, i+1
+			key = key + " " + next
+			i++
 		case letter.MatchString(words[i]) && !isLetterKey(words[max(0, i-2):i], key, words[min(i+1, len(words)-1)]):
 			continue
 		case letter.MatchString(key) && i > 0 && number.MatchString(words[i-1]) && strings.Contains("sh", key):

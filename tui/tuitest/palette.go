@@ -32,7 +32,8 @@ func background(dark bool) tea.BackgroundColorMsg {
 
 // colours returns the colours of a cell: foreground, background and underline.
 func (g Palette) colours(s cell.Style) (fg, bg, line color.RGBA) {
-	fg, bg = over(s.Fg, g.Fg), over(s.Bg, g.Bg)
+	fg = over(s.Fg, g.Fg)
+	bg = over(s.Bg, g.Bg)
 	if s.Attrs&uv.AttrReverse != 0 {
 		fg, bg = bg, fg
 	}

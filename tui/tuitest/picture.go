@@ -118,7 +118,9 @@ func small(img *image.RGBA) image.Image {
 
 // alike reports whether two colours are too similar to be distinguished in an image of text.
 func alike(a, b color.RGBA) bool {
-	r, g, bl := int(a.R)-int(b.R), int(a.G)-int(b.G), int(a.B)-int(b.B)
+	r := int(a.R) - int(b.R)
+	g := int(a.G) - int(b.G)
+	bl := int(a.B) - int(b.B)
 	return r*r+g*g+bl*bl < 200
 }
 
@@ -189,7 +191,8 @@ func fill(img *image.RGBA, area image.Rectangle, x0, y0, x1, y1 int, c color.RGB
 }
 
 func frame(img *image.RGBA, r image.Rectangle, c color.RGBA) {
-	w, h := r.Dx(), r.Dy()
+	w := r.Dx()
+	h := r.Dy()
 	fill(img, r, 0, 0, w, 1, c)
 	fill(img, r, 0, h-1, w, h, c)
 	fill(img, r, 0, 0, 1, h, c)

@@ -46,7 +46,8 @@ func paint(t *testing.T, g *cell.Grid, on Palette) *image.RGBA {
 }
 
 func TestPictureHasTheColoursOfTheCells(t *testing.T) {
-	red, blue := ansi.RGBColor{R: 0xff}, ansi.RGBColor{B: 0xff}
+	red := ansi.RGBColor{R: 0xff}
+	blue := ansi.RGBColor{B: 0xff}
 	g := cell.New(8, 1)
 	g.Put(0, 0, "A", cell.Style{})
 	g.Put(1, 0, "B", cell.Style{Fg: red})
@@ -57,10 +58,13 @@ func TestPictureHasTheColoursOfTheCells(t *testing.T) {
 	g.Put(6, 0, "█", cell.Style{Fg: blue})
 	img := paint(t, g, Dark)
 
-	if w, h := img.Bounds().Dx(), img.Bounds().Dy(); w != 8*CellW || h != CellH {
+	w := img.Bounds().Dx()
+	h := img.Bounds().Dy()
+	if w != 8*CellW || h != CellH {
 		t.Fatalf("the picture has %dx%d pixels", w, h)
 	}
-	r, b := rgb(0xff0000), rgb(0x0000ff)
+	r := rgb(0xff0000)
+	b := rgb(0x0000ff)
 	for _, tt := range []struct {
 		what  string
 		x     int

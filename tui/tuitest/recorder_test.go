@@ -9,7 +9,8 @@ import (
 )
 
 func TestRecorderFindsSharedCells(t *testing.T) {
-	g, r := cell.New(20, 4), &Recorder{}
+	g := cell.New(20, 4)
+	r := &Recorder{}
 	g.Observe(r)
 	put := func(x, y int, text string) { g.Put(x, y, text, cell.Style{}) }
 	put(0, 0, "──────")

@@ -79,14 +79,19 @@ func paintBox(img *image.RGBA, area image.Rectangle, a arms, c color.RGBA) {
 		if weight == 0 {
 			continue
 		}
-		lowX, highX, lowY, highY := midX, midX+weight, midY, midY+weight
+		lowX := midX
+		highX := midX + weight
+		lowY := midY
+		highY := midY + weight
 		switch side {
 		case 0:
-			lowX, highX = 0, midX+thick
+			lowX = 0
+			highX = midX + thick
 		case 1:
 			highX = CellW
 		case 2:
-			lowY, highY = 0, midY+thick
+			lowY = 0
+			highY = midY + thick
 		case 3:
 			highY = CellH
 		}
@@ -154,7 +159,8 @@ func (p *path) ring(radius, width float64) {
 
 // stroke adds a straight line of this width.
 func (p *path) stroke(x0, y0, x1, y1, width float32) {
-	dx, dy := x1-x0, y1-y0
+	dx := x1 - x0
+	dy := y1 - y0
 	n := width / 2 / float32(math.Hypot(float64(dx), float64(dy)))
 	p.polygon(x0-dy*n, y0+dx*n, x1-dy*n, y1+dx*n, x1+dy*n, y1-dx*n, x0+dy*n, y0-dx*n)
 }
@@ -171,11 +177,15 @@ var outlines = map[rune]outline{
 	'▲': func(p *path) { p.polygon(-4.5, 3.5, 0, -4, 4.5, 3.5) },
 	'●': func(p *path) { p.arc(3.7, 0, 1) },
 	'○': func(p *path) { p.ring(3.7, 1.1) },
-	'◐': func(p *path) { p.ring(3.7, 1.1); p.arc(2.8, 0.25, 0.75) },
+	'◐': func(p *path) {
+		p.ring(3.7, 1.1)
+		p.arc(2.8, 0.25, 0.75)
+	},
 	'◌': func(p *path) {
 		for i := range 8 {
 			sin, cos := math.Sincos(2 * math.Pi * float64(i) / 8)
-			x, y := float32(3.4*cos), float32(3.4*sin)
+			x := float32(3.4 * cos)
+			y := float32(3.4 * sin)
 			p.polygon(x-0.8, y-0.8, x+0.8, y-0.8, x+0.8, y+0.8, x-0.8, y+0.8)
 		}
 	},
@@ -185,15 +195,27 @@ var outlines = map[rune]outline{
 		p.polygon(0, -4.2, 4.2, 0, 0, 4.2, -4.2, 0)
 		p.polygon(0, -2.7, -2.7, 0, 0, 2.7, 2.7, 0)
 	},
-	'⊘': func(p *path) { p.ring(3.9, 1.1); p.stroke(-2.6, 2.6, 2.6, -2.6, 1.2) },
+	'⊘': func(p *path) {
+		p.ring(3.9, 1.1)
+		p.stroke(-2.6, 2.6, 2.6, -2.6, 1.2)
+	},
 	'↻': func(p *path) {
 		p.arc(3.7, 0, 0.8)
 		p.arc(-2.5, 0, 0.8)
 		p.polygon(0, -5.5, 3.8, -3, 0, -0.5)
 	},
-	'◉': func(p *path) { p.ring(3.9, 1); p.arc(1.9, 0, 1) },
-	'✗': func(p *path) { p.stroke(-3, -3.5, 3, 3.5, 1.6); p.stroke(-3, 3.5, 3, -3.5, 1.6) },
-	'✓': func(p *path) { p.stroke(-3.5, 0, -1, 3, 1.6); p.stroke(-1, 3, 3.5, -4, 1.6) },
+	'◉': func(p *path) {
+		p.ring(3.9, 1)
+		p.arc(1.9, 0, 1)
+	},
+	'✗': func(p *path) {
+		p.stroke(-3, -3.5, 3, 3.5, 1.6)
+		p.stroke(-3, 3.5, 3, -3.5, 1.6)
+	},
+	'✓': func(p *path) {
+		p.stroke(-3.5, 0, -1, 3, 1.6)
+		p.stroke(-1, 3, 3.5, -4, 1.6)
+	},
 }
 
 func paintOutline(img *image.RGBA, area image.Rectangle, o outline, c color.RGBA) {

@@ -189,7 +189,8 @@ func (d *Driver) Click(x, y int) {
 // Drag presses the left mouse button on a cell, moves the mouse to another one, and releases the button.
 func (d *Driver) Drag(x, y, toX, toY int) {
 	d.t.Helper()
-	from, to := tea.Mouse{X: x, Y: y, Button: tea.MouseLeft}, tea.Mouse{X: toX, Y: toY, Button: tea.MouseLeft}
+	from := tea.Mouse{X: x, Y: y, Button: tea.MouseLeft}
+	to := tea.Mouse{X: toX, Y: toY, Button: tea.MouseLeft}
 	d.Send(tea.MouseClickMsg(from), tea.MouseMotionMsg(to), tea.MouseReleaseMsg(to))
 }
 
@@ -218,7 +219,8 @@ func (d *Driver) Wheel(x, y, n int) {
 	d.t.Helper()
 	button := tea.MouseWheelDown
 	if n < 0 {
-		button, n = tea.MouseWheelUp, -n
+		button = tea.MouseWheelUp
+		n = -n
 	}
 	for range n {
 		d.Send(tea.MouseWheelMsg{X: x, Y: y, Button: button})
@@ -255,7 +257,8 @@ func (d *Driver) fireAll(until time.Time) {
 	for n := 1; d.fire(until); n++ {
 		d.unseen = testing.Short() && n%10 != 0
 	}
-	if d.unseen = false; testing.Short() {
+	d.unseen = false
+	if testing.Short() {
 		d.model.View()
 	}
 }
@@ -298,7 +301,8 @@ func (d *Driver) Wait(what string, cond func(screen string) bool) {
 // WaitRest advances the clock until no timer is left.
 func (d *Driver) WaitRest() {
 	d.t.Helper()
-	if d.fireAll(d.now.Add(MaxWait)); len(d.timers) > 0 {
+	d.fireAll(d.now.Add(MaxWait))
+	if len(d.timers) > 0 {
 		d.t.Fatalf("no rest within %v, %d timers left\n%s", MaxWait, len(d.timers), d.Screen())
 	}
 }

@@ -12,7 +12,8 @@ import (
 func Chart(glyphs *theme.Glyphs, values []float64, height int) (lines []string, low, high float64) {
 	for _, v := range values {
 		if !math.IsNaN(v) {
-			low, high = min(low, v), max(high, v)
+			low = min(low, v)
+			high = max(high, v)
 		}
 	}
 	bars := []rune(" " + glyphs.Bars())

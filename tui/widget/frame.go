@@ -18,12 +18,17 @@ type Tab struct {
 // Head draws the header of a pane, with its titles and a note on the right. It is bold if the pane has the focus.
 func Head(g *cell.Grid, t *theme.Theme, tabs []Tab, note i18n.Text, focused bool) {
 	w, _ := g.Size()
-	rule, line, active := t.Glyphs().H, t.Style(theme.Border), t.Style(theme.Strong)
+	rule := t.Glyphs().H
+	line := t.Style(theme.Border)
+	active := t.Style(theme.Strong)
 	if focused {
-		rule, line, active = t.Glyphs().HeavyH, t.Style(theme.BorderFocused), t.Style(theme.TitleFocused)
+		rule = t.Glyphs().HeavyH
+		line = t.Style(theme.BorderFocused)
+		active = t.Style(theme.TitleFocused)
 	}
 	g.Fill(cell.Rect{W: w, H: 1}, rule, line)
-	x, first := 1, firstTab(t, tabs, w)
+	x := 1
+	first := firstTab(t, tabs, w)
 	if first > 0 {
 		x = g.Put(x, 0, t.Glyphs().Ellipsis, t.Style(theme.Title))
 	}
@@ -51,7 +56,8 @@ func firstTab(t *theme.Theme, tabs []Tab, w int) int {
 	active := slices.IndexFunc(tabs, func(tab Tab) bool { return tab.Active })
 	used := 1
 	for i := active; i >= 0; i-- {
-		if used += cell.Width(t.Say(tabs[i].Title)) + 3; used+min(i, 1)*2 > w {
+		used += cell.Width(t.Say(tabs[i].Title)) + 3
+		if used+min(i, 1)*2 > w {
 			return min(i+1, active)
 		}
 	}
@@ -61,7 +67,8 @@ func firstTab(t *theme.Theme, tabs []Tab, w int) int {
 // Box draws a border with a title, and returns the empty inner area.
 func Box(g *cell.Grid, t *theme.Theme, title i18n.Text) *cell.Grid {
 	w, h := g.Size()
-	s, c := t.Style(theme.BorderFocused), t.Glyphs()
+	s := t.Style(theme.BorderFocused)
+	c := t.Glyphs()
 	g.Clear()
 	g.Fill(cell.Rect{W: w, H: 1}, c.H, s)
 	g.Fill(cell.Rect{Y: h - 1, W: w, H: 1}, c.H, s)

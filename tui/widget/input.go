@@ -21,7 +21,11 @@ type Input struct {
 }
 
 // Set replaces the text, with the cursor at its end.
-func (i *Input) Set(text string) { i.Text, i.at, i.proposed = text, len(text), false }
+func (i *Input) Set(text string) {
+	i.Text = text
+	i.at = len(text)
+	i.proposed = false
+}
 
 // Propose sets a text that the first typed character replaces. Moving the cursor keeps it.
 func (i *Input) Propose(text string) {
@@ -60,15 +64,18 @@ func (i *Input) key(msg tea.KeyPressMsg) bool {
 		i.at = len(i.Text)
 	case "backspace":
 		n := len(i.before())
-		i.Text, i.at = i.Text[:i.at-n]+i.Text[i.at:], i.at-n
+		i.Text = i.Text[:i.at-n] + i.Text[i.at:]
+		i.at -= n
 	case "delete":
 		i.Text = i.Text[:i.at] + i.Text[i.at+len(i.after()):]
 	case "ctrl+u":
-		i.Text, i.at = i.Text[i.at:], 0
+		i.Text = i.Text[i.at:]
+		i.at = 0
 	case "ctrl+w":
 		head := strings.TrimRightFunc(i.Text[:i.at], unicode.IsSpace)
 		cut := strings.LastIndexFunc(head, unicode.IsSpace) + 1
-		i.Text, i.at = i.Text[:cut]+i.Text[i.at:], cut
+		i.Text = i.Text[:cut] + i.Text[i.at:]
+		i.at = cut
 	default:
 		if msg.Text == "" {
 			return false
@@ -82,19 +89,26 @@ func (i *Input) insert(text string) {
 	if i.proposed {
 		i.Set("")
 	}
-	i.Text, i.at = i.Text[:i.at]+text+i.Text[i.at:], i.at+len(text)
+	i.Text = i.Text[:i.at] + text + i.Text[i.at:]
+	i.at += len(text)
 }
 
 // before returns the grapheme to the left of the cursor.
 func (i *Input) before() string {
 	last := ""
-	cell.Graphemes(i.Text[:i.at], func(_ int, g string, _ int) bool { last = g; return true })
+	cell.Graphemes(i.Text[:i.at], func(_ int, g string, _ int) bool {
+		last = g
+		return true
+	})
 	return last
 }
 
 func (i *Input) after() string {
 	first := ""
-	cell.Graphemes(i.Text[i.at:], func(_ int, g string, _ int) bool { first = g; return false })
+	cell.Graphemes(i.Text[i.at:], func(_ int, g string, _ int) bool {
+		first = g
+		return false
+	})
 	return first
 }
 

@@ -91,9 +91,11 @@ func (l *List) Bar(g *cell.Grid, t *theme.Theme) {
 		at = l.Top * (h - size) / room
 	}
 	for y := range h {
-		glyph, role := t.Glyphs().Track, theme.Border
+		glyph := t.Glyphs().Track
+		role := theme.Border
 		if y >= at && y < at+size {
-			glyph, role = t.Glyphs().Thumb, theme.Muted
+			glyph = t.Glyphs().Thumb
+			role = theme.Muted
 		}
 		g.Put(w-1, y, glyph, t.Style(role))
 	}

@@ -61,7 +61,8 @@ func (c *Client) read() (class.Record, error) {
 func (c *Client) publish(r class.Record, err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.member, c.err = r.Membership, err
+	c.member = r.Membership
+	c.err = err
 	c.member.Name = cmp.Or(r.Name, c.o.Name)
 }
 
@@ -76,7 +77,8 @@ func (c *Client) Membership() (class.Membership, error) {
 func (c *Client) Note(r class.Result, at class.Position) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.results, c.at = append(c.results, r), at
+	c.results = append(c.results, r)
+	c.at = at
 	select {
 	case c.changed <- struct{}{}:
 	default:
@@ -146,7 +148,8 @@ func (c *Client) update(change func(*class.Record)) (class.Record, error) {
 	if err != nil {
 		return class.Record{}, err
 	}
-	r.Version, r.Key = class.Format, cmp.Or(r.Key, rand.Text())
+	r.Version = class.Format
+	r.Key = cmp.Or(r.Key, rand.Text())
 	r.Tick(time.Now())
 	for _, result := range c.o.Earlier {
 		r.Note(result)
@@ -162,7 +165,8 @@ func (c *Client) update(change func(*class.Record)) (class.Record, error) {
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.o.Earlier, c.results = nil, c.results[len(results):]
+	c.o.Earlier = nil
+	c.results = c.results[len(results):]
 	return r, nil
 }
 
@@ -231,7 +235,8 @@ func (c *Client) Leave(ctx context.Context) (i18n.Text, error) {
 		old = r.Membership
 		r.Leave()
 	})
-	switch c.publish(r, err); {
+	c.publish(r, err)
+	switch {
 	case err != nil || !old.Joined():
 		return r.Words(), err
 	case c.exchange(ctx, old.Code, old.Farewell()).Verdict != class.Accepted:

@@ -36,7 +36,10 @@ type listener struct {
 	closed chan struct{}
 }
 
-func (l listener) Close() error { close(l.closed); return nil }
+func (l listener) Close() error {
+	close(l.closed)
+	return nil
+}
 
 func (l listener) Accept() (net.Conn, error) {
 	select {
@@ -86,13 +89,15 @@ func inSchool(t *testing.T, story func(*school)) {
 }
 
 func (s *school) must(err error) {
-	if s.Helper(); err != nil {
+	s.Helper()
+	if err != nil {
 		s.Fatal(err)
 	}
 }
 
 func (s *school) options(o trainer.Options) trainer.Options {
-	o.File, o.Exercises = filepath.Join(s.dir, "room"), []string{"a", "b"}
+	o.File = filepath.Join(s.dir, "room")
+	o.Exercises = []string{"a", "b"}
 	o.Interfaces = []class.Interface{{Name: "lo", Address: netip.MustParseAddr("127.0.0.1")}}
 	o.Listen = func(_, _ string) (net.Listener, error) { return listener{nil, s.calls, make(chan struct{})}, nil }
 	return o
@@ -102,7 +107,8 @@ func (s *school) open(o trainer.Options) {
 	server, err := trainer.Open(s.options(o))
 	s.must(err)
 	room, _ := server.Room()
-	s.server, s.code = server, room.Code
+	s.server = server
+	s.code = room.Code
 }
 
 func (s *school) close() { s.must(s.server.Close()) }
@@ -168,11 +174,13 @@ func TestEverythingCatchesUp(t *testing.T) {
 		begun := time.Now()
 		step(ann, "a", 1, 2)
 		step(ann, "b", 2, 1)
-		if quit(); time.Since(begun) > lastTimeout {
+		quit()
+		if time.Since(begun) > lastTimeout {
 			s.Error("the student has waited for", time.Since(begun))
 		}
 		time.Sleep(class.AwayAfter)
-		if s.open(trainer.Options{}); s.code != code || s.server.Moved {
+		s.open(trainer.Options{})
+		if s.code != code || s.server.Moved {
 			s.Error("the code has changed")
 		}
 		s.shows("Ann away 0 solved=0 hints=0", "Bob idle 0 solved=1 hints=0")
@@ -208,7 +216,8 @@ func TestCodesChange(t *testing.T) {
 		ann, _ := s.terminal("ann")
 		s.must(ann.Join(s.Context(), s.code, "Ann"))
 		s.close()
-		if s.open(trainer.Options{Port: 20000}); !s.server.Moved {
+		s.open(trainer.Options{Port: 20000})
+		if !s.server.Moved {
 			s.Error("the trainer is not told")
 		}
 		s.must(ann.Join(s.Context(), s.code, "Ann"))
@@ -235,7 +244,8 @@ func TestSilentConnectionsAreLimitedAndEnd(t *testing.T) {
 			last, _ = s.dial(s.Context(), "", "")
 		}
 		begun := time.Now()
-		if _, _ = io.ReadAll(last); time.Since(begun) > 0 {
+		_, _ = io.ReadAll(last)
+		if time.Since(begun) > 0 {
 			s.Error("one host may have 100 connections")
 		}
 		ann, _ := s.terminal("ann")

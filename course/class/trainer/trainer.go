@@ -107,11 +107,14 @@ func (s *Server) begin(o Options) (l net.Listener, err error) {
 		_, _ = rand.Read(random[:]) // it never fails
 		room.Code.Secret = binary.BigEndian.Uint32(random[:]) % (1 << class.SecretBits)
 	}
-	if l, room.Code.Address, err = listen(o, last); err != nil {
+	l, room.Code.Address, err = listen(o, last)
+	if err != nil {
 		return nil, err
 	}
 	s.Moved = last.IsValid() && last != room.Code.Address
-	room.Version, room.Course, room.Exercises = class.Format, o.Course, o.Exercises
+	room.Version = class.Format
+	room.Course = o.Course
+	room.Exercises = o.Exercises
 	if o.New {
 		err = os.Rename(o.File, o.File+".previous")
 	}
@@ -129,11 +132,14 @@ func listen(o Options, last netip.AddrPort) (l net.Listener, at netip.AddrPort, 
 	if err != nil {
 		return nil, at, err
 	}
-	first, count := uint16(class.FirstPort), uint16(class.ShortPorts)
+	first := uint16(class.FirstPort)
+	count := uint16(class.ShortPorts)
 	if o.Port != 0 {
-		first, count = o.Port, 1
+		first = o.Port
+		count = 1
 	} else if last.IsValid() {
-		first, count = last.Port(), 1
+		first = last.Port()
+		count = 1
 	}
 	for i := range count {
 		at = netip.AddrPortFrom(address, first+i)
@@ -153,9 +159,12 @@ func listen(o Options, last netip.AddrPort) (l net.Listener, at netip.AddrPort, 
 // save stores a room, and makes it the present one if that succeeds. The caller holds mu.
 func (s *Server) save(room class.Room) error {
 	if err := jsonfile.Write(s.file, room); err != nil {
-		s.dirty, s.saveErr = true, i18n.Errorf("save the class: %w", err)
+		s.saveErr = i18n.Errorf("save the class: %w", err)
+		s.dirty = true
 	} else {
-		s.room, s.dirty, s.saveErr = room, false, nil
+		s.room = room
+		s.dirty = false
+		s.saveErr = nil
 	}
 	return s.saveErr
 }
@@ -204,7 +213,8 @@ func (s *Server) count(host string, change int) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.total += change
-	if s.open[host] += change; s.open[host] == 0 {
+	s.open[host] += change
+	if s.open[host] == 0 {
 		delete(s.open, host)
 	}
 	return s.total <= maxConnections && s.open[host] <= maxOfOneHost
@@ -233,7 +243,8 @@ func (s *Server) receive(q class.Request) (class.Reply, error) {
 	if len(room.Students) != len(s.room.Students) {
 		return reply, s.save(room)
 	}
-	s.room, s.dirty = room, s.dirty || reply.Verdict == class.Accepted
+	s.room = room
+	s.dirty = s.dirty || reply.Verdict == class.Accepted
 	return reply, nil
 }
 

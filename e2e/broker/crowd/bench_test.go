@@ -71,7 +71,8 @@ func rabbitmq(b *testing.B) contender {
 	at := server.Endpoint()
 	s := bus.Settings{Addresses: []string{at.Address}, User: at.User, Password: at.Password}
 	agents := s
-	agents.User, agents.Password = "", ""
+	agents.User = ""
+	agents.Password = ""
 	return contender{settings: s, agents: agents, accounts: users{server.Accounts()}}
 }
 
@@ -215,7 +216,8 @@ func crowd(b *testing.B, c contender) {
 	connected := time.Since(begun)
 	await(b, ctx, m, app, "everything", func(s manager.Status) bool { return s.State == lifecycle.DeployedStarted })
 	started := time.Since(begun)
-	held, resident := heapMiB()-heap, residentMiB(b, os.Getpid())
+	held := heapMiB() - heap
+	resident := residentMiB(b, os.Getpid())
 	h.child.settle(b, ctx) // many agents are notified again when the second database starts
 	var longest time.Duration
 	states := []lifecycle.State{lifecycle.DeployedStopped, lifecycle.DeployedStarted}

@@ -61,7 +61,8 @@ func spawn(b *testing.B, what string, arguments ...string) *child {
 	if err := c.cmd.Start(); err != nil {
 		b.Fatal(err)
 	}
-	c.in, c.out = in, bufio.NewReader(out)
+	c.in = in
+	c.out = bufio.NewReader(out)
 	var reading sync.WaitGroup
 	if what == "agents" {
 		reading.Go(c.count)

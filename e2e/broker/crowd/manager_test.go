@@ -23,7 +23,8 @@ import (
 // serveManager runs a manager with its embedded broker and its API, as roboconf does. It writes the path of its socket
 // to the standard output, then the input for hostAgents.
 func serveManager(source string) error {
-	root, h := os.Getenv(dirEnv), &host{child: &child{in: os.Stdout}, up: map[target.Key]bool{}}
+	root := os.Getenv(dirEnv)
+	h := &host{child: &child{in: os.Stdout}, up: map[target.Key]bool{}}
 	o := deployment.Options{
 		Root: root, Source: source, Brokers: drivers.All(), Trust: deployment.TrustIn(root),
 		Beat: 10 * time.Second, // with 1 s, a thousand agents that share two busy cores miss their heartbeats

@@ -119,10 +119,12 @@ var tabs = []struct {
 
 // followConsole sends the requests of server/console/assets/connection.js. Each second console is French.
 func (r *reader) followConsole(ctx context.Context, number int) error {
-	tab, locale := tabs[number%len(tabs)], []string{"?lang=en&", "?lang=fr&"}[number%2]
+	tab := tabs[number%len(tabs)]
+	locale := []string{"?lang=en&", "?lang=fr&"}[number%2]
 	var work sync.WaitGroup
 	ctx, cancel := context.WithCancelCause(ctx)
-	page, picture := make(chan struct{}, 1), make(chan struct{}, 1)
+	page := make(chan struct{}, 1)
+	picture := make(chan struct{}, 1)
 	work.Go(func() { cancel(r.reload(ctx, page, "/v1/console/page"+locale+tab.page, new(json.RawMessage))) })
 	work.Go(func() { cancel(r.reload(ctx, picture, "/v1/picture", &r.picture)) })
 	path := "/v1/console/updates" + locale
@@ -143,7 +145,8 @@ func (r *reader) followConsole(ctx context.Context, number int) error {
 		for _, e := range u.Entries {
 			numbers = append(numbers, e.Seq)
 		}
-		r.timeline, r.limit = append(r.timeline, numbers), tab.limit
+		r.timeline = append(r.timeline, numbers)
+		r.limit = tab.limit
 		return nil
 	}))
 	work.Wait()
@@ -160,7 +163,10 @@ func (r *reader) reload(ctx context.Context, outdated <-chan struct{}, path stri
 			return nil
 		case <-outdated:
 		}
-		err = request(ctx, r, http.MethodGet, path, "", func(v json.RawMessage) error { *into = v; return nil })
+		err = request(ctx, r, http.MethodGet, path, "", func(v json.RawMessage) error {
+			*into = v
+			return nil
+		})
 		<-rate.C
 	}
 	return err
@@ -189,7 +195,8 @@ func (r *reader) compare(v api.View, timeline []uint64) (beyondLimit int, _ erro
 	for _, got := range r.timeline {
 		if len(got) == r.limit {
 			older, _ := slices.BinarySearch(timeline, got[0])
-			beyondLimit, timeline = beyondLimit+older, timeline[older:]
+			beyondLimit += older
+			timeline = timeline[older:]
 		}
 		if len(got) > len(timeline) || !slices.Equal(got, timeline[:len(got)]) {
 			return 0, fmt.Errorf("the entries from %d on differ from the history", got[0])

@@ -152,7 +152,8 @@ func reportDelays(b *testing.B, readers []*reader) {
 	for _, r := range readers {
 		all = append(all, r.delays...)
 	}
-	if slices.Sort(all); len(all) > 0 {
+	slices.Sort(all)
+	if len(all) > 0 {
 		b.ReportMetric(float64(all[len(all)/2].Milliseconds()), "ms-median")
 		b.ReportMetric(float64(all[len(all)*99/100].Milliseconds()), "ms-p99")
 	}

@@ -148,7 +148,8 @@ func private(t *testing.T, dir string) {
 
 // accounts checks that the server holds the permissions that were set.
 func accounts(t *testing.T, s *rabbit.Server) {
-	a, ctx := s.Accounts(), within(t)
+	a := s.Accounts()
+	ctx := within(t)
 	// The name and the password hold all characters that wrong quoting would let through.
 	joe := rabbit.Account{
 		Name:      `joe "x>>,` + "\n'é",
@@ -178,7 +179,8 @@ func accounts(t *testing.T, s *rabbit.Server) {
 		}
 		_, err = ch.QueueDeclare(queue, true, false, false, false, nil)
 		var refused *amqp.Error
-		if errors.As(err, &refused); (want == 0) != (err == nil) || (err != nil && refused.Code != want) {
+		errors.As(err, &refused)
+		if (want == 0) != (err == nil) || (err != nil && refused.Code != want) {
 			t.Errorf("joe declares %s: %v", queue, err)
 		}
 	}

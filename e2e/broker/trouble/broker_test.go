@@ -71,7 +71,8 @@ func embedded(t *testing.T) *server {
 	if err != nil {
 		t.Fatal(err)
 	}
-	address, dir := l.Addr().String(), t.TempDir()
+	address := l.Addr().String()
+	dir := t.TempDir()
 	if err := l.Close(); err != nil {
 		t.Fatal(err)
 	}

@@ -266,7 +266,8 @@ func (w *world) once(but map[string]int) {
 		if n <= max(1, but[what]) {
 			continue
 		}
-		if twice++; twice <= 10 {
+		twice++
+		if twice <= 10 {
 			w.t.Errorf("%s ran %d times", what, n)
 		}
 	}

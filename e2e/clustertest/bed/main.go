@@ -80,6 +80,7 @@ func build(ctx context.Context) error {
 		CGO_ENABLED=0 go build -trimpath -gcflags=all=-dwarf=false -o "$0.$$" \
 			-ldflags "-s -w -X k8s.io/component-base/version.gitVersion=$version" .
 		mv "$0.$$" "$0"`, program)
-	cmd.Dir, cmd.Stderr = "tools/kubernetes", os.Stderr
+	cmd.Dir = "tools/kubernetes"
+	cmd.Stderr = os.Stderr
 	return cmd.Run()
 }

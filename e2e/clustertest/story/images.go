@@ -59,7 +59,8 @@ type ImageFacts struct {
 
 // Images takes a project of two images from its first push to destroy. The engine of the first node builds them.
 func Images(t *testing.T, c Cluster, f ImageFacts) {
-	project, builder := clitest.Folder(t, imagesProject), c.Bed.Nodes[0]
+	project := clitest.Folder(t, imagesProject)
+	builder := c.Bed.Nodes[0]
 	busybox, err := os.ReadFile("/bin/busybox")
 	for _, folder := range []string{"front", "store"} {
 		if err := cmp.Or(err, os.WriteFile(filepath.Join(project, folder, "busybox"), busybox, 0o755)); err != nil {

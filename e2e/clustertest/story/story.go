@@ -73,10 +73,16 @@ func Run(t *testing.T, c Cluster) {
 		{"the console has the states in the simulated order", s.console},
 		{"status, logs, shell", s.inspect},
 		{"a rollout under load", s.rollout},
-		{"a third Tomcat and a writer", func(t *testing.T) { s.addWriter(t); s.grow(t) }},
+		{"a third Tomcat and a writer", func(t *testing.T) {
+			s.addWriter(t)
+			s.grow(t)
+		}},
 		{"a node is cut off", s.cut},
 		{"the node returns", s.recovered},
-		{"scaling down and up", func(t *testing.T) { s.shrink(t); s.grow(t) }},
+		{"scaling down and up", func(t *testing.T) {
+			s.shrink(t)
+			s.grow(t)
+		}},
 		{"a node is drained", s.drain},
 		{"the node is used again", s.recovered},
 		{"the manager is killed", s.kill},
@@ -95,7 +101,8 @@ func (s *story) push(t *testing.T) {
 		Endpoint string
 	}
 	for _, l := range objects[line](s.Run(t, `"endpoint":"http`, "push", "--yes", "--format", "json")) {
-		if s.page = cmp.Or(l.Endpoint, s.page); l.Event != nil && (s.revision == 0 || l.Event.Rev <= s.revision) {
+		s.page = cmp.Or(l.Endpoint, s.page)
+		if l.Event != nil && (s.revision == 0 || l.Event.Rev <= s.revision) {
 			s.revision = l.Event.Rev - 1
 		}
 	}
@@ -197,7 +204,8 @@ func (s *story) recovered(t *testing.T) {
 }
 
 func (s *story) kill(t *testing.T) {
-	before, writers := s.Await(t, "the status", Started), s.checkWriter(t)
+	before := s.Await(t, "the status", Started)
+	writers := s.checkWriter(t)
 	stop := s.load(t)
 	defer stop()
 	s.KillManager(t, before)

@@ -74,7 +74,9 @@ func (u *User) command(ctx context.Context, args ...string) *exec.Cmd {
 		args = slices.Insert(slices.Clone(args), 1, "--at", Environment)
 	}
 	cmd := u.bed.Command(ctx, u.Program, args...)
-	cmd.Dir, cmd.Env, cmd.WaitDelay = u.Dir, u.env, wait.Limit
+	cmd.Dir = u.Dir
+	cmd.Env = u.env
+	cmd.WaitDelay = wait.Limit
 	cmd.Stdin = strings.NewReader(u.Input)
 	return cmd
 }

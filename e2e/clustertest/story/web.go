@@ -121,7 +121,8 @@ func (s *story) load(t *testing.T) (stop func()) {
 func (s *story) logIn(t *testing.T) (address, token string) {
 	var lines clitest.Lines
 	open := s.command(t.Context(), "open", "--print")
-	open.Stdout, open.Stderr = &lines, &lines
+	open.Stdout = &lines
+	open.Stderr = &lines
 	open.Cancel = func() error { return open.Process.Signal(os.Interrupt) }
 	var running sync.WaitGroup
 	running.Go(func() { lines.End(errors.Join(errors.New("roboconf open has ended"), open.Run())) })
@@ -164,7 +165,8 @@ func (s *story) console(t *testing.T) {
 	})
 	simulatortest.Simulate(t, "lamp", simulatortest.Start).Check(t, simulatortest.MovesOf(events))
 
-	placed, logged := false, false
+	placed := false
+	logged := false
 	follow("state=true&machines=true", func(line string) bool {
 		for _, u := range objects[api.Update](line) {
 			placed = placed || strings.Contains(u.Machines["/back"].Kind.String(), " on "+s.Safe.Name)

@@ -59,13 +59,15 @@ func (s *story) checkWriter(t *testing.T) int {
 		t.Fatalf("data are lost: the volume had %.90q and has %.90q", s.written, text)
 	}
 	s.written = text
-	counts, last := map[string]int{}, ""
+	counts := map[string]int{}
+	last := ""
 	for line := range strings.Lines(text) {
 		id, _, _ := strings.Cut(line, " ")
 		if id != last && counts[id] > 0 {
 			t.Fatalf("two writers at once: %q follows a line of %s", line, last)
 		}
-		if counts[id]++; line != fmt.Sprintln(id, counts[id]) {
+		counts[id]++
+		if line != fmt.Sprintln(id, counts[id]) {
 			t.Fatalf("data are lost: %q is line %d of its writer", line, counts[id])
 		}
 		last = id

@@ -68,10 +68,14 @@ func (Commands) Outline(g langquery.Snapshot, file string) (out []langquery.Symb
 		}
 		switch {
 		case in.Kind == command.Define && in.Variable.Text != "":
-			s.Name, s.Detail, s.Kind, s.Place = in.Variable.Text,
-				in.Value.Text, langquery.KindVariable, in.Variable.Span
+			s.Name = in.Variable.Text
+			s.Detail = in.Value.Text
+			s.Kind = langquery.KindVariable
+			s.Place = in.Variable.Span
 		case in.Kind == command.Execute && in.Command.Text != "":
-			s.Name, s.Kind, s.Place = in.Command.Text, langquery.KindCommand, in.Command.Span
+			s.Name = in.Command.Text
+			s.Kind = langquery.KindCommand
+			s.Place = in.Command.Span
 		default:
 			s.Name = joined(in)
 		}

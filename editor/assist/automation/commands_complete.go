@@ -126,7 +126,9 @@ func (w *scriptWriter) samples() (out []sample) {
 	if c := w.creatable(); c != "" {
 		add(command.Create, "create", "create "+c)
 	}
-	root, machine, any := w.first(w.isRoot), w.first(w.isMachine), w.first(nil)
+	root := w.first(w.isRoot)
+	machine := w.first(w.isMachine)
+	any := w.first(nil)
 	if root != "" {
 		add(command.Replicate, "replicate", "replicate ${1:"+esc(root)+"} as ${2:"+w.beside(root)+"}")
 	}

@@ -152,7 +152,8 @@ func (w *scriptWriter) wait(rest string, at int) {
 func (w *scriptWriter) parameters(rest string, at int) bool {
 	name, right, with := divide(rest, "with", false)
 	if !with {
-		if name = strings.TrimSpace(rest); name == "" || !render.IsBlank(w.before[len(w.before)-1]) && w.word() == at {
+		name = strings.TrimSpace(rest)
+		if name == "" || !render.IsBlank(w.before[len(w.before)-1]) && w.word() == at {
 			return false
 		}
 		if _, known := w.command(name); !known {

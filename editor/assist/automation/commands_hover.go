@@ -317,7 +317,9 @@ func (h *scriptHover) variable(name string) {
 func lastGiven(r *command.Result, l command.Line) (v command.Variable) {
 	for _, in := range r.Instructions {
 		if in.Line.Start == l.Instruction.Line.Start {
-			v.Value, v.Disabled, v.Later = in.Given, in.Disabled, in.Later
+			v.Value = in.Given
+			v.Disabled = in.Disabled
+			v.Later = in.Later
 		}
 	}
 	return v

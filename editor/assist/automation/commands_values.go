@@ -33,12 +33,14 @@ func isNameByte(c byte) bool {
 // variableItems offers the variables defined above.
 func (w *scriptWriter) variableItems() {
 	for _, v := range w.state.Variables {
-		detail, doc := v.Value, ""
+		detail := v.Value
+		doc := ""
 		switch {
 		case v.Disabled:
 			detail = locale.In(w.Language, noValue)
 		case v.Later:
-			detail, doc = "", w.laterText(v.Name)
+			detail = ""
+			doc = w.laterText(v.Name)
 		}
 		w.Word(0, langquery.KindVariable, "$("+v.Name+")", detail, doc)
 	}

@@ -77,7 +77,9 @@ func (p *probePage) sections() (headers []probe.Row, wholes []source.Span) {
 	for _, r := range p.rows {
 		switch r.Kind {
 		case probe.Header:
-			headers, wholes, open = append(headers, r), append(wholes, r.Text), true
+			headers = append(headers, r)
+			wholes = append(wholes, r.Text)
+			open = true
 		case probe.Content:
 			if open {
 				wholes[len(wholes)-1].End = r.Text.End
@@ -182,10 +184,14 @@ func (Probes) Lenses(g langquery.Snapshot, file string) []langquery.Lens {
 			l.Title = p.valueUsers(h.Name.Text)
 		} else if n := len(awaited[h.Name.Text]); n > 0 {
 			l.Title = locale.Count(g.Language, n, waitOne, waitMany)
-			l.Command, l.At, l.Arg = "roboconf.showReferences", h.Name.Span.Start, h.Name.Text
+			l.Command = "roboconf.showReferences"
+			l.At = h.Name.Span.Start
+			l.Arg = h.Name.Text
 		} else if len(p.watchers(h.Name.Text)) > 0 {
 			l.Title = locale.In(g.Language, watchedNow)
-			l.Command, l.At, l.Arg = "roboconf.showReferences", h.Name.Span.Start, h.Name.Text
+			l.Command = "roboconf.showReferences"
+			l.At = h.Name.Span.Start
+			l.Arg = h.Name.Text
 		}
 		lenses = append(lenses, l)
 	}

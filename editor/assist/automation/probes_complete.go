@@ -89,9 +89,11 @@ func (w *probeWriter) condition(typed string) {
 	}
 	word := render.Word(w.text, w.at, func(c byte) bool { return !render.IsBlank(c) })
 	name := strings.ToLower(w.rows[header].Handler.Text)
-	line, means := handlers[name].content, thatText
+	line := handlers[name].content
+	means := thatText
 	if w.rows[header].Gauge() {
-		line, means = gaugeContents[name], gaugeText
+		line = gaugeContents[name]
+		means = gaugeText
 	}
 	if _, form, ok := strings.Cut(line, " THAT "); ok && word.Start > w.line.Start+len("check") {
 		w.Over(w.text, word, w.at)

@@ -60,7 +60,8 @@ func (p *project) named(dir, ext string) (files, names []string) {
 	for _, f := range p.Result.All {
 		if strings.HasPrefix(f, prefix) && strings.HasSuffix(strings.ToLower(f), ext) {
 			base := path.Base(f)
-			files, names = append(files, f), append(names, base[:len(base)-len(ext)])
+			files = append(files, f)
+			names = append(names, base[:len(base)-len(ext)])
 		}
 	}
 	return files, names

@@ -148,7 +148,9 @@ func (Rollout) Hover(g langquery.Snapshot, file string, at int) (langquery.Hover
 func (p *project) typeText(name string) string {
 	graph := p.Result.App.Graph
 	var s render.Sheet
-	switch c, f := graph.Component(name), graph.Facet(name); {
+	c := graph.Component(name)
+	f := graph.Facet(name)
+	switch {
 	case c != nil:
 		s.Add(locale.In(p.Language, isComponent, render.Code(name), render.Code(graph.Installer(c))))
 		s.Add(render.Prose(c.Doc))

@@ -41,7 +41,8 @@ func (p *rulePage) part(at int) (rule.Part, bool) {
 	ok := false
 	for _, x := range p.Parts() {
 		if x.Span.Contains(at) && (!ok || x.Span.Start <= at) {
-			found, ok = x, true
+			found = x
+			ok = true
 		}
 	}
 	return found, ok
@@ -209,7 +210,9 @@ func (Rules) Lenses(g langquery.Snapshot, file string) []langquery.Lens {
 	if len(p.Awaited) == 0 {
 		return lenses
 	}
-	raised, probes, ours := p.raised(), 0, 0
+	raised := p.raised()
+	probes := 0
+	ours := 0
 	for _, e := range p.Awaited {
 		probes += len(raised[rule.BareEvent(e.Text)])
 		if rule.IsPlatform(e.Text) {
@@ -220,7 +223,9 @@ func (Rules) Lenses(g langquery.Snapshot, file string) []langquery.Lens {
 	switch {
 	case probes > 0:
 		l.Title = locale.Count(g.Language, probes, raisedBy, raisedByN)
-		l.Command, l.At, l.Arg = "roboconf.showReferences", p.Awaited[0].Span.Start, p.Awaited[0].Text
+		l.Command = "roboconf.showReferences"
+		l.At = p.Awaited[0].Span.Start
+		l.Arg = p.Awaited[0].Text
 	case ours == len(p.Awaited):
 		l.Title = locale.In(g.Language, byPlatform)
 	}

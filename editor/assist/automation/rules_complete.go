@@ -114,7 +114,8 @@ func (w *ruleWriter) start() {
 
 // likelyEvent returns an event for which no rule waits yet, if there is one.
 func (w *ruleWriter) likelyEvent() string {
-	raised, awaited := w.raised(), w.awaited()
+	raised := w.raised()
+	awaited := w.awaited()
 	var names []string
 	for name := range raised {
 		names = append(names, name)
@@ -305,7 +306,8 @@ func (w *ruleWriter) events(but map[string]bool) (items []langquery.Item) {
 			Doc: locale.In(w.Language, platform[name]), Text: e,
 		}
 		if has {
-			item.Text, item.Snippet = name+"(${1:"+argument+"})", true
+			item.Text = name + "(${1:" + argument + "})"
+			item.Snippet = true
 		}
 		items = append(items, item)
 	}

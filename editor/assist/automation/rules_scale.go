@@ -115,7 +115,8 @@ var nextWords = map[string]map[int][]string{
 
 // scales offers the lines of a scale rule, or the next word of one.
 func (w *ruleWriter) scales() {
-	before, s := w.wordsBefore(), w.Rule.Scale
+	before := w.wordsBefore()
+	s := w.Rule.Scale
 	if len(before) == 0 {
 		if s.Component.Text == "" {
 			w.scaleRule()
@@ -166,7 +167,8 @@ func (w *ruleWriter) conditions() {
 		text := string(a) + " ${1:" + esc(quantity) + "} of ${2:" + esc(component) + "} > ${3:100}"
 		possible := measures
 		if a == rule.All {
-			text, possible = "all ${1:"+esc(event)+"}", !rule.IsPlatform(event)
+			text = "all ${1:" + esc(event) + "}"
+			possible = !rule.IsPlatform(event)
 		}
 		if possible {
 			w.Snippet(3, langquery.KindKeyword, string(a), locale.In(w.Language, does), text)

@@ -25,8 +25,8 @@ func sound(
 		if i.Snippet {
 			with = render.Plain(with)
 		}
-		head, tail := text[min(part.Start, i.Replace.Start):i.Replace.Start],
-			text[i.Replace.End:max(i.Replace.End, part.End)]
+		head := text[min(part.Start, i.Replace.Start):i.Replace.Start]
+		tail := text[i.Replace.End:max(i.Replace.End, part.End)]
 		after := severe(head + with + tail)
 		for _, code := range before {
 			if at := slices.Index(after, code); at >= 0 {

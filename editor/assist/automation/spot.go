@@ -63,7 +63,8 @@ func joinedText(text string, start, end int) (string, []int) {
 				continue
 			}
 		}
-		b, places = append(b, text[at]), append(places, at)
+		b = append(b, text[at])
+		places = append(places, at)
 		at++
 	}
 	return string(b), append(places, end)
@@ -119,9 +120,12 @@ func divide(text, word string, last bool) (left string, right int, ok bool) {
 		if n < 0 {
 			return left, right, ok
 		}
-		start, end := at+n, at+n+len(word)
+		start := at + n
+		end := at + n + len(word)
 		if (start == 0 || render.IsBlank(text[start-1])) && end < len(text) && render.IsBlank(text[end]) {
-			left, right, ok = strings.TrimSpace(text[:start]), end, true
+			left = strings.TrimSpace(text[:start])
+			right = end
+			ok = true
 			for right < len(text) && render.IsBlank(text[right]) {
 				right++
 			}

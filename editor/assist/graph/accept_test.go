@@ -74,7 +74,8 @@ func isOurs(name string) bool { return path.Ext(name) == ".graph" || path.Ext(na
 // where a line is being typed.
 func TestAcceptedItemsAreSound(t *testing.T) {
 	r := seed.Rand(t)
-	asked, places := 0, 150
+	asked := 0
+	places := 150
 	if testing.Short() {
 		places = 30
 	}

@@ -22,7 +22,8 @@ func withBinding(old, marked string) (g langquery.Snapshot, file string, at int)
 	}
 	for name, text := range files {
 		if n := strings.Index(text, old); n >= 0 {
-			file, at = name, n+strings.Index(marked, "|")
+			file = name
+			at = n + strings.Index(marked, "|")
 			files[name] = strings.Replace(text, old, strings.Replace(marked, "|", "", 1), 1)
 		}
 	}

@@ -113,7 +113,8 @@ func heldByAll(g *model.Graph, holders []*model.Component, child *model.Componen
 // itself. Existing facets cause no new cycle.
 func (w *writer) facetsWithoutCircle(owner syntax.Node) func(*model.Facet) bool {
 	holders := w.holders(owner)
-	listed, above := w.listedBelow(holders), map[*model.Component]bool{}
+	listed := w.listedBelow(holders)
+	above := map[*model.Component]bool{}
 	for _, c := range w.holdersOf(holders) {
 		above[c] = true
 	}
@@ -143,7 +144,8 @@ func (w *writer) facetsWithoutCircle(owner syntax.Node) func(*model.Facet) bool 
 
 // listedBelow returns the names that some components, or the components below them at any depth, list as children.
 func (w *writer) listedBelow(list []*model.Component) map[string]bool {
-	listed, seen := map[string]bool{}, map[*model.Component]bool{}
+	listed := map[string]bool{}
+	seen := map[*model.Component]bool{}
 	for todo := slices.Clone(list); len(todo) > 0; todo = todo[1:] {
 		c := todo[0]
 		if seen[c] {

@@ -24,7 +24,8 @@ func (Language) ColorsIn(g langquery.Snapshot, file string, in source.Span) []la
 	if !ok {
 		return nil
 	}
-	in.Start, in.End = p.clamp(in.Start), p.clamp(in.End)
+	in.Start = p.clamp(in.Start)
+	in.End = p.clamp(in.End)
 	// The class of a word depends on the words before it on its line.
 	in.Start = lineAround(p.text, in.Start).Start
 	c := colorist{text: p.text, out: make([]langquery.Token, 0, in.Len()/8)}
@@ -65,7 +66,9 @@ func (c *colorist) take(t syntax.Token) {
 	if fresh && t.Class != syntax.ClassProperty {
 		c.named = ""
 	}
-	c.first, c.any, c.at = fresh, true, t.Span.End
+	c.first = fresh
+	c.any = true
+	c.at = t.Span.End
 	c.facet = t.Class == syntax.ClassKeyword && strings.EqualFold(syntax.Clean(word), "facet")
 	c.put(t, declared)
 }

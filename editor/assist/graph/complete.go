@@ -90,7 +90,8 @@ func (w *writer) offer(rank int, label string, of any, make func(*writer, candid
 // wants reports whether a candidate matches the typed text and can be among the returned items. Of equal ones, the
 // first are kept.
 func (w *writer) wants(rank int, label string) (score int, ok bool) {
-	if score, ok = render.Resemble(label, w.typed); ok && w.size[score][rank] >= most {
+	score, ok = render.Resemble(label, w.typed)
+	if ok && w.size[score][rank] >= most {
 		w.more = true
 		return score, false
 	}

@@ -314,7 +314,8 @@ func TestExternalInstallers(t *testing.T) {
 	})
 	at := strings.Index(text, "make")
 	got := labels(language.Complete(g, mainGraph, at))
-	if slices.Sort(got); !slices.Equal(got, []string{"file", "logger", "make", "puppet", "salt", "script", "target"}) {
+	slices.Sort(got)
+	if !slices.Equal(got, []string{"file", "logger", "make", "puppet", "salt", "script", "target"}) {
 		t.Errorf("offered: %q", got)
 	}
 	if h, ok := language.Hover(g, mainGraph, at+1); !ok || !strings.Contains(h.Markdown, "`installers/make`") {

@@ -162,7 +162,8 @@ func (w *writer) metaVariables(owner syntax.Node, value source.Span) {
 	case start >= 0 && !strings.ContainsAny(before[start:], ") "):
 		end := w.at
 		for end < value.End && (w.text[end] == '(' || w.text[end] == ')' || nameByte(w.text[end])) {
-			if end++; w.text[end-1] == ')' {
+			end++
+			if w.text[end-1] == ')' {
 				break
 			}
 		}

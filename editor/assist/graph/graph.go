@@ -43,14 +43,16 @@ func open(g langquery.Snapshot, file string) (*page, bool) {
 		instances: strings.EqualFold(path.Ext(file), ".instances"),
 	}
 	if f := g.Result.Files[file]; f != nil && f.Tree != nil {
-		p.text, p.tree = f.Text, f.Tree
+		p.text = f.Text
+		p.tree = f.Tree
 		return p, true
 	}
 	text, ok := g.Text(file)
 	if !ok {
 		return nil, false
 	}
-	p.text, p.tree = text, syntax.Parse(text)
+	p.text = text
+	p.tree = syntax.Parse(text)
 	return p, true
 }
 

@@ -18,7 +18,8 @@ func (Language) Hints(g langquery.Snapshot, file string, in source.Span) []langq
 	if !ok {
 		return nil
 	}
-	in.Start, in.End = p.clamp(in.Start), p.clamp(in.End)
+	in.Start = p.clamp(in.Start)
+	in.End = p.clamp(in.End)
 	h := hinter{page: p, in: in}
 	h.chunks(func(n syntax.Node) {
 		if n.Kind() == syntax.Component || n.Kind() == syntax.Facet {
@@ -56,7 +57,8 @@ func (h *hinter) chunks(do func(syntax.Node)) {
 		}
 		h.start = start
 		do(c.Item())
-		if at = start + len(c.Text()); at >= len(h.text) {
+		at = start + len(c.Text())
+		if at >= len(h.text) {
 			return
 		}
 	}
@@ -91,7 +93,8 @@ func importsAll(c *model.Component, prefix string) bool {
 
 // hint adds a hint if its place is in the span.
 func (h *hinter) hint(at int, text, tooltip string) {
-	if at += h.start; at >= h.in.Start && at <= h.in.End {
+	at += h.start
+	if at >= h.in.Start && at <= h.in.End {
 		h.out = append(h.out, langquery.Hint{At: at, Text: text, Tooltip: tooltip, Left: true})
 	}
 }

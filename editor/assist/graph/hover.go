@@ -22,7 +22,8 @@ func (Language) Hover(g langquery.Snapshot, file string, at int) (langquery.Hove
 		return langquery.Hover{}, false
 	}
 	text, span := l.word()
-	span.Start, span.End = p.clamp(span.Start), p.clamp(span.End)
+	span.Start = p.clamp(span.Start)
+	span.End = p.clamp(span.End)
 	return langquery.Hover{Markdown: text, Span: span}, text != ""
 }
 
@@ -37,7 +38,8 @@ func (l *look) on(s source.Span) bool { return s.Len() > 0 && s.Contains(l.at) }
 
 // word returns the description of the word at the offset, and its span; "" if there is none.
 func (l *look) word() (string, source.Span) {
-	name, keyword := l.abs(l.node.Name()), l.abs(l.node.Keyword())
+	name := l.abs(l.node.Name())
+	keyword := l.abs(l.node.Keyword())
 	switch kind := l.node.Kind(); {
 	case kind == syntax.Property && l.on(name):
 		return l.propertyName(name)
@@ -149,7 +151,9 @@ func (l *look) instanceValue(owner syntax.Node, name string, value source.Span) 
 func (l *look) export(owner syntax.Node, value source.Span) (string, source.Span) {
 	found, _ := syntax.ScanExports(value.Of(l.text))
 	for _, e := range found {
-		random, name, worth := e.Random.Shift(value.Start), e.Span.Shift(value.Start), e.ValueSpan.Shift(value.Start)
+		random := e.Random.Shift(value.Start)
+		name := e.Span.Shift(value.Start)
+		worth := e.ValueSpan.Shift(value.Start)
 		switch {
 		case l.on(random):
 			return l.explainRandom(random.Of(l.text)), random

@@ -23,11 +23,14 @@ type branch struct {
 func branchOf(blocks []syntax.Node) branch {
 	b := branch{copies: 1}
 	for _, n := range blocks {
-		name, count := nameProperty(n), countOf(n)
-		first, last := name, name
+		name := nameProperty(n)
+		count := countOf(n)
+		first := name
+		last := name
 		if count > 1 {
 			width := len(strconv.Itoa(count))
-			first, last = fmt.Sprintf("%s%0*d", name, width, 1), fmt.Sprintf("%s%0*d", name, width, count)
+			first = fmt.Sprintf("%s%0*d", name, width, 1)
+			last = fmt.Sprintf("%s%0*d", name, width, count)
 			b.copies = min(b.copies, 1<<30/count) * count
 		}
 		b.first += "/" + first
@@ -103,7 +106,8 @@ func (l *look) effective(s *render.Sheet, path string, i *model.Instance) {
 		if lines == 0 {
 			s.Add("**" + l.say("Exports") + "**")
 		}
-		if lines++; lines > render.Most {
+		lines++
+		if lines > render.Most {
 			s.Item("…")
 			return
 		}
@@ -150,7 +154,8 @@ func (l *look) waits(s *render.Sheet, path string, c *model.Component) {
 func (l *look) need(c *model.Component, n bind.Need, path string) string {
 	paths, all := l.instancesOf(l.serving(bind.Providers(l.types, n.Prefix), c), render.Most+1)
 	if at := slices.Index(paths, path); at >= 0 {
-		paths, all = slices.Delete(paths, at, at+1), all-1
+		paths = slices.Delete(paths, at, at+1)
+		all--
 	}
 	paths = paths[:min(len(paths), render.Most)]
 	line := code(n.Prefix) + " ← " + l.pathList(paths, all)

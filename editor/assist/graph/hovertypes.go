@@ -13,7 +13,8 @@ import (
 
 // typ describes a component or a facet. If both have the name, facet selects one.
 func (l *look) typ(name string, facet bool) string {
-	c, f := l.types.Component(name), l.types.Facet(name)
+	c := l.types.Component(name)
+	f := l.types.Facet(name)
 	switch {
 	case f != nil && (facet || c == nil):
 		return l.facet(f)
@@ -195,7 +196,8 @@ func (l *look) variable(owner, written string) string {
 		}
 	}
 	by := l.importers(owner, local)
-	if s.Fact(l.say("Imported by"), l.names(by)); len(by) == 0 {
+	s.Fact(l.say("Imported by"), l.names(by))
+	if len(by) == 0 {
 		s.Add(l.say("No component imports it as %s.", code(full)))
 	}
 	return s.String()
@@ -282,7 +284,8 @@ func (l *look) importEntry(i model.Import) string {
 		consumers = append([]*model.Component{c}, l.types.Subs(c)...)
 	}
 	paths, all := l.instancesOf(l.serving(by, consumers...), render.Most)
-	if s.Fact(l.say("Instances that answer"), l.pathList(paths, all)); all == 0 {
+	s.Fact(l.say("Instances that answer"), l.pathList(paths, all))
+	if all == 0 {
 		s.Add(l.say("No instance answers yet."))
 	}
 	return s.String()

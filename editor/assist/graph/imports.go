@@ -61,7 +61,8 @@ func (w *writer) imports(owner syntax.Node, value source.Span) {
 		if !strings.EqualFold(here.word.Of(w.text), external) || w.at <= here.word.End {
 			return
 		}
-		ref.external, ref.name = true, source.Span{Start: w.at, End: w.at}
+		ref.external = true
+		ref.name = source.Span{Start: w.at, End: w.at}
 	}
 	w.importWord(here, ref)
 	taken := takenImports(w.text, list, here)

@@ -52,7 +52,8 @@ func (w *writer) header(from int, parent *syntax.Node) {
 		w.offer(rank, c.Name, c, func(w *writer, k candidate) langquery.Item {
 			item := w.componentItem(k)
 			if alone {
-				item.Text, item.Snippet = w.blockOf(k.of.(*model.Component), parent), true
+				item.Text = w.blockOf(k.of.(*model.Component), parent)
+				item.Snippet = true
 			}
 			return item
 		})
@@ -111,7 +112,8 @@ func (w *writer) placeable(parent *syntax.Node) iter.Seq2[int, *model.Component]
 // waitedFor returns the prefixes of some components that instances need and no instance exports.
 func (w *writer) waitedFor(list []*model.Component, there map[string]bool) map[string]bool {
 	// Only imports that one of the components can satisfy are relevant.
-	could, waited := map[string]bool{}, map[string]bool{}
+	could := map[string]bool{}
+	waited := map[string]bool{}
 	for _, c := range list {
 		for _, prefix := range bind.Prefixes(w.types, c) {
 			could[prefix] = true

@@ -79,7 +79,8 @@ func (p *page) simulations() []langquery.Lens {
 			out = append(out, lens)
 		}
 		if path := branchOf([]syntax.Node{n}).first; roots[path] {
-			lens.Title, lens.Arg = p.say("Simulate from here"), path
+			lens.Title = p.say("Simulate from here")
+			lens.Arg = path
 			out = append(out, lens)
 		}
 	}

@@ -61,7 +61,8 @@ func (p *page) typeSymbol(start int, n syntax.Node) langquery.Symbol {
 		Whole: Extent(start, n), Place: n.Name().Shift(start),
 	}
 	if n.Kind() == syntax.Facet {
-		s.Kind, s.Detail = langquery.KindFacet, p.say("facet")
+		s.Detail = p.say("facet")
+		s.Kind = langquery.KindFacet
 	}
 	for child := range n.Children() {
 		if child.Kind() == syntax.Property {

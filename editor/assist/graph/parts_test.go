@@ -34,7 +34,8 @@ func TestHints(t *testing.T) {
 	var b strings.Builder
 	g := snapshotOf(shop)
 	for _, file := range []string{mainGraph, software, instances} {
-		text, at := shop[file], 0
+		text := shop[file]
+		at := 0
 		fmt.Fprintf(&b, "=== %s\n", file)
 		for _, h := range language.Hints(g, file, source.Span{End: len(text)}) {
 			fmt.Fprintf(&b, "%s[%s]", text[at:h.At], h.Text)

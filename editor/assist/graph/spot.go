@@ -60,7 +60,8 @@ func (s *spot) descend(text string, nodes iter.Seq[syntax.Node]) {
 		case s.line.Start < span.Start:
 			return
 		case s.line.Start == span.Start && span.Len() > 0:
-			s.node, s.known = n, true
+			s.node = n
+			s.known = true
 			return
 		case s.line.Start >= span.End && !(span.End == len(text) && s.line.Start == span.End && unclosed(n)):
 			continue
@@ -93,13 +94,15 @@ func (s *spot) leftOpen(tree *syntax.Tree, base int) {
 	if before == nil {
 		return
 	}
-	n, open := before.Item(), unclosed(before.Item())
+	n := before.Item()
+	open := unclosed(before.Item())
 	for open {
 		s.around = append(s.around, n)
 		open = false
 		for child := range n.Children() {
 			if unclosed(child) {
-				n, open = child, true
+				n = child
+				open = true
 			}
 		}
 	}
@@ -155,7 +158,8 @@ type piece struct {
 // pieces splits a value at its commas. With quotes, commas in double quotes are text (DSL-18).
 func pieces(text string, value source.Span, quotes bool) []piece {
 	var out []piece
-	start, quoted := value.Start, false
+	start := value.Start
+	quoted := false
 	cut := func(end int) {
 		whole := source.Span{Start: start, End: end}
 		out = append(out, piece{whole, whole.Trim(text)})

@@ -79,9 +79,12 @@ func (w *writer) openings() {
 
 // newTypes offers new components and facets. A typed name becomes the name of the block.
 func (w *writer) newTypes() {
-	machine, component, facet := "Machine", "Component", "role"
+	machine := "Machine"
+	component := "Component"
+	facet := "role"
 	if w.typed != "" && w.free(w.typed) {
-		machine, component = w.typed, w.typed
+		machine = w.typed
+		component = w.typed
 	}
 	block := func(rank int, name, header, detail, doc string, lines ...string) {
 		w.offer(rank, name, nil, func(*writer, candidate) langquery.Item {
@@ -184,7 +187,8 @@ func makeMissing(want model.Want) func(*writer, candidate) langquery.Item {
 			if want == model.WantFacet {
 				line = "exports: ${1:variable};$0"
 			}
-			item.Text, item.Snippet = w.block(render.Escape(c.label), "\n", line), true
+			item.Text = w.block(render.Escape(c.label), "\n", line)
+			item.Snippet = true
 		}
 		return item
 	}
@@ -225,7 +229,8 @@ func (w *writer) fileItem(c candidate) langquery.Item {
 // importable returns the files of the same language below the root, relative to it. It leaves out this file, files that
 // are already imported, and names that cannot be written in an import.
 func (p *page) importable(but source.Span) []string {
-	root, ext := p.root(), ".graph"
+	root := p.root()
+	ext := ".graph"
 	if p.instances {
 		ext = ".instances"
 	}
@@ -241,7 +246,8 @@ func (p *page) importable(but source.Span) []string {
 	for _, name := range p.Result.All {
 		below, inside := strings.CutPrefix(name, root+"/")
 		if root == "." {
-			below, inside = name, true
+			below = name
+			inside = true
 		}
 		if inside && strings.EqualFold(path.Ext(name), ext) && !here[name] &&
 			!strings.ContainsAny(below, ";#\r\n") && below == syntax.Trim(below) {

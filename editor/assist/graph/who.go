@@ -81,7 +81,8 @@ func (p *page) instancesOf(wanted func(*model.Instance) bool, limit int) (paths 
 		for _, i := range list {
 			names = append(names, i.Name)
 			if wanted(i) {
-				if all++; len(paths) < limit {
+				all++
+				if len(paths) < limit {
 					paths = append(paths, "/"+strings.Join(names, "/"))
 				}
 			}

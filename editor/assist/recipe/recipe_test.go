@@ -280,7 +280,8 @@ func TestSamplesAreExplained(t *testing.T) {
 		for _, file := range g.Result.All {
 			if text, _ := g.Text(file); strings.HasSuffix(file, load.RecipeFile) && strings.Contains(text, "$port") {
 				h, _ := recipe.Settings{}.Hover(g, file, strings.Index(text, "$port")+2)
-				if told++; !strings.Contains(h.Markdown, "**port**") {
+				told++
+				if !strings.Contains(h.Markdown, "**port**") {
 					t.Errorf("%s: $port is %q", file, h.Markdown)
 				}
 			}

@@ -28,7 +28,8 @@ func TestServices(t *testing.T) {
 			fsys[name] = &fstest.MapFile{Data: []byte(text)}
 		}
 		g := langquery.Snapshot{Result: load.Dir(fsys, load.Options{}, nil), FS: fsys}
-		lang, at := assist.Of(c.file), strings.Index(c.text, "|")
+		lang := assist.Of(c.file)
+		at := strings.Index(c.text, "|")
 		items := lang.Complete(g, c.file, at).Items
 		if !slices.ContainsFunc(items, func(i langquery.Item) bool { return i.Label == c.offered }) {
 			t.Errorf("%s: %s is not offered", c.text, c.offered)

@@ -35,7 +35,8 @@ func At(text string, replace source.Span, at int) *Items {
 // Over changes the span that the next items replace.
 func (i *Items) Over(text string, replace source.Span, at int) {
 	next := At(text, replace, at)
-	i.Replace, i.Typed = next.Replace, next.Typed
+	i.Replace = next.Replace
+	i.Typed = next.Typed
 }
 
 // Add adds an item if it matches the typed text. Items with a lower rank come first.

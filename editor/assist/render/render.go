@@ -62,7 +62,8 @@ type Sheet struct {
 // Add adds a paragraph; an empty one is left out.
 func (s *Sheet) Add(text string) {
 	if text != "" {
-		s.parts, s.list = append(s.parts, text), false
+		s.parts = append(s.parts, text)
+		s.list = false
 	}
 }
 
@@ -72,7 +73,8 @@ func (s *Sheet) Item(text string) {
 		s.parts[len(s.parts)-1] += "\n- " + text
 		return
 	}
-	s.parts, s.list = append(s.parts, "- "+text), true
+	s.parts = append(s.parts, "- "+text)
+	s.list = true
 }
 
 // Fact adds a paragraph that begins with a bold word, unless there is nothing to say.
@@ -107,7 +109,8 @@ func Plain(snippet string) string {
 			b.WriteByte(snippet[i])
 		case c == '$' && i+1 < len(snippet) && snippet[i+1] == '{':
 			if n := strings.IndexAny(snippet[i:], ":}"); n >= 0 {
-				if i += n; snippet[i] == ':' {
+				i += n
+				if snippet[i] == ':' {
 					depth++
 				}
 			}

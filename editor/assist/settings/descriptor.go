@@ -168,7 +168,8 @@ func (s spot) exports(items *render.Items) {
 	here := map[string]bool{}
 	for _, e := range s.Result.App.Descriptor.Exports {
 		if !piece.Contains(e.Span.Start) {
-			taken[e.Alias], here[e.Variable] = true, true
+			taken[e.Alias] = true
+			here[e.Variable] = true
 		}
 	}
 	for _, export := range s.exported(taken) {

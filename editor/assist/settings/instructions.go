@@ -172,7 +172,8 @@ func (Instructions) Links(g langquery.Snapshot, file string) (links []langquery.
 	}
 	for _, e := range s.Entries {
 		from, _, _ := strings.Cut(e.Value, "->")
-		if from = strings.TrimSpace(from); slices.Contains(s.siblings(), from) {
+		from = strings.TrimSpace(from)
+		if slices.Contains(s.siblings(), from) {
 			links = append(links, langquery.Link{Span: e.Span(0, len(from)), Target: s.beside(from), Title: from})
 		}
 	}

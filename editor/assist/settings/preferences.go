@@ -16,7 +16,8 @@ func (Preferences) Complete(g langquery.Snapshot, file string, at int) langquery
 	if !ok {
 		return langquery.Completion{}
 	}
-	items, list := s.items(), keysFrom(targetkeys.Preferences)
+	items := s.items()
+	list := keysFrom(targetkeys.Preferences)
 	if s.inKey {
 		s.keys(items, list)
 	} else if k, known := find(list, s.entry.Key); known {

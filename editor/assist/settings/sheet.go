@@ -122,7 +122,8 @@ func (s *sheet) spotAt(at int) (spot, bool) {
 	if line.Kind == properties.Comment {
 		return found, false
 	}
-	found.entry, found.there = line.Entry, true
+	found.entry = line.Entry
+	found.there = true
 	e := line.Entry
 	switch {
 	case at < e.KeySpan.Start:

@@ -116,7 +116,8 @@ func (s *sheet) continuations(start string) (ends []string) {
 		return []string{"cap-add", "memory", "privileged", "tmpfs"}
 	}
 	for v := range strings.SplitSeq(list, ",") {
-		if v = strings.TrimSpace(v); v != "" {
+		v = strings.TrimSpace(v)
+		if v != "" {
 			ends = append(ends, v)
 		}
 	}

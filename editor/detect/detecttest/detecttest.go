@@ -52,13 +52,15 @@ func Fuzz(f *testing.F, languages ...detect.Language) {
 		if err != nil {
 			f.Fatal(err)
 		}
-		if archives = append(archives, archive); len(archive.Files) > 0 {
+		archives = append(archives, archive)
+		if len(archive.Files) > 0 {
 			f.Add(uint(n), uint(0), archive.Files[0].Data)
 		}
 	}
 	f.Fuzz(func(t *testing.T, project, file uint, data []byte) {
 		archive := *archives[project%uint(len(archives))]
-		if archive.Files = slices.Clone(archive.Files); len(archive.Files) > 0 {
+		archive.Files = slices.Clone(archive.Files)
+		if len(archive.Files) > 0 {
 			archive.Files[file%uint(len(archive.Files))].Data = data
 		}
 		if dockerfile, rest := describe(languages, &archive,

@@ -61,7 +61,8 @@ func Describe(p *detect.Project) *detect.Description {
 		if !slices.Contains(outputs, main) {
 			outputs = slices.Insert(outputs, 0, main)
 		}
-		d.Start, d.Worker = detect.Line("%s", path.Join(detect.AppDir, main.file)), chosen.serves == never
+		d.Start = detect.Line("%s", path.Join(detect.AppDir, main.file))
+		d.Worker = chosen.serves == never
 	}
 	proposeServices(p, w, d)
 	d.Stages = stages(p, w, v, outputs, runsGo)
@@ -180,7 +181,8 @@ func unknownProgram(p *detect.Project) string {
 
 // stages returns the stage that compiles and the one that runs. A command that calls go keeps the first one.
 func stages(p *detect.Project, w workspace, v version, outputs []output, runsGo bool) []detect.Stage {
-	flags, vendored := "", p.Has("vendor/modules.txt")
+	flags := ""
+	vendored := p.Has("vendor/modules.txt")
 	if !vendored && !w.isWorkspace && len(w.requires) > 0 && !p.Has("go.sum") {
 		p.Note(detect.Place{File: goMod},
 			"go.sum is missing, so the modules are not pinned to their content; run go mod tidy, and commit it")
@@ -213,7 +215,8 @@ func stages(p *detect.Project, w workspace, v version, outputs []output, runsGo 
 		p.Note(p.Find("Procfile", "go "),
 			"a command calls go, so the image keeps the compiler; for a small one, call %s",
 			outputs[0].file)
-		build.Name, build.Steps = "", append(build.Steps[:len(build.Steps)-1], detect.Run(compile...), bin)
+		build.Name = ""
+		build.Steps = append(build.Steps[:len(build.Steps)-1], detect.Run(compile...), bin)
 		return []detect.Stage{build}
 	}
 	return []detect.Stage{build, {From: v.debian(p.Debian).Image(), Fallback: []string{}, Steps: []detect.Step{

@@ -88,7 +88,8 @@ func (w *workspace) readModule(p *detect.Project, dir string) {
 func (w *workspace) add(p *detect.Project, name, sums string,
 	least *modfile.Go, toolchain *modfile.Toolchain, replaces []*modfile.Replace,
 ) {
-	if w.manifests = append(w.manifests, name); p.Has(sums) {
+	w.manifests = append(w.manifests, name)
+	if p.Has(sums) {
 		w.manifests = append(w.manifests, sums)
 	}
 	if least != nil {
@@ -110,7 +111,8 @@ func (w *workspace) add(p *detect.Project, name, sums string,
 // moduleDir returns the folder of a module that a line names, and adds a finding if the build will not have it.
 func moduleDir(p *detect.Project, file, named string, line *modfile.Line) (dir string, found bool) {
 	dir = path.Join(path.Dir(file), named)
-	if found = !path.IsAbs(named) && p.Has(path.Join(dir, goMod)); !found {
+	found = !path.IsAbs(named) && p.Has(path.Join(dir, goMod))
+	if !found {
 		p.Warn(placeOf(file, line), "%s is no module among the project's files, so the build lacks it; "+
 			"move it into the project, or run go mod vendor", named)
 	}
@@ -124,7 +126,8 @@ func placeOf(file string, line *modfile.Line) detect.Place {
 func failAt(p *detect.Project, name string, err error) {
 	at := detect.Place{File: name}
 	if list, is := errors.AsType[modfile.ErrorList](err); is && len(list) > 0 {
-		at.Line, err = list[0].Pos.Line, list[0].Err
+		at.Line = list[0].Pos.Line
+		err = list[0].Err
 	}
 	p.Fail(at, "go cannot read this: %v", err)
 }
@@ -178,7 +181,8 @@ func chooseVersion(p *detect.Project, w workspace) version {
 			minor, _ = strconv.Atoi(m[2]) // too large a number becomes the largest one
 			patch, _ = strconv.Atoi(m[3]) // it may be missing
 		}
-		if chosen = max(chosen, version(minor)); m == nil || m[1] != "1" || chosen > newest+2 || patch > highestPatch {
+		chosen = max(chosen, version(minor))
+		if m == nil || m[1] != "1" || chosen > newest+2 || patch > highestPatch {
 			p.Fail(d.at, "Go %s does not exist; name a version such as %s",
 				strings.TrimPrefix(d.text, "go"), usual.name())
 		}

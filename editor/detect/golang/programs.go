@@ -99,7 +99,8 @@ func (pr program) rank() (rank int) {
 		!sideFolder.MatchString(pr.dir), pr.serves == surely, pr.dir == ".",
 		serverName.MatchString(pr.name),
 	} {
-		if rank *= 2; sign {
+		rank *= 2
+		if sign {
 			rank++
 		}
 	}

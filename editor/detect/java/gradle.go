@@ -127,9 +127,12 @@ func (g *gradle) stage(built *module, java int) detect.Stage {
 		if g.major >= 9 || java > 21 {
 			major = 9
 		}
-		s.From, s.Fallback, line = fmt.Sprintf("gradle:%d-jdk%d", major, java), append(s.Fallback, "gradle"), "gradle"
+		s.From = fmt.Sprintf("gradle:%d-jdk%d", major, java)
+		s.Fallback = append(s.Fallback, "gradle")
+		line = "gradle"
 	}
-	if line += " -g /var/cache/gradle --no-daemon "; built != nil && built.dir != "." {
+	line += " -g /var/cache/gradle --no-daemon "
+	if built != nil && built.dir != "." {
 		line += detect.Line("-p %s ", built.dir)
 	}
 	s.Steps = compile("/var/cache/gradle", line+g.tasks(built))

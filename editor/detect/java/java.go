@@ -67,7 +67,8 @@ func describe(p *detect.Project) *detect.Description {
 	} else {
 		t = readGradle(p)
 	}
-	java, m := chooseVersion(p, t.versions()), chooseModule(p, t.modules())
+	java := chooseVersion(p, t.versions())
+	m := chooseModule(p, t.modules())
 	d := &detect.Description{Summary: []string{fmt.Sprint("Java ", java), t.name()}, Installs: true}
 	if m.framework.name != "" {
 		d.Summary = append(d.Summary, m.framework.name)
@@ -142,7 +143,8 @@ func tomcatStage(p *detect.Project, m module, java int) detect.Stage {
 		version = "9.0.117"
 	}
 	s := mavenBase(java)
-	s.Name, s.Steps = "tomcat", []detect.Step{detect.RunCached(mavenCache,
+	s.Name = "tomcat"
+	s.Steps = []detect.Step{detect.RunCached(mavenCache,
 		mvn+" dependency:3.8.1:copy -Dartifact=org.apache.tomcat:tomcat:"+version+":tar.gz -DoutputDirectory=/tmp",
 		"mkdir /opt/tomcat && cd /opt/tomcat && tar -xzf /tmp/tomcat-*.tar.gz --strip-components=1",
 		"rm -r webapps/* && ln -s "+detect.AppDir+"/app.war webapps/ROOT.war")}
@@ -174,7 +176,8 @@ func chooseModule(p *detect.Project, all []module) module {
 			strings.Contains(strings.Join(p.Commands(), " "), m.dir+"/"), serves(p, m, nil),
 			m.form != classes,
 		} {
-			if rank *= 2; sign {
+			rank *= 2
+			if sign {
 				rank++
 			}
 		}

@@ -84,11 +84,13 @@ func (m *maven) read(file string, in inherited) {
 		return
 	}
 	m.seen[file] = true
-	in.properties, in.dependencies = maps.Clone(in.properties), slices.Clone(in.dependencies)
+	in.properties = maps.Clone(in.properties)
+	in.dependencies = slices.Clone(in.dependencies)
 	for _, property := range own.Properties.All {
 		in.properties[property.XMLName.Local] = strings.TrimSpace(property.Value)
 	}
-	in.plugins, in.managed = slices.Concat(own.Plugins, in.plugins), slices.Concat(own.Managed, in.managed)
+	in.plugins = slices.Concat(own.Plugins, in.plugins)
+	in.managed = slices.Concat(own.Managed, in.managed)
 	in.hasParent = in.hasParent || file == pomFile && own.Parent != ""
 	in.springParent = in.springParent || own.Parent == "spring-boot-starter-parent"
 	for _, d := range own.Dependencies {
@@ -177,9 +179,11 @@ func (m *maven) module(file string, own pom, in inherited) module {
 	}
 	switch {
 	case in.packs("quarkus-maven-plugin", "build") || own.Packaging == "quarkus":
-		found.form, found.framework = quarkusApp, quarkus
+		found.form = quarkusApp
+		found.framework = quarkus
 	case found.mainClass != "" && in.packs("spring-boot-maven-plugin", "repackage"):
-		found.form, found.framework = archive, spring
+		found.form = archive
+		found.framework = spring
 	case own.Packaging == "war":
 		found.form = webArchive
 	case hasMain("maven-shade-plugin", "shade") ||
@@ -204,10 +208,12 @@ func (m *maven) stage(built *module, java int) detect.Stage {
 	if built != nil && built.dir != "." {
 		line += detect.Line(" -pl %s -am", built.dir)
 	}
-	if line += " package"; built != nil && built.form == classes && len(built.dependencies) > 0 {
+	line += " package"
+	if built != nil && built.form == classes && len(built.dependencies) > 0 {
 		line += " dependency:3.8.1:copy-dependencies -DincludeScope=runtime"
 	}
 	s := mavenBase(java)
-	s.Name, s.Steps = "build", compile(mavenCache, line)
+	s.Name = "build"
+	s.Steps = compile(mavenCache, line)
 	return s
 }

@@ -45,7 +45,8 @@ func chooseVersion(p *detect.Project, all []declared) int {
 		if m := versionText.FindStringSubmatch(d.text); m != nil {
 			version, _ = strconv.Atoi(m[1]) // too large a number becomes the largest one
 		}
-		if highest = max(highest, version); version == 0 || version > newest+2 {
+		highest = max(highest, version)
+		if version == 0 || version > newest+2 {
 			p.Fail(d.at, "Java %s does not exist; name a version such as 21", d.text)
 		}
 	}

@@ -164,9 +164,12 @@ func nitro(name, build string) framework {
 func (p *project) nuxt(m *manifest) framework {
 	f := nitro("Nuxt", "nuxt build")
 	if major, known := majorOf(m.all()["nuxt"]); known && major < 3 {
-		f.start, f.bundle = "nuxt start", ""
+		f.start = "nuxt start"
+		f.bundle = ""
 	} else if strings.Contains(m.Scripts["build"], " generate") {
-		f.start, f.bundle, f.site = "", "", pages(".output/public", "")
+		f.start = ""
+		f.bundle = ""
+		f.site = pages(".output/public", "")
 	}
 	f.variables = []string{"NUXT_TELEMETRY_DISABLED", "1"}
 	return f
@@ -214,9 +217,11 @@ func (p *project) svelteKit(m *manifest) framework {
 func (p *project) remix(m *manifest) framework {
 	f := framework{name: "Remix", build: "remix vite:build", start: "remix-serve build/server/index.js"}
 	if name, config := p.config(m, "vite.config"); name == "" {
-		f.build, f.start = "remix build", "remix-serve build/index.js"
+		f.build = "remix build"
+		f.start = "remix-serve build/index.js"
 	} else if option(config, "ssr") == "false" {
-		f.start, f.site = "", singlePage("build/client", "")
+		f.start = ""
+		f.site = singlePage("build/client", "")
 	}
 	return f
 }
@@ -268,7 +273,8 @@ func (p *project) angular(m *manifest) framework {
 		if project.ProjectType == "library" || build.Builder == "" {
 			continue
 		}
-		dir, browser := path.Join("dist", name), "browser"
+		dir := path.Join("dist", name)
+		browser := "browser"
 		switch output := build.Options.OutputPath.(type) {
 		case string:
 			dir = output

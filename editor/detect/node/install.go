@@ -52,10 +52,12 @@ func (p *project) planInstallation() (i installation) {
 			}
 			all := p.commands(m, m.Scripts[name])
 			if m != p.root || !removable || name == "preinstall" && !only(all, developerHook) {
-				i.sourceFirst, i.hooked = true, true
+				i.sourceFirst = true
+				i.hooked = true
 				continue
 			}
-			if i.removed = append(i.removed, name); !only(all, developerHook) && name != "prepublish" {
+			i.removed = append(i.removed, name)
+			if !only(all, developerHook) && name != "prepublish" {
 				i.later = append(i.later, p.runLine(name))
 				i.hooked = i.hooked || !only(all, developerHook, buildHook)
 			}
@@ -125,7 +127,8 @@ func (p *project) copyManifests() detect.Step {
 
 // install returns the steps that install dependencies. With sourceFirst they copy the source too.
 func (p *project) install(i installation, s scope) detect.Step {
-	files, remove := p.copyManifests(), ""
+	files := p.copyManifests()
+	remove := ""
 	if i.sourceFirst {
 		files = detect.Copy(".", ".")
 	}
@@ -187,7 +190,8 @@ var systemPackages = []struct {
 func (p *project) debianPackages() (run, build []string) {
 	for _, s := range systemPackages {
 		if m, _ := p.user(s.packages...); m != nil {
-			run, build = append(run, strings.Fields(s.run)...), append(build, strings.Fields(s.build)...)
+			run = append(run, strings.Fields(s.run)...)
+			build = append(build, strings.Fields(s.build)...)
 		}
 	}
 	return run, build

@@ -23,7 +23,8 @@ func (p *project) lockAgrees(pm manager) bool {
 	}
 	read := map[tool]func(string) locked{npm: p.npmLock, pnpm: p.pnpmLock, yarn: p.yarnLock}[pm.tool](pm.lock)
 	for _, m := range p.packages() {
-		want, have := m.all(), read(m)
+		want := m.all()
+		have := read(m)
 		for _, name := range slices.Sorted(maps.Keys(want)) {
 			if got, has := have[name]; !has || got != want[name] && !p.overridden(name) {
 				p.Note(p.at(m, name), "%s lacks %s %s, so versions may change with each build; run %s install, "+

@@ -62,7 +62,8 @@ func (p *project) chooseManager() manager {
 	m := manager{tool: t, lock: p.First(lockFiles[t]...)}
 	key := "packageManager"
 	if wanted == "" {
-		wanted, key = cmp.Or(p.root.Volta[string(t)], p.root.Engines[string(t)]), string(t)
+		wanted = cmp.Or(p.root.Volta[string(t)], p.root.Engines[string(t)])
+		key = string(t)
 	}
 	usual := p.usualMajor(m)
 	m.major = usual
@@ -107,7 +108,8 @@ func majorsFrom(first uint64) (majors []uint64) {
 func (p *project) declaredManager() (tool, string) {
 	name, wanted, _ := strings.Cut(p.root.PackageManager, "@")
 	if name == "" {
-		name, wanted = p.root.DevEngines.PackageManager.Name, p.root.DevEngines.PackageManager.Version
+		name = p.root.DevEngines.PackageManager.Name
+		wanted = p.root.DevEngines.PackageManager.Version
 	}
 	if name != "" && !slices.Contains(tools, tool(name)) {
 		p.Warn(p.at(p.root, "packageManager"), "%s is not supported, so Node builds and runs the project; "+

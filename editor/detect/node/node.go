@@ -74,7 +74,8 @@ func (p *project) describeSite(site *static.Site) *detect.Description {
 	if site.Dir == ".." || strings.HasPrefix(site.Dir, "../") {
 		p.Fail(detect.Place{File: p.app.file}, "the build writes to %s, which is outside of the project", site.Dir)
 	}
-	i, lines := p.planInstallation(), p.buildLines(nil)
+	i := p.planInstallation()
+	lines := p.buildLines(nil)
 	if site.Dir == "." && !strings.Contains(p.Code("index.html"), "node_modules/") {
 		lines = append(lines, detect.Line("rm -rf %s", path.Join(detect.AppDir, "node_modules")))
 	}
@@ -91,7 +92,8 @@ func (p *project) describeProgram() *detect.Description {
 		start := p.commands(p.root, relative(cmp.Or(p.Start, d.Start)))
 		d.Release = p.releaseLine(start)
 		lines = []string{cmp.Or(p.Start, d.Start), d.Release}
-		if d.Worker = p.Start == "" && len(start) > 0 && p.isWorker(start[len(start)-1]); d.Worker {
+		d.Worker = p.Start == "" && len(start) > 0 && p.isWorker(start[len(start)-1])
+		if d.Worker {
 			p.Note(detect.Place{File: p.app.file}, "nothing seems to listen, so the program runs as a worker; "+
 				"if it serves HTTP, add a Procfile with the line: web: %s", d.Start)
 		}
@@ -99,7 +101,8 @@ func (p *project) describeProgram() *detect.Description {
 		d.Release = p.releaseLine(p.commands(p.root, strings.Join(lines, ";")))
 	}
 	if setup := p.setupLine(); setup != "" && d.Release == "" && len(d.Needs) == 0 {
-		d.Setup, lines = setup, append(lines, setup)
+		d.Setup = setup
+		lines = append(lines, setup)
 	}
 	var commands []command
 	for _, line := range lines {
@@ -158,7 +161,8 @@ func (p *project) buildLines(commands []command) (lines []string) {
 	dir := "."
 	add := func(m *manifest, line string) {
 		if m.dir != dir {
-			dir, line = m.dir, detect.Line("cd %s && ", path.Join(detect.AppDir, m.dir))+line
+			dir = m.dir
+			line = detect.Line("cd %s && ", path.Join(detect.AppDir, m.dir)) + line
 		}
 		lines = append(lines, line)
 	}

@@ -166,7 +166,8 @@ func (p *project) inlineLast(m *manifest, chain []string, depth int) string {
 		*last = rest
 	}
 	if in, script, plain := p.call(m, strings.Fields(*last)); plain {
-		if *last = p.inline(in, script, depth-1); in != m {
+		*last = p.inline(in, script, depth-1)
+		if in != m {
 			*last = detect.Line("cd %s && ", path.Join(detect.AppDir, in.dir)) + *last
 		}
 	}

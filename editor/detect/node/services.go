@@ -82,7 +82,8 @@ func (p *project) addServices(d *detect.Description) {
 		d.Variables = map[detect.Service]map[string]string{service: variables}
 	} else if provider == "sqlite" && len(variables) > 0 {
 		dir := path.Join(path.Dir(schema), "data")
-		d.Data, d.Env = []string{dir + "/"}, map[string]string{}
+		d.Data = []string{dir + "/"}
+		d.Env = map[string]string{}
 		for name := range variables {
 			d.Env[name] = "file:" + path.Join(detect.AppDir, dir, "app.db")
 		}

@@ -29,7 +29,8 @@ func (p *project) stage(name string, installs bool, steps ...detect.Step) detect
 	var global, dirs []string
 	for _, name := range []string{p.manager.install, p.framework.program} {
 		if name != "" {
-			global, dirs = append(global, name), []string{prefix + "/bin"}
+			global = append(global, name)
+			dirs = []string{prefix + "/bin"}
 		}
 	}
 	for _, m := range slices.Compact([]*manifest{p.app, p.root}) {
@@ -120,7 +121,9 @@ func (p *project) programStages(lines []string, commands []command, build []stri
 	if builds {
 		build = append(build, p.cleanLine(false))
 	}
-	switch install, source := p.install(i, s), p.build(i, build); {
+	install := p.install(i, s)
+	source := p.build(i, build)
+	switch {
 	case !p.needsTools():
 		return []detect.Stage{p.stage("", true, install, source, env)}
 	case builds || i.sourceFirst:

@@ -54,7 +54,8 @@ func (p *project) lastCommand(m *manifest) command {
 
 // chooseApp sets the package that runs, and the one whose scripts build and start it.
 func (p *project) chooseApp() {
-	p.app, p.entry = p.root, p.root
+	p.app = p.root
+	p.entry = p.root
 	last := p.lastCommand(p.root)
 	runner := len(last.words) > 0 && slices.Contains(taskRunners, last.words[0])
 	if p.App == "" && (len(p.Commands()) > 0 || len(last.words) > 0 && !runner) {
@@ -78,7 +79,8 @@ func (p *project) chooseApp() {
 	}
 	// Nx has the frameworks of all applications among the dependencies of the root.
 	own := p.frameworkOf(p.root).name != "" && !p.Has("nx.json")
-	if apps = append(apps, examples...); len(apps) > 0 && (p.App != "" || !own) {
+	apps = append(apps, examples...)
+	if len(apps) > 0 && (p.App != "" || !own) {
 		p.app = p.manifestIn(p.ChooseApp(detect.Place{File: p.root.file}, apps))
 		p.entry = p.app
 	}
@@ -117,7 +119,8 @@ func (p *project) site() *static.Site {
 	if root, _ := static.Root(p.Project); root != "" && p.buildScript(p.root) != "" {
 		return &static.Site{Dir: root}
 	}
-	dir, main := static.Folder(p.Project), p.mainFile(p.app)
+	dir := static.Folder(p.Project)
+	main := p.mainFile(p.app)
 	// The main file is a program unless the page loads it.
 	program := main != "" && !strings.Contains(p.Code(path.Join(dir, "index.html")), path.Base(main)) &&
 		(len(p.app.Dependencies) > 0 || listens.MatchString(p.Code(main)))
@@ -135,7 +138,8 @@ var buildFolder = regexp.MustCompile(`(^|/)(dist|build|out|public|_site)(/|$)`)
 
 // startLine returns the line that starts the program, from the root of the project; "" if it is not known.
 func (p *project) startLine() string {
-	last, f := p.lastCommand(p.entry), p.framework
+	last := p.lastCommand(p.entry)
+	f := p.framework
 	forDevelopers := developmentServer.MatchString(last.String())
 	switch script := p.entry.Scripts["start"]; {
 	case (script == "" || forDevelopers) && f.script != "":
@@ -147,7 +151,8 @@ func (p *project) startLine() string {
 	case script != "":
 		return inFolder(p.entry, p.direct(p.entry, "start"))
 	}
-	main, other := p.mainFile(p.app), firstKey(p.entry.Scripts, otherStarts)
+	main := p.mainFile(p.app)
+	other := firstKey(p.entry.Scripts, otherStarts)
 	if line := p.unwatched(p.entry.Scripts[other]); line != "" {
 		return line
 	} else if main == "" && other != "" {

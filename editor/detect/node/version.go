@@ -106,7 +106,8 @@ func (p *project) chooseVersion() version {
 			continue
 		}
 		v := version{major: max(major, oldestMajor)}
-		v.tag, v.legacySSL = strconv.FormatUint(v.major, 10), age <= 16 && major > 16
+		v.tag = strconv.FormatUint(v.major, 10)
+		v.legacySSL = age <= 16 && major > 16
 		exact, err := semver.StrictNewVersion(strings.TrimLeft(wanted, "=v"))
 		switch {
 		case major < oldestMajor:
@@ -132,16 +133,24 @@ var engineStrict = regexp.MustCompile(`(?m)^(engine-strict\s*=|engineStrict:)\s*
 // the usual version.
 func (p *project) oldPin() (pin i18n.Text, node uint64, at detect.Place) {
 	// npm 7 of 2020 rewrites that format. Libraries of that time call functions that Node 22 and 23 have removed.
-	if node = preferred[0]; strings.Contains(p.Text("package-lock.json"), `"lockfileVersion": 1,`) {
-		pin, node, at = "the lock file", 20, p.Find("package-lock.json", "lockfileVersion")
+	node = preferred[0]
+	if strings.Contains(p.Text("package-lock.json"), `"lockfileVersion": 1,`) {
+		pin = "the lock file"
+		node = 20
+		at = p.Find("package-lock.json", "lockfileVersion")
 	} else if p.hasCommittedPackages() &&
 		p.First("node_modules/.package-lock.json", "yarn.lock", "pnpm-lock.yaml") == "" {
-		pin, node, at = i18n.Raw("node_modules"), 20, detect.Place{File: p.root.file} // npm 7 writes that hidden file
+		// npm 7 writes that hidden file
+		pin = i18n.Raw("node_modules")
+		node = 20
+		at = detect.Place{File: p.root.file}
 	}
 	for _, old := range oldPins {
 		for _, m := range []*manifest{p.app, p.root} {
 			if major, known := majorOf(m.all()[old.name]); known && major <= old.upTo && old.node < node {
-				pin, node, at = i18n.Textf("%s %d", old.name, major), old.node, p.at(m, old.name)
+				pin = i18n.Textf("%s %d", old.name, major)
+				node = old.node
+				at = p.at(m, old.name)
 			}
 		}
 	}

@@ -68,7 +68,8 @@ func findExtensions(p *detect.Project, c composer, d *detect.Description) map[st
 	}
 	for _, name := range slices.Sorted(maps.Keys(c.manifest.Require)) {
 		short, isExtension := strings.CutPrefix(strings.ToLower(name), "ext-")
-		if propose(short, p.Find(manifestFile, `"`+name+`"`)); isExtension {
+		propose(short, p.Find(manifestFile, `"`+name+`"`))
+		if isExtension {
 			wanted[short] = p.Find(manifestFile, `"`+name+`"`)
 		}
 	}
@@ -121,12 +122,14 @@ func installExtensions(p *detect.Project, wanted map[string]detect.Place, versio
 		case !slices.Contains(builtIn, name):
 			p.Warn(wanted[name], "the extension %s is not known; install it in the Dockerfile", name)
 		}
-		if headers = append(headers, strings.Fields(e.headers)...); e.debian != "" {
+		headers = append(headers, strings.Fields(e.headers)...)
+		if e.debian != "" {
 			debian = append(debian, "php-"+e.debian)
 		}
 	}
 	if withComposer {
-		headers, debian = append(headers, "git", "unzip"), append(debian, "composer", "git", "unzip")
+		headers = append(headers, "git", "unzip")
+		debian = append(debian, "composer", "git", "unzip")
 	}
 	if len(headers) > 0 {
 		lines = []string{

@@ -82,7 +82,8 @@ func documentRoot(p *detect.Project) (root string, serves bool) {
 			p.Note(at,
 				"Apache serves the folder, without the files that this line names; its settings are in the Dockerfile")
 		}
-		if root = path.Clean(strings.Trim(m[3], `"'`)); root != "." && !p.HasDir(root) {
+		root = path.Clean(strings.Trim(m[3], `"'`))
+		if root != "." && !p.HasDir(root) {
 			p.Fail(at, "the folder %s does not exist, or git ignores it", root)
 		}
 		p.Processes[detect.WebProcess] = strings.Replace(line, m[0], apache, 1)
@@ -128,9 +129,11 @@ var (
 )
 
 func describeLaravel(p *detect.Project, d *detect.Description) framework {
-	d.Summary, d.Release = append(d.Summary, "Laravel"), "php artisan migrate --force"
+	d.Summary = append(d.Summary, "Laravel")
+	d.Release = "php artisan migrate --force"
 	// The key must have 32 bytes, and a secret has 26.
-	d.Env, d.Data = map[string]string{"APP_KEY": detect.Secret + "000000"}, []string{"storage/app/"}
+	d.Env = map[string]string{"APP_KEY": detect.Secret + "000000"}
+	d.Data = []string{"storage/app/"}
 	f := framework{
 		env:   []string{"APP_ENV", "production", "LOG_CHANNEL", "stderr"},
 		build: []string{"php artisan storage:link"},
@@ -140,8 +143,8 @@ func describeLaravel(p *detect.Project, d *detect.Description) framework {
 			if service, known := schemes[m[1]+m[2]]; known {
 				d.Need(service, m[1]+m[2], p.Find(name, m[0]))
 			} else {
-				d.Data, f.build = append(d.Data, "database/database.sqlite"),
-					append(f.build, "touch database/database.sqlite")
+				d.Data = append(d.Data, "database/database.sqlite")
+				f.build = append(f.build, "touch database/database.sqlite")
 			}
 			break
 		}
@@ -159,12 +162,14 @@ func describeLaravel(p *detect.Project, d *detect.Description) framework {
 		detect.PostgreSQL: parts, detect.MariaDB: maps.Clone(parts),
 		detect.Redis: redis,
 	}
-	d.Variables[detect.PostgreSQL]["DB_CONNECTION"], d.Variables[detect.MariaDB]["DB_CONNECTION"] = "pgsql", "mysql"
+	d.Variables[detect.PostgreSQL]["DB_CONNECTION"] = "pgsql"
+	d.Variables[detect.MariaDB]["DB_CONNECTION"] = "mysql"
 	return f
 }
 
 func describeSymfony(p *detect.Project, c composer, d *detect.Description) framework {
-	d.Summary, d.Env = append(d.Summary, "Symfony"), map[string]string{"APP_SECRET": detect.Secret}
+	d.Summary = append(d.Summary, "Symfony")
+	d.Env = map[string]string{"APP_SECRET": detect.Secret}
 	if c.requires("doctrine/doctrine-migrations-bundle") {
 		d.Release = "php bin/console doctrine:migrations:migrate --no-interaction --allow-no-migration"
 	}
@@ -176,7 +181,8 @@ func describeSymfony(p *detect.Project, c composer, d *detect.Description) frame
 		}
 	}
 	f := framework{env: []string{"APP_ENV", "prod"}}
-	if d.KeepsDotenv = p.Has(".env"); !d.KeepsDotenv { // its runtime refuses to start without that file
+	d.KeepsDotenv = p.Has(".env")
+	if !d.KeepsDotenv { // its runtime refuses to start without that file
 		f.env = append(f.env, "APP_RUNTIME_OPTIONS", `{"disable_dotenv":true}`)
 	}
 	if p.Has("importmap.php") {

@@ -97,7 +97,9 @@ func (p *project) allowHosts(settings []detect.Match) {
 		slices.ContainsFunc(settings, func(m detect.Match) bool { return loopback.MatchString(m.Groups[1]) }) {
 		return
 	}
-	switch at, value := settings[0].At, settings[0].Groups[1]; {
+	at := settings[0].At
+	value := settings[0].Groups[1]
+	switch {
 	case hostsVariable.MatchString(value):
 		hosts := "127.0.0.1,localhost"
 		if strings.Contains(value, "split(") && !strings.Contains(value, `",")`) && !strings.Contains(value, "',')") {
@@ -128,7 +130,9 @@ var demanded = regexp.MustCompile(`(?:environ\[|getenv\(|environ\.get\(|\benv(?:
 func manageInBuild(manage string, reads []detect.Match) string {
 	var variables []string
 	for _, m := range reads {
-		name, value := m.Groups[1], "1" // it is a text, a number, a boolean and a list
+		// it is a text, a number, a boolean and a list
+		name := m.Groups[1]
+		value := "1"
 		optional := strings.Contains(m.Groups[0], "get")
 		switch {
 		case !strings.Contains(m.At.File, "settings") || optional && !strings.Contains(name, "SECRET_KEY"):

@@ -50,7 +50,8 @@ func (p *project) guessLibraries() {
 		case p.Has(module+".py") || p.HasDir(module) || p.Has(beside+".py") || p.HasDir(beside):
 		case slices.Contains(standard, module) || slices.Contains(unknown, module):
 		case at < 0:
-			if unknown = append(unknown, module); len(unknown) == 1 {
+			unknown = append(unknown, module)
+			if len(unknown) == 1 {
 				first = m.At
 			}
 		default:
@@ -65,7 +66,8 @@ func (p *project) guessLibraries() {
 			p.added = append(p.added, library)
 		}
 	}
-	if slices.Sort(p.added); len(p.added) > 0 {
+	slices.Sort(p.added)
+	if len(p.added) > 0 {
 		p.Note(p.libraries[0].at, "no file lists the libraries, so the newest versions are installed of: %s; "+
 			"list them in requirements.txt", strings.Join(p.added, ", "))
 	}

@@ -73,7 +73,10 @@ func (p *project) usePip(file string) {
 	var r requirements
 	p.readRequirements(file, &r)
 	i := &p.installer
-	i.name, i.files, i.needsSource, i.lines = "pip", r.files, r.local, []string{createVenv}
+	i.name = "pip"
+	i.files = r.files
+	i.needsSource = r.local
+	i.lines = []string{createVenv}
 	for _, name := range r.files {
 		var script []string
 		for _, at := range r.skipped {
@@ -94,14 +97,19 @@ func (p *project) usePip(file string) {
 func (p *project) useUV(m manifest) {
 	p.declareAll(m)
 	local := p.readLock("uv.lock")
-	i, tool := &p.installer, "uv"
+	i := &p.installer
+	tool := "uv"
 	if version, _ := p.Declared(nil, "uv"); fullVersion.MatchString(version) {
 		tool += "==" + version
 	}
-	i.name, i.tool, i.files, i.add = "uv", installTool(tool), []string{pyproject}, "uv pip install --no-cache"
+	i.name = "uv"
+	i.tool = installTool(tool)
+	i.files = []string{pyproject}
+	i.add = "uv pip install --no-cache"
 	sync := "uv sync --no-cache --no-dev --python python --no-python-downloads"
 	if p.Has("uv.lock") {
-		if i.files = append(i.files, "uv.lock"); !i.stale {
+		i.files = append(i.files, "uv.lock")
+		if !i.stale {
 			sync += " --frozen"
 		}
 	}
@@ -109,7 +117,8 @@ func (p *project) useUV(m manifest) {
 	frozen := strings.HasSuffix(sync, "--frozen")
 	i.needsSource = local ||
 		!frozen && (len(m.Project.Dynamic) > 0 || uv != nil && (uv.Workspace != nil || len(uv.Sources) > 0))
-	if i.lines = []string{sync + " --no-install-project"}; m.BuildSystem != nil || uv != nil && uv.Package {
+	i.lines = []string{sync + " --no-install-project"}
+	if m.BuildSystem != nil || uv != nil && uv.Package {
 		i.own = sync + " --inexact"
 	} else if len(m.Project.Dependencies)+len(m.Project.Dynamic) == 0 {
 		i.lines = []string{createVenv}
@@ -121,13 +130,15 @@ func (p *project) usePoetry(m manifest) {
 	p.declareAll(m)
 	local := p.readLock("poetry.lock")
 	i := &p.installer
-	i.name, i.tool, i.files, i.lines = "Poetry", installTool("poetry"),
-		[]string{pyproject}, []string{"python -m venv .venv"}
+	i.name = "Poetry"
+	i.tool = installTool("poetry")
+	i.files = []string{pyproject}
+	i.lines = []string{"python -m venv .venv"}
 	install := "poetry install --no-cache --only main --no-root"
 	if p.Has("poetry.lock") {
 		// Poetry refuses a lock file whose hash is not that of the manifest. Locking again keeps the versions that fit.
-		i.files, install = append(i.files, "poetry.lock"),
-			fmt.Sprintf("{ %s || { poetry lock --no-cache && %[1]s; }; }", install)
+		i.files = append(i.files, "poetry.lock")
+		install = fmt.Sprintf("{ %s || { poetry lock --no-cache && %[1]s; }; }", install)
 	}
 	i.lines = append(i.lines, install)
 	i.needsSource = local ||
@@ -166,7 +177,9 @@ func (p *project) usePipenv() {
 		Default map[string]struct{ Version string }
 	}
 	i := &p.installer
-	i.name, i.tool, i.files = "Pipenv", installTool("pipenv"), []string{pipfile}
+	i.name = "Pipenv"
+	i.tool = installTool("pipenv")
+	i.files = []string{pipfile}
 	i.needsSource = slices.ContainsFunc(p.libraries, func(l library) bool {
 		return strings.Contains(l.extras, `"path"`)
 	})
@@ -190,7 +203,8 @@ func (p *project) usePipenv() {
 	for _, name := range slices.Sorted(maps.Keys(lock.Default)) {
 		p.lock("Pipfile.lock", name, strings.TrimPrefix(lock.Default[name].Version, "=="))
 	}
-	i.files, i.lines = append(i.files, "Pipfile.lock"), append(i.lines, "PIP_NO_CACHE_DIR=1 pipenv sync")
+	i.files = append(i.files, "Pipfile.lock")
+	i.lines = append(i.lines, "PIP_NO_CACHE_DIR=1 pipenv sync")
 }
 
 var (
@@ -202,7 +216,8 @@ var (
 func (p *project) usePackage(m manifest) {
 	p.declareAll(m)
 	i := &p.installer
-	i.name, i.lines = "pip", []string{createVenv}
+	i.name = "pip"
+	i.lines = []string{createVenv}
 	if list := installRequires.FindStringSubmatch(p.Text("setup.py")); list != nil {
 		for _, item := range quotedText.FindAllStringSubmatch(list[1], -1) {
 			p.declare(item[1]+item[2], p.Find("setup.py", item[0]))

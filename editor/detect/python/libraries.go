@@ -33,11 +33,13 @@ var native = []struct{ library, build, run string }{
 func (p *project) systemPackages() (build, run []string) {
 	for _, n := range native {
 		if p.uses(n.library) {
-			build, run = append(build, strings.Fields(n.build)...), append(run, strings.Fields(n.run)...)
+			build = append(build, strings.Fields(n.build)...)
+			run = append(run, strings.Fields(n.run)...)
 		}
 	}
 	if l := p.library("psycopg"); l != nil && !strings.Contains(l.extras, "binary") && !p.uses("psycopg-binary") {
-		if run = append(run, "libpq5"); compiledExtra.MatchString(l.extras) {
+		run = append(run, "libpq5")
+		if compiledExtra.MatchString(l.extras) {
 			build = append(build, "libpq-dev")
 		}
 	}
@@ -45,7 +47,8 @@ func (p *project) systemPackages() (build, run []string) {
 	if preferred, old := p.versionOfPins(); old != nil && preferred <= p.version.minor {
 		build = append(build, "g++")
 		if old.name == "psycopg2-binary" && preferred < p.version.minor {
-			build, run = append(build, "libpq-dev"), append(run, "libpq5")
+			build = append(build, "libpq-dev")
+			run = append(run, "libpq5")
 		}
 	}
 	if len(build) > 0 {
@@ -74,7 +77,10 @@ func (p *project) addMissing() {
 	}
 	// Since Python 3.12 nothing brings pkg_resources, and setuptools 82 has dropped it. Old Flask finds its plug-ins
 	// with it.
-	older := func(name, release string) bool { l := p.library(name); return l != nil && before(l.pin, release) }
+	older := func(name, release string) bool {
+		l := p.library(name)
+		return l != nil && before(l.pin, release)
+	}
 	plugins := older("flask", "2.1") && p.uses("flask-migrate")
 	if !p.uses("setuptools") && (older("gunicorn", "20.1") || plugins || len(p.Search(resourcesImport, ".py")) > 0) {
 		p.added = append(p.added, "setuptools<81")

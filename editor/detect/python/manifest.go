@@ -139,7 +139,8 @@ func (p *project) declareTable(file string, table map[string]any) {
 		value, _ := json.Marshal(table[name]) // it only has to show the extras and the source
 		if name != "python" && p.declare(name+" ; ", p.Find(file, "\n"+name)) {
 			l := &p.libraries[len(p.libraries)-1]
-			l.extras, l.at.Line = string(value), l.at.Line+min(l.at.Line, 1)
+			l.extras = string(value)
+			l.at.Line += min(l.at.Line, 1)
 			if pin := pinned.FindSubmatch(value); pin != nil {
 				l.pin = string(pin[1])
 			}
@@ -212,7 +213,8 @@ func (p *project) readRequirements(file string, r *requirements) {
 				p.Fail(at, "%s does not exist, or git ignores it", other)
 			}
 			before := len(p.libraries)
-			if p.readRequirements(other, r); strings.Contains(m[1], "-c") {
+			p.readRequirements(other, r)
+			if strings.Contains(m[1], "-c") {
 				p.libraries = p.libraries[:before]
 			}
 		case strings.Contains(line, "file:///"):

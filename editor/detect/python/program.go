@@ -135,7 +135,8 @@ func (p *project) findApplication() bool {
 	if at := mainGuard.FindStringIndex(script); at != nil && setsUp.MatchString(script[at[1]:]) &&
 		runsItself.MatchString(script[at[1]:]) ||
 		unguardedRun.MatchString(script) {
-		if p.d.Start = detect.Line("python %s", file); p.Start == "" && len(p.Processes) == 0 {
+		p.d.Start = detect.Line("python %s", file)
+		if p.Start == "" && len(p.Processes) == 0 {
 			p.Note(detect.Place{File: file},
 				"it runs as a script, with the server that it starts itself, because an import would "+
 					"skip its setup; to choose another: roboconf init --start COMMAND")

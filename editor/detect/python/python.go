@@ -91,7 +91,8 @@ func (p *project) stages() []detect.Stage {
 		return []detect.Stage{base}
 	}
 	builder := base
-	builder.Name, builder.Fallback = "build", append(slices.Clone(base.Fallback), "python3-dev")
+	builder.Name = "build"
+	builder.Fallback = append(slices.Clone(base.Fallback), "python3-dev")
 	builder.Steps = []detect.Step{compileLibrary, detect.Apt(build...), user, install}
 	const home = "/home/" + detect.AppUser
 	base.Steps = []detect.Step{compileLibrary, detect.Apt(run...), user, detect.CopyFrom("build", home, home)}

@@ -37,7 +37,8 @@ func (p *project) findTables(file, object, creator string) {
 	case strings.Contains(code, "create_all(") && !strings.Contains(code, ".command(") && (len(p.Commands()) == 0 ||
 		strings.Contains(mainGuard.Split(code, 2)[0], "create_all(")), unguardedRun.MatchString(code):
 	case p.uses("flask-sqlalchemy") && len(p.Search(alchemyModel, ".py")) > 0:
-		p.d.Release, p.createsTables = detect.Line("python %s %s", tablesScript, app), true
+		p.d.Release = detect.Line("python %s %s", tablesScript, app)
+		p.createsTables = true
 	default:
 		scripts := p.Glob("*.py")
 		if found := p.Search(setupCommand, ".py"); len(found) > 0 {
@@ -83,7 +84,8 @@ func (p *project) migrateDjango(manage string, models []detect.Match) string {
 		}
 		installed := regexp.MustCompile(`_APPS\s*\+?=\s*[\[(][^\]]*\n[^#\n\]]*["'.]` + name + `(\.apps\.\w+)?["']`)
 		if len(p.Search(installed, ".py")) > 0 && !strings.Contains(p.Code(m.At.File), "abstract = True") {
-			apps, first = append(apps, name), cmp.Or(first, dir+"/migrations/0001_initial.py")
+			apps = append(apps, name)
+			first = cmp.Or(first, dir+"/migrations/0001_initial.py")
 			p.Note(m.At, "%s has no migrations; commit them before you change its models: python %s makemigrations",
 				name, manage)
 		}

@@ -77,7 +77,8 @@ func (p *project) chooseInRange(m manifest) {
 			allowed, oldest, newest)
 		return
 	}
-	if p.version = (version{3, candidates[at]}); old != nil && p.version.minor < usual {
+	p.version = (version{3, candidates[at]})
+	if old != nil && p.version.minor < usual {
 		p.Note(old.at,
 			"no version of Python is declared, and %s %s is of the age of %s; to choose, write it into .python-version",
 			old.name, old.pin, p.version)
@@ -187,7 +188,8 @@ func (p *project) versionOfPins() (minor int, old *library) {
 		if l.name == "django" && before(l.pin, "1.11.17") { // the first release for Python 3.7 (its release notes)
 			return oldest, &p.libraries[n]
 		} else if at >= 0 && first+at-1 < minor && !strings.Contains(p.LineAt(l.at), "python_version") {
-			minor, old = first+at-1, &p.libraries[n]
+			minor = first + at - 1
+			old = &p.libraries[n]
 		}
 	}
 	return minor, old

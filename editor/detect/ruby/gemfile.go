@@ -90,7 +90,8 @@ func chooseVersion(p *detect.Project) string {
 	}
 	wanted := "*"
 	if m := rubyLine.FindStringSubmatch(p.Text(gemfile)); m != nil {
-		wanted, at = strings.Trim(strings.NewReplacer(`"`, "", "'", "").Replace(m[1]), " \t,"), p.Find(gemfile, m[0])
+		wanted = strings.Trim(strings.NewReplacer(`"`, "", "'", "").Replace(m[1]), " \t,")
+		at = p.Find(gemfile, m[0])
 	} else if rubyFile.MatchString(p.Text(gemfile)) && text != "" {
 		wanted = text
 	}
@@ -131,7 +132,8 @@ func (b bundle) packages(p *detect.Project) (build, run []string) {
 	build = []string{"build-essential", "git", "libyaml-dev", "pkg-config"}
 	for _, l := range libraries {
 		if b.has(l.gem) {
-			build, run = append(build, strings.Fields(l.build)...), append(run, strings.Fields(l.run)...)
+			build = append(build, strings.Fields(l.build)...)
+			run = append(run, strings.Fields(l.run)...)
 		}
 	}
 	if b.has("execjs") && !b.has("mini_racer") { // it looks for a runtime whenever it is loaded

@@ -30,11 +30,13 @@ func enabled(p *detect.Project, option string) (at detect.Place, found bool) {
 // describeRails fills a description, and returns what compiles the assets. Rails is called through Bundler, because
 // bin/rails often lacks its mode.
 func describeRails(p *detect.Project, b bundle, d *detect.Description) (assets detect.Assets, compile detect.Step) {
-	d.Summary, d.Start = append(d.Summary, "Rails"), "bundle exec rails server -b 0.0.0.0 -p $PORT"
+	d.Summary = append(d.Summary, "Rails")
+	d.Start = "bundle exec rails server -b 0.0.0.0 -p $PORT"
 	d.Env = map[string]string{"SECRET_KEY_BASE": detect.Secret}
 	if major, _, _ := strings.Cut(b.locked["railties"], "."); p.HasDir("db") || p.Has(databases) {
 		// db:prepare came with Rails 6. It loads the schema and the seeds into a new database.
-		if d.Release = "bundle exec rake db:prepare"; len(major) == 1 && major < "6" {
+		d.Release = "bundle exec rake db:prepare"
+		if len(major) == 1 && major < "6" {
 			d.Release = "bundle exec rake db:migrate"
 		}
 	}
@@ -45,7 +47,8 @@ func describeRails(p *detect.Project, b bundle, d *detect.Description) (assets d
 	var precompile string
 	if _, isAPI := enabled(p, "api_only"); !isAPI &&
 		b.has("propshaft", "sprockets-rails", "webpacker", "shakapacker", "vite_rails") {
-		assets, precompile = p.Assets(false), "SECRET_KEY_BASE=unused bundle exec rake assets:precompile"
+		assets = p.Assets(false)
+		precompile = "SECRET_KEY_BASE=unused bundle exec rake assets:precompile"
 	}
 	return assets, detect.Run("mkdir -p log tmp/pids", precompile)
 }

@@ -18,7 +18,8 @@ var Language = detect.Language{
 const gemHome = "/home/" + detect.AppUser + "/gems"
 
 func describe(p *detect.Project) *detect.Description {
-	b, version := readBundle(p), chooseVersion(p)
+	b := readBundle(p)
+	version := chooseVersion(p)
 	d := &detect.Description{Summary: []string{"Ruby " + version, "Bundler"}, Installs: true, Port: 3000}
 	env := []string{"RACK_ENV", "production", "APP_ENV", "production"}
 	var assets detect.Assets
@@ -81,15 +82,17 @@ func findStart(p *detect.Project, b bundle, d *detect.Description) {
 		at := slices.IndexFunc(servers, func(s struct{ gem, line string }) bool {
 			return s.gem == "rack" || b.names(s.gem)
 		})
-		d.Summary, d.Start = append(d.Summary, "Rack"), "bundle exec "+servers[at].line
+		d.Summary = append(d.Summary, "Rack")
+		d.Start = "bundle exec " + servers[at].line
 		if servers[at].gem == "rack" && !b.has("webrick", "rackup") {
 			p.Warn(detect.Place{File: gemfile}, "no gem serves config.ru; run: bundle add puma")
 		}
 	case len(sinatra) > 0: // in production it listens on all addresses, and reads PORT
-		d.Summary, d.Start = append(d.Summary, "Sinatra"), detect.Line("bundle exec ruby %s", sinatra[0].At.File)
+		d.Summary = append(d.Summary, "Sinatra")
+		d.Start = detect.Line("bundle exec ruby %s", sinatra[0].At.File)
 	case b.has("jekyll", "github-pages"):
-		d.Summary, d.Start = append(d.Summary, "Jekyll"),
-			"bundle exec jekyll serve --no-watch --host 0.0.0.0 --port $PORT"
+		d.Summary = append(d.Summary, "Jekyll")
+		d.Start = "bundle exec jekyll serve --no-watch --host 0.0.0.0 --port $PORT"
 	case program != "":
 		d.Start = detect.Line("bundle exec ruby %s", program)
 		d.Worker = !b.has("rack", "webrick", "sinatra", "puma") && len(p.Search(opensPort, ".rb")) == 0

@@ -81,7 +81,9 @@ func describe(p *detect.Project) *detect.Description {
 	packages := slices.DeleteFunc(slices.Clone(tools), func(tool string) bool { return !slices.Contains(words, tool) })
 	for n, i := range interpreters {
 		if n == at {
-			s.From, s.Fallback, d.Summary = i.image, strings.Fields(i.fallback), []string{i.name}
+			s.From = i.image
+			s.Fallback = strings.Fields(i.fallback)
+			d.Summary = []string{i.name}
 		} else if i.isAmong(words) {
 			packages = append(packages, strings.Fields(i.fallback)...)
 		}
@@ -121,13 +123,16 @@ func calledBy(p *detect.Project, lines []string) (words, scripts []string) {
 	for n := 0; n < len(lines); n++ {
 		for _, w := range word.FindAllString(lines[n], -1) {
 			name := path.Clean(w)
-			if words = append(words, path.Base(w)); !p.Has(name) || slices.Contains(scripts, name) {
+			words = append(words, path.Base(w))
+			if !p.Has(name) || slices.Contains(scripts, name) {
 				continue
 			}
 			if interpreter := p.Interpreter(name); path.Ext(name) == ".sh" || strings.HasSuffix(interpreter, "sh") {
-				scripts, lines = append(scripts, name), append(lines, comment.ReplaceAllString(p.Code(name), ""))
+				scripts = append(scripts, name)
+				lines = append(lines, comment.ReplaceAllString(p.Code(name), ""))
 			} else if interpreter != "" {
-				scripts, words = append(scripts, name), append(words, interpreter)
+				scripts = append(scripts, name)
+				words = append(words, interpreter)
 			}
 		}
 	}

@@ -60,7 +60,8 @@ func Root(p *detect.Project) (string, detect.Place) {
 	if root == "" {
 		return "", at
 	}
-	if root = path.Join(".", root); root == ".." || strings.HasPrefix(root, "../") {
+	root = path.Join(".", root)
+	if root == ".." || strings.HasPrefix(root, "../") {
 		p.Fail(at, "the folder %s is outside of the project", root)
 	}
 	return root, at
@@ -100,7 +101,8 @@ func (s Site) Describe(p *detect.Project) *detect.Description {
 	}
 	pages := detect.Copy(s.Dir, ".")
 	if s.Build != nil {
-		d.Stages, pages = []detect.Stage{*s.Build}, detect.CopyFrom(s.Build.Name, path.Join(detect.AppDir, s.Dir), ".")
+		d.Stages = []detect.Stage{*s.Build}
+		pages = detect.CopyFrom(s.Build.Name, path.Join(detect.AppDir, s.Dir), ".")
 	}
 	d.Stages = append(d.Stages, detect.Stage{From: "nginx:stable", Fallback: []string{"nginx"}, Steps: []detect.Step{
 		detect.AsAppUser(),

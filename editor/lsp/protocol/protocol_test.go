@@ -116,7 +116,8 @@ func FuzzReplaceEqualsWhole(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text string, seed uint64) {
 		chance := rand.New(rand.NewPCG(seed, 0))
 		pieces := []string{"", "\n", "\r", "\r\n", "x", "é\n", "\n\n\n", "😀", "component {\r\n}\r\n"}
-		tx, whole := NewText(text, UTF16), text
+		tx := NewText(text, UTF16)
+		whole := text
 		for range 20 {
 			start := chance.IntN(len(whole) + 1)
 			end := start + chance.IntN(min(len(whole)-start, 9)+1)

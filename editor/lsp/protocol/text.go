@@ -151,7 +151,8 @@ func (t *Text) Offset(p Position) int {
 	if t.encoding == UTF8 {
 		return t.floor(s.Start + int(min(int64(p.Character), int64(s.Len()))))
 	}
-	at, count := s.Start, uint32(0)
+	at := s.Start
+	count := uint32(0)
 	for at < s.End && count < p.Character {
 		r, size := utf8.DecodeRuneInString(t.text[at:s.End])
 		units := uint32(1)
@@ -161,7 +162,8 @@ func (t *Text) Offset(p Position) int {
 		if count+units > p.Character {
 			break
 		}
-		at, count = at+size, count+units
+		at += size
+		count += units
 	}
 	return at
 }
@@ -173,16 +175,19 @@ func (t *Text) Range(s source.Span) Range {
 
 // Span is the inverse of Range. Ends in the wrong order are swapped.
 func (t *Text) Span(r Range) source.Span {
-	start, end := t.Offset(r.Start), t.Offset(r.End)
+	start := t.Offset(r.Start)
+	end := t.Offset(r.End)
 	return source.Span{Start: min(start, end), End: max(start, end)}
 }
 
 // Replace returns the text with a span replaced. Only the lines around it are indexed again.
 func (t *Text) Replace(s source.Span, with string) *Text {
-	first, last := max(0, t.line(s.Start)-1), t.line(s.End)+2
+	first := max(0, t.line(s.Start)-1)
+	last := t.line(s.End) + 2
 	text := t.text[:s.Start] + with + t.text[s.End:]
 	shift := len(text) - len(t.text)
-	from, to := t.starts[first], len(text)
+	from := t.starts[first]
+	to := len(text)
 	if last < len(t.starts) {
 		to = t.starts[last] + shift
 	}
@@ -197,14 +202,16 @@ func (t *Text) Replace(s source.Span, with string) *Text {
 
 // Rows splits a span into one range for each line, without line ends. Empty lines are left out.
 func (t *Text) Rows(s source.Span) []Range {
-	first, last := t.line(t.floor(s.Start)), t.line(max(s.Start, min(s.End, len(t.text))))
+	first := t.line(t.floor(s.Start))
+	last := t.line(max(s.Start, min(s.End, len(t.text))))
 	if first == last {
 		return []Range{t.Range(s)}
 	}
 	var rows []Range
 	for line := first; line <= last; line++ {
 		row := t.span(line)
-		row.Start, row.End = max(row.Start, s.Start), min(row.End, s.End)
+		row.Start = max(row.Start, s.Start)
+		row.End = min(row.End, s.End)
 		if row.Len() > 0 {
 			rows = append(rows, t.Range(row))
 		}

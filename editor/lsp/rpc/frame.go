@@ -71,7 +71,8 @@ const longestLine = 4 << 10
 
 // header reads the lines up to the empty one and returns the value of Content-Length.
 func (r *Reader) header() (int64, error) {
-	length, lines := int64(-1), 0
+	length := int64(-1)
+	lines := 0
 	for {
 		line, err := r.line()
 		switch {

@@ -60,7 +60,9 @@ func (o *Outbox) next() (letter, bool) {
 func (o *Outbox) fail(err error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	o.err, o.closed, o.queue = err, true, nil
+	o.err = err
+	o.closed = true
+	o.queue = nil
 }
 
 // Send adds a message to the queue. If a message with the same key is still waiting, it is replaced, because it is

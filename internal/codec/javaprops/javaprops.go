@@ -144,7 +144,8 @@ func (r *reader) unicode(b *strings.Builder) {
 		if strings.HasPrefix(r.text[r.at:], `\u`) {
 			second, _ = r.digits(r.at + 2)
 		}
-		if first = utf16.DecodeRune(first, second); first == utf8.RuneError {
+		first = utf16.DecodeRune(first, second)
+		if first == utf8.RuneError {
 			r.err = errDigits
 		} else {
 			r.at += 6

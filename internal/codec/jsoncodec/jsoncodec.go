@@ -84,7 +84,8 @@ func (c *Coder) Err() error {
 // Fail rejects the value of a field that was read.
 func (c *Coder) Fail(name, format string, args ...any) {
 	if c.err == nil {
-		c.at, c.err = name, fmt.Errorf(format, args...)
+		c.at = name
+		c.err = fmt.Errorf(format, args...)
 	}
 }
 
@@ -125,10 +126,14 @@ func (c *Coder) find(name string, kind byte, n Need) *value {
 
 // within calls each with v as the object that is read. v is the value of the field name, or its item i if i is not -1.
 func (c *Coder) within(v *value, name string, i int, each func()) {
-	outer, next := c.v, c.next
-	c.v, c.next = v, 0
+	outer := c.v
+	next := c.next
+	c.v = v
+	c.next = 0
 	each()
-	if c.v, c.next = outer, next; c.err == nil {
+	c.v = outer
+	c.next = next
+	if c.err == nil {
 		return
 	}
 	if i >= 0 {
@@ -154,7 +159,8 @@ func (c *Coder) Keys() []string {
 func (c *Coder) open(bracket byte) {
 	c.sep()
 	c.b = append(c.b, bracket)
-	if c.depth++; c.depth > c.rules.MaxDepth {
+	c.depth++
+	if c.depth > c.rules.MaxDepth {
 		c.Refuse(fmt.Errorf("nested deeper than %d levels", c.rules.MaxDepth))
 	}
 }
@@ -192,7 +198,8 @@ func (c *Coder) quote(s string) {
 		s = strings.ToValidUTF8(s, "\uFFFD")
 	}
 	c.b = append(c.b, '"')
-	plain, ascii := 0, true
+	plain := 0
+	ascii := true
 	for i := 0; i < len(s); i++ {
 		b := s[i]
 		if b >= ' ' && b != '"' && b != '\\' {
@@ -290,7 +297,8 @@ func Map[V any](c *Coder, name string, m *map[string]V, n Need, each func(key st
 		}
 		for _, key := range keys {
 			v := (*m)[key]
-			if each(key, &v); c.Reading {
+			each(key, &v)
+			if c.Reading {
 				(*m)[key] = v
 			}
 		}
@@ -301,7 +309,8 @@ func Map[V any](c *Coder, name string, m *map[string]V, n Need, each func(key st
 func (c *Coder) String(name string, s *string, n Need) {
 	if c.Reading {
 		if v := c.find(name, isString, n); v != nil {
-			if *s = strings.Clone(v.text); *s == "" && n == Required {
+			*s = strings.Clone(v.text)
+			if *s == "" && n == Required {
 				c.Fail(name, "is empty")
 			}
 		}
@@ -321,7 +330,8 @@ func (c *Coder) Maybe(name string, set *bool, s *string) {
 	switch {
 	case c.Reading:
 		v := c.find(name, isString, Optional)
-		if *set = v != nil; *set {
+		*set = v != nil
+		if *set {
 			*s = strings.Clone(v.text)
 		}
 	case *set:
@@ -368,7 +378,8 @@ func (c *Coder) Count(name string, count *uint64, n Need) {
 	if c.Reading {
 		if v := c.find(name, isNumber, n); v != nil {
 			var err error
-			if *count, err = strconv.ParseUint(v.text, 10, 64); err != nil {
+			*count, err = strconv.ParseUint(v.text, 10, 64)
+			if err != nil {
 				c.Fail(name, "%s is not an integer from 0 on", v.text)
 			}
 		}
@@ -382,7 +393,8 @@ func Int[T ~int | ~int32 | ~int64 | ~uint8](c *Coder, name string, i *T, n Need)
 	if c.Reading {
 		if v := c.find(name, isNumber, n); v != nil {
 			wide, err := strconv.ParseInt(v.text, 10, 64)
-			if *i = T(wide); err != nil || int64(*i) != wide {
+			*i = T(wide)
+			if err != nil || int64(*i) != wide {
 				c.Fail(name, "%s is not an integer, or is too large", v.text)
 			}
 		}
@@ -418,7 +430,8 @@ func (c *Coder) Bytes(name string, b *[]byte, n Need) {
 	if c.Reading {
 		if v := c.find(name, isString, n); v != nil {
 			var err error
-			if *b, err = base64.StdEncoding.DecodeString(v.text); err != nil {
+			*b, err = base64.StdEncoding.DecodeString(v.text)
+			if err != nil {
 				c.Fail(name, "is not base64")
 			}
 		}
@@ -449,7 +462,8 @@ func (c *Coder) Any(name string, v any) {
 			c.Refuse(err)
 		}
 	}
-	if c.Raw(name, &text); c.Reading && text != nil {
+	c.Raw(name, &text)
+	if c.Reading && text != nil {
 		if err = i18n.Unmarshal(text, v); err != nil {
 			c.Fail(name, "%w", err)
 		}
@@ -459,9 +473,11 @@ func (c *Coder) Any(name string, v any) {
 // Word codes a value by its name. parse returns the value with a name.
 func Word[T fmt.Stringer](c *Coder, name string, v *T, parse func(string) (T, error), what string) {
 	text := (*v).String()
-	if c.Text(name, &text); c.Reading {
+	c.Text(name, &text)
+	if c.Reading {
 		var err error
-		if *v, err = parse(text); err != nil {
+		*v, err = parse(text)
+		if err != nil {
 			c.Fail(name, "%q is not %s", text, what)
 		}
 	}

@@ -33,7 +33,8 @@ func (s *sample) read(r Rules, text string) error {
 func TestRoundTrip(t *testing.T) {
 	one := sample{text: "a\x00\xff", sizes: map[string]int{"b": -1, "a": 2}, list: []sample{{}, {text: `"`}}}
 	c := NewWriter(strict)
-	if one.walk(&c); c.Err() == nil {
+	one.walk(&c)
+	if c.Err() == nil {
 		t.Error("NUL and bytes that are not UTF-8 are written")
 	}
 	lenient := Rules{MaxDepth: 32, Lenient: true}
@@ -44,7 +45,8 @@ func TestRoundTrip(t *testing.T) {
 		t.Fatalf("%s, %v\nwant %s", got, c.Err(), want)
 	}
 	var two sample
-	if one.text = "a\x00\uFFFD"; two.read(lenient, want) != nil || !reflect.DeepEqual(one, two) {
+	one.text = "a\x00\uFFFD"
+	if two.read(lenient, want) != nil || !reflect.DeepEqual(one, two) {
 		t.Errorf("%+v comes back as %+v", one, two)
 	}
 }

@@ -55,7 +55,8 @@ func parse(r Rules, src string) (value, error) {
 	if err != nil {
 		return v, fmt.Errorf("at byte %d: %w", p.at, err)
 	}
-	if p.blank(); p.at < len(p.src) {
+	p.blank()
+	if p.at < len(p.src) {
 		return v, fmt.Errorf("at byte %d: unexpected text after the value", p.at)
 	}
 	return v, nil
@@ -113,7 +114,8 @@ func (p *parser) value() (value, error) {
 func (p *parser) nested(open byte) (v value, err error) {
 	from := p.at
 	p.at++
-	if p.depth++; p.depth > p.rules.MaxDepth {
+	p.depth++
+	if p.depth > p.rules.MaxDepth {
 		return value{}, fmt.Errorf("nested deeper than %d levels", p.rules.MaxDepth)
 	}
 	if open == '{' {
@@ -127,7 +129,8 @@ func (p *parser) nested(open byte) (v value, err error) {
 }
 
 func (p *parser) array() (value, error) {
-	v, first := value{kind: isArray}, len(p.items)
+	v := value{kind: isArray}
+	first := len(p.items)
 	if p.got(']') {
 		return v, nil
 	}
@@ -149,13 +152,16 @@ func (p *parser) array() (value, error) {
 }
 
 func (p *parser) object() (value, error) {
-	v, first, firstKey := value{kind: isObject}, len(p.items), len(p.keys)
+	v := value{kind: isObject}
+	first := len(p.items)
+	firstKey := len(p.keys)
 	if p.got('}') {
 		return v, nil
 	}
 	var seen map[string]bool
 	for {
-		if p.blank(); p.at >= len(p.src) || p.src[p.at] != '"' {
+		p.blank()
+		if p.at >= len(p.src) || p.src[p.at] != '"' {
 			return v, errors.New("a key is missing in an object")
 		}
 		key, err := p.str()
@@ -175,8 +181,10 @@ func (p *parser) object() (value, error) {
 		}
 		p.items = append(p.items, item)
 		if p.got('}') {
-			v.keys, v.items = slices.Clone(p.keys[firstKey:]), slices.Clone(p.items[first:])
-			p.keys, p.items = p.keys[:firstKey], p.items[:first]
+			v.keys = slices.Clone(p.keys[firstKey:])
+			v.items = slices.Clone(p.items[first:])
+			p.keys = p.keys[:firstKey]
+			p.items = p.items[:first]
 			return v, nil
 		}
 		if !p.got(',') {

@@ -56,7 +56,8 @@ func argumentOf(f *Form, kinds Kinds, text string) part {
 		}
 	}
 	known := false
-	if a.kind, known = kinds[kind]; !known {
+	a.kind, known = kinds[kind]
+	if !known {
 		panic(fmt.Sprintf("%q: there is no kind %q", f.Text, kind))
 	}
 	if a.kind.Placeholder != "" {
@@ -106,7 +107,8 @@ func (s *span) first() (word string, at int) {
 	if n < 0 {
 		n = s.to - s.from
 	}
-	word, at = s.text[s.from:s.from+n], s.from
+	word = s.text[s.from : s.from+n]
+	at = s.from
 	s.from += n
 	s.trim()
 	return word, at
@@ -115,7 +117,8 @@ func (s *span) first() (word string, at int) {
 // last takes the last word.
 func (s *span) last() (word string, at int) {
 	n := strings.LastIndexAny(s.rest(), " \t") + 1
-	word, at = s.rest()[n:], s.from+n
+	word = s.rest()[n:]
+	at = s.from + n
 	s.to = at
 	s.trim()
 	return word, at
@@ -158,8 +161,14 @@ func (a part) fromStart(value reflect.Value, s *span) func() (string, int) {
 	next := s.first
 	for rest, n := *s, 0; a.kind.Compound && rest.from < rest.to && n < scalar.MaxWords; n++ {
 		word, at := rest.first()
-		if text, start, after := s.text[s.from:at+len(word)], s.from, rest; a.kind.Read(a.of(value), text) {
-			next = func() (string, int) { *s = after; return text, start }
+		text := s.text[s.from : at+len(word)]
+		start := s.from
+		after := rest
+		if a.kind.Read(a.of(value), text) {
+			next = func() (string, int) {
+				*s = after
+				return text, start
+			}
 		}
 	}
 	return next
@@ -168,12 +177,17 @@ func (a part) fromStart(value reflect.Value, s *span) func() (string, int) {
 // fromEnd is fromStart for the last of some parts. A compound text reaches back to the word before it in the form.
 // Without such a word it is the shortest valid one, because the end of a path can look like a duration.
 func fromEnd(parts []part, value reflect.Value, s *span) func() (string, int) {
-	a, before := parts[len(parts)-1], parts[max(len(parts)-2, 0)]
+	a := parts[len(parts)-1]
+	before := parts[max(len(parts)-2, 0)]
 	for rest, n := *s, 0; a.kind.Compound && rest.from < rest.to && n < scalar.MaxWords; n++ {
 		_, at := rest.last()
-		text, ahead := s.text[at:s.to], rest
+		text := s.text[at:s.to]
+		ahead := rest
 		if word, _ := ahead.last(); (before.field != fixed || word == before.word) && a.kind.Read(a.of(value), text) {
-			return func() (string, int) { *s = rest; return text, at }
+			return func() (string, int) {
+				*s = rest
+				return text, at
+			}
 		}
 	}
 	return s.last
@@ -182,7 +196,8 @@ func fromEnd(parts []part, value reflect.Value, s *span) func() (string, int) {
 // long reads arguments that may contain blanks, separated by words. The last occurrence of a word separates them.
 func long(parts []part, value reflect.Value, s *span) *failure {
 	for len(parts) > 1 {
-		between, last := parts[len(parts)-2], parts[len(parts)-1]
+		between := parts[len(parts)-2]
+		last := parts[len(parts)-1]
 		at := strings.LastIndex(s.rest(), " "+between.word+" ")
 		if at < 0 {
 			return &failure{at: s.from}
@@ -204,7 +219,8 @@ func long(parts []part, value reflect.Value, s *span) *failure {
 
 // all takes everything.
 func (s *span) all() (text string, at int) {
-	text, at = s.rest(), s.from
+	text = s.rest()
+	at = s.from
 	s.from = s.to
 	return text, at
 }

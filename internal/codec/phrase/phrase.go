@@ -75,7 +75,8 @@ func (t *Table) Forms() []string {
 
 // Help returns the rows as aligned lines.
 func (t *Table) Help() string {
-	rows, width := t.Rows(), 0
+	rows := t.Rows()
+	width := 0
 	for _, r := range rows {
 		width = max(width, len(r[0]))
 	}
@@ -129,7 +130,8 @@ func (t *Table) Read(text string) (any, error) {
 		case failed != nil:
 			problems = append(problems, *failed)
 		case best == nil || p.words > best.words:
-			best, value = p, v
+			best = p
+			value = v
 		}
 	}
 	if best != nil {
@@ -157,7 +159,8 @@ func explain(verb, text string, problems []failure, near, verbs []string) *Mista
 	}
 	for _, messages := range [][]i18n.Text{arguments, all} {
 		slices.Sort(messages)
-		if messages = slices.Compact(messages); len(messages) == 1 && messages[0] != "" {
+		messages = slices.Compact(messages)
+		if len(messages) == 1 && messages[0] != "" {
 			return &Mistake{last, messages[0], false}
 		}
 		if len(messages) > 0 {

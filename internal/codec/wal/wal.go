@@ -35,7 +35,8 @@ func Next(b []byte) (record, rest []byte, ok bool) {
 	if n == 0 || uint64(n) > uint64(len(b)-head) {
 		return nil, b, false
 	}
-	record, rest = b[head:head+int(n)], b[head+int(n):]
+	record = b[head : head+int(n)]
+	rest = b[head+int(n):]
 	if crc32.Checksum(record, castagnoli) != binary.LittleEndian.Uint32(b[4:]) {
 		return nil, b, false
 	}

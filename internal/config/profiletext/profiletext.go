@@ -56,7 +56,8 @@ func Parse(text string) (lines []Line, mistakes []Mistake) {
 		err := l.split()
 		if err == nil && len(l.words) > 0 {
 			var read Line
-			if read, err = l.read(); err == nil {
+			read, err = l.read()
+			if err == nil {
 				lines = append(lines, read)
 			}
 		}
@@ -95,7 +96,9 @@ func (l *liner) read() (Line, *Mistake) {
 
 // checkWhat checks that the second word fits the first one.
 func (l *liner) checkWhat() *Mistake {
-	switch subject, name := l.words[0], l.words[1]; {
+	subject := l.words[0]
+	name := l.words[1]
+	switch {
 	case subject.text == "network" && !subject.quoted:
 		if name.text != Latency {
 			return l.mistake(name.at, diag.Say("the network has only a latency"))
@@ -116,7 +119,8 @@ func (l *liner) rule(words []word) (Rule, *Mistake) {
 	var r Rule
 	var err *Mistake
 	times, words := l.cutTimes(words)
-	if r.Min, r.Max, err = l.span(times); err != nil {
+	r.Min, r.Max, err = l.span(times)
+	if err != nil {
 		return r, err
 	}
 	for len(words) > 0 {
@@ -133,7 +137,8 @@ func (l *liner) rule(words []word) (Rule, *Mistake) {
 // it takes the first word.
 func (l *liner) cutTimes(words []word) (times word, rest []word) {
 	for n := min(len(words), 2*scalar.MaxWords+1); n > 1; n-- {
-		first, last := words[0], words[n-1]
+		first := words[0]
+		last := words[n-1]
 		if first.quoted || last.quoted {
 			continue
 		}
@@ -171,10 +176,12 @@ func (l *liner) clause(words []word, r *Rule) ([]word, *Mistake) {
 
 func (l *liner) span(w word) (low, high time.Duration, err *Mistake) {
 	from, to, ranged := strings.Cut(w.text, "..")
-	if low, err = l.duration(from, w.at); err != nil || !ranged {
+	low, err = l.duration(from, w.at)
+	if err != nil || !ranged {
 		return low, low, err
 	}
-	if high, err = l.duration(to, w.at+len(from)+2); err != nil {
+	high, err = l.duration(to, w.at+len(from)+2)
+	if err != nil {
 		return 0, 0, err
 	}
 	if high < low {

@@ -19,7 +19,8 @@ func Parse(address string) (user, host, port string, err error) {
 	if _, secret := u.User.Password(); secret {
 		return "", "", "", i18n.Errorf("the address of a host must not have a password; use an SSH key")
 	}
-	user, host = u.User.Username(), u.Hostname()
+	user = u.User.Username()
+	host = u.Hostname()
 	bad := func(r rune) bool { return r <= ' ' || r == 0x7f || strings.ContainsRune(`'"\$&;|<>()@`, r) }
 	if strings.HasPrefix(host, "-") || strings.HasPrefix(user, "-") || strings.ContainsFunc(host+user, bad) {
 		return "", "", "", i18n.Errorf("%q is no address of a host", address)

@@ -21,7 +21,8 @@ func ParseAllow(text string) ([]netip.Prefix, error) {
 	for _, item := range items {
 		network, err := netip.ParsePrefix(item)
 		if one, single := netip.ParseAddr(item); single == nil {
-			network, err = netip.PrefixFrom(one, one.BitLen()), nil
+			network = netip.PrefixFrom(one, one.BitLen())
+			err = nil
 		}
 		if err != nil || !network.Addr().Is4() {
 			return nil, refusal(diag.Say("it must contain IPv4 addresses or networks such as 203.0.113.0/24, not %s",

@@ -61,12 +61,14 @@ const leastMemory = 32 << 20
 
 // ParseMemory parses a size in bytes as Docker or Kubernetes write it. All units are powers of 1024.
 func ParseMemory(text string) (int64, error) {
-	number, unit := strings.TrimSuffix(strings.TrimSuffix(strings.ToLower(strings.TrimSpace(text)), "b"), "i"), 1.0
+	number := strings.TrimSuffix(strings.TrimSuffix(strings.ToLower(strings.TrimSpace(text)), "b"), "i")
+	unit := 1.0
 	if at := strings.IndexAny(number, "kmgt"); at > 0 && at == len(number)-1 {
 		number, unit = strings.TrimSpace(number[:at]), float64(int64(1024)<<(10*strings.IndexByte("kmgt", number[at])))
 	}
 	n, err := strconv.ParseFloat(number, 64)
-	if n *= unit; err == nil && n >= leastMemory && n < 1<<60 {
+	n *= unit
+	if err == nil && n >= leastMemory && n < 1<<60 {
 		return int64(n), nil
 	}
 	return 0, refusal(diag.Say("it must be a size from 32m, such as 512m or 2Gi, not %s", strconv.Quote(text)))

@@ -52,17 +52,20 @@ func ParseHosts(text string) ([]SSHHost, error) {
 	for rest := strings.TrimSpace(text); rest != ""; {
 		address := len(bracketed.FindString(rest))
 		end := strings.IndexAny(rest[address:], ",[")
-		h, after := rest, ""
+		h := rest
+		after := ""
 		var labels []string
 		if end >= 0 {
-			h, after = strings.TrimSpace(rest[:address+end]), rest[address+end:]
+			h = strings.TrimSpace(rest[:address+end])
+			after = rest[address+end:]
 		}
 		if inner, found := strings.CutPrefix(after, "["); found && h != "" {
 			names, tail, closed := strings.Cut(inner, "]")
 			if !closed {
 				return nil, refusal(diag.Say("it has labels without ] after %s", h))
 			}
-			labels, after = Items(names), strings.TrimSpace(tail)
+			labels = Items(names)
+			after = strings.TrimSpace(tail)
 		}
 		if after != "" && after[0] != ',' {
 			return nil, refusal(diag.Say("it has %s where a comma is expected", strconv.Quote(after)))
@@ -88,13 +91,15 @@ func ParseHosts(text string) ([]SSHHost, error) {
 func ParseHost(text string) (SSHHost, error) {
 	h := SSHHost{Name: text, Port: sshPort}
 	if user, rest, found := strings.Cut(text, "@"); found {
-		h.User, h.Name = user, rest
+		h.User = user
+		h.Name = rest
 	}
 	name, port, found := strings.Cut(h.Name, ":")
 	found = found && !strings.Contains(port, ":")
 	if address := bracketed.FindString(h.Name); strings.HasPrefix(address, "[") {
 		name = address[1 : len(address)-1]
-		if port, found = strings.CutPrefix(h.Name[len(address):], ":"); !found && port == "" {
+		port, found = strings.CutPrefix(h.Name[len(address):], ":")
+		if !found && port == "" {
 			h.Name = name
 		}
 	}
@@ -103,7 +108,9 @@ func ParseHost(text string) (SSHHost, error) {
 		if err != nil || n < 1 || n > 65535 {
 			return h, refusal(diag.Say("it has the port %s, which is no number from 1 to 65535", strconv.Quote(port)))
 		}
-		h.Name, h.Port, h.HasPort = name, strconv.Itoa(n), true
+		h.Name = name
+		h.Port = strconv.Itoa(n)
+		h.HasPort = true
 	}
 	bad := func(r rune) bool { return r <= ' ' || r == 0x7f || strings.ContainsRune("@[]/\\'\"", r) }
 	if h.Name == "" || strings.HasPrefix(h.Name, "-") || strings.ContainsFunc(h.Name+h.User, bad) {

@@ -114,7 +114,8 @@ func ParseNodeSelector(text string) (map[string]string, error) {
 	labels := map[string]string{}
 	for _, item := range Items(text) {
 		name, value, found := strings.Cut(item, "=")
-		name, value = strings.TrimSpace(name), strings.TrimSpace(strings.TrimPrefix(value, "="))
+		name = strings.TrimSpace(name)
+		value = strings.TrimSpace(strings.TrimPrefix(value, "="))
 		if !found || !labelForm().MatchString(name+"="+value) {
 			return nil, notOfForm("LABEL=VALUE", "disk=ssd", item)
 		}

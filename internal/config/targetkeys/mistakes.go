@@ -117,7 +117,8 @@ func (t *target) webAddress(key string, with ...string) {
 // Items returns the items of a list with commas, without empty ones.
 func Items(list string) (items []string) {
 	for item := range strings.SplitSeq(list, ",") {
-		if item = strings.TrimSpace(item); item != "" {
+		item = strings.TrimSpace(item)
+		if item != "" {
 			items = append(items, item)
 		}
 	}

@@ -96,7 +96,8 @@ func parseSize(text string) (any, error) {
 	shift := 0
 	for i, unit := range []string{"k", "m", "g"} {
 		if rest, found := strings.CutSuffix(digits, unit); found {
-			digits, shift = rest, 10*(i+1)
+			digits = rest
+			shift = 10 * (i + 1)
 		}
 	}
 	n, err := strconv.ParseInt(digits, 10, 64)
@@ -119,11 +120,13 @@ func parsePairs(text string) (any, error) {
 }
 
 func parseTmpfs(text string) (any, error) {
-	folders, last := map[string]string{}, ""
+	folders := map[string]string{}
+	last := ""
 	for _, item := range Items(text) {
 		switch dir, how, _ := strings.Cut(item, ":"); {
 		case strings.HasPrefix(item, "/"):
-			last, folders[dir] = dir, how
+			last = dir
+			folders[dir] = how
 		case last == "":
 			return nil, notOfForm("FOLDER[:OPTIONS]", "/run:size=64m", item)
 		default: // the options of a folder are also separated by commas

@@ -38,7 +38,8 @@ type mailbox struct {
 func (b *mailbox) NewSession(c *smtp.Conn) (smtp.Session, error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if b.greetings = append(b.greetings, c.Hostname()); !strings.Contains(c.Hostname(), ".") {
+	b.greetings = append(b.greetings, c.Hostname())
+	if !strings.Contains(c.Hostname(), ".") {
 		return nil, &smtp.SMTPError{Code: 504, Message: "need a full name"}
 	}
 	return &session{mailbox: b}, nil
@@ -71,7 +72,8 @@ func (s *session) check(_, user, password string) error {
 	if user != "robo" || password != "secret" {
 		return smtp.ErrAuthFailed
 	}
-	s.allowed, s.user = true, user
+	s.allowed = true
+	s.user = user
 	return nil
 }
 
@@ -176,7 +178,8 @@ func TestSMTP(t *testing.T) {
 			b := &mailbox{mechanisms: test.mechanisms}
 			s := b.serve(t, test.encryption)
 			if test.mechanisms != nil {
-				s.User, s.Password = "robo", "secret"
+				s.User = "robo"
+				s.Password = "secret"
 			}
 			if err := s.Send(t.Context(), message); err != nil {
 				t.Fatal(err)
@@ -217,8 +220,11 @@ func compare(t *testing.T, text []byte) {
 }
 
 func TestSMTPErrors(t *testing.T) {
-	open, closed := &mailbox{}, &mailbox{mechanisms: []string{sasl.Plain}}
-	plain, encrypted, guarded := open.serve(t, Plain), open.serve(t, StartTLS), closed.serve(t, Plain)
+	open := &mailbox{}
+	closed := &mailbox{mechanisms: []string{sasl.Plain}}
+	plain := open.serve(t, Plain)
+	encrypted := open.serve(t, StartTLS)
+	guarded := closed.serve(t, Plain)
 	silent, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -245,7 +251,10 @@ func TestSMTPErrors(t *testing.T) {
 		{"no password", guarded, "a@b.org", "authenticate"},
 		{
 			"a wrong password",
-			with(guarded, func(s *SMTP) { s.User, s.Password = "robo", "wrong" }),
+			with(guarded, func(s *SMTP) {
+				s.User = "robo"
+				s.Password = "wrong"
+			}),
 			"a@b.org",
 			"log in as robo",
 		},
@@ -258,7 +267,10 @@ func TestSMTPErrors(t *testing.T) {
 		{"an unknown recipient", plain, "nobody@b.org", "no such user nobody@b.org"},
 		{
 			"silence",
-			with(plain, func(s *SMTP) { s.Port, s.Timeout = silentPort, 50*time.Millisecond }),
+			with(plain, func(s *SMTP) {
+				s.Port = silentPort
+				s.Timeout = 50 * time.Millisecond
+			}),
 			"a@b.org",
 			"does not answer within 50ms",
 		},
@@ -336,8 +348,10 @@ func TestFolder(t *testing.T) {
 // CMD-65: each recipient that the server accepts gets the message once, and the error names the others.
 func TestRefusals(t *testing.T) {
 	b := &mailbox{busy: map[string]int{"DATA": 1, "grey@b.org": 2, "full@b.org": 9}}
-	s, m := b.serve(t, Plain), message
-	s.pause, m.To = time.Nanosecond, []string{"nobody@b.org", "grey@b.org", "a@b.org", "full@b.org"}
+	s := b.serve(t, Plain)
+	m := message
+	s.pause = time.Nanosecond
+	m.To = []string{"nobody@b.org", "grey@b.org", "a@b.org", "full@b.org"}
 	err := s.Send(t.Context(), m)
 	const want = ": the recipient nobody@b.org: SMTP error 550: no such user nobody@b.org; " +
 		"the recipient full@b.org: SMTP error 451: later (4 attempts); the other recipients got it"

@@ -91,7 +91,8 @@ func (m Message) write() (envelope, error) {
 		}
 		if key := strings.ToLower(to.Address); !seen[key] {
 			seen[key] = true
-			people, out.to = append(people, to), append(out.to, to.Address)
+			people = append(people, to)
+			out.to = append(out.to, to.Address)
 		}
 	}
 	if len(people) == 0 {

@@ -60,7 +60,8 @@ func (s SMTP) Send(ctx context.Context, m Message) error {
 	if err != nil {
 		return err
 	}
-	address, d := net.JoinHostPort(s.Host, s.Port), &delivery{envelope: written}
+	address := net.JoinHostPort(s.Host, s.Port)
+	d := &delivery{envelope: written}
 	if err := s.deliver(ctx, address, d); err != nil {
 		d.refusals = append(d.refusals, err.Error())
 	}
@@ -137,7 +138,8 @@ func (d *delivery) transfer(c *smtp.Client) error {
 		case err == nil:
 			accepted = append(accepted, to)
 		case is && !reply.Temporary():
-			d.refusals, refused = append(d.refusals, fmt.Sprintf("the recipient %s: %v", to, err)), true
+			d.refusals = append(d.refusals, fmt.Sprintf("the recipient %s: %v", to, err))
+			refused = true
 		default:
 			deferred = errors.Join(deferred, fmt.Errorf("the recipient %s: %w", to, err))
 		}

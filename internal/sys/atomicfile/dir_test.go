@@ -34,7 +34,8 @@ func TestReplaceDir(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			root, tree := t.TempDir(), fstest.MapFS{}
+			root := t.TempDir()
+			tree := fstest.MapFS{}
 			for name, text := range c.before {
 				tree[name] = &fstest.MapFile{Data: []byte(text)}
 			}
@@ -58,7 +59,8 @@ func TestReplaceDir(t *testing.T) {
 func filesBelow(t *testing.T, root string) map[string]string {
 	t.Helper()
 
-	files, tree := map[string]string{}, os.DirFS(root)
+	files := map[string]string{}
+	tree := os.DirFS(root)
 	err := fs.WalkDir(tree, ".", func(name string, entry fs.DirEntry, err error) error {
 		if err != nil || entry.IsDir() {
 			return err

@@ -115,7 +115,8 @@ func (s Source) compile(ctx context.Context, out, processor string) error {
 	env = append(env, "CGO_ENABLED=0", "GOWORK=off", "GOOS=linux", "GOARCH="+processor, "GOAMD64=v1", "GOARM=6")
 	for _, step := range steps {
 		cmd := exec.CommandContext(ctx, step[0], step[1:]...)
-		cmd.Dir, cmd.Env = dir, env
+		cmd.Dir = dir
+		cmd.Env = env
 		if output, err := cmd.CombinedOutput(); err != nil {
 			return i18n.Errorf("%s %s: %w %s", step[0], step[1], err, string(bytes.TrimSpace(output)))
 		}

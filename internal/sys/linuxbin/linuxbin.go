@@ -111,7 +111,8 @@ func (f Finder) candidates(p Program, processor string) (files []string) {
 		if real, err := filepath.EvalSymlinks(self); err == nil { // on macOS, os.Executable may name a link
 			self = real
 		}
-		bin, system := filepath.Dir(self), "linux-"+processor
+		bin := filepath.Dir(self)
+		system := "linux-" + processor
 		files = append(files, filepath.Join(bin, string(p)), filepath.Join(bin, string(p)+"-"+system),
 			filepath.Join(bin, "..", "lib", "roboconf", system, string(p)))
 		if file, current := f.built(p, processor); current {

@@ -147,7 +147,8 @@ func (p *program) check(one pkg) (c checked) {
 	c.info.Types = map[ast.Expr]types.TypeAndValue{}
 	var err error
 	config := types.Config{Importer: p.exports}
-	if c.Package, err = config.Check(module+"/"+one.Name, positions, c.files, c.info); err != nil {
+	c.Package, err = config.Check(module+"/"+one.Name, positions, c.files, c.info)
+	if err != nil {
 		p.t.Fatal(err)
 	}
 	return c
@@ -184,12 +185,14 @@ func isRoute(o types.Object) bool {
 
 // routes returns the names of the routes that objects lead to.
 func (p *program) routes(from []types.Object) []string {
-	seen, found := map[string]bool{}, map[string]bool{}
+	seen := map[string]bool{}
+	found := map[string]bool{}
 	for from = slices.Clone(from); len(from) > 0; from = from[1:] {
 		if name := nameOf(from[0]); isRoute(from[0]) {
 			found[from[0].Name()] = true
 		} else if !seen[name] {
-			seen[name], from = true, append(from, p.uses[name]...)
+			seen[name] = true
+			from = append(from, p.uses[name]...)
 		}
 	}
 	return slices.Sorted(maps.Keys(found))
@@ -245,7 +248,8 @@ func (c checked) eachCommand(decl ast.Decl, found func(name string, run ast.Node
 		if !is || literal.Type == nil || types.ExprString(literal.Type) != "cobra.Command" {
 			continue
 		}
-		name, run := "", ast.Node(decl)
+		name := ""
+		run := ast.Node(decl)
 		for _, e := range literal.Elts {
 			switch field := e.(*ast.KeyValueExpr); types.ExprString(field.Key) {
 			case "Use":
@@ -281,7 +285,8 @@ func (p *program) forwarded() (routes []string) {
 // testdata/acts.txt lists the routes of each act. make generate writes it again.
 func TestFreshActsAreRoutes(t *testing.T) {
 	p := loadProgram(t)
-	acts, used := p.acts(), p.forwarded()
+	acts := p.acts()
+	used := p.forwarded()
 	var list strings.Builder
 	for _, name := range slices.Sorted(maps.Keys(acts)) {
 		reason, stated := withoutRoute[name]
@@ -305,7 +310,8 @@ func TestFreshActsAreRoutes(t *testing.T) {
 	count := 0
 	for _, name := range table.Scope().Names() {
 		if o, is := table.Scope().Lookup(name).(*types.Var); is && isRoute(o) {
-			if count++; slices.Contains(used, name) == (forScripts[name] != "") {
+			count++
+			if slices.Contains(used, name) == (forScripts[name] != "") {
 				t.Errorf("%s needs either a client that sends it or a reason in forScripts", name)
 			}
 		}
@@ -330,7 +336,8 @@ func (p *program) checkWiring() {
 					continue
 				}
 				callee := strings.NewReplacer(o.Pkg().Path()+".", "", "(", "", ")", "", "*", "").Replace(nameOf(o))
-				if called[callee] = true; name == labPackage || !slices.Contains(wiring, callee) {
+				called[callee] = true
+				if name == labPackage || !slices.Contains(wiring, callee) {
 					p.t.Errorf("%s calls deployment.%s: send a request instead", file, callee)
 				}
 			}

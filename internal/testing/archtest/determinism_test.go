@@ -170,7 +170,8 @@ func inspect(t *testing.T, p pkg, exports types.Importer) {
 		t.Fatalf("%s: %v", p.Name, err)
 	}
 	for _, f := range files {
-		said, sorted := orderLines(fset, f), sortedAfter(f)
+		said := orderLines(fset, f)
+		sorted := sortedAfter(f)
 		ast.Inspect(f, func(n ast.Node) bool {
 			if n == nil {
 				return true
@@ -200,7 +201,8 @@ func unsteady(n ast.Node, info *types.Info, excused bool) string {
 		if !ok || object.Pkg() == nil || object.Signature().Recv() != nil {
 			return ""
 		}
-		from, name := object.Pkg().Path(), object.Name()
+		from := object.Pkg().Path()
+		name := object.Name()
 		if advice := forbidden[from+"."+name]; advice != "" {
 			return from + "." + name + ": " + advice
 		}
@@ -298,7 +300,8 @@ func orderLines(fset *token.FileSet, f *ast.File) map[int]bool {
 	lines := map[int]bool{}
 	for _, group := range f.Comments {
 		if strings.Contains(group.Text(), orderWord) {
-			first, last := fset.Position(group.Pos()).Line, fset.Position(group.End()).Line
+			first := fset.Position(group.Pos()).Line
+			last := fset.Position(group.End()).Line
 			for l := first; l <= last+1; l++ {
 				lines[l] = true
 			}

@@ -31,7 +31,9 @@ type manual map[string]*section
 
 // add splits a page into sections. Their anchors are those of GitHub, which numbers repeated headings.
 func (m manual) add(file, text string) {
-	current, inBlock, seen := &section{}, false, map[string]int{}
+	current := &section{}
+	inBlock := false
+	seen := map[string]int{}
 	m[file] = current
 	for line := range strings.Lines(text) {
 		if strings.HasPrefix(strings.TrimSpace(line), "```") {
@@ -42,7 +44,8 @@ func (m manual) add(file, text string) {
 				current = &section{}
 			}
 			anchor := strings.ReplaceAll(notInAnchor.ReplaceAllString(strings.ToLower(title[1]), ""), " ", "-")
-			if seen[anchor]++; seen[anchor] > 1 {
+			seen[anchor]++
+			if seen[anchor] > 1 {
 				anchor = fmt.Sprintf("%s-%d", anchor, seen[anchor]-1)
 			}
 			m[file+"#"+anchor] = current
@@ -116,7 +119,8 @@ func readManual(t *testing.T) manual {
 }
 
 func TestManualLinksResolve(t *testing.T) {
-	m, checked := readManual(t), map[*section]bool{}
+	m := readManual(t)
+	checked := map[*section]bool{}
 	for _, name := range slices.Sorted(maps.Keys(m)) {
 		for _, link := range m[name].links {
 			if !checked[m[name]] && !m.resolves(link) {

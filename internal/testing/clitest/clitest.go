@@ -47,7 +47,8 @@ func Folder(t testing.TB, files map[string]string) string {
 	for name, text := range files {
 		path := filepath.Join(dir, filepath.FromSlash(name))
 		if strings.HasSuffix(name, "/") {
-			text, path = "", filepath.Join(path, ".keep")
+			text = ""
+			path = filepath.Join(path, ".keep")
 		}
 		Write(t, path, text)
 	}

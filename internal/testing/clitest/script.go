@@ -31,7 +31,8 @@ func Scripts(t *testing.T, dir string, prepare func(*testscript.Env) error) test
 			"capture": capture, "eventually": eventually, "printed": printed, "saveas": saveAs, "french": french,
 		},
 		Setup: func(e *testscript.Env) error {
-			own, state := e.T().(testing.TB), filepath.Join(e.WorkDir, "state")
+			own := e.T().(testing.TB)
+			state := filepath.Join(e.WorkDir, "state")
 			e.Values[testKey{}] = own
 			e.Setenv("SAMPLES", samples)
 			e.Setenv("HOME", own.TempDir()) // testscript sets /no-home, which root can create and all runs would share

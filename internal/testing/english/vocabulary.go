@@ -54,7 +54,9 @@ func loadVocabulary(t testing.TB) vocabulary {
 
 func newVocabulary(catalogue string) vocabulary {
 	v := vocabulary{english: set(""), french: set(""), labels: set(""), frenchPairs: map[[2]string]bool{}}
-	inEnglish, inFrench, original := map[string]int{}, map[string]int{}, ""
+	inEnglish := map[string]int{}
+	inFrench := map[string]int{}
+	original := ""
 	var translations []string
 	for line := range strings.SplitSeq(strings.ReplaceAll(catalogue, "¶", " _ "), "\n") {
 		translation, is := strings.CutPrefix(line, "\t")

@@ -13,7 +13,8 @@ import (
 
 func TestApplicationHasWhatWasAskedFor(t *testing.T) {
 	files := gen.Application(437, 111)
-	components, instances := 0, 0
+	components := 0
+	instances := 0
 	for name, text := range files {
 		if strings.HasPrefix(name, "descriptor/") {
 			continue
@@ -53,7 +54,8 @@ func TestGraphOfSize(t *testing.T) {
 }
 
 func TestMessIsRepeatable(t *testing.T) {
-	first, again := gen.Mess(3, 40), gen.Mess(3, 40)
+	first := gen.Mess(3, 40)
+	again := gen.Mess(3, 40)
 	if first != again || first == gen.Mess(4, 40) {
 		t.Error("a mess depends on its seed, on nothing else")
 	}

@@ -188,7 +188,8 @@ func (l *listing) valuesOf(t *types.TypeName) {
 
 // typeName lists what a program can use of a type: its kind, its exported fields and methods.
 func (l *listing) typeName(o *types.TypeName) {
-	p, name := o.Pkg(), o.Name()
+	p := o.Pkg()
+	name := o.Name()
 	if o.IsAlias() {
 		l.add(p, "type %s = %s", name, l.text(types.Unalias(o.Type())))
 		return

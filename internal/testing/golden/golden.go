@@ -43,7 +43,8 @@ func compare(path string, got []byte, update bool) error {
 
 // difference returns the first line that differs, in both versions.
 func difference(want, got []byte) string {
-	w, g := bytes.Split(want, []byte("\n")), bytes.Split(got, []byte("\n"))
+	w := bytes.Split(want, []byte("\n"))
+	g := bytes.Split(got, []byte("\n"))
 	line := 0
 	for line < len(w) && line < len(g) && bytes.Equal(w[line], g[line]) {
 		line++

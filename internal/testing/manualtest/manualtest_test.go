@@ -53,8 +53,10 @@ func TestTyping(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		r, shell := &recorder{TB: t}, Shell{Dir: t.TempDir(), Env: os.Environ()}
-		shell.Actual, shell.Answers = map[string]string{"HOST": "here"}, map[string]string{"the key": "sesame"}
+		r := &recorder{TB: t}
+		shell := Shell{Dir: t.TempDir(), Env: os.Environ()}
+		shell.Actual = map[string]string{"HOST": "here"}
+		shell.Answers = map[string]string{"the key": "sesame"}
 		shell.Type(r, page)
 		if (r.failures == "") != (failure == "") || !strings.Contains(r.failures, failure) {
 			t.Errorf("%q fails with %q, want %q", block, r.failures, failure)

@@ -68,12 +68,15 @@ func (s Step) exitCode() int {
 
 // Parse returns the steps of a page. A command in a block that is not marked as console has the bed None.
 func Parse(name, text string) (Page, error) {
-	page, bed, above := Page{Name: name}, None, ""
+	page := Page{Name: name}
+	bed := None
+	above := ""
 	lines := strings.Split(text, "\n")
 	for i := 0; i < len(lines); i++ {
 		line := strings.TrimSpace(lines[i])
 		if found := marker.FindStringSubmatch(line); found != nil {
-			if bed = Bed(found[1]); !slices.Contains(beds, bed) {
+			bed = Bed(found[1])
+			if !slices.Contains(beds, bed) {
 				return page, fmt.Errorf("%s: no test has the bed %q: use one of %q", page.place(i), bed, beds)
 			}
 		}
@@ -123,7 +126,8 @@ func (p *Page) addConsole(bed Bed, first int, block []string) {
 
 func (p *Page) addUntyped(first int, block []string) {
 	for i, line := range block {
-		if line = strings.TrimSpace(line); bare.MatchString(line) {
+		line = strings.TrimSpace(line)
+		if bare.MatchString(line) {
 			p.addCommand(None, first+i, line)
 		}
 	}
@@ -159,7 +163,8 @@ func Guides(t testing.TB, bed Bed, first ...string) []Page {
 	t.Helper()
 	var pages []Page
 	for _, page := range Read(t, "guides/*.md") {
-		if page.Steps = slices.DeleteFunc(page.Steps, func(s Step) bool { return s.Bed != bed }); len(page.Steps) > 0 {
+		page.Steps = slices.DeleteFunc(page.Steps, func(s Step) bool { return s.Bed != bed })
+		if len(page.Steps) > 0 {
 			pages = append(pages, page)
 		}
 	}

@@ -76,7 +76,8 @@ func (x *session) do(step Step) (err error) {
 		return x.await(step)
 	case strings.Contains(step.Comment, "until Ctrl-C"):
 		x.interrupt()
-		if x.running, err = x.start(step, "exec "); err != nil {
+		x.running, err = x.start(step, "exec ")
+		if err != nil {
 			return err
 		}
 		return x.await(step)
@@ -137,9 +138,14 @@ func (x *session) start(step Step, prefix string) (*process, error) {
 	}
 	ctx, cancel := context.WithTimeout(x.t.Context(), commandLimit)
 	x.t.Cleanup(cancel)
-	cmd, ended := exec.CommandContext(ctx, "sh", "-c", x.exports+prefix+x.actual(step.Command)), make(chan struct{})
+	cmd := exec.CommandContext(ctx, "sh", "-c", x.exports+prefix+x.actual(step.Command))
+	ended := make(chan struct{})
 	p := &process{cmd: cmd, ended: ended}
-	cmd.Dir, cmd.Env, cmd.Stdout, cmd.Stderr, cmd.WaitDelay = filepath.Join(x.Dir, x.folder), x.Env, p, p, wait.Limit
+	cmd.Dir = filepath.Join(x.Dir, x.folder)
+	cmd.Env = x.Env
+	cmd.Stdout = p
+	cmd.Stderr = p
+	cmd.WaitDelay = wait.Limit
 	if _, question, asks := strings.Cut(step.Comment, "asks for "); asks {
 		answer, known := x.Answers[question]
 		if !known {
@@ -182,7 +188,8 @@ func shows(output, want string) error {
 	squeeze := func(line string) string { return strings.Join(strings.Fields(line), " ") }
 	rest := strings.Split(output, "\n")
 	for line := range strings.Lines(want) {
-		if line = squeeze(line); line == "" || line == "…" {
+		line = squeeze(line)
+		if line == "" || line == "…" {
 			continue
 		}
 		pattern := regexp.MustCompile(strings.ReplaceAll(regexp.QuoteMeta(line), "…", ".*"))

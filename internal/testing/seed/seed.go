@@ -35,7 +35,8 @@ func First(t testing.TB) uint64 {
 // List returns n seeds from the first one on, then those that once found a fault.
 func List(t testing.TB, n int, regressions ...uint64) []uint64 {
 	t.Helper()
-	first, seeds := First(t), make([]uint64, n, n+len(regressions))
+	first := First(t)
+	seeds := make([]uint64, n, n+len(regressions))
 	for i := range seeds {
 		seeds[i] = first + uint64(i)
 	}

@@ -11,7 +11,9 @@ func TestSeedsAreFixedUnlessOneIsNamed(t *testing.T) {
 		if got := List(t, 3, 99); !slices.Equal(got, want) {
 			t.Errorf("with %q: %v, want %v", value, got, want)
 		}
-		if a, b := Rand(t).Uint64(), Rand(t).Uint64(); a != b {
+		a := Rand(t).Uint64()
+		b := Rand(t).Uint64()
+		if a != b {
 			t.Errorf("with %q, two generators begin with %d and %d", value, a, b)
 		}
 	}

@@ -32,7 +32,8 @@ var words = []string{
 // CheckNeeds returns an error if a list such as "docker,rabbitmq" has an unknown word.
 func CheckNeeds(list string) error {
 	for word := range strings.SplitSeq(list, ",") {
-		if word = strings.TrimSpace(word); word != "" && !slices.Contains(words, word) {
+		word = strings.TrimSpace(word)
+		if word != "" && !slices.Contains(words, word) {
 			return fmt.Errorf("%s does not know the need %q: use %s", Env, word, strings.Join(words, ", "))
 		}
 	}

@@ -30,9 +30,11 @@ func main() {
 	if *measured {
 		os.Exit(measure(flag.Args()))
 	}
-	packages, flags := flag.Args(), []string(nil)
+	packages := flag.Args()
+	flags := []string(nil)
 	if i := slices.Index(packages, "--"); i >= 0 {
-		packages, flags = packages[:i], packages[i+1:]
+		flags = packages[i+1:]
+		packages = packages[:i]
 	}
 	tool := goTool{race: *race, tags: *tags}
 	if self, err := os.Executable(); *times && err == nil {
@@ -94,6 +96,7 @@ func (g goTool) run(out, messages io.Writer, verb string, args ...string) error 
 		cmd.Env = append(os.Environ(), "CGO_ENABLED=1", "GORACE=atexit_sleep_ms=0")
 	}
 	cmd.Args = append(cmd.Args, args...)
-	cmd.Stdout, cmd.Stderr = out, messages
+	cmd.Stdout = out
+	cmd.Stderr = messages
 	return cmd.Run()
 }

@@ -74,7 +74,8 @@ func (rs *results) add(e event) *result {
 		if rs.byName == nil {
 			rs.byName = map[[2]string]*result{}
 		}
-		rs.byName[key], rs.list = r, append(rs.list, r)
+		rs.byName[key] = r
+		rs.list = append(rs.list, r)
 	}
 	switch e.Action {
 	case printed:
@@ -89,7 +90,8 @@ func (rs *results) add(e event) *result {
 			r.noRetry = true
 		}
 	case passed, failed, skipped:
-		r.outcome, r.seconds = e.Action, max(0, e.Elapsed-r.queued.Seconds())
+		r.outcome = e.Action
+		r.seconds = max(0, e.Elapsed-r.queued.Seconds())
 		return r
 	}
 	return nil

@@ -34,12 +34,17 @@ type runner struct {
 // run runs the tests of packages and prints a summary. It reports whether the run counts as passed.
 func (r *runner) run(packages []string) bool {
 	rs, err := r.once(packages)
-	failures, broken, skips := rs.failures(), rs.broken(), rs.tests(skipped)
-	ok, good := err == nil, rs.countPassed()
+	failures := rs.failures()
+	broken := rs.broken()
+	skips := rs.tests(skipped)
+	ok := err == nil
+	good := rs.countPassed()
 	if len(broken) == 0 && len(rs.tests("")) == 0 && len(failures) > 0 && len(failures) <= r.retry &&
 		!slices.ContainsFunc(failures, rs.final) {
 		still := r.again(failures)
-		ok, good, failures = len(still) == 0, good+len(failures)-len(still), still
+		ok = len(still) == 0
+		good = good + len(failures) - len(still)
+		failures = still
 	}
 	if r.times {
 		rs.printTimes(r.out)
@@ -84,7 +89,8 @@ func (r *runner) once(packages []string, flags ...string) (*results, error) {
 		ended <- r.test(out, packages, flags...)
 		_ = out.Close()
 	}()
-	rs, lines := &results{}, bufio.NewReader(in)
+	rs := &results{}
+	lines := bufio.NewReader(in)
 	for {
 		line, err := lines.ReadBytes('\n')
 		var e event

@@ -46,12 +46,14 @@ func play(t *testing.T, r runner, calls ...[]event) (ok bool, output string, sel
 			return nil
 		}
 		for _, e := range calls[0] {
-			if e.Package = "p"; e.Action == failed {
+			e.Package = "p"
+			if e.Action == failed {
 				err = errors.New("exit status 1")
 			}
 			_ = json.NewEncoder(w).Encode(e) // the runner reads everything
 		}
-		calls, selected = calls[1:], append(selected, flags[min(1, len(flags)):]...)
+		calls = calls[1:]
+		selected = append(selected, flags[min(1, len(flags)):]...)
 		return err
 	}
 	ok = r.run([]string{"p"})
@@ -74,7 +76,8 @@ Previous read at 0x00c000187298 by goroutine 8:
 `
 
 func TestVerdict(t *testing.T) {
-	good, bad := ran("TestA", passed, "noise"), ran("TestB", failed, "got 1, want 2")
+	good := ran("TestA", passed, "noise")
+	bad := ran("TestB", failed, "got 1, want 2")
 	crashed := event{Action: failed}
 	for name, c := range map[string]struct {
 		runner runner
@@ -173,7 +176,8 @@ func TestLostRequestsGetNoSecondTry(t *testing.T) {
 }
 
 func TestLongOutputIsCutAndKept(t *testing.T) {
-	logs, said := t.TempDir(), "first\n"+strings.Repeat("between\n", 500)+"last"
+	logs := t.TempDir()
+	said := "first\n" + strings.Repeat("between\n", 500) + "last"
 	_, output, _ := play(t, runner{logs: logs}, whole(ran("TestB", failed, said)))
 	if strings.Count(output, "\n") > shownLines+10 ||
 		!strings.Contains(output, "first\n") || !strings.Contains(output, "last\n") {

@@ -61,7 +61,9 @@ var cpuLine = regexp.MustCompile(`(?m)^testrun: ([0-9.]+)s of CPU$`)
 // children that it has waited for, but no daemons or containers.
 func measure(args []string) int {
 	cmd := exec.Command(args[0], args[1:]...)
-	cmd.Stdin, cmd.Stdout, cmd.Stderr = os.Stdin, os.Stdout, os.Stderr
+	cmd.Stdin = os.Stdin
+	cmd.Stdout = os.Stdout
+	cmd.Stderr = os.Stderr
 	signals := make(chan os.Signal, 1)
 	signal.Notify(signals, os.Interrupt, syscall.SIGQUIT, syscall.SIGTERM) // go test ends a hanging test with SIGQUIT
 	if err := cmd.Start(); err != nil {
@@ -106,7 +108,9 @@ func (rs *results) printTimes(out io.Writer) {
 		case p.seconds >= shownSeconds:
 			fmt.Fprintf(out, "time  %6.0fs %6.0fs %7s  %s\n", p.seconds, p.cpu(), "", p)
 		default:
-			others, wall, cpu = others+1, wall+p.seconds, cpu+p.cpu()
+			others++
+			wall += p.seconds
+			cpu += p.cpu()
 		}
 	}
 	if others > 0 {

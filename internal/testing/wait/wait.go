@@ -135,7 +135,8 @@ func (l *Log[E]) wait(
 	for pause := interval; ; pause = min(pause+pause/8, slowest) {
 		events, changed, ended := l.read(at)
 		for _, e := range events {
-			if at++; matches(e) {
+			at++
+			if matches(e) {
 				return e, at
 			}
 			if l.Unexpected != nil {

@@ -90,8 +90,13 @@ func TestHowAWaitEnds(t *testing.T) {
 				l.Add("starting")
 				defer time.AfterFunc(time.Second, func() { l.Add("failed") }).Stop()
 				defer time.AfterFunc(2*time.Second, func() { l.End(errors.New("exit 1")) }).Stop()
-				f, began, done := &fatal{TB: t}, time.Now(), make(chan struct{})
-				go func() { defer close(done); c.wait(f, l) }()
+				f := &fatal{TB: t}
+				began := time.Now()
+				done := make(chan struct{})
+				go func() {
+					defer close(done)
+					c.wait(f, l)
+				}()
 				<-done
 				if took := time.Since(began); took != c.after || f.message != c.want {
 					t.Errorf("after %s: %q\nwant after %s: %q", took, f.message, c.after, c.want)

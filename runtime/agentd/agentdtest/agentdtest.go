@@ -43,7 +43,8 @@ func NewManager(t testing.TB, open bus.Opener) *Manager {
 	t.Helper()
 	b := &Manager{t: t, blobs: map[string][]byte{}, ids: message.NewIDs(t.Name(), 0)}
 	var err error
-	if b.bus, err = open(bus.Identity{Domain: "default"}, b); err != nil {
+	b.bus, err = open(bus.Identity{Domain: "default"}, b)
+	if err != nil {
 		t.Fatal(err)
 	}
 	b.bus.Bind(message.Manager("app"))

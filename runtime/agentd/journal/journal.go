@@ -133,7 +133,8 @@ func Open(dir, boot string, o Options) (*Journal, Recovered, error) {
 
 // Begin writes the first image of this process. It replaces all earlier data. c is the configuration of the agent.
 func (j *Journal) Begin(c agent.Config, a *agent.Agent, boot string, left Recovered) error {
-	j.about.Config, j.about.BootID = c, boot
+	j.about.Config = c
+	j.about.BootID = boot
 	j.outbox = outbox{}
 	for _, p := range left.Outbox {
 		j.outbox.add(p)
@@ -170,7 +171,8 @@ func (j *Journal) Record(steps []Step, early func()) error {
 	if early == nil {
 		return j.write(sync)
 	}
-	j.buf, j.undone = appendFrame(j.buf, kindDone, nil), false
+	j.buf = appendFrame(j.buf, kindDone, nil)
+	j.undone = false
 	if err := j.write(false); err != nil {
 		return err
 	}
@@ -187,7 +189,8 @@ func (j *Journal) append(s *Step) error {
 	if err != nil {
 		return err
 	}
-	j.buf, j.undone = appendFrame(j.buf, kindStep, b), true
+	j.buf = appendFrame(j.buf, kindStep, b)
+	j.undone = true
 	return nil
 }
 
@@ -273,7 +276,9 @@ func (j *Journal) renew(image *agent.Journal, inbox []*message.Envelope, publish
 		return errors.Join(err, log.Close())
 	}
 	old := j.log
-	j.log, j.about, j.size = log, next, int64(headLen+len(since))
+	j.log = log
+	j.about = next
+	j.size = int64(headLen + len(since))
 	if old != nil {
 		err = old.Close()
 	}

@@ -163,7 +163,8 @@ func BenchmarkRecord(b *testing.B) {
 // BenchmarkOpen measures a start after a crash: an image and a log of a thousand steps.
 func BenchmarkOpen(b *testing.B) {
 	j, a := benchJournal(b, Options{NoSync: true, Compact: 1 << 40})
-	ids, start := message.NewIDs("bench", 0), time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
+	ids := message.NewIDs("bench", 0)
+	start := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 	send := func(body message.Body) {
 		m := &message.Envelope{
 			ID:     ids.Next(),

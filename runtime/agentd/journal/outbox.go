@@ -47,7 +47,8 @@ func (o *outbox) confirm(m *message.Envelope) {
 		o.open[first] = numbered{}
 		first++
 	}
-	if o.open = o.open[first:]; len(o.open) == 0 {
+	o.open = o.open[first:]
+	if len(o.open) == 0 {
 		o.open = nil
 	}
 }

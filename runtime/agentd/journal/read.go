@@ -108,7 +108,9 @@ func (s *snapshot) replay(frames []byte, trusted bool) (left Recovered, err erro
 	if err != nil {
 		return left, err
 	}
-	left.Torn, left.Inbox, left.Config = torn, s.inbox, s.about.Config
+	left.Torn = torn
+	left.Inbox = s.inbox
+	left.Config = s.about.Config
 	undone := len(steps)
 	if trusted {
 		for undone > done && redelivered(steps[undone-1].event) {
@@ -137,7 +139,8 @@ func (s *snapshot) replay(frames []byte, trusted bool) (left Recovered, err erro
 			left.Outbox = append(left.Outbox, p.Pending)
 		}
 	}
-	left.Memory, left.Steps = a.Journal(), undone
+	left.Memory = a.Journal()
+	left.Steps = undone
 	return left, nil
 }
 
@@ -187,7 +190,8 @@ func readStep(payload []byte) (s stepped, err error) {
 	}
 	payload = payload[n:]
 	for _, to := range []*uint64{&s.counts.IDs, &s.counts.ToManager} {
-		if *to, n = binary.Uvarint(payload); n <= 0 {
+		*to, n = binary.Uvarint(payload)
+		if n <= 0 {
 			return s, errTorn
 		}
 		payload = payload[n:]

@@ -110,7 +110,8 @@ func newStory(t *testing.T, seed uint64, o Options) *story {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s.j, s.a = j, agent.New(s.cfg, left.Memory)
+	s.a = agent.New(s.cfg, left.Memory)
+	s.j = j
 	if err := j.Begin(s.cfg, s.a, "boot", left); err != nil {
 		t.Fatal(err)
 	}
@@ -191,10 +192,12 @@ func (s *story) watched(f func() error) {
 		return
 	}
 	var err error
-	if w.log, err = os.ReadFile(w.file); err != nil {
+	w.log, err = os.ReadFile(w.file)
+	if err != nil {
 		s.t.Fatal(err)
 	}
-	if w.snapshot, err = os.ReadFile(filepath.Join(s.dir, "snapshot")); err != nil {
+	w.snapshot, err = os.ReadFile(filepath.Join(s.dir, "snapshot"))
+	if err != nil {
 		s.t.Fatal(err)
 	}
 	s.writes = append(s.writes, w)
@@ -413,7 +416,8 @@ func TestHandedOver(t *testing.T) {
 			t.Fatal(err)
 		}
 		c := s.cfg
-		c.Epoch, c.BootID = "second", boot
+		c.Epoch = "second"
+		c.BootID = boot
 		a := agent.New(c, left.Memory)
 		if err := j.Begin(c, a, boot, left); err != nil {
 			t.Fatal(err)
@@ -532,8 +536,14 @@ func TestOpenRefuses(t *testing.T) {
 		name string
 		harm func(data []byte) []byte
 	}{
-		{"newer", func(d []byte) []byte { d[headLen-1]++; return d }},
-		{"damaged", func(d []byte) []byte { d[len(d)/2] ^= 1; return d }},
+		{"newer", func(d []byte) []byte {
+			d[headLen-1]++
+			return d
+		}},
+		{"damaged", func(d []byte) []byte {
+			d[len(d)/2] ^= 1
+			return d
+		}},
 		{"cut", func(d []byte) []byte { return d[:len(d)/2] }},
 		{"empty", func([]byte) []byte { return nil }},
 	}

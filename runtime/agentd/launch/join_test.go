@@ -49,7 +49,8 @@ func (c *caller) mustResolve(args arguments) *resolved {
 }
 
 func TestAddressIsAskedForAtEachStart(t *testing.T) {
-	c, m := call(t), startJoinPort(t, "203.0.113.1")
+	c := call(t)
+	m := startJoinPort(t, "203.0.113.1")
 	args := arguments{values: values{"parameters": c.write("told", m.invitation)}}
 	if err := c.mustResolve(args).move(map[string]string{userdata.KeyServer: "127.0.0.1:5671"}); err != nil {
 		t.Fatal(err)
@@ -79,7 +80,8 @@ func TestAddressIsAskedForAtEachStart(t *testing.T) {
 
 func TestLateAddressRestartsTheAgent(t *testing.T) {
 	t.Parallel()
-	c, m := call(t), startJoinPort(t, "203.0.113.1")
+	c := call(t)
+	m := startJoinPort(t, "203.0.113.1")
 	args := arguments{values: values{"parameters": c.write("told", m.invitation)}}
 	c.mustResolve(args)
 	m.status.Store(http.StatusServiceUnavailable)

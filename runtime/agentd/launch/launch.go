@@ -196,7 +196,8 @@ func (r *resolved) broker() bus.Settings {
 }
 
 func (r *resolved) same(o *resolved) bool {
-	mine, other := r.data, o.data
+	mine := r.data
+	other := o.data
 	mine.Broker, other.Broker = r.broker(), o.broker()
 	return maps.Equal(r.values, o.values) && userdata.Format(mine) == userdata.Format(other) && r.reset == o.reset
 }
@@ -233,10 +234,12 @@ func (p *Program) resolve(ctx context.Context, args arguments) (*resolved, error
 			}
 		}
 	}
-	if r.data, err = userdata.Of(r.values.join(keys), os.ReadFile); err != nil {
+	r.data, err = userdata.Of(r.values.join(keys), os.ReadFile)
+	if err != nil {
 		return nil, err
 	}
-	if r.config, err = r.values.config(); err != nil {
+	r.config, err = r.values.config()
+	if err != nil {
 		return nil, err
 	}
 	return r, r.identity()
@@ -278,7 +281,8 @@ func (r *resolved) userData(ctx context.Context) (map[string]string, error) {
 			return nil, err
 		}
 		now.text = string(before)
-		if r.source = movedFrom(now.text); strings.HasPrefix(now.text, movedMark) {
+		r.source = movedFrom(now.text)
+		if strings.HasPrefix(now.text, movedMark) {
 			r.source, _, _ = strings.Cut(now.text, "\n")
 			r.source += "\n"
 		}
@@ -340,8 +344,11 @@ func keepPrivate(path, text string) error {
 // identity copies identity, broker and address into the configuration.
 func (r *resolved) identity() error {
 	c := &r.config
-	c.Domain, c.App, c.Scope = r.data.Domain, r.data.App, r.data.Scope
-	c.Setup.Packages, c.Setup.Folders = r.data.Packages, r.data.Folders
+	c.Domain = r.data.Domain
+	c.App = r.data.App
+	c.Scope = r.data.Scope
+	c.Setup.Packages = r.data.Packages
+	c.Setup.Folders = r.data.Folders
 	if len(r.data.Broker.Addresses) == 0 {
 		return errors.New("the broker is missing: use the setting --broker or user data")
 	}
@@ -361,7 +368,9 @@ func (r *resolved) identity() error {
 // agent creates everything that the agent works with. end closes its log.
 func (p *Program) agent(r *resolved) (c agentd.Config, end func(), err error) {
 	c = r.config
-	c.Version, c.Reset, c.Sessions = p.Version, r.reset, true
+	c.Version = p.Version
+	c.Reset = r.reset
+	c.Sessions = true
 	level := &slog.LevelVar{}
 	word, err := agentd.Level(r.values["log-level"])
 	if err != nil {
@@ -372,7 +381,8 @@ func (p *Program) agent(r *resolved) (c agentd.Config, end func(), err error) {
 	if err != nil {
 		return c, nil, err
 	}
-	c.Level, c.Log = level, slog.New(slog.NewTextHandler(out, &slog.HandlerOptions{Level: level}))
+	c.Level = level
+	c.Log = slog.New(slog.NewTextHandler(out, &slog.HandlerOptions{Level: level}))
 	c.Environ = slices.DeleteFunc(slices.Clone(p.Environ), func(s string) bool {
 		return strings.HasPrefix(s, agentd.Prefix)
 	})
@@ -388,7 +398,8 @@ func (p *Program) agent(r *resolved) (c agentd.Config, end func(), err error) {
 			c.Log.Error("save the settings of the other broker", "error", err)
 		}
 	}
-	c.Probes, c.SharedHost = true, slices.Contains(p.Environ, "ROBOCONF_SHARED_HOST=true")
+	c.Probes = true
+	c.SharedHost = slices.Contains(p.Environ, "ROBOCONF_SHARED_HOST=true")
 	for _, v := range p.Environ {
 		if id, found := strings.CutPrefix(v, "ROBOCONF_MACHINE="); found {
 			c.Machine = id
@@ -401,7 +412,8 @@ func (p *Program) agent(r *resolved) (c agentd.Config, end func(), err error) {
 	if on, _ := scalar.Bool(r.values["simulate-plugins"]); on { // config reports an invalid value
 		c.Probes = false // they would look at what no recipe has started
 		c.Setup = agentd.Setup{}
-		c.Plugins, c.Any = nil, mock.New("any", mock.Options{File: r.values["simulation"], Log: c.Log})
+		c.Plugins = nil
+		c.Any = mock.New("any", mock.Options{File: r.values["simulation"], Log: c.Log})
 	}
 	return c, func() { _ = out.Close() }, nil
 }
@@ -416,7 +428,8 @@ func takeImages(c *agentd.Config) {
 		case name == program.PeersVariable:
 			c.Peers = strings.FieldsFunc(value, func(r rune) bool { return r == ',' })
 		case strings.HasPrefix(name, program.VariablePrefix):
-			c.Programs[name], c.Console = value, pid1.Console
+			c.Programs[name] = value
+			c.Console = pid1.Console
 		default:
 			return false
 		}

@@ -134,7 +134,8 @@ func TestMistakes(t *testing.T) {
 func TestPrint(t *testing.T) {
 	c := call(t)
 	secret := machine
-	secret.Broker.CA, secret.Broker.Key = "CA", "s3cret key"
+	secret.Broker.CA = "CA"
+	secret.Broker.Key = "s3cret key"
 	user := c.write("told", userdata.Format(secret))
 	if code := c.with("--parameters", user, "--print-config"); code != Fine {
 		t.Fatal(c.err.String())
@@ -172,7 +173,8 @@ func TestSources(t *testing.T) {
 		"/latest/user-data":            base64.StdEncoding.EncodeToString([]byte(text)),
 		"/latest/meta-data/local-ipv4": "10.1.1.1",
 	}
-	misses, token := 2, ""
+	misses := 2
+	token := ""
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch {
 		case r.Method == http.MethodPut:
@@ -211,19 +213,23 @@ func TestSources(t *testing.T) {
 		"@iaas-vmware":                         "",
 	} {
 		s := newSource(values{"parameters": from, "metadata": server.URL + "/"})
-		s.azure, s.vmware, s.pause = dir, dir, time.Millisecond
+		s.azure = dir
+		s.vmware = dir
+		s.pause = time.Millisecond
 		if got, err := s.read(t.Context()); err != nil || got.text != text || got.address != address {
 			t.Errorf("%s: %v, %+v", from, err, got)
 		}
 	}
 	s := newSource(values{"parameters": server.URL + "/nothing"})
-	s.tries, s.pause = 3, time.Millisecond
+	s.tries = 3
+	s.pause = time.Millisecond
 	if _, err := s.read(t.Context()); err == nil || !strings.Contains(err.Error(), "404") {
 		t.Error(err)
 	}
 	ended, cancel := context.WithCancel(t.Context())
 	cancel()
-	s.tries, s.pause = 1000, time.Hour
+	s.tries = 1000
+	s.pause = time.Hour
 	if _, err := s.read(ended); err == nil {
 		t.Error("it waits after the end")
 	}
@@ -261,7 +267,9 @@ func TestOtherSources(t *testing.T) {
 	t.Setenv("TMPDIR", temporary)
 	source := func(from, drive string) *source {
 		s := newSource(values{"parameters": from, "metadata": server.URL})
-		s.azure, s.drive, s.tries = dir, filepath.Join(dir, drive), 1
+		s.azure = dir
+		s.drive = filepath.Join(dir, drive)
+		s.tries = 1
 		return s
 	}
 	for from, address := range map[string]string{"@iaas-openstack": "", "@iaas-azure": "10.3.3.3", "@iaas-vmware": ""} {

@@ -38,7 +38,8 @@ func (l *logWriter) open() error {
 	if err != nil {
 		return errors.Join(fmt.Errorf("open the log: %w", err), f.Close())
 	}
-	l.f, l.size = f, info.Size()
+	l.size = info.Size()
+	l.f = f
 	return nil
 }
 

@@ -251,7 +251,8 @@ func (v values) config() (agentd.Config, error) {
 		}
 	}
 	var err error
-	if c.Setup.Volumes, err = mounts.Parse(v[userdata.VolumesSetting]); err != nil {
+	c.Setup.Volumes, err = mounts.Parse(v[userdata.VolumesSetting])
+	if err != nil {
 		r.reject(userdata.VolumesSetting, err.Error())
 	}
 	r.flag("simulate-plugins")

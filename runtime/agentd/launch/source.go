@@ -74,14 +74,17 @@ func (s *source) read(ctx context.Context) (t machineData, err error) {
 	case strings.HasPrefix(from, "@"):
 		return machineData{}, fmt.Errorf("read user data: unknown location %q", from)
 	default:
-		once, tries = func(context.Context) (machineData, error) { return s.file(from) }, 1
+		once = func(context.Context) (machineData, error) { return s.file(from) }
+		tries = 1
 	}
 	for n := 1; ; n++ {
 		if t, err = once(ctx); err == nil {
 			return t, nil
 		}
 		if ctx.Err() != nil {
-			err, tries = ctx.Err(), 0 // not the error that the connection reports for it
+			// not the error that the connection reports for it
+			err = ctx.Err()
+			tries = 0
 		}
 		if n >= tries {
 			return t, fmt.Errorf("read user data from %s: %w", s.from, err)

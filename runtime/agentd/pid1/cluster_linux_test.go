@@ -29,7 +29,8 @@ func TestAddressOfTheHostName(t *testing.T) {
 }
 
 func TestLockWaitsForTheFormerContainer(t *testing.T) {
-	dir, signals := t.TempDir(), make(chan os.Signal, 1)
+	dir := t.TempDir()
+	signals := make(chan os.Signal, 1)
 	if err := os.Mkdir(filepath.Join(dir, "data"), 0o700); err != nil {
 		t.Fatal(err)
 	}
@@ -44,7 +45,8 @@ func TestLockWaitsForTheFormerContainer(t *testing.T) {
 }
 
 func TestVolumeIsFilledOnce(t *testing.T) {
-	image, disk := t.TempDir(), t.TempDir()
+	image := t.TempDir()
+	disk := t.TempDir()
 	v := Volume{Folder: image, Copy: filepath.Join(disk, "data")}
 	absent := Volume{Folder: filepath.Join(image, "absent"), Copy: filepath.Join(disk, "empty")}
 	seed := filepath.Join(image, "sub", "seed")

@@ -78,7 +78,8 @@ func openConsole() *os.File {
 	syscall.CloseOnExec(log)
 	_ = syscall.Mkfifo(Console, 0o600) // Open fails without it
 	if pipe, err := syscall.Open(Console, syscall.O_RDWR|syscall.O_CLOEXEC, 0); err == nil {
-		_, _ = syscall.Dup3(pipe, 1, 0), syscall.Dup3(pipe, 2, 0)
+		_ = syscall.Dup3(pipe, 1, 0)
+		_ = syscall.Dup3(pipe, 2, 0)
 	}
 	return os.NewFile(uintptr(log), "log")
 }

@@ -79,7 +79,8 @@ func readReply(in *bufio.Reader, mayBeArray bool) (texts []string, err error) {
 	if err != nil {
 		return nil, err
 	}
-	kind, rest := line[0], strings.TrimSpace(string(line[1:]))
+	kind := line[0]
+	rest := strings.TrimSpace(string(line[1:]))
 	switch size, invalid := strconv.ParseUint(rest, 10, 20); {
 	case kind == '+':
 		return []string{rest}, nil

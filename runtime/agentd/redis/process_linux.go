@@ -33,7 +33,8 @@ func readProcess(id string) process {
 func findServers() (list []server, _ error) {
 	all, err := os.ReadDir("/proc")
 	for _, entry := range all {
-		p, dir := readProcess(entry.Name()), "/proc/"+entry.Name()
+		p := readProcess(entry.Name())
+		dir := "/proc/" + entry.Name()
 		if !execwire.NeedsFlush(p["Name"]) {
 			continue
 		}
@@ -65,8 +66,10 @@ func (p process) asOwner(do func()) {
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
-		runtime.LockOSThread()                              // the thread ends with the goroutine
-		_, _ = syscall.Setfsgid(gid), syscall.Setfsuid(uid) // they report no errors (setfsuid(2))
+		runtime.LockOSThread() // the thread ends with the goroutine
+		// they report no errors (setfsuid(2))
+		_ = syscall.Setfsgid(gid)
+		_ = syscall.Setfsuid(uid)
 		do()
 	}()
 	<-done

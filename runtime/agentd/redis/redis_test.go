@@ -68,7 +68,8 @@ func (f *fake) call(command ...string) ([]string, error) {
 	case f.busy > 0:
 		return nil, refusal("ERR")
 	default:
-		f.busy, f.saves = 3, f.saves+1
+		f.busy = 3
+		f.saves++
 	}
 	return nil, nil
 }

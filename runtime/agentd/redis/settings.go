@@ -95,7 +95,8 @@ func (s scanner) expand(text string) string {
 }
 
 func (s scanner) scanWords(words []string, depth int) {
-	previous, user := "", ""
+	previous := ""
+	user := ""
 	for _, w := range words {
 		switch strings.ToLower(strings.TrimPrefix(previous, "--")) {
 		case "requirepass":
@@ -110,7 +111,8 @@ func (s scanner) scanWords(words []string, depth int) {
 		if password, is := strings.CutPrefix(w, ">"); is && user != "" {
 			s.addLogin(user, password)
 		}
-		if previous = w; strings.ContainsAny(w, " \t\n") {
+		previous = w
+		if strings.ContainsAny(w, " \t\n") {
 			s.scanText(w, depth+1)
 		} else {
 			s.scanFile(fileName.FindString(s.expand(w)), depth+1)
@@ -143,7 +145,8 @@ func (s scanner) scanFile(file string, depth int) {
 	}
 	s.seen[file] = true
 	text := strings.TrimRight(s.read(file), "\n")
-	if s.scanText(text, depth); !strings.Contains(text, "\n") { // such as a secret of Compose
+	s.scanText(text, depth)
+	if !strings.Contains(text, "\n") { // such as a secret of Compose
 		s.addLogin(text)
 	}
 }

@@ -16,7 +16,8 @@ func (h *helper) flush(ctx context.Context, dir string, instances []string) erro
 	report, err := redis.Flush(ctx, sync.OnceValues(func() (list []redis.Command, err error) {
 		for _, path := range instances {
 			i, unknown := ask(dir, path)
-			list, err = append(list, redis.Command{Args: i.Args, Env: i.Env, Dir: i.Dir}), cmp.Or(err, unknown)
+			list = append(list, redis.Command{Args: i.Args, Env: i.Env, Dir: i.Dir})
+			err = cmp.Or(err, unknown)
 		}
 		return list, err
 	}))

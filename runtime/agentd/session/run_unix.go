@@ -47,7 +47,9 @@ func (h *helper) run(ctx context.Context, in service.ExecContext, size string, a
 	if err != nil {
 		return 0, err
 	}
-	cmd.Stdin, cmd.Stdout, cmd.Stderr = theirs[0], theirs[1], theirs[2]
+	cmd.Stdin = theirs[0]
+	cmd.Stdout = theirs[1]
+	cmd.Stderr = theirs[2]
 	if size != "" {
 		cmd.Env = append(cmd.Env, "TERM=xterm-256color")
 	}
@@ -81,7 +83,10 @@ func (h *helper) run(ctx context.Context, in service.ExecContext, size string, a
 // await passes on what the client asks for, until the program has ended. It returns the exit code.
 func (h *helper) await(ctx context.Context, cmd *exec.Cmd, terminal *os.File) int {
 	ended := make(chan struct{})
-	go func() { _ = cmd.Wait(); close(ended) }()                             // its state has the result
+	go func() {
+		_ = cmd.Wait()
+		close(ended)
+	}() // its state has the result
 	send := func(s syscall.Signal) { _ = syscall.Kill(-cmd.Process.Pid, s) } // it may have ended
 	var late <-chan time.Time
 	for gone := ctx.Done(); ; {
@@ -91,7 +96,8 @@ func (h *helper) await(ctx context.Context, cmd *exec.Cmd, terminal *os.File) in
 		case <-h.interrupts:
 			send(syscall.SIGINT)
 		case <-gone:
-			gone, late = nil, time.After(hangUpTime)
+			gone = nil
+			late = time.After(hangUpTime)
 			send(syscall.SIGHUP)
 		case <-late:
 			send(syscall.SIGKILL)

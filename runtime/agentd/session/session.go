@@ -46,7 +46,10 @@ func Serve(ctx context.Context, dir string, q execwire.Request, in io.Reader, ou
 		Sender: execwire.Sender{To: out}, input: make(chan []byte, execwire.Window),
 		sizes: make(chan string, 1), interrupts: make(chan struct{}, 1),
 	}
-	go func() { h.receive(in); disconnect() }()
+	go func() {
+		h.receive(in)
+		disconnect()
+	}()
 	done := make(chan struct{})
 	go func() {
 		defer close(done)

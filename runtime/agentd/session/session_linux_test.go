@@ -21,13 +21,17 @@ func open(t *testing.T, in service.ExecContext, mode execwire.Mode, args ...stri
 	if err := os.Mkdir(dir, 0o700); err != nil {
 		t.Fatal(err)
 	}
-	in.Dir, in.Env = "/usr", []string{"PATH=/usr/bin:/bin", "KEY=\xff"}
+	in.Dir = "/usr"
+	in.Env = []string{"PATH=/usr/bin:/bin", "KEY=\xff"}
 	stop, err := Listen(dir, func(context.Context, string) (service.ExecContext, error) { return in, nil })
 	if err != nil {
 		t.Fatal(err)
 	}
 	ended := make(chan struct{})
-	t.Cleanup(func() { <-ended; stop() })
+	t.Cleanup(func() {
+		<-ended
+		stop()
+	})
 	return execwire.Open(t.Context(), func(_ context.Context, command []string, in io.Reader, out, _ io.Writer) error {
 		defer close(ended)
 		q, _ := execwire.ParseRequest(command[1:])

@@ -55,7 +55,9 @@ func Listen(agentDir string, lookup Lookup) (stop func(), err error) {
 	})
 	return func() {
 		cancel()
-		_, _ = listener.Close(), os.RemoveAll(dir) // the next agent removes what is left
+		// the next agent removes what is left
+		_ = listener.Close()
+		_ = os.RemoveAll(dir)
 		all.Wait()
 	}, nil
 }

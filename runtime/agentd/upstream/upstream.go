@@ -45,7 +45,8 @@ func (r Routes) With(ready []Server, now time.Time) Routes {
 	if len(ready) > 0 {
 		return Routes{Version: Format, Servers: ready}
 	}
-	if r.Version = Format; r.HoldUntil.IsZero() {
+	r.Version = Format
+	if r.HoldUntil.IsZero() {
 		r.HoldUntil = now.Add(HoldTime)
 	}
 	return r
@@ -59,7 +60,8 @@ func (r Routes) pick(now time.Time, tried []netip.AddrPort, draw func(int) int) 
 	sum := 0
 	for _, s := range r.Servers {
 		if s.Weight > 0 && !slices.Contains(tried, s.Address) {
-			if sum += s.Weight; draw(sum) < s.Weight {
+			sum += s.Weight
+			if draw(sum) < s.Weight {
 				chosen = s.Address
 			}
 		}

@@ -14,7 +14,8 @@ var (
 )
 
 func TestSharesFollowWeights(t *testing.T) {
-	r, got := Routes{Servers: []Server{first, second}}, map[netip.AddrPort]int{}
+	r := Routes{Servers: []Server{first, second}}
+	got := map[netip.AddrPort]int{}
 	for n := range 10 {
 		got[r.pick(time.Time{}, nil, func(below int) int { return n % below })]++
 	}

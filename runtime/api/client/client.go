@@ -59,13 +59,19 @@ func Stream[Q, V any](ctx context.Context, c *Client, route api.Route[Q, V], q Q
 
 // Get returns the only value of a response.
 func Get[Q, V any](ctx context.Context, c *Client, route api.Route[Q, V], q Q) (value V, err error) {
-	err = Stream(ctx, c, route, q, func(v V) error { value = v; return nil })
+	err = Stream(ctx, c, route, q, func(v V) error {
+		value = v
+		return nil
+	})
 	return value, err
 }
 
 // List returns all values of a response.
 func List[Q, V any](ctx context.Context, c *Client, route api.Route[Q, V], q Q) (list []V, err error) {
-	err = Stream(ctx, c, route, q, func(v V) error { list = append(list, v); return nil })
+	err = Stream(ctx, c, route, q, func(v V) error {
+		list = append(list, v)
+		return nil
+	})
 	return list, err
 }
 
@@ -115,7 +121,8 @@ func (c *Client) AwaitStarted(ctx context.Context) error {
 func (c *Client) Apply(ctx context.Context, q api.ApplyRequest, progress func(i18n.Text)) (revision uint64, err error) {
 	var stuck error
 	err = Stream(ctx, c, api.PostApply, q, func(part api.ApplyPart) error {
-		if revision = part.Revision; part.Stuck {
+		revision = part.Revision
+		if part.Stuck {
 			stuck = api.ErrStuck
 		}
 		if part.Text != "" {
@@ -129,7 +136,8 @@ func (c *Client) Apply(ctx context.Context, q api.ApplyRequest, progress func(i1
 // Manage makes sure that a manager runs, and reports whether one was started for that.
 func (c *Client) Manage(ctx context.Context, q api.ManagerRequest, progress func(i18n.Text)) (started bool, err error) {
 	err = Stream(ctx, c, api.PostManager, q, func(part api.ManagerPart) error {
-		if started = part.Started; part.Text != "" {
+		started = part.Started
+		if part.Text != "" {
 			progress(part.Text)
 		}
 		return nil

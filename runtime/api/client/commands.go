@@ -49,7 +49,8 @@ func (c *Client) RunCommand(ctx context.Context, op operation.RunCommand) (run C
 	failed := false
 	err = c.Events(ctx, api.EventQuery{Since: st.Revision, Each: true}, func(e feed.Event) error {
 		if name, origin := e.Run(); name == op.Command && origin == status.FromUser.String() {
-			run.ID, failed = e.Op, e.Cause != ""
+			run.ID = e.Op
+			failed = e.Cause != ""
 			return errEnough
 		}
 		return nil
@@ -90,7 +91,8 @@ func (c *Client) PastCommands(ctx context.Context, app string, most, page int) (
 func startOfLast(records []api.Record, commands int) int {
 	for i, r := range slices.Backward(records) {
 		if r.Kind == commandKind {
-			if commands--; commands < 0 {
+			commands--
+			if commands < 0 {
 				return i + 1
 			}
 		}

@@ -35,7 +35,8 @@ func watch(ctx context.Context, limit time.Duration, ping func(context.Context))
 		case <-ctx.Done():
 			return nil
 		case <-answered:
-			answered, silent = nil, 0
+			answered = nil
+			silent = 0
 		case <-tick.C:
 			silent += pingEvery
 			if answered == nil {

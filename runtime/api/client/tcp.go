@@ -44,18 +44,22 @@ func ParseAddress(address string) (*url.URL, error) {
 // disconnect closes the connections that are not in use.
 func TCP(l Login) (_ Transport, disconnect func(), err error) {
 	t := &tcpTransport{token: strings.TrimSpace(l.Token)}
-	if t.address, err = ParseAddress(l.Address); err != nil {
+	t.address, err = ParseAddress(l.Address)
+	if err != nil {
 		return nil, nil, err
 	}
 	if t.token == "" || strings.ContainsFunc(t.token, func(r rune) bool { return r <= ' ' || r > '~' }) {
 		return nil, nil, i18n.Errorf("that is no token: give only the word that roboconf token add has printed")
 	}
-	t.http.Proxy, t.http.ForceAttemptHTTP2, t.http.TLSHandshakeTimeout = http.ProxyFromEnvironment, true, dialTimeout
+	t.http.Proxy = http.ProxyFromEnvironment
+	t.http.ForceAttemptHTTP2 = true
+	t.http.TLSHandshakeTimeout = dialTimeout
 	t.http.DialContext = (&net.Dialer{Timeout: dialTimeout}).DialContext
 	if l.Fingerprint != "" && t.address.Scheme != "https" {
 		return nil, nil, i18n.Errorf("%s has no certificate: use https, or leave the fingerprint out", t.address)
 	} else if l.Fingerprint != "" {
-		if t.http.TLSClientConfig, err = pinned(l.Fingerprint); err != nil {
+		t.http.TLSClientConfig, err = pinned(l.Fingerprint)
+		if err != nil {
 			return nil, nil, err
 		}
 	}
@@ -114,7 +118,9 @@ func (t *tcpTransport) ping(ctx context.Context) {
 // RoundTrip implements http.RoundTripper.
 func (t *tcpTransport) RoundTrip(req *http.Request) (*http.Response, error) {
 	req = req.Clone(req.Context())
-	req.URL.Scheme, req.URL.Host, req.Host = t.address.Scheme, t.address.Host, ""
+	req.URL.Scheme = t.address.Scheme
+	req.URL.Host = t.address.Host
+	req.Host = ""
 	req.Header.Set("Authorization", "Bearer "+t.token)
 	res, err := t.http.RoundTrip(req)
 	if err != nil {

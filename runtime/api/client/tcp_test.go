@@ -57,7 +57,8 @@ func TestTheTokenOnlyReachesTheRightServer(t *testing.T) {
 	t.Parallel()
 	var tokens atomic.Int32
 	manager := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
-		if w.Header().Set(api.HeaderRequest, "1"); req.Header.Get("Authorization") == "Bearer t" {
+		w.Header().Set(api.HeaderRequest, "1")
+		if req.Header.Get("Authorization") == "Bearer t" {
 			tokens.Add(1)
 		}
 	}))

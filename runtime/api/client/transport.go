@@ -131,12 +131,14 @@ func (r Request) http(ctx context.Context) (*http.Request, error) {
 	if err != nil {
 		return nil, err
 	}
-	path, body := r.Path, io.Reader(nil)
+	path := r.Path
+	body := io.Reader(nil)
 	if r.Application != "" {
 		path = api.ApplicationPrefix + url.PathEscape(r.Application) + "/" + strings.TrimPrefix(path, api.Prefix)
 	}
 	if s, streams := r.Parameters.(api.Streamer); streams {
-		path, body = path+"?"+toQuery(text), *s.Stream()
+		path = path + "?" + toQuery(text)
+		body = *s.Stream()
 	} else if r.Method == http.MethodGet {
 		path += "?" + toQuery(text)
 	} else {

@@ -84,7 +84,10 @@ func TestReleasedServer(t *testing.T) {
 func TestResponseThatIsCutOff(t *testing.T) {
 	body := io.MultiReader(strings.NewReader("1\n2"), iotest.ErrReader(io.ErrUnexpectedEOF))
 	count := 0
-	err := values(body, func(json.RawMessage) error { count++; return nil })
+	err := values(body, func(json.RawMessage) error {
+		count++
+		return nil
+	})
 	if !errors.Is(err, api.ErrEnded) || count != 1 {
 		t.Errorf("%d values, %v", count, err)
 	}

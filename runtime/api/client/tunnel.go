@@ -58,8 +58,14 @@ func (c *Client) carry(ctx context.Context, conn net.Conn) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	body, sent := io.Pipe()
-	context.AfterFunc(ctx, func() { _, _ = conn.Close(), sent.Close() })
-	go func() { _, _ = io.Copy(sent, conn); cancel() }()
+	context.AfterFunc(ctx, func() {
+		_ = conn.Close()
+		_ = sent.Close()
+	})
+	go func() {
+		_, _ = io.Copy(sent, conn)
+		cancel()
+	}()
 	err := Follow(ctx, c, api.PostTunnel, api.TunnelRequest{
 		Body: api.Body{Content: body},
 	}, func(p api.TunnelPart) error {

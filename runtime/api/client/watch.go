@@ -29,7 +29,8 @@ func (c *Client) Watch(ctx context.Context, take func(api.View) error) error {
 func (c *Client) watch(ctx context.Context, take func(api.View) error) error {
 	var v api.View
 	return Stream(ctx, c, api.GetEvents, api.EventQuery{State: true}, func(u api.Update) error {
-		if v = v.After(u); u.State == nil {
+		v = v.After(u)
+		if u.State == nil {
 			return nil
 		}
 		return take(v)
@@ -38,7 +39,10 @@ func (c *Client) watch(ctx context.Context, take func(api.View) error) error {
 
 // View returns the present view of the application.
 func (c *Client) View(ctx context.Context) (view api.View, err error) {
-	err = c.watch(ctx, func(v api.View) error { view = v; return errEnough })
+	err = c.watch(ctx, func(v api.View) error {
+		view = v
+		return errEnough
+	})
 	if errors.Is(err, errEnough) {
 		err = nil
 	}

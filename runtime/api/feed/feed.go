@@ -219,7 +219,10 @@ func (s *Subscription) Follow(ctx context.Context, take func(Event) error) error
 			return ErrMissed
 		}
 		last := s.From
-		err := s.pass(ctx, func(e Event) error { last = e.Rev; return take(e) })
+		err := s.pass(ctx, func(e Event) error {
+			last = e.Rev
+			return take(e)
+		})
 		if !errors.Is(err, ErrSlow) {
 			return err
 		}

@@ -38,7 +38,8 @@ func taken(s *Subscription) (list []string) {
 func TestBurstsOfAnInstanceAreOneEvent(t *testing.T) { // MG-73
 	synctest.Test(t, func(t *testing.T) {
 		f := New(0, Ring)
-		s, each := f.Subscribe(0, Burst), f.Subscribe(0, 0)
+		s := f.Subscribe(0, Burst)
+		each := f.Subscribe(0, 0)
 		f.Publish(change("/a", lifecycle.NotDeployed, lifecycle.Deploying))
 		f.Publish(change("/b", lifecycle.NotDeployed, lifecycle.Deploying))
 		f.Publish(change("/a", lifecycle.Deploying, lifecycle.DeployedStopped))
@@ -101,7 +102,8 @@ func TestWhoComesBackGetsWhatWasMissed(t *testing.T) { // MG-73
 func TestASlowListenerIsDropped(t *testing.T) { // MG-70, MG-73
 	f := New(0, Ring)
 	defer f.Close()
-	slow, good := f.Subscribe(0, 0), f.Subscribe(0, 0)
+	slow := f.Subscribe(0, 0)
+	good := f.Subscribe(0, 0)
 	last := uint64(0)
 	for range 3 * pending {
 		f.Publish(Event{What: Said})
@@ -129,9 +131,11 @@ func TestFollow(t *testing.T) {
 	for range 3 * pending {
 		f.Publish(Event{What: Said})
 	}
-	n, enough := 0, errors.New("enough")
+	n := 0
+	enough := errors.New("enough")
 	err := f.Follow(t.Context(), f.First(), 0, func(e Event) error {
-		if n++; e.Rev != f.First()+uint64(n) {
+		n++
+		if e.Rev != f.First()+uint64(n) {
 			t.Fatalf("event %d has the revision %d", n, e.Rev)
 		}
 		switch n {
@@ -177,13 +181,18 @@ func TestOrderOfManyWriters(t *testing.T) { // order per instance
 			}
 		})
 	}
-	go func() { writers.Wait(); f.Close() }()
-	at, rev := map[string]lifecycle.State{}, uint64(0)
+	go func() {
+		writers.Wait()
+		f.Close()
+	}()
+	at := map[string]lifecycle.State{}
+	rev := uint64(0)
 	for e := range s.Events {
 		if was, known := at[e.Path]; known && was != e.From || e.Rev <= rev {
 			t.Fatalf("event %+v after revision %d, the instance was %s", e, rev, was)
 		}
-		at[e.Path], rev = e.To, e.Rev
+		at[e.Path] = e.To
+		rev = e.Rev
 	}
 }
 

@@ -176,7 +176,8 @@ func Align(lines []Line, translate func(i18n.Text) string) []Line {
 		blanks := 0
 		for c, column := range l.Columns {
 			if column != "" {
-				parts, blanks = append(parts, i18n.Raw(strings.Repeat(" ", blanks)), column), 0
+				parts = append(parts, i18n.Raw(strings.Repeat(" ", blanks)), column)
+				blanks = 0
 			}
 			if widest[c] > 0 {
 				blanks += widest[c] - width(column) + len(gap)

@@ -97,8 +97,10 @@ func wrongHost(t *testing.T, b *bench) {
 // permissions tests each operation without one of the permissions that it needs.
 func permissions(t *testing.T, b *bench) {
 	admin := b.channel(t)
-	x, q := b.exchange(t, admin, "topic", nil), b.queue(t, admin, nil)
-	own, rich := unique(t), unique(t)
+	x := b.exchange(t, admin, "topic", nil)
+	q := b.queue(t, admin, nil)
+	own := unique(t)
+	rich := unique(t)
 	forget := func(ch *amqp.Channel) error {
 		for _, name := range []string{own, rich} {
 			if _, err := ch.QueueDelete(name, false, false, false); err != nil {
@@ -169,7 +171,10 @@ func operationsOn(x, q, own, rich string) map[string]operation {
 			return ch.ExchangeDeclare(rich, "topic", true, false, false, false, amqp.Table{"alternate-exchange": x})
 		}, "crw"},
 		"delete a queue": {
-			func(ch *amqp.Channel) error { _, err := ch.QueueDelete(own, false, false, false); return err }, "c",
+			func(ch *amqp.Channel) error {
+				_, err := ch.QueueDelete(own, false, false, false)
+				return err
+			}, "c",
 		},
 		"delete an exchange": {
 			func(ch *amqp.Channel) error { return ch.ExchangeDelete(own, false, false) }, "c",
@@ -179,12 +184,21 @@ func operationsOn(x, q, own, rich string) map[string]operation {
 		},
 		"unbind": {func(ch *amqp.Channel) error { return ch.QueueUnbind(q, "k", x, nil) }, "rw"},
 		"consume": {
-			func(ch *amqp.Channel) error { _, err := ch.Consume(q, "", false, false, false, false, nil); return err },
+			func(ch *amqp.Channel) error {
+				_, err := ch.Consume(q, "", false, false, false, false, nil)
+				return err
+			},
 			"r",
 		},
-		"get": {func(ch *amqp.Channel) error { _, _, err := ch.Get(q, false); return err }, "r"},
+		"get": {func(ch *amqp.Channel) error {
+			_, _, err := ch.Get(q, false)
+			return err
+		}, "r"},
 		"purge": {
-			func(ch *amqp.Channel) error { _, err := ch.QueuePurge(q, false); return err }, "r",
+			func(ch *amqp.Channel) error {
+				_, err := ch.QueuePurge(q, false)
+				return err
+			}, "r",
 		},
 		"publish":                {func(ch *amqp.Channel) error { return publishSynchronously(ch, x) }, "w"},
 		"publish to the default": {func(ch *amqp.Channel) error { return publishSynchronously(ch, "") }, "-"},
@@ -220,7 +234,10 @@ func twoAgents(t *testing.T, b *bench) {
 	quoted := func(name string) string { return strings.ReplaceAll(name, ".", `\.`) }
 	agent := func(scope string) (Account, string) {
 		queue := domain + ".q.agent.shop." + scope
-		b.forget(t, func(ch *amqp.Channel) error { _, err := ch.QueueDelete(queue, false, false, false); return err })
+		b.forget(t, func(ch *amqp.Channel) error {
+			_, err := ch.QueueDelete(queue, false, false, false)
+			return err
+		})
 		return b.user(t, "^"+quoted(queue)+"$", "^("+quoted(queue)+"|"+quoted(app)+")$",
 			"^("+quoted(queue)+"|"+quoted(app)+")$"), queue
 	}
@@ -242,12 +259,18 @@ func twoAgents(t *testing.T, b *bench) {
 	}
 	conn := b.connectAs(t, one)
 	for what, do := range map[string]func(*amqp.Channel) error{
-		"read": func(ch *amqp.Channel) error { _, _, err := ch.Get(otherQueue, true); return err },
+		"read": func(ch *amqp.Channel) error {
+			_, _, err := ch.Get(otherQueue, true)
+			return err
+		},
 		"consume": func(ch *amqp.Channel) error {
 			_, err := ch.Consume(otherQueue, "", true, false, false, false, nil)
 			return err
 		},
-		"purge": func(ch *amqp.Channel) error { _, err := ch.QueuePurge(otherQueue, false); return err },
+		"purge": func(ch *amqp.Channel) error {
+			_, err := ch.QueuePurge(otherQueue, false)
+			return err
+		},
 		"delete": func(ch *amqp.Channel) error {
 			_, err := ch.QueueDelete(otherQueue, false, false, false)
 			return err
@@ -289,7 +312,8 @@ func changedUser(t *testing.T, b *bench) {
 	}
 	refuse(amqp.AccessRefused)
 	old := u.Password
-	u.Configure, u.Password = "^"+strings.ReplaceAll(u.Name, ".", `\.`)+"$", "new "+old
+	u.Configure = "^" + strings.ReplaceAll(u.Name, ".", `\.`) + "$"
+	u.Password = "new " + old
 	if err := b.Users.Ensure(within(t), u); err != nil {
 		t.Fatal(err)
 	}

@@ -163,7 +163,10 @@ func plainChannel(t testing.TB, conn *amqp.Connection) *amqp.Channel {
 func (b *bench) queue(t testing.TB, ch *amqp.Channel, args amqp.Table) string {
 	t.Helper()
 	name := unique(t)
-	b.forget(t, func(ch *amqp.Channel) error { _, err := ch.QueueDelete(name, false, false, false); return err })
+	b.forget(t, func(ch *amqp.Channel) error {
+		_, err := ch.QueueDelete(name, false, false, false)
+		return err
+	})
 	if _, err := ch.QueueDeclare(name, true, false, false, false, args); err != nil {
 		t.Fatalf("declare a queue with %v: %v", args, err)
 	}

@@ -43,7 +43,8 @@ func prefetch(t *testing.T, b *bench) {
 	if err := limited.Qos(3, 0, false); err != nil {
 		t.Fatal(err)
 	}
-	first, second := consume(t, limited, q), consume(t, limited, q)
+	first := consume(t, limited, q)
+	second := consume(t, limited, q)
 	wait.True(t, "two consumers with three each leave four", func() bool { return ready(t, ch, q) == 4 })
 	var held []amqp.Delivery
 	for range 3 {
@@ -233,7 +234,8 @@ func consumerTag(t *testing.T, b *bench) {
 	conn := b.connect(t)
 	closed := conn.NotifyClose(make(chan *amqp.Error, 1))
 	q := b.queue(t, channelOf(t, conn), nil)
-	one, two := plainChannel(t, conn), plainChannel(t, conn)
+	one := plainChannel(t, conn)
+	two := plainChannel(t, conn)
 	for _, ch := range []*amqp.Channel{one, two} { // consumer tags are unique only within a channel
 		if _, err := ch.Consume(q, "me", false, false, false, false, nil); err != nil {
 			t.Fatal(err)
@@ -270,7 +272,8 @@ func singleActive(t *testing.T, b *bench) {
 	conn := b.connect(t)
 	ch := channelOf(t, conn)
 	q := b.queue(t, ch, amqp.Table{"x-single-active-consumer": true})
-	first, second := b.connect(t), plainChannel(t, conn)
+	first := b.connect(t)
+	second := plainChannel(t, conn)
 	one := consume(t, plainChannel(t, first), q)
 	two := consume(t, second, q)
 	put(t, ch, q, "1", "2", "3")
@@ -418,7 +421,8 @@ func recovers(t *testing.T, b *bench) {
 func fifo(t *testing.T, b *bench) {
 	const n = 5000
 	ch := b.channel(t)
-	x, q := b.exchange(t, ch, "topic", nil), b.queue(t, ch, nil)
+	x := b.exchange(t, ch, "topic", nil)
+	q := b.queue(t, ch, nil)
 	bind(t, ch, q, "k.#", x, nil)
 	consumer := plainChannel(t, b.connect(t))
 	if err := consumer.Qos(32, 0, false); err != nil {

@@ -55,7 +55,8 @@ func (e *Embedded) serve(t testing.TB, l net.Listener) {
 		t.Fatal(errors.Join(err, l.Close()))
 	}
 	served := make(chan error, 1)
-	e.broker, e.served = b, served
+	e.broker = b
+	e.served = served
 	go func() { served <- b.Serve(l) }()
 }
 

@@ -84,7 +84,8 @@ func topicWildcards(t *testing.T, b *bench) {
 func headersMatch(t *testing.T, b *bench) {
 	ch := b.channel(t)
 	x := b.exchange(t, ch, "headers", nil)
-	all, anyOf := b.queue(t, ch, nil), b.queue(t, ch, nil)
+	all := b.queue(t, ch, nil)
+	anyOf := b.queue(t, ch, nil)
 	bind(t, ch, all, "", x, amqp.Table{"x-match": "all", "a": "1", "n": int32(2)})
 	bind(t, ch, anyOf, "", x, amqp.Table{"x-match": "any", "a": "1", "n": int32(2)})
 	for _, c := range []struct {
@@ -98,7 +99,9 @@ func headersMatch(t *testing.T, b *bench) {
 		{nil, 0, 0},
 	} {
 		send(t, ch, x, "ignored", amqp.Publishing{Headers: c.headers})
-		if gotAll, gotAny := len(take(t, ch, all)), len(take(t, ch, anyOf)); gotAll != c.all || gotAny != c.any {
+		gotAll := len(take(t, ch, all))
+		gotAny := len(take(t, ch, anyOf))
+		if gotAll != c.all || gotAny != c.any {
 			t.Errorf("%v reaches all: %d, any: %d; want %d, %d", c.headers, gotAll, gotAny, c.all, c.any)
 		}
 	}
@@ -185,7 +188,8 @@ func exchangeReserved(t *testing.T, b *bench) {
 func exchangeDelete(t *testing.T, b *bench) {
 	conn := b.connect(t)
 	ch := channelOf(t, conn)
-	x, q := b.exchange(t, ch, "direct", nil), b.queue(t, ch, nil)
+	x := b.exchange(t, ch, "direct", nil)
+	q := b.queue(t, ch, nil)
 	bind(t, ch, q, "k", x, nil)
 	refused(t, "an exchange in use", plainChannel(t, conn).ExchangeDelete(x, true, false), amqp.PreconditionFailed)
 	if err := ch.QueueUnbind(q, "k", x, nil); err != nil {
@@ -202,7 +206,8 @@ func exchangeDelete(t *testing.T, b *bench) {
 func exchangeAutoDelete(t *testing.T, b *bench) {
 	conn := b.connect(t)
 	ch := channelOf(t, conn)
-	x, q := unique(t), b.queue(t, ch, nil)
+	x := unique(t)
+	q := b.queue(t, ch, nil)
 	if err := ch.ExchangeDeclare(x, "fanout", true, true, false, false, nil); err != nil {
 		t.Fatal(err)
 	}
@@ -237,7 +242,8 @@ func exchangeAlternate(t *testing.T, b *bench) {
 	ch := b.channel(t)
 	other := b.exchange(t, ch, "fanout", nil)
 	x := b.exchange(t, ch, "topic", amqp.Table{"alternate-exchange": other})
-	q, lost := b.queue(t, ch, nil), b.queue(t, ch, nil)
+	q := b.queue(t, ch, nil)
+	lost := b.queue(t, ch, nil)
 	bind(t, ch, q, "known", x, nil)
 	bind(t, ch, lost, "", other, nil)
 	returned := ch.NotifyReturn(make(chan amqp.Return, 4))
@@ -275,7 +281,8 @@ func exchangeUnknownType(t *testing.T, b *bench) {
 func binding(t *testing.T, b *bench) {
 	conn := b.connect(t)
 	ch := channelOf(t, conn)
-	x, q := b.exchange(t, ch, "direct", nil), b.queue(t, ch, nil)
+	x := b.exchange(t, ch, "direct", nil)
+	q := b.queue(t, ch, nil)
 	for range 2 {
 		bind(t, ch, q, "k", x, nil)
 	}
@@ -299,7 +306,8 @@ func binding(t *testing.T, b *bench) {
 
 func bindingOverlap(t *testing.T, b *bench) {
 	ch := b.channel(t)
-	x, q := b.exchange(t, ch, "topic", nil), b.queue(t, ch, nil)
+	x := b.exchange(t, ch, "topic", nil)
+	q := b.queue(t, ch, nil)
 	for _, key := range []string{"a.*", "*.b", "#", "a.b"} {
 		bind(t, ch, q, key, x, nil)
 	}

@@ -60,7 +60,10 @@ func brokenFrames(t *testing.T, b *bench) {
 			func(r *raw) { r.call(7, 50, 10, uint16(0), "q", uint8(0), noTable) },
 			amqp.ChannelError,
 		},
-		{"a channel opened twice", func(r *raw) { r.openChannel(1); r.call(1, 20, 10, "") }, amqp.ChannelError},
+		{"a channel opened twice", func(r *raw) {
+			r.openChannel(1)
+			r.call(1, 20, 10, "")
+		}, amqp.ChannelError},
 		{"more channels than agreed", func(r *raw) {
 			for n := range r.tune.channels {
 				r.openChannel(n + 1)
@@ -69,7 +72,10 @@ func brokenFrames(t *testing.T, b *bench) {
 		}, amqp.NotAllowed},
 		{
 			"a header without a publication",
-			func(r *raw) { r.openChannel(1); r.header(1, 1, nil) },
+			func(r *raw) {
+				r.openChannel(1)
+				r.header(1, 1, nil)
+			},
 			amqp.UnexpectedFrame,
 		},
 		{"a body without a header", func(r *raw) {
@@ -238,7 +244,8 @@ func mixedContent(t *testing.T, b *bench) {
 func noWait(t *testing.T, b *bench) {
 	r := b.raw(t, tuning{})
 	r.openChannel(1)
-	q, x := unique(t), unique(t)
+	q := unique(t)
+	x := unique(t)
 	r.call(1, 40, 10, uint16(0), x, "fanout", uint8(4|16), noTable) // exchange.declare, auto-delete
 	r.call(1, 50, 10, uint16(0), q, uint8(8|16), noTable)           // queue.declare, auto-delete
 	r.call(1, 50, 20, uint16(0), q, x, "", uint8(1), noTable)       // queue.bind

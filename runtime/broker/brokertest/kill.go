@@ -39,7 +39,11 @@ func newCutter(t testing.TB, to string) *cutter {
 	}
 	c := &cutter{listener: l, to: to}
 	c.work.Go(c.serve)
-	t.Cleanup(func() { l.Close(); c.cut(); c.work.Wait() })
+	t.Cleanup(func() {
+		l.Close()
+		c.cut()
+		c.work.Wait()
+	})
 	return c
 }
 
@@ -54,7 +58,8 @@ func (c *cutter) serve() {
 			in.Close()
 			continue
 		}
-		client, broker := in.(*net.TCPConn), out.(*net.TCPConn)
+		client := in.(*net.TCPConn)
+		broker := out.(*net.TCPConn)
 		c.mu.Lock()
 		c.conns = append(c.conns, client, broker)
 		c.mu.Unlock()
@@ -119,7 +124,8 @@ var want = outcome{
 
 func killed(t *testing.T, b *bench) {
 	setup := b.channel(t)
-	q, full := b.queue(t, setup, nil), b.queue(t, setup, nil)
+	q := b.queue(t, setup, nil)
+	full := b.queue(t, setup, nil)
 	put(t, setup, full, "1", "2", "3")
 	proxy := newCutter(t, b.Address)
 	through := &bench{Server: b.Server}
@@ -128,8 +134,10 @@ func killed(t *testing.T, b *bench) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	publisher, consumer := channelOf(t, conn), plainChannel(t, conn)
-	gone, chGone := conn.NotifyClose(make(chan *amqp.Error, 1)), publisher.NotifyClose(make(chan *amqp.Error, 1))
+	publisher := channelOf(t, conn)
+	consumer := plainChannel(t, conn)
+	gone := conn.NotifyClose(make(chan *amqp.Error, 1))
+	chGone := publisher.NotifyClose(make(chan *amqp.Error, 1))
 	confirms := publisher.NotifyPublish(make(chan amqp.Confirmation, 1<<16))
 	deliveries, err := consumer.Consume(full, "", false, false, false, false, nil)
 	if err != nil {
@@ -143,7 +151,8 @@ func killed(t *testing.T, b *bench) {
 		select {
 		case err := <-closed:
 			if err != nil {
-				*code, got.server = err.Code, got.server || err.Server
+				*code = err.Code
+				got.server = got.server || err.Server
 			}
 		case <-within(t).Done():
 			t.Fatal("nobody tells that the connection is gone")
@@ -236,7 +245,10 @@ func killedKeeps(t *testing.T, b *bench) {
 	}
 	// Unconfirmed messages may have arrived too, but in order and without a gap.
 	have := 0
-	wait.True(t, "what was confirmed is there", func() bool { have = ready(t, setup, q); return have >= confirmed })
+	wait.True(t, "what was confirmed is there", func() bool {
+		have = ready(t, setup, q)
+		return have >= confirmed
+	})
 	texts := take(t, setup, q)
 	for i, got := range texts {
 		if got != text("%d", i) {

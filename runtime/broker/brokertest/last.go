@@ -34,7 +34,8 @@ func blocked(t *testing.T, b *bench) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		sent, confirms = append(sent, body), append(confirms, c)
+		sent = append(sent, body)
+		confirms = append(confirms, c)
 	}
 	// RabbitMQ blocks a connection at the first message that arrives after the alarm has reached that connection. It
 	// accepts the messages before.

@@ -58,7 +58,8 @@ func queueInequivalent(t *testing.T, b *bench) {
 		for k, v := range args {
 			other[k] = v
 		}
-		if other[key] = value; value == nil {
+		other[key] = value
+		if value == nil {
 			delete(other, key)
 		}
 		return other
@@ -122,7 +123,8 @@ func queueAutoDelete(t *testing.T, b *bench) {
 	if b.gone(t, q) {
 		t.Error("it does not wait for a first consumer")
 	}
-	first, second := plainChannel(t, conn), plainChannel(t, conn)
+	first := plainChannel(t, conn)
+	second := plainChannel(t, conn)
 	for i, ch := range []*amqp.Channel{first, second} {
 		if _, err := ch.Consume(q, text("c%d", i), false, false, false, false, nil); err != nil {
 			t.Fatal(err)
@@ -178,7 +180,10 @@ func queueNames(t *testing.T, b *bench) {
 	for _, name := range []string{
 		head + strings.Repeat("x", 255-len(head)), head + " a b", head + ".*.#", head + "%2F/é",
 	} {
-		b.forget(t, func(ch *amqp.Channel) error { _, err := ch.QueueDelete(name, false, false, false); return err })
+		b.forget(t, func(ch *amqp.Channel) error {
+			_, err := ch.QueueDelete(name, false, false, false)
+			return err
+		})
 		q, err := ch.QueueDeclare(name, true, false, false, false, nil)
 		if err != nil || q.Name != name {
 			t.Fatalf("declared %q: %q, %v", name, q.Name, err)
@@ -253,7 +258,10 @@ func queueArguments(t *testing.T, b *bench) {
 		q := unique(t)
 		_, err := plainChannel(t, conn).QueueDeclare(q, true, false, false, false, args)
 		if err == nil {
-			b.forget(t, func(ch *amqp.Channel) error { _, err := ch.QueueDelete(q, false, false, false); return err })
+			b.forget(t, func(ch *amqp.Channel) error {
+				_, err := ch.QueueDelete(q, false, false, false)
+				return err
+			})
 		}
 		refused(t, text("a queue with %v", args), err, amqp.PreconditionFailed)
 	}

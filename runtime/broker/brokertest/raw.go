@@ -79,7 +79,8 @@ func (b *bench) raw(t testing.TB, tune tuning) *raw {
 	r := b.dialRaw(t)
 	r.start("PLAIN", "\x00"+b.User+"\x00"+b.Password)
 	m := r.want(0, 10, 30) // tune
-	channels, frame := m.uint16(), m.uint32()
+	channels := m.uint16()
+	frame := m.uint32()
 	m.uint16()
 	if tune.channels == 0 {
 		tune.channels = channels

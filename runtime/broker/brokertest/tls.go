@@ -109,7 +109,10 @@ func tlsWithout(t *testing.T, s *secured) {
 
 func tlsOld(t *testing.T, s *secured) {
 	if _, err := s.dial(t, nil,
-		func(c *tls.Config) { c.MinVersion, c.MaxVersion = tls.VersionTLS10, tls.VersionTLS11 }); err == nil {
+		func(c *tls.Config) {
+			c.MinVersion = tls.VersionTLS10
+			c.MaxVersion = tls.VersionTLS11
+		}); err == nil {
 		t.Error("TLS 1.1 is let in")
 	}
 }

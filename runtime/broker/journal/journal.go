@@ -147,7 +147,8 @@ func (l *Log) recover(replay func(uint64, []byte) error) error {
 	}
 	last := &l.segments[len(l.segments)-1]
 	opened, size, err := reopen(l.dir, *last)
-	l.size, last.Bytes = size, size
+	l.size = size
+	last.Bytes = size
 	return l.own(opened, err)
 }
 

@@ -198,7 +198,8 @@ func (f *faulty) Sync() error {
 // is.
 func TestDiskThatFailsForAWhileLosesNothing(t *testing.T) {
 	dir := t.TempDir()
-	trouble, synced := make(chan error, 10), make(chan uint64, 10)
+	trouble := make(chan error, 10)
+	synced := make(chan uint64, 10)
 	l, _ := open(t, dir, Options{
 		Trouble: func(err error) { trouble <- err },
 		Synced:  func(batch uint64) { synced <- batch },

@@ -44,7 +44,8 @@ func (l *Log) read(number uint64, last bool, replay func(uint64, []byte) error) 
 	if err != nil {
 		return 0, fmt.Errorf("read the journal: %w", err)
 	}
-	rest, ok := []byte(nil), len(raw) >= len(magic)
+	rest := []byte(nil)
+	ok := len(raw) >= len(magic)
 	if ok && string(raw[:len(magic)]) != magic {
 		return 0, fmt.Errorf("read the journal: %s is not a journal of this version; another program or a newer "+
 			"version wrote it: use another folder for the broker", name)
@@ -54,7 +55,8 @@ func (l *Log) read(number uint64, last bool, replay func(uint64, []byte) error) 
 	}
 	for {
 		var record []byte
-		if record, rest, ok = wal.Next(rest); !ok {
+		record, rest, ok = wal.Next(rest)
+		if !ok {
 			break
 		}
 		if err := replay(number, record); err != nil {

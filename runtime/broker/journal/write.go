@@ -39,8 +39,12 @@ func (l *Log) rest() bool {
 // flush writes the pending records. It retries until it succeeds or the journal closes.
 func (l *Log) flush() {
 	l.mu.Lock()
-	chunks, urgent, batch, bytes := l.pending, l.urgent, l.batch, l.waiting
-	l.pending, l.urgent = nil, false
+	chunks := l.pending
+	urgent := l.urgent
+	batch := l.batch
+	bytes := l.waiting
+	l.pending = nil
+	l.urgent = false
 	l.batch++
 	l.mu.Unlock()
 	if len(chunks) == 0 && !urgent {
@@ -129,7 +133,8 @@ func (l *Log) put(w *writing) error {
 			return errors.Join(fmt.Errorf("write the journal: %w", err), l.file.Truncate(l.size))
 		}
 		l.size += int64(len(c.data))
-		w.left, w.done = w.left[1:], append(w.done, c)
+		w.left = w.left[1:]
+		w.done = append(w.done, c)
 	}
 	return nil
 }
@@ -144,7 +149,9 @@ func (l *Log) sync(w *writing) error {
 	for i := range w.done {
 		w.done[i].fresh = false
 	}
-	w.left, w.done, l.size = append(w.done, w.left...), nil, w.base
+	w.left = append(w.done, w.left...)
+	w.done = nil
+	l.size = w.base
 	return fmt.Errorf("sync the journal: %w", err)
 }
 
@@ -158,8 +165,10 @@ func (l *Log) next(w *writing, number uint64) error {
 		return err
 	}
 	old := l.file
-	l.file, l.size = file, int64(len(magic))
-	w.done, w.base = nil, l.size
+	l.file = file
+	l.size = int64(len(magic))
+	w.done = nil
+	w.base = l.size
 	if err := old.Close(); err != nil && !errors.Is(err, os.ErrClosed) {
 		l.opts.Log.Warn("cannot close a segment of the journal; its data is on disk", "err", err)
 	}

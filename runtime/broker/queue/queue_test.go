@@ -75,7 +75,9 @@ func TestLimits(t *testing.T) {
 	if e := q.Overflow(); e == nil || e.Msg != 0 || q.Overflow() != nil {
 		t.Errorf("the oldest goes: %v", e)
 	}
-	s.Reject, s.MaxLength, s.MaxBytes = true, -1, 10
+	s.Reject = true
+	s.MaxLength = -1
+	s.MaxBytes = 10
 	q = New[int, *taker](s)
 	q.Push(0, 1, 9, 0)
 	if q.Full() {
@@ -96,7 +98,9 @@ func TestExpiry(t *testing.T) {
 	if q.Deadline() != 100 || q.Expired(99) != nil {
 		t.Error("too early")
 	}
-	if a, b := q.Expired(100), q.Expired(100); a == nil || b == nil || b.Msg != 2 {
+	a := q.Expired(100)
+	b := q.Expired(100)
+	if a == nil || b == nil || b.Msg != 2 {
 		t.Error("both are over")
 	}
 	if q.Push(0, 3, 0, 200).Expires != 100 || q.Push(0, 4, 0, 20).Expires != 20 {
@@ -135,7 +139,9 @@ func TestTurns(t *testing.T) {
 		c.room--
 		return c
 	}
-	a, b, high := &taker{room: 2}, &taker{room: 9}, &taker{room: 1, priority: 5}
+	a := &taker{room: 2}
+	b := &taker{room: 9}
+	high := &taker{room: 1, priority: 5}
 	q := fill(Unlimited())
 	for _, c := range []*taker{a, b, high} {
 		q.Join(c)
@@ -153,7 +159,8 @@ func TestTurns(t *testing.T) {
 	s := Unlimited()
 	s.SingleActive = true
 	q = fill(s)
-	a, b = &taker{room: 1}, &taker{room: 9, priority: 9}
+	a = &taker{room: 1}
+	b = &taker{room: 9, priority: 9}
 	q.Join(a)
 	q.Join(b)
 	if turn(q) != a || turn(q) != nil {

@@ -45,7 +45,8 @@ func (r *ring[M]) popFront() *Entry[M] {
 
 // insert moves the shorter side of the buffer.
 func (r *ring[M]) insert(e *Entry[M]) {
-	lo, hi := 0, r.n
+	lo := 0
+	hi := r.n
 	if hi > 0 && e.Pos < r.front().Pos {
 		hi = 0
 	}
@@ -82,5 +83,6 @@ func (r *ring[M]) resize(size int) {
 	for i := range r.n {
 		next[i] = r.at(i)
 	}
-	r.buf, r.head = next, 0
+	r.buf = next
+	r.head = 0
 }

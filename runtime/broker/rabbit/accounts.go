@@ -126,9 +126,12 @@ func (s *Server) eval(ctx context.Context, expr string) error {
 		cmd = exec.CommandContext(ctx,
 			filepath.Join(filepath.Dir(s.opt.Program), "rabbitmqctl"), "-q", "-n", node, "eval")
 	}
-	cmd.Env, cmd.Dir, cmd.Stdin = s.home.env(), s.home.dir, strings.NewReader(expr+"\n")
+	cmd.Env = s.home.env()
+	cmd.Dir = s.home.dir
+	cmd.Stdin = strings.NewReader(expr + "\n")
 	var out, errs bytes.Buffer
-	cmd.Stdout, cmd.Stderr = &out, &errs
+	cmd.Stdout = &out
+	cmd.Stderr = &errs
 	err := cmd.Run()
 	answer := strings.TrimSpace(out.String())
 	switch {

@@ -144,7 +144,9 @@ func (h *home) read() error {
 
 // forgetPorts chooses three free ports.
 func (h *home) forgetPorts() error {
-	h.state.Port, h.state.DistPort, h.state.EpmdPort = 0, 0, 0
+	h.state.Port = 0
+	h.state.DistPort = 0
+	h.state.EpmdPort = 0
 	for _, p := range []struct {
 		ip   string
 		port *int
@@ -200,7 +202,9 @@ func (h *home) write(opt *Options) error {
 		"home/.erlang.cookie": h.state.Cookie,
 	}
 	if opt.TLS != nil {
-		files["tls/ca.pem"], files["tls/cert.pem"], files["tls/key.pem"] = opt.TLS.CA, opt.TLS.Cert, opt.TLS.Key
+		files["tls/ca.pem"] = opt.TLS.CA
+		files["tls/cert.pem"] = opt.TLS.Cert
+		files["tls/key.pem"] = opt.TLS.Key
 	}
 	for name, text := range files {
 		if err := atomicfile.Write(h.path(name), []byte(text), 0o600); err != nil {

@@ -21,7 +21,10 @@ func sleeper(t *testing.T) *child {
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { c.kill(); <-c.done })
+	t.Cleanup(func() {
+		c.kill()
+		<-c.done
+	})
 	return c
 }
 
@@ -29,7 +32,8 @@ func sleeper(t *testing.T) *child {
 // never killed.
 func TestCleaningEndsOursAlone(t *testing.T) {
 	h := &home{dir: t.TempDir()}
-	ours, stranger := sleeper(t), sleeper(t)
+	ours := sleeper(t)
+	stranger := sleeper(t)
 	started, err := startTime(ours.pid)
 	if err != nil {
 		t.Fatal(err)

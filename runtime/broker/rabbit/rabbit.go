@@ -102,8 +102,12 @@ func (s *Server) launch(ctx context.Context) error {
 	}
 	s.opt.Progress("starting RabbitMQ")
 	cmd := exec.Command(s.opt.Program)
-	cmd.Env, cmd.Dir, cmd.Stdout, cmd.Stderr = s.home.env(), s.home.dir, out, out
-	if s.broker, err = startChild(cmd, false); err != nil {
+	cmd.Env = s.home.env()
+	cmd.Dir = s.home.dir
+	cmd.Stdout = out
+	cmd.Stderr = out
+	s.broker, err = startChild(cmd, false)
+	if err != nil {
 		return fmt.Errorf("run %s: %w", s.opt.Program, err)
 	}
 	if err := s.remember(); err != nil {
@@ -120,8 +124,12 @@ func (s *Server) startEpmd(ctx context.Context, out *os.File) error {
 		return err
 	}
 	cmd := exec.Command(program, "-port", strconv.Itoa(s.home.state.EpmdPort), "-address", "127.0.0.1")
-	cmd.Env, cmd.Dir, cmd.Stdout, cmd.Stderr = s.home.env(), s.home.dir, out, out
-	if s.epmd, err = startChild(cmd, true); err != nil {
+	cmd.Env = s.home.env()
+	cmd.Dir = s.home.dir
+	cmd.Stdout = out
+	cmd.Stderr = out
+	s.epmd, err = startChild(cmd, true)
+	if err != nil {
 		return fmt.Errorf("run %s: %w", program, err)
 	}
 	if err := s.remember(); err != nil {

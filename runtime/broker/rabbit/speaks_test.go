@@ -12,7 +12,8 @@ import (
 
 // Another program that has taken the port is not taken for a RabbitMQ with TLS.
 func TestSpeaksWithTLS(t *testing.T) {
-	plain, secure := httptest.NewServer(nil), httptest.NewUnstartedServer(nil)
+	plain := httptest.NewServer(nil)
+	secure := httptest.NewUnstartedServer(nil)
 	defer plain.Close()
 	secure.Config.ErrorLog = log.New(io.Discard, "", 0)
 	secure.StartTLS()

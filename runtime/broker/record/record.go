@@ -98,9 +98,16 @@ type (
 
 type writer []byte
 
-func (w *writer) num(n uint64)     { *w = binary.AppendUvarint(*w, n) }
-func (w *writer) str(s string)     { w.num(uint64(len(s))); *w = append(*w, s...) }
-func (w *writer) bytes(b []byte)   { w.num(uint64(len(b))); *w = append(*w, b...) }
+func (w *writer) num(n uint64) { *w = binary.AppendUvarint(*w, n) }
+func (w *writer) str(s string) {
+	w.num(uint64(len(s)))
+	*w = append(*w, s...)
+}
+
+func (w *writer) bytes(b []byte) {
+	w.num(uint64(len(b)))
+	*w = append(*w, b...)
+}
 func (w *writer) kind(k byte)      { *w = append(*w, k) }
 func (w *writer) tab(t wire.Table) { w.bytes(t.Append(nil)) }
 
@@ -229,7 +236,8 @@ type reader struct {
 func (r *reader) num() uint64 {
 	n, size := binary.Uvarint(r.buf)
 	if size <= 0 {
-		r.buf, r.err = nil, errShort
+		r.buf = nil
+		r.err = errShort
 		return 0
 	}
 	r.buf = r.buf[size:]
@@ -239,7 +247,8 @@ func (r *reader) num() uint64 {
 func (r *reader) bytes() []byte {
 	n := r.num()
 	if r.err != nil || n > uint64(len(r.buf)) {
-		r.buf, r.err = nil, errShort
+		r.buf = nil
+		r.err = errShort
 		return nil
 	}
 	b := r.buf[:n:n]
@@ -296,7 +305,8 @@ func (r *reader) record(kind byte) any {
 	case kindUser:
 		return r.user("", "")
 	case kindUserOfTopic:
-		topic, keys := r.str(), r.str()
+		topic := r.str()
+		keys := r.str()
 		return r.user(topic, keys)
 	case kindUserGone:
 		return UserGone{r.str()}

@@ -44,7 +44,8 @@ func newMatcher(arguments wire.Table) matcher {
 func (m matcher) matches(headers wire.Table) bool {
 	for _, f := range m.want {
 		v, there := headers.Find(f.Name)
-		if there = there && (f.Value == nil || equal(f.Value, v)); there == m.any {
+		there = there && (f.Value == nil || equal(f.Value, v))
+		if there == m.any {
 			return m.any
 		}
 	}

@@ -98,7 +98,8 @@ func TestTopicsOfManyHashesAreCheap(t *testing.T) {
 
 func TestExchangesOfOtherKinds(t *testing.T) {
 	r := New()
-	direct, fanout := r.Exchange("amq.direct"), r.Exchange("amq.fanout")
+	direct := r.Exchange("amq.direct")
+	fanout := r.Exchange("amq.fanout")
 	r.Bind(Binding{Source: "amq.direct", Destination: "a", Key: "k"})
 	r.Bind(Binding{Source: "amq.direct", Destination: "b", Key: "k"})
 	r.Bind(Binding{

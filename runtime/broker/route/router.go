@@ -139,7 +139,8 @@ func (r *Router) Unbind(b Binding) (was bool, gone []*Exchange) {
 
 func (r *Router) forget(x *Exchange, b Binding) {
 	to := dest{b.Destination, b.ToExchange}
-	if r.into[to][x]--; r.into[to][x] <= 0 {
+	r.into[to][x]--
+	if r.into[to][x] <= 0 {
 		delete(r.into[to], x)
 	}
 	if len(r.into[to]) == 0 {

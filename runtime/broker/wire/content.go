@@ -105,9 +105,11 @@ func (c *codec) scan(bit uint16, d *Digest) {
 		raw := c.take(int(n))
 		switch bit {
 		case flagExpiration:
-			d.Expiration, d.HasExpiration = raw, true
+			d.Expiration = raw
+			d.HasExpiration = true
 		case flagUserID:
-			d.UserID, d.HasUserID = raw, true
+			d.UserID = raw
+			d.HasUserID = true
 		}
 	}
 }
@@ -123,8 +125,9 @@ func DecodeProperties(raw []byte) (Properties, error) {
 	c.short(&flags)
 	p.fields(&c, flags)
 	p.hasStrings = flags
-	p.hasMode, p.hasPrio, p.hasTimestamp = flags&flagDeliveryMode != 0,
-		flags&flagPriority != 0, flags&flagTimestamp != 0
+	p.hasMode = flags&flagDeliveryMode != 0
+	p.hasPrio = flags&flagPriority != 0
+	p.hasTimestamp = flags&flagTimestamp != 0
 	if flags&flagHeaders != 0 && p.Headers == nil {
 		p.Headers = Table{}
 	}

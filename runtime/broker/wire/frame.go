@@ -191,13 +191,16 @@ func (f *Reader) resize(n int) {
 	if size == len(f.buf) {
 		if f.r > 0 && len(f.buf)-f.r < max(n, len(f.buf)/2) {
 			copy(f.buf, f.buf[f.r:f.w])
-			f.r, f.w = 0, f.w-f.r
+			f.w -= f.r
+			f.r = 0
 		}
 		return
 	}
 	next := make([]byte, size)
 	f.w = copy(next, f.buf[f.r:f.w])
-	f.buf, f.r, f.little = next, 0, 0
+	f.buf = next
+	f.r = 0
+	f.little = 0
 }
 
 // note records how well the buffer size fits; negative when the buffer was filled completely.

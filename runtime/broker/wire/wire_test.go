@@ -38,7 +38,8 @@ func TestTableOfAllTypes(t *testing.T) {
 		t.Errorf("%v\n got %v\nwant %v", err, got, everything)
 	}
 	c := codec{buf: everything.Append(nil)}
-	if c.skipTable(0); c.err != nil || len(c.buf) > 0 {
+	c.skipTable(0)
+	if c.err != nil || len(c.buf) > 0 {
 		t.Errorf("going over it: %v, %d bytes left", c.err, len(c.buf))
 	}
 }
@@ -177,7 +178,8 @@ type oneByOne struct{ frames [][]byte }
 
 func (s *oneByOne) Read(p []byte) (int, error) {
 	n := copy(p, s.frames[0])
-	if s.frames[0] = s.frames[0][n:]; len(s.frames[0]) == 0 {
+	s.frames[0] = s.frames[0][n:]
+	if len(s.frames[0]) == 0 {
 		s.frames = append([][]byte(nil), s.frames[1:]...)
 	}
 	return n, nil
@@ -211,7 +213,8 @@ func TestTablesAreNotTooDeep(t *testing.T) {
 		t.Error("it is read")
 	}
 	c := codec{buf: raw}
-	if c.skipTable(0); c.err == nil {
+	c.skipTable(0)
+	if c.err == nil {
 		t.Error("it is gone over")
 	}
 }

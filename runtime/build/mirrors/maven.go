@@ -114,7 +114,8 @@ func (s *Settings) readMaven(project string) {
 	}
 	m.Mirrors = served(m.Mirrors)
 	for n, p := range m.Profiles {
-		m.Profiles[n].Repositories, m.Profiles[n].Plugins = served(p.Repositories), served(p.Plugins)
+		m.Profiles[n].Repositories = served(p.Repositories)
+		m.Profiles[n].Plugins = served(p.Plugins)
 	}
 	m.Servers = slices.DeleteFunc(m.Servers, func(v mavenServer) bool {
 		return !slices.Contains(ids, strings.TrimSpace(v.ID))
@@ -190,7 +191,8 @@ func (s *Settings) deriveFromMaven(m mavenSettings) {
 		s.lines = append(s.lines, "export JAVA_TOOL_OPTIONS="+shellword.Join(options[1:])+`" ${JAVA_TOOL_OPTIONS-}"`)
 	}
 	if at := slices.IndexFunc(m.Mirrors, isOfCentral); at >= 0 {
-		mirror, server := m.Mirrors[at], mavenServer{}
+		mirror := m.Mirrors[at]
+		server := mavenServer{}
 		if at := slices.IndexFunc(m.Servers, func(v mavenServer) bool { return v.ID == mirror.ID }); at >= 0 {
 			server = m.Servers[at]
 		}

@@ -100,7 +100,8 @@ func (s *Settings) readProxy() {
 		if name != "no_proxy" {
 			value = s.proxy(value)
 		}
-		s.Proxy[name], s.Proxy[upper] = value, value
+		s.Proxy[name] = value
+		s.Proxy[upper] = value
 	}
 	maps.Copy(s.vars, s.Proxy)
 }
@@ -233,7 +234,8 @@ func (s *Settings) addresses(texts ...string) (servers []*url.URL) {
 		if ip.IsLoopback() || ip.IsUnspecified() || strings.HasSuffix("."+u.Hostname(), ".localhost") {
 			s.Loopback = append(s.Loopback, u.Host)
 		}
-		servers, s.Servers = append(servers, u), append(s.Servers, u.Scheme+"://"+u.Host)
+		servers = append(servers, u)
+		s.Servers = append(s.Servers, u.Scheme+"://"+u.Host)
 	}
 	return servers
 }
@@ -246,7 +248,8 @@ func (s *Settings) mirrors(texts ...string) (kept []string) {
 			address = rest
 		}
 		for _, u := range s.addresses(address) {
-			kept, s.hosts = append(kept, text), append(s.hosts, u.Host, u.Hostname())
+			kept = append(kept, text)
+			s.hosts = append(s.hosts, u.Host, u.Hostname())
 			if password, has := u.User.Password(); has { // lock files have the URL without them
 				s.logins = append(s.logins, login{u.Hostname(), u.User.Username(), password})
 			}

@@ -16,7 +16,8 @@ type texts = map[string]string
 
 // read returns the settings of a host whose root is its home folder too. In variables, ROOT stands for it.
 func read(t testing.TB, files texts, env ...string) (*Settings, error) {
-	root, fsys := t.TempDir(), fstest.MapFS{}
+	root := t.TempDir()
+	fsys := fstest.MapFS{}
 	for name, text := range files {
 		fsys[name] = &fstest.MapFile{Data: []byte(text)}
 	}
@@ -196,7 +197,8 @@ func FuzzSettings(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text string) {
 		parsePipConf(text, "global")
 		parseNetrc(text)
-		s, values := &Settings{vars: texts{}}, parseNpmrc(text)
+		s := &Settings{vars: texts{}}
+		values := parseNpmrc(text)
 		s.deriveFromNpm(values)
 		if kept := s.mirrors(text); len(kept) > 0 && !strings.Contains(text, "//") {
 			t.Errorf("%q is no address of a server", text)

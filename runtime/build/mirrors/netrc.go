@@ -32,13 +32,18 @@ var netrcNoise = regexp.MustCompile(`(?m)^[ \t]*#.*|(^|\s)macdef[ \t].*(\n.+)*`)
 func parseNetrc(text string) (list []login) {
 	words := strings.Fields(netrcNoise.ReplaceAllString(text, " "))
 	for n := 0; n+1 < len(words) && words[n] != "default"; n++ {
-		switch key, value := words[n], words[n+1]; {
+		key := words[n]
+		value := words[n+1]
+		switch {
 		case key == "machine":
-			list, n = append(list, login{machine: value}), n+1
+			list = append(list, login{machine: value})
+			n++
 		case (key == "login" || key == "user") && list != nil:
-			list[len(list)-1].name, n = value, n+1
+			list[len(list)-1].name = value
+			n++
 		case key == "password" && list != nil:
-			list[len(list)-1].password, n = value, n+1
+			list[len(list)-1].password = value
+			n++
 		}
 	}
 	return list

@@ -38,7 +38,8 @@ func (s *Settings) readNpm() {
 		}
 	}
 	values := map[string]string{}
-	global, user := cmp.Or(own["globalconfig"], s.globalNpmrc()), cmp.Or(own["userconfig"], s.home(".npmrc"))
+	global := cmp.Or(own["globalconfig"], s.globalNpmrc())
+	user := cmp.Or(own["userconfig"], s.home(".npmrc"))
 	for _, file := range []string{global, user} {
 		maps.Copy(values, parseNpmrc(npmVariable.ReplaceAllStringFunc(s.text(file), func(found string) string {
 			return s.env[strings.Trim(found, "${?}")]
@@ -47,12 +48,14 @@ func (s *Settings) readNpm() {
 	maps.Copy(values, own)
 	var text strings.Builder
 	for _, key := range slices.Sorted(maps.Keys(values)) {
-		if values[key] = s.npmValue(key, values[key]); values[key] != "" {
+		values[key] = s.npmValue(key, values[key])
+		if values[key] != "" {
 			quoted, _ := json.Marshal(values[key]) // any string has one
 			fmt.Fprintf(&text, "%s=%s\n", key, quoted)
 		}
 	}
-	if s.deriveFromNpm(values); s.vars["YARN_NPM_ALWAYS_AUTH"] != "" && values["always-auth"] == "" {
+	s.deriveFromNpm(values)
+	if s.vars["YARN_NPM_ALWAYS_AUTH"] != "" && values["always-auth"] == "" {
 		text.WriteString("always-auth=true\n") // otherwise Yarn 1 sends a token only for packages with a scope
 	}
 	if text.Len() > 0 {
@@ -99,7 +102,9 @@ func parseNpmrc(text string) map[string]string {
 	values := map[string]string{}
 	for line := range strings.Lines(text) {
 		key, value, _ := strings.Cut(line, "=")
-		if key, value = strings.TrimSpace(key), strings.TrimSpace(value); key == "" || key[0] == '#' || key[0] == ';' {
+		key = strings.TrimSpace(key)
+		value = strings.TrimSpace(value)
+		if key == "" || key[0] == '#' || key[0] == ';' {
 			continue
 		}
 		if len(value) > 1 && value[0] == '\'' && value[len(value)-1] == '\'' {
@@ -108,7 +113,8 @@ func parseNpmrc(text string) map[string]string {
 			value = strings.TrimSpace(value[:strings.IndexAny(value+";", ";#")])
 		}
 		if name, is := strings.CutSuffix(key, "[]"); is {
-			key, value = name, strings.TrimPrefix(values[name]+"\n"+value, "\n")
+			key = name
+			value = strings.TrimPrefix(values[name]+"\n"+value, "\n")
 		}
 		values[key] = value
 	}
@@ -146,7 +152,8 @@ func (s *Settings) deriveFromNpm(values map[string]string) {
 			if used != registry || registry == "" {
 				value = ""
 			}
-			if value = cmp.Or(s.env[variable], value); !strings.HasSuffix(variable, "USERNAME") {
+			value = cmp.Or(s.env[variable], value)
+			if !strings.HasSuffix(variable, "USERNAME") {
 				s.credential(value)
 			}
 			s.set(variable, value)

@@ -48,7 +48,8 @@ func (s *Settings) readPip() {
 	}
 	for name, value := range s.env {
 		if indexLogin.MatchString(name) {
-			if s.set(name, value); strings.HasSuffix(name, "PASSWORD") {
+			s.set(name, value)
+			if strings.HasSuffix(name, "PASSWORD") {
 				s.credential(value)
 			}
 		}
@@ -61,7 +62,10 @@ var indexLogin = regexp.MustCompile(`^(POETRY_HTTP_BASIC|UV_INDEX)_\w+_(USERNAME
 // parsePipConf returns the options of a section, by the names of their variables without PIP_. An indented line
 // continues a value (configparser of Python).
 func parsePipConf(text, section string) map[string]string {
-	values, inside, key, depth := map[string]string{}, false, "", 0
+	values := map[string]string{}
+	inside := false
+	key := ""
+	depth := 0
 	for line := range strings.Lines(text) {
 		indent := len(line) - len(strings.TrimLeft(line, " \t"))
 		line = strings.TrimSpace(line)
@@ -70,10 +74,12 @@ func parsePipConf(text, section string) map[string]string {
 		case key != "" && indent > depth:
 			values[key] = strings.TrimSpace(values[key] + "\n" + line)
 		case line[0] == '[':
-			inside, key = strings.HasPrefix(line, "["+section+"]"), ""
+			inside = strings.HasPrefix(line, "["+section+"]")
+			key = ""
 		case inside && at > 0:
 			key = strings.ToUpper(strings.ReplaceAll(strings.TrimLeft(strings.TrimSpace(line[:at]), "-"), "-", "_"))
-			values[key], depth = strings.TrimSpace(line[at+1:]), indent
+			values[key] = strings.TrimSpace(line[at+1:])
+			depth = indent
 		}
 	}
 	return values
@@ -97,7 +103,8 @@ func (s *Settings) readUV() {
 	if own := s.env["UV_CONFIG_FILE"]; own != "" {
 		files = []string{own}
 	}
-	main, insecure := s.first("UV_DEFAULT_INDEX", "UV_INDEX_URL"), strings.Fields(s.env["UV_INSECURE_HOST"])
+	main := s.first("UV_DEFAULT_INDEX", "UV_INDEX_URL")
+	insecure := strings.Fields(s.env["UV_INSECURE_HOST"])
 	others := strings.Fields(s.env["UV_INDEX"] + " " + s.env["UV_EXTRA_INDEX_URL"])
 	unlocked := s.vars["PIP_INDEX_URL"]
 	for _, name := range files {
@@ -112,7 +119,9 @@ func (s *Settings) readUV() {
 				others = append(others, item)
 			}
 		}
-		main, others, insecure = cmp.Or(main, f.IndexURL), append(others, f.Extra...), append(insecure, f.Insecure...)
+		main = cmp.Or(main, f.IndexURL)
+		others = append(others, f.Extra...)
+		insecure = append(insecure, f.Insecure...)
 		if f.Pip != nil {
 			unlocked = cmp.Or(strings.Join(s.mirrors(f.Pip.IndexURL), ""), unlocked)
 		}

@@ -84,7 +84,8 @@ func (s *Settings) script(dir string) string {
 		}
 	}
 	lines = append(lines, s.lines...)
-	if lines = append(lines, fmt.Sprintf(bundleLine, dir+"/"+pemFile)); len(s.certs) > 0 {
+	lines = append(lines, fmt.Sprintf(bundleLine, dir+"/"+pemFile))
+	if len(s.certs) > 0 {
 		lines = append(lines, fmt.Sprintf(certificateLines, dir+"/"+storeFile))
 	}
 	if s.apt != nil {

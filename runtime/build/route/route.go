@@ -126,9 +126,14 @@ func (r *Route) Of(file string) Effect {
 	built := r.byBuild(file)
 	e, ruled := r.byRules(file, built)
 	if !ruled {
-		inMount := slices.ContainsFunc(r.Mounts, func(m Mount) bool { _, is := Inside(m.Dir, file); return is })
-		if e = r.byMounts(file, built); e.Restart && r.withholds(inMount) {
-			e.Restart, e.Withheld = false, true
+		inMount := slices.ContainsFunc(r.Mounts, func(m Mount) bool {
+			_, is := Inside(m.Dir, file)
+			return is
+		})
+		e = r.byMounts(file, built)
+		if e.Restart && r.withholds(inMount) {
+			e.Restart = false
+			e.Withheld = true
 		}
 		e.Migrate = e.Migrate && !r.Setup.Deletes
 	}
@@ -168,7 +173,10 @@ func (r *Route) IsInput(dir, name string, committed bool) bool {
 
 // mayBeWritten reports whether a mounted file may come from a program instead of the user.
 func (r *Route) mayBeWritten(file string) bool {
-	hasFile := func(dir string) bool { _, is := Inside(dir, file); return is }
+	hasFile := func(dir string) bool {
+		_, is := Inside(dir, file)
+		return is
+	}
 	isJobInput := slices.ContainsFunc(r.Mounts, func(m Mount) bool { return m.Use == JobInput && hasFile(m.Dir) })
 
 	return slices.ContainsFunc(r.Shared, hasFile) && !isJobInput && !code.MatchString(file)
@@ -193,7 +201,8 @@ func (r *Route) byMounts(file string, e Effect) Effect {
 			Restart: !aboutProject.MatchString(name) && !r.Reloads.covers(name), Left: r.Reloads.later(name),
 		}
 		if !e.Migrate && m.Use != Code && !aboutProject.MatchString(name) {
-			e.Migrate, e.MayBeOutput = true, m.Use == JobFolder
+			e.Migrate = true
+			e.MayBeOutput = m.Use == JobFolder
 		}
 		if !e.Migrate && IsMigration(path.Join(filepath.Base(m.Dir), name)) {
 			e.Migrate = true
@@ -235,7 +244,8 @@ func (r *Route) byRules(file string, built Effect) (e Effect, has bool) {
 		if !is || rule.Include != nil && !matches(rule.Include, name) {
 			continue
 		}
-		if has = true; rule.Ignore != nil && matches(rule.Ignore, name) {
+		has = true
+		if rule.Ignore != nil && matches(rule.Ignore, name) {
 			continue
 		}
 		if rule.Target != "" {
@@ -244,13 +254,15 @@ func (r *Route) byRules(file string, built Effect) (e Effect, has bool) {
 				func(p dockerfile.Place) bool { return p.Path == place.Path }); at >= 0 {
 				place = built.Places[at] // with its owner
 			}
-			e.Places, e.Left = append(e.Places, place), r.Reloads.later(place.Path)
+			e.Places = append(e.Places, place)
+			e.Left = r.Reloads.later(place.Path)
 		}
 		switch rule.Action {
 		case image.WatchRebuild:
 			e.Rebuild = true
 		case image.WatchRestart, image.WatchSyncRestart:
-			e.Restart, e.Migrate = true, true
+			e.Restart = true
+			e.Migrate = true
 		case image.WatchSyncExec:
 			e.Exec = rule.Exec
 		}

@@ -31,14 +31,23 @@ func TestEffects(t *testing.T) {
 		Flow: dockerfile.NewFlow("FROM x\nCOPY . /app\nRUN npm ci", dockerfile.Settings{}),
 	}
 	mounted := plain
-	mounted.Mounts, mounted.Shared = []route.Mount{{Dir: "/p", Target: "/app"}}, []string{"/p"}
-	reloading, distant, ruled := mounted, plain, plain
-	django, gunicorn := mounted, mounted
-	django.Reloads, gunicorn.Reloads = route.Django, route.Python
+	mounted.Mounts = []route.Mount{{Dir: "/p", Target: "/app"}}
+	mounted.Shared = []string{"/p"}
+	reloading := mounted
+	distant := plain
+	ruled := plain
+	django := mounted
+	gunicorn := mounted
+	django.Reloads = route.Django
+	gunicorn.Reloads = route.Python
 	reloading.Reloads = route.JavaScript
 	distant.Mounts = []route.Mount{{Dir: "/p", Target: "/app", Copied: true}}
-	scripted, copied, deleting := mounted, plain, plain
-	scripted.Setup.Name, copied.Setup.Name, deleting.Setup = "a.sh", "a.sh", route.Setup{Name: "a.sh", Deletes: true}
+	scripted := mounted
+	copied := plain
+	deleting := plain
+	scripted.Setup.Name = "a.sh"
+	copied.Setup.Name = "a.sh"
+	deleting.Setup = route.Setup{Name: "a.sh", Deletes: true}
 	ruled.Setup = copied.Setup
 	ignore, _ := patternmatcher.New([]string{"cache/"})
 	for _, text := range []string{

@@ -32,7 +32,8 @@ func SetupOf(args []string, scripts map[string]string, read func(word string) st
 			s = Setup{name, deletes}
 		}
 	}
-	line, shell := strings.Join(args, " "), ""
+	line := strings.Join(args, " ")
+	shell := ""
 	if found := shellOption.FindStringSubmatch(line); found != nil {
 		shell = found[1]
 	}
@@ -41,7 +42,8 @@ func SetupOf(args []string, scripts map[string]string, read func(word string) st
 	}
 	commands := sequence.Split(strings.TrimRight(shell, "; \n"), -1)
 	for _, command := range commands[:len(commands)-1] {
-		if command = strings.TrimSpace(command); !harmless.MatchString(command) {
+		command = strings.TrimSpace(command)
+		if !harmless.MatchString(command) {
 			add(plainWords(command), command)
 		}
 	}

@@ -23,7 +23,8 @@ func must(t *testing.T, errs ...error) {
 func tree(t *testing.T, dir string) map[string]string {
 	all := map[string]string{}
 	must(t, fs.WalkDir(os.DirFS(dir), ".", func(name string, d fs.DirEntry, err error) error {
-		if all[name] = ""; err == nil && !d.IsDir() {
+		all[name] = ""
+		if err == nil && !d.IsDir() {
 			info, _ := d.Info()
 			text, _ := os.ReadFile(filepath.Join(dir, name))
 			target, _ := os.Readlink(filepath.Join(dir, name))
@@ -35,7 +36,9 @@ func tree(t *testing.T, dir string) map[string]string {
 }
 
 func TestTheCopyFollowsItsSource(t *testing.T) {
-	root, source, outside := t.TempDir(), t.TempDir(), t.TempDir()
+	root := t.TempDir()
+	source := t.TempDir()
+	outside := t.TempDir()
 	at := func(name string) string { return filepath.Join(source, name) }
 	write := func(name, text string) error {
 		return errors.Join(os.MkdirAll(filepath.Dir(at(name)), 0o755), os.WriteFile(at(name), []byte(text), 0o644))
@@ -47,13 +50,16 @@ func TestTheCopyFollowsItsSource(t *testing.T) {
 		files, listErr := gitfiles.Files(t.Context(), source)
 		must(t, append(errs, err, listErr)...)
 		must(t, s.Update(t.Context(), files), s.Close())
-		if got, want := tree(t, s.Dir()), tree(t, source); !maps.Equal(got, want) {
+		got := tree(t, s.Dir())
+		want := tree(t, source)
+		if !maps.Equal(got, want) {
 			t.Errorf("%s: the copy is %q, want %q", what, got, want)
 		}
 		if (s.Digest() != digest) != changes {
 			t.Errorf("%s: want a changed digest: %v", what, changes)
 		}
-		copied, digest = s.Dir(), s.Digest()
+		copied = s.Dir()
+		digest = s.Digest()
 	}
 	step("first", true, write("a/b", "1"), write(" !*[x]\n", "2"), write("kept", "3"), os.Symlink(outside, at("link")))
 	kept, _ := os.Stat(filepath.Join(copied, "kept"))
@@ -82,14 +88,16 @@ func TestAFileThatJustChangedIsReadAgain(t *testing.T) {
 	must(t, written, err, listErr)
 	must(t, s.Update(t.Context(), files), s.Close())
 	for _, racy := range []bool{true, false} {
-		if s.index[0].Racy = racy; s.Matches(files) == racy {
+		s.index[0].Racy = racy
+		if s.Matches(files) == racy {
 			t.Errorf("racy %v: it matches %v", racy, racy)
 		}
 	}
 }
 
 func TestOneBuildAtATimeAndNoCopyOfARemovedProject(t *testing.T) {
-	root, source := t.TempDir(), t.TempDir()
+	root := t.TempDir()
+	source := t.TempDir()
 	s, err := Open(t.Context(), root, source, nil)
 	must(t, err)
 	ctx, cancel := context.WithCancel(t.Context())

@@ -80,13 +80,15 @@ func (s *Snapshot) Update(ctx context.Context, files []gitfiles.File) error {
 			buffer := make([]byte, 128<<10)
 			for n := int(next.Add(1)) - 1; n < len(files) && ctx.Err() == nil; n = int(next.Add(1)) - 1 {
 				var err error
-				if index[n], err = s.update(files[n], buffer); err != nil {
+				index[n], err = s.update(files[n], buffer)
+				if err != nil {
 					fail(err)
 				}
 			}
 		})
 	}
-	if work.Wait(); ctx.Err() != nil {
+	work.Wait()
+	if ctx.Err() != nil {
 		return context.Cause(ctx)
 	}
 	if slices.Equal(s.index, index) {
@@ -132,7 +134,8 @@ func (s *Snapshot) makeFolders(files []gitfiles.File) error {
 
 // update copies a file unless its copy is the same.
 func (s *Snapshot) update(f gitfiles.File, buffer []byte) (e entry, err error) {
-	from, to := filepath.Join(s.source, f.Name), filepath.Join(s.Dir(), f.Name)
+	from := filepath.Join(s.source, f.Name)
+	to := filepath.Join(s.Dir(), f.Name)
 	e = entry{Name: f.Name, Source: statOf(f.Info)}
 	e.Racy = time.Since(time.Unix(0, e.Source.Changed)) < racyTime
 	at, known := slices.BinarySearchFunc(s.index, f.Name, func(e entry, name string) int {
@@ -145,7 +148,8 @@ func (s *Snapshot) update(f gitfiles.File, buffer []byte) (e entry, err error) {
 		if old.Source == e.Source && !old.Racy {
 			return old, nil
 		}
-		if e.Sum, err = read(from, e.Source.Mode, io.Discard, buffer); err != nil || e.Sum == old.Sum {
+		e.Sum, err = read(from, e.Source.Mode, io.Discard, buffer)
+		if err != nil || e.Sum == old.Sum {
 			e.Copied = old.Copied
 			return e, err
 		}
@@ -155,7 +159,8 @@ func (s *Snapshot) update(f gitfiles.File, buffer []byte) (e entry, err error) {
 			return e, err
 		}
 	}
-	if e.Sum, err = write(from, to, e.Source.Mode, buffer); err != nil {
+	e.Sum, err = write(from, to, e.Source.Mode, buffer)
+	if err != nil {
 		return e, err
 	}
 	// The copy has the time of now, because BuildKit takes a file with its old size and time for unchanged.
@@ -168,7 +173,8 @@ func (s *Snapshot) update(f gitfiles.File, buffer []byte) (e entry, err error) {
 // read writes the content of a file or the target of a link, and returns its hash.
 func read(name string, mode fs.FileMode, to io.Writer, buffer []byte) (string, error) {
 	h := sha256.New()
-	if to = io.MultiWriter(h, to); mode&fs.ModeSymlink != 0 {
+	to = io.MultiWriter(h, to)
+	if mode&fs.ModeSymlink != 0 {
 		target, err := os.Readlink(name)
 		if err == nil {
 			_, err = io.WriteString(to, target)

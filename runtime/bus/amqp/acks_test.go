@@ -46,7 +46,8 @@ func TestAcknowledgementsInAnyOrderMS74(t *testing.T) {
 				i := r.IntN(len(open))
 				open[i]()
 				delete(undone, numbers[i])
-				open, numbers = append(open[:i], open[i+1:]...), append(numbers[:i], numbers[i+1:]...)
+				open = append(open[:i], open[i+1:]...)
+				numbers = append(numbers[:i], numbers[i+1:]...)
 			}
 			if r.IntN(3) == 0 {
 				a.flush()
@@ -75,7 +76,8 @@ func TestManyAcknowledgementsAreOneFrame(t *testing.T) {
 		ch.out[tag] = true
 		a.track(tag)()
 	}
-	if a.flush(); ch.frames != 1 {
+	a.flush()
+	if ch.frames != 1 {
 		t.Errorf("%d frames for 50 acknowledgements", ch.frames)
 	}
 }

@@ -49,10 +49,12 @@ type names struct{ exchange, key string }
 // open opens the channels and starts to watch them.
 func (l *connection) open() error {
 	var err error
-	if l.out, err = l.conn.Channel(); err != nil {
+	l.out, err = l.conn.Channel()
+	if err != nil {
 		return err
 	}
-	if l.in, err = l.consuming.Channel(); err != nil {
+	l.in, err = l.consuming.Channel()
+	if err != nil {
 		return err
 	}
 	l.acks = newAcker(l.in)

@@ -151,7 +151,8 @@ type letterChannel struct {
 // each calls do for the selected letters that exist now, then removes them. Letters with an error stay. It returns
 // the first error.
 func (d *DeadLetters) each(ctx context.Context, names []string, do letterFunc) (int, error) {
-	treated, found := 0, 0
+	treated := 0
+	found := 0
 	var failure error
 	err := d.walk(ctx, func(ch *letterChannel, m *amqp.Delivery, l Letter) (bool, error) {
 		if len(names) > 0 && !l.namedAny(names) {
@@ -260,13 +261,18 @@ func read(m *amqp.Delivery) Letter {
 		s, _ := t[key].(string)
 		return s
 	}
-	if l.Reason = text(m.Headers, headerReason); l.Reason != "" {
-		l.Detail, l.Queue = text(m.Headers, headerDetail), text(m.Headers, headerQueue)
-		l.Exchange, l.Key = text(m.Headers, headerExchange), text(m.Headers, headerKey)
+	l.Reason = text(m.Headers, headerReason)
+	if l.Reason != "" {
+		l.Detail = text(m.Headers, headerDetail)
+		l.Queue = text(m.Headers, headerQueue)
+		l.Exchange = text(m.Headers, headerExchange)
+		l.Key = text(m.Headers, headerKey)
 	} else if deaths, _ := m.Headers["x-death"].([]any); len(deaths) > 0 {
 		death, _ := deaths[0].(amqp.Table)
-		l.Reason, l.Queue, l.Exchange, l.Key = text(death, "reason"),
-			text(death, "queue"), text(death, "exchange"), m.RoutingKey
+		l.Reason = text(death, "reason")
+		l.Queue = text(death, "queue")
+		l.Exchange = text(death, "exchange")
+		l.Key = m.RoutingKey
 		if at, ok := death["time"].(time.Time); ok {
 			l.At = at
 		}

@@ -170,7 +170,8 @@ func (d *dialer) loginError(err error, address string) error {
 	case errors.Is(err, amqp.ErrCredentials):
 		// A broker may close the connection without a reason when it refuses a login, but also when it is being
 		// stopped. So only the second time counts.
-		if d.refusals++; d.refusals < 2 {
+		d.refusals++
+		if d.refusals < 2 {
 			return fmt.Errorf("log in at the broker %s as %s: %w", address, as, err)
 		}
 		return permanentError("log in at the broker %s as %s: %w: check the name and the password", address, as, err)
@@ -239,10 +240,12 @@ func (d *dialer) dial(ctx context.Context, address string, handler reconnect.Con
 		routes:  map[route]names{},
 	}
 	var err error
-	if l.conn, l.raw[0], err = d.connect(ctx, address); err != nil {
+	l.conn, l.raw[0], err = d.connect(ctx, address)
+	if err != nil {
 		return nil, err
 	}
-	if l.consuming, l.raw[1], err = d.connect(ctx, address); err == nil {
+	l.consuming, l.raw[1], err = d.connect(ctx, address)
+	if err == nil {
 		if err = l.open(); err != nil {
 			err = d.classified("open channels at the broker "+address, err)
 		}

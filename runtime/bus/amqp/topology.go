@@ -33,7 +33,8 @@ func (l *connection) Configure(ctx context.Context, bound []message.Target, pass
 	}
 	queue := l.d.id.Own().Queue(l.d.id.Domain)
 	var err error
-	if l.deliveries, err = l.in.Consume(queue, "", false, false, false, false, nil); err != nil {
+	l.deliveries, err = l.in.Consume(queue, "", false, false, false, false, nil)
+	if err != nil {
 		return l.d.classified("consume queue "+queue, err)
 	}
 	return l.alone(ctx, queue, passive)

@@ -16,7 +16,8 @@ import (
 )
 
 func badMessages(t *testing.T, w *world) {
-	m, a := w.manager(), w.agent("shop", "/a")
+	m := w.manager()
+	a := w.agent("shop", "/a")
 	good, err := message.Encode(m.msg(&message.Ping{Text: "good", Nonce: "n"}))
 	if err != nil {
 		t.Fatal(err)
@@ -51,7 +52,8 @@ func badMessages(t *testing.T, w *world) {
 }
 
 func ignored(t *testing.T, w *world) {
-	m, a := w.manager(), w.agent("shop", "/a")
+	m := w.manager()
+	a := w.agent("shop", "/a")
 	a.end()
 	encode := func(change func(*message.Envelope)) []byte {
 		msg := m.msg(&message.Ping{Text: "never", Nonce: "n"})
@@ -118,7 +120,12 @@ func closeEnds(t *testing.T, w *world) {
 func slowConsumer(t *testing.T, w *world) {
 	gate := make(chan struct{})
 	m := w.manager()
-	slow := w.agent("shop", "/slow", func(e *Recorder) { e.Keep = func(bus.Delivery) bool { <-gate; return false } })
+	slow := w.agent("shop", "/slow", func(e *Recorder) {
+		e.Keep = func(bus.Delivery) bool {
+			<-gate
+			return false
+		}
+	})
 	quick := w.agent("shop", "/quick")
 	const n = 600
 	want := []string{"settled"}
@@ -138,7 +145,8 @@ func slowConsumer(t *testing.T, w *world) {
 }
 
 func conflict(t *testing.T, w *world) {
-	m, first := w.manager(), w.agent("shop", "/a")
+	m := w.manager()
+	first := w.agent("shop", "/a")
 	second := w.open("shop", "/a", Options{Conflict: 300 * time.Millisecond})
 	second.Wait("the conflict", func(h *Heard) bool { return len(h.Failed) > 0 })
 	if err := second.Heard().Failed[0]; !errors.Is(err, bus.ErrConflict) || !strings.Contains(err.Error(), "shop:/a") {
@@ -161,7 +169,8 @@ func conflict(t *testing.T, w *world) {
 }
 
 func removals(t *testing.T, w *world) {
-	m, a := w.manager(), w.agent("shop", "/a")
+	m := w.manager()
+	a := w.agent("shop", "/a")
 	m.say(a.id.Own(), "one")
 	a.hears("one")
 	a.end()

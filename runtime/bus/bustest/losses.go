@@ -82,7 +82,8 @@ func anyOrder(_ *testing.T, w *world) {
 
 func brokerLater(_ *testing.T, w *world) {
 	back := w.f.Away(w.t)
-	m, a := w.open("", "", Options{}), w.open("shop", "/a", Options{Retry: 100 * time.Millisecond})
+	m := w.open("", "", Options{})
+	a := w.open("shop", "/a", Options{Retry: 100 * time.Millisecond})
 	a.Bind(message.Importers("shop", "P", false))
 	m.Bind(message.Manager("shop"))
 	a.say(message.Importers("shop", "P", false), "to all")
@@ -195,7 +196,8 @@ func managerDown(_ *testing.T, w *world) {
 }
 
 func threeTimes(t *testing.T, w *world) {
-	m, a := w.manager(), w.agent("shop", "/a")
+	m := w.manager()
+	a := w.agent("shop", "/a")
 	msg := m.msg(&message.Ping{Text: "x", Nonce: "n"})
 	for range 3 {
 		if err := m.Publish(a.id.Own(), msg); err != nil {

@@ -58,9 +58,11 @@ func (e *Recorder) Heard() *Heard {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	h := e.heard
-	h.Delivered, h.Confirmed, h.Returned = slices.Clone(h.Delivered),
-		slices.Clone(h.Confirmed), slices.Clone(h.Returned)
-	h.Failed, h.Blocked = slices.Clone(h.Failed), slices.Clone(h.Blocked)
+	h.Delivered = slices.Clone(h.Delivered)
+	h.Confirmed = slices.Clone(h.Confirmed)
+	h.Returned = slices.Clone(h.Returned)
+	h.Failed = slices.Clone(h.Failed)
+	h.Blocked = slices.Clone(h.Blocked)
 	return &h
 }
 

@@ -36,7 +36,9 @@ func direct(t *testing.T, w *world) {
 
 func broadcast(_ *testing.T, w *world) {
 	exporter := w.agent("shop", "/db")
-	one, two, deaf := w.agent("shop", "/one"), w.agent("shop", "/two"), w.agent("shop", "/deaf")
+	one := w.agent("shop", "/one")
+	two := w.agent("shop", "/two")
+	deaf := w.agent("shop", "/deaf")
 	stranger := w.agent("other", "/deaf") // an agent has no permissions outside of its application
 	to := message.Importers("shop", "MySQL", false)
 	one.Bind(to)
@@ -65,7 +67,8 @@ func (c *client) settle() {
 }
 
 func external(_ *testing.T, w *world) {
-	erp, shop := w.agent("erp", "/db"), w.agent("shop", "/web")
+	erp := w.agent("erp", "/db")
+	shop := w.agent("shop", "/web")
 	to := message.Importers("shop", "Lamp", true)
 	shop.Bind(to)
 	shop.settle()
@@ -77,7 +80,8 @@ func external(_ *testing.T, w *world) {
 func isolated(_ *testing.T, w *world) {
 	other := &world{t: w.t, f: w.f, domain: domain()}
 	to := message.Importers("shop", "P", false)
-	here, there := w.agent("shop", "/a"), other.agent("shop", "/a")
+	here := w.agent("shop", "/a")
+	there := other.agent("shop", "/a")
 	for _, c := range []*client{here, there} {
 		c.Bind(to)
 		c.settle()
@@ -208,8 +212,9 @@ func counted(_ *testing.T, w *world) {
 
 func bindingsStay(_ *testing.T, w *world) {
 	a := w.agent("shop", "/a")
-	kept, gone, late := message.Importers("shop", "P", false),
-		message.Importers("shop", "Q", false), message.Importers("shop", "R", true)
+	kept := message.Importers("shop", "P", false)
+	gone := message.Importers("shop", "Q", false)
+	late := message.Importers("shop", "R", true)
 	a.Bind(kept)
 	a.Bind(gone)
 	a.settle()

@@ -145,7 +145,9 @@ func (b *Broker) Return(q Queue, list []*message.Envelope) {
 	for i, m := range list {
 		back[i] = Delivery{Msg: m, Again: true}
 	}
-	w.messages, w.head, w.taken = append(back, w.messages[w.head:]...), 0, 0
+	w.messages = append(back, w.messages[w.head:]...)
+	w.head = 0
+	w.taken = 0
 }
 
 // Repeat appends a message that the queue received before, because its publisher missed the confirmation and sent it
@@ -191,7 +193,9 @@ func (b *Broker) at(q Queue) *waiting {
 // cost stays linear.
 func (w *waiting) compact() {
 	if w.head == len(w.messages) {
-		w.messages, w.head, w.taken = w.messages[:0], 0, 0
+		w.messages = w.messages[:0]
+		w.head = 0
+		w.taken = 0
 		return
 	}
 	if w.head < 64 || w.head*2 < len(w.messages) {
@@ -199,7 +203,9 @@ func (w *waiting) compact() {
 	}
 	n := copy(w.messages, w.messages[w.head:])
 	clear(w.messages[n:])
-	w.messages, w.taken, w.head = w.messages[:n], w.taken-w.head, 0
+	w.messages = w.messages[:n]
+	w.taken -= w.head
+	w.head = 0
 }
 
 func index(list []message.Target, to message.Target) int {

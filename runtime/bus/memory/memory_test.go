@@ -35,7 +35,8 @@ func want(t *testing.T, what string, got []string, ids ...string) {
 // MS-10, MS-24: a binding applies to all messages that are published after it was made.
 func TestPublishReachesWhoIsBound(t *testing.T) {
 	var b Broker
-	one, two := b.Declare(), b.Declare()
+	one := b.Declare()
+	two := b.Declare()
 	b.Bind(one, imports("MySQL"))
 	if to := b.Publish(imports("MySQL"), letter("a")); !slices.Equal(to, []Queue{one}) {
 		t.Errorf("went to %v", to)
@@ -70,7 +71,8 @@ func TestRedelivery(t *testing.T) {
 	for m := range b.Waiting(q) {
 		waiting = append(waiting, m.ID)
 	}
-	if want(t, "waiting", waiting, "b", "c"); b.Ready(q) != 2 {
+	want(t, "waiting", waiting, "b", "c")
+	if b.Ready(q) != 2 {
 		t.Errorf("%d are ready, want 2", b.Ready(q))
 	}
 	d, _ := b.Take(q)

@@ -223,10 +223,12 @@ func (c *Client) wakePumpLocked() {
 func (c *Client) supervise(ctx context.Context) {
 	defer close(c.ended)
 	s := &executor{c: c}
-	what, err := begun, error(nil)
+	what := begun
+	err := error(nil)
 	for {
 		if ctx.Err() != nil {
-			what, err = ended, nil
+			what = ended
+			err = nil
 		}
 		actions := c.step(what, err)
 		if what, err = s.do(ctx, actions); what == ended {

@@ -57,13 +57,19 @@ func (e *countingListener) add(n *int) {
 	defer e.mu.Unlock()
 	*n++
 }
-func (e *countingListener) Connected()                                 { e.add(&e.connected) }
-func (e *countingListener) Lost(error)                                 { e.add(&e.lost) }
-func (e *countingListener) Delivered(d bus.Delivery)                   { e.add(&e.delivered); d.Ack() }
+func (e *countingListener) Connected() { e.add(&e.connected) }
+func (e *countingListener) Lost(error) { e.add(&e.lost) }
+func (e *countingListener) Delivered(d bus.Delivery) {
+	e.add(&e.delivered)
+	d.Ack()
+}
 func (e *countingListener) Confirmed(*message.Envelope)                { e.add(&e.confirmed) }
 func (e *countingListener) Returned(message.Target, *message.Envelope) {}
-func (e *countingListener) Blocked(reason string)                      { e.add(&e.blocked); e.reason = reason }
-func (e *countingListener) Failed(error)                               { e.add(&e.failed) }
+func (e *countingListener) Blocked(reason string) {
+	e.add(&e.blocked)
+	e.reason = reason
+}
+func (e *countingListener) Failed(error) { e.add(&e.failed) }
 
 func ping() *message.Envelope {
 	return &message.Envelope{

@@ -78,7 +78,8 @@ func (s *executor) configure(ctx context.Context) (happening, error) {
 	session := s.session
 	within, cancel := context.WithCancel(ctx)
 	defer cancel()
-	watched, stop := make(chan struct{}), make(chan struct{})
+	watched := make(chan struct{})
+	stop := make(chan struct{})
 	var first error
 	go func() {
 		defer close(watched)
@@ -149,7 +150,8 @@ func (s *executor) closeConnection(ctx context.Context) {
 		<-s.session.pumping
 	}
 	s.c.mu.Lock()
-	s.c.session, s.c.blocked = nil, ""
+	s.c.session = nil
+	s.c.blocked = ""
 	s.c.out.lost()
 	s.c.mu.Unlock()
 	s.session = nil

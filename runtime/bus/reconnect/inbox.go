@@ -69,7 +69,8 @@ func (c *Client) unknown(err error) {
 func (s *session) sendToDeadLetters(in Incoming, err error) {
 	dead := &DeadLetter{In: in, Reason: "syntax", Detail: err.Error()}
 	if refused := (*message.Error)(nil); errors.As(err, &refused) {
-		dead.Reason, dead.Detail = fmt.Sprint(refused.Reason), refused.Detail
+		dead.Reason = fmt.Sprint(refused.Reason)
+		dead.Detail = refused.Detail
 	}
 	s.c.mu.Lock()
 	defer s.c.mu.Unlock()

@@ -108,7 +108,8 @@ func (t *notifier) run() {
 		select {
 		case <-t.wake:
 		case <-t.stop:
-			if batch = t.take(batch); len(batch) == 0 {
+			batch = t.take(batch)
+			if len(batch) == 0 {
 				return
 			}
 			for i := range batch {
@@ -134,7 +135,8 @@ func (t *notifier) take(old []event) []event {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	batch := t.queue
-	t.queue, t.busy = old[:0], len(batch)
+	t.queue = old[:0]
+	t.busy = len(batch)
 	return batch
 }
 

@@ -94,9 +94,11 @@ func (o *outbox) publish(to message.Target, msg *message.Envelope, body []byte, 
 	key, isState := stateOf(to, msg)
 	old := o.states[key]
 	replaces := isState && offline && old != nil && old.state != flying
-	count, bytes := o.count, o.bytes
+	count := o.count
+	bytes := o.bytes
 	if replaces {
-		count, bytes = count-1, bytes-len(old.body)
+		count--
+		bytes -= len(old.body)
 	}
 	if count >= o.limit || bytes+len(body) > o.byteLimit {
 		return bus.ErrFull
@@ -209,7 +211,8 @@ func (o *outbox) remove(e *entry) {
 			delete(o.turns, e.to)
 		}
 	}
-	e.prev, e.next = nil, nil
+	e.prev = nil
+	e.next = nil
 }
 
 // next returns the next entry to send, or nil. A deletion waits until all earlier entries are answered.
@@ -247,7 +250,8 @@ func (o *outbox) holds(e *entry, now time.Time) bool {
 
 // sent marks an entry as sent.
 func (o *outbox) sent(e *entry) {
-	e.state, e.returned = flying, false
+	e.state = flying
+	e.returned = false
 	switch e.kind {
 	case publication, deadLetter:
 		o.flying++
@@ -357,7 +361,8 @@ func (o *outbox) lost() {
 		case e.kind == unbinding && flew:
 			o.bound[e.to] = true
 		}
-		e.state, e.returned = waiting, false
+		e.state = waiting
+		e.returned = false
 		if key, ok := stateOf(e.to, e.msg); ok {
 			if old := o.states[key]; old != nil && old.order < e.order {
 				o.replace(old, e)
@@ -365,7 +370,8 @@ func (o *outbox) lost() {
 			o.states[key] = e
 		}
 	}
-	o.flying, o.cursor = 0, o.head
+	o.flying = 0
+	o.cursor = o.head
 	clear(o.parked)
 }
 

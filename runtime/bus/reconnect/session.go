@@ -128,11 +128,13 @@ func (s *session) send(e *entry) error {
 
 // binds sends consecutive bindings together, to wait for only one answer of the broker.
 func (s *session) binds(e *entry) error {
-	run, targets := []*entry{e}, []message.Target{e.to}
+	run := []*entry{e}
+	targets := []message.Target{e.to}
 	s.c.mu.Lock()
 	for next := e.next; next != nil && next.kind == binding && next.state == waiting; next = next.next {
 		s.c.out.sent(next)
-		run, targets = append(run, next), append(targets, next.to)
+		run = append(run, next)
+		targets = append(targets, next.to)
 	}
 	s.c.mu.Unlock()
 	err := s.line.Bind(targets)

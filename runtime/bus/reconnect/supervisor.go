@@ -67,10 +67,13 @@ func (m *supervisor) step(now time.Time, what happening, err error) []action {
 		m.status = bus.Configuring
 		return []action{{do: configure}}
 	case configured:
-		m.status, m.reason, m.since = bus.Ready, "", now
+		m.status = bus.Ready
+		m.reason = ""
+		m.since = now
 		return []action{{do: serve}}
 	case passive:
-		m.status, m.reason = bus.Failing, err.Error()
+		m.reason = err.Error()
+		m.status = bus.Failing
 		return []action{{do: tellFailed, err: err}}
 	case broke:
 		return m.broke(now, err)
@@ -95,7 +98,8 @@ func (m *supervisor) round() []action {
 
 func (m *supervisor) next() []action {
 	m.status = bus.Connecting
-	m.address, m.left = m.left[0], m.left[1:]
+	m.address = m.left[0]
+	m.left = m.left[1:]
 	return []action{{do: dial, address: m.address}}
 }
 

@@ -25,9 +25,12 @@ type moment struct {
 
 func TestSupervisorMS76(t *testing.T) {
 	const s, ms = time.Second, time.Millisecond
-	a, b := action{do: dial, address: "a"}, action{do: dial, address: "b"}
+	a := action{do: dial, address: "a"}
+	b := action{do: dial, address: "b"}
 	pause := func(d time.Duration) action { return action{do: wait, after: d} }
-	conf, run, end := action{do: configure}, action{do: serve}, action{do: hangUp}
+	conf := action{do: configure}
+	run := action{do: serve}
+	end := action{do: hangUp}
 	lost := func(err error) action { return action{do: tellLost, err: err} }
 	failed := func(err error) action { return action{do: tellFailed, err: err} }
 	for name, c := range map[string]struct {

@@ -47,12 +47,15 @@ func (p *Project) read(ctx context.Context, live bool) *state {
 	isBuilt := func(spec *image.Spec) bool { return spec.Values[image.KeyBuild] != "" }
 	images := load.Dir(os.DirFS(p.Model), load.Options{}, nil).Images
 	builds := slices.ContainsFunc(slices.Collect(maps.Values(images)), isBuilt)
-	if s.builds = builds; live && !builds {
+	s.builds = builds
+	if live && !builds {
 		return &s
 	}
 	head, committed := gitfiles.HeadOf(ctx, p.Dir)
 	if committed {
-		s.origin.Commit, s.origin.Subject, s.origin.Modified = head.Commit, head.Subject, len(head.Changed) > 0
+		s.origin.Commit = head.Commit
+		s.origin.Subject = head.Subject
+		s.origin.Modified = len(head.Changed) > 0
 	}
 	var err error
 	if builds && !committed {
@@ -119,7 +122,8 @@ func (p *Project) completeDiff(ctx context.Context, d *api.Diff) {
 	}
 	old, hasOld := p.tree(ctx, d.Old)
 	next, hasNext := p.tree(ctx, d.New)
-	if d.Source = hasOld && hasNext; !d.Source {
+	d.Source = hasOld && hasNext
+	if !d.Source {
 		return
 	}
 	for _, f := range d.Files {
@@ -151,8 +155,10 @@ func (p *Project) NameSources(ctx context.Context, list []api.Release) {
 				names = append(names, inModel)
 			}
 		}
-		if slices.Sort(names); hasOld && hasNext && names != nil {
-			r.Changes, r.Changed = slices.Concat(names, r.Changes[:at], r.Changes[at+1:]), r.Changed+len(names)-1
+		slices.Sort(names)
+		if hasOld && hasNext && names != nil {
+			r.Changes = slices.Concat(names, r.Changes[:at], r.Changes[at+1:])
+			r.Changed = r.Changed + len(names) - 1
 		}
 	}
 }

@@ -30,7 +30,8 @@ func newUser(t *testing.T) *user {
 }
 
 func (u *user) must(err error) {
-	if u.Helper(); err != nil {
+	u.Helper()
+	if err != nil {
 		u.Fatal(err)
 	}
 }
@@ -73,7 +74,8 @@ func (u *user) client() *client.Client {
 					Changes: []string{"lock"},
 				})
 			case *api.DiffQuery:
-				old, next := u.releases[q.From-1].Origin, u.releases[q.Release-1].Origin
+				old := u.releases[q.From-1].Origin
+				next := u.releases[q.Release-1].Origin
 				text, _ := json.Marshal(api.Diff{
 					From:   q.From,
 					To:     q.Release,
@@ -108,7 +110,8 @@ func (u *user) wantDiff(from, to int, want string) {
 	for _, f := range d.Files {
 		got += fmt.Sprintf(" %s %s%s", f.Path, f.Omitted, f.Hunks)
 	}
-	if u.must(err); got != want {
+	u.must(err)
+	if got != want {
 		u.Errorf("from %d to %d: %q", from, to, got)
 	}
 }
@@ -124,7 +127,8 @@ func TestSourceWithoutGit(t *testing.T) {
 		t.Errorf("the snapshot is %+v", s)
 	}
 	u.wantDiff(1, 2, oneToTwo+" tls.key private")
-	if u.project().NameSources(t.Context(), u.releases); fmt.Sprint(u.releases[1].Changes) != "[../app.py ../tls.key]" {
+	u.project().NameSources(t.Context(), u.releases)
+	if fmt.Sprint(u.releases[1].Changes) != "[../app.py ../tls.key]" {
 		t.Error(u.releases[1].Changes)
 	}
 }
@@ -163,7 +167,8 @@ func TestNoFilterOfTheRepositoryRuns(t *testing.T) {
 }
 
 func TestNewerSnapshotIsNotRead(t *testing.T) {
-	dir, s := t.TempDir(), snapshot{Format: snapshotFormat + 1}
+	dir := t.TempDir()
+	s := snapshot{Format: snapshotFormat + 1}
 	err := s.store(dir)
 	if _, there := loadSnapshot(dir, s.id()); there || err != nil {
 		t.Error(there, err)

@@ -48,13 +48,15 @@ type entry struct {
 func isSetting(name string) bool { return strings.Contains("/"+name, "/"+changes.SettingsFolder+"/") }
 
 func takeSnapshot(dir string, names []string) snapshot {
-	s, room := snapshot{snapshotFormat, map[string]entry{}}, mostBytes
+	s := snapshot{snapshotFormat, map[string]entry{}}
+	room := mostBytes
 	for _, name := range slices.DeleteFunc(names, isSetting) {
 		e := readEntry(filepath.Join(dir, name))
 		if changes.IsPrivate(name) || len(e.Content) > room || changes.HasPrivateKey(string(e.Content)) {
 			e.Content = nil
 		}
-		s.Files[strings.TrimSuffix(name, "/")], room = e, room-len(e.Content)
+		room -= len(e.Content)
+		s.Files[strings.TrimSuffix(name, "/")] = e
 	}
 	return s
 }
@@ -81,7 +83,8 @@ func readEntry(file string) entry {
 	// it has the name that git gives it, so a commit of the same content is no change (git-hash-object(1))
 	if err == nil {
 		e.ID = fmt.Sprintf("%x", sha1.Sum(fmt.Appendf(nil, "blob %d\x00%s", len(content), content)))
-		e.Content, e.Size = content, int64(len(content))
+		e.Content = content
+		e.Size = int64(len(content))
 	}
 	return e
 }
@@ -130,9 +133,11 @@ func loadSnapshot(dir, id string) (s snapshot, there bool) {
 // tree returns the files that the project had; false if this host does not have all of them.
 func (p *Project) tree(ctx context.Context, o api.Origin) (changes.Tree, bool) {
 	o = api.ParseOrigin(o.Encode()) // it comes from a server
-	s, there := snapshot{}, o.Commit != "" && !o.Modified
+	s := snapshot{}
+	there := o.Commit != "" && !o.Modified
 	if last := p.planned.Load(); last != nil && o.Snapshot != "" && last.origin.Snapshot == o.Snapshot {
-		s, there = last.snapshot, true
+		s = last.snapshot
+		there = true
 	} else if o.Snapshot != "" {
 		s, there = loadSnapshot(p.Store, o.Snapshot)
 	}

@@ -83,10 +83,12 @@ type tally struct {
 
 // add passes the content of an entry on.
 func (t *tally) add(h *tar.Header, from io.Reader, to io.Writer) error {
-	if t.entries++; t.entries > maxEntries || h.Size > maxBytes-t.bytes {
+	t.entries++
+	if t.entries > maxEntries || h.Size > maxBytes-t.bytes {
 		return i18n.Errorf("a backup has at most %d files and %d GiB", maxEntries, maxBytes>>30)
 	}
-	if t.bytes += h.Size; h.Typeflag == tar.TypeDir {
+	t.bytes += h.Size
+	if h.Typeflag == tar.TypeDir {
 		return nil
 	}
 	sum := sha256.New()
@@ -98,7 +100,8 @@ func (t *tally) add(h *tar.Header, from io.Reader, to io.Writer) error {
 // Write writes an archive of all that is in a folder. Files may grow meanwhile.
 func Write(w io.Writer, m Manifest, dir fs.FS) error {
 	zipped, _ := gzip.NewWriterLevel(w, gzip.BestSpeed) // the level is valid
-	out, all := tar.NewWriter(zipped), &tally{}
+	out := tar.NewWriter(zipped)
+	all := &tally{}
 	add := func(h *tar.Header, content io.Reader) error {
 		h.ModTime = m.Time
 		if err := out.WriteHeader(h); err != nil {
@@ -176,7 +179,8 @@ func read(r io.Reader, take func(h *tar.Header, content func(io.Writer) error) e
 	} else if err != nil {
 		return m, damaged(err)
 	}
-	in, all := tar.NewReader(zipped), &tally{}
+	in := tar.NewReader(zipped)
+	all := &tally{}
 	if m, err = readManifest(in, all); err != nil {
 		return m, err
 	}

@@ -67,8 +67,10 @@ func (c Config) start(ctx context.Context, kind Choice, spec Spec) (*broker, err
 		return nil, err
 	}
 	b := &broker{kind: kind, settings: first.Settings, agents: first.Settings, driver: driver, spec: spec, run: first}
-	b.agents.User, b.agents.Password = "", ""
-	b.accounts, b.spec.Address = b, b.address()
+	b.agents.User = ""
+	b.agents.Password = ""
+	b.accounts = b
+	b.spec.Address = b.address()
 	if first.Dial != nil {
 		b.dial = b.dialCurrent
 	}

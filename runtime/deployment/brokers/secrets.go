@@ -66,7 +66,8 @@ func (all Drivers) Resolve(address Choice, find func(name string) (string, error
 	if err != nil {
 		return s, err
 	}
-	if s.Password, _, err = secret.Resolve(s.Password, find); err != nil {
+	s.Password, _, err = secret.Resolve(s.Password, find)
+	if err != nil {
 		return s, err
 	}
 	passphrase, _, err := secret.Resolve(os.Getenv("ROBOCONF_BROKER_KEY_PASSWORD"), find)

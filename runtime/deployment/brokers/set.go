@@ -61,12 +61,14 @@ func (s *Set) open(ctx context.Context) (err error) {
 			return err
 		}
 	}
-	if s.broker, err = s.cfg.open(ctx, s.state.Broker, s.state.Address); err != nil {
+	s.broker, err = s.cfg.open(ctx, s.state.Broker, s.state.Address)
+	if err != nil {
 		return err
 	}
 	s.watch(s.broker)
 	if next := s.state.Next; next != nil {
-		if s.next, err = s.cfg.open(ctx, next.Broker, next.Address); err != nil {
+		s.next, err = s.cfg.open(ctx, next.Broker, next.Address)
+		if err != nil {
 			return i18n.Errorf("go on to the broker %s, to which agents have gone: %w; "+
 				"when that cannot be mended, roboconf down takes everything away", next.Broker, err)
 		}
@@ -116,7 +118,10 @@ func (s *Set) current() (State, *broker) {
 // OpenManager opens the manager on the broker in use. dial connects it to a broker that it reaches as agents do.
 func (s *Set) OpenManager(ctx context.Context, c managerd.Config, dial DialFunc) (_ *managerd.Manager, err error) {
 	s.dial = dial
-	c.Bus, c.Broker, c.Accounts, c.Switchable = s.opener(s.broker), s.broker.agents, s.broker.accounts, true
+	c.Bus = s.opener(s.broker)
+	c.Broker = s.broker.agents
+	c.Accounts = s.broker.accounts
+	c.Switchable = true
 	s.manager, err = managerd.Open(ctx, c)
 	return s.manager, err
 }
@@ -207,7 +212,8 @@ func (s *Set) watch(b *broker) {
 		if !s.needs(b) || b.current() != p { // its end was requested
 			return
 		}
-		if b.shortRuns++; time.Since(begun) > stableAfter {
+		b.shortRuns++
+		if time.Since(begun) > stableAfter {
 			b.shortRuns = 0
 		}
 		if b.shortRuns < maxShortRuns && s.restart(b, p) == nil {

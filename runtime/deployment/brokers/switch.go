@@ -74,7 +74,8 @@ func (s *Set) switchTo(ctx context.Context, name, choice Choice) error {
 	}
 	busy := false
 	err := s.change(func(st *State) {
-		if busy = st.Next != nil; !busy {
+		busy = st.Next != nil
+		if !busy {
 			st.Next = &Next{Broker: name}
 		}
 	})
@@ -85,7 +86,8 @@ func (s *Set) switchTo(ctx context.Context, name, choice Choice) error {
 		return bus.ErrBusy
 	}
 	cfg := s.cfg
-	cfg.Choice, cfg.Progress = choice, cfg.Announce
+	cfg.Choice = choice
+	cfg.Progress = cfg.Announce
 	next, err := cfg.open(ctx, name, "")
 	if err != nil {
 		return errors.Join(err, s.abandon(ctx))
@@ -140,7 +142,8 @@ func (s *Set) moveAll(ctx context.Context, next *broker) error {
 				return nil
 			}
 			err := s.change(func(st *State) { st.Next = &Next{next.kind, next.address(), true} })
-			if told = err == nil; told {
+			told = err == nil
+			if told {
 				s.watch(next)
 			}
 			return err
@@ -159,7 +162,8 @@ func (s *Set) moveAll(ctx context.Context, next *broker) error {
 func (s *Set) finish(ctx context.Context, next *broker) error {
 	s.mu.Lock()
 	old := s.broker
-	s.broker, s.next = next, nil
+	s.broker = next
+	s.next = nil
 	s.mu.Unlock()
 	if err := errors.Join(old.close(ctx), s.cfg.Drivers.remove(ctx, s.cfg.Deployment, old.kind)); err != nil {
 		s.cfg.Log.Warn("end the old broker", "error", err)
@@ -172,7 +176,8 @@ func (s *Set) finish(ctx context.Context, next *broker) error {
 func (s *Set) abandon(ctx context.Context) error {
 	ctx = context.WithoutCancel(ctx)
 	s.mu.Lock()
-	next, kind := s.next, s.state.Next.Broker
+	next := s.next
+	kind := s.state.Next.Broker
 	s.next = nil
 	s.mu.Unlock()
 	return errors.Join(next.close(ctx), s.cfg.Drivers.remove(ctx, s.cfg.Deployment, kind),

@@ -164,7 +164,8 @@ func flagValue(words []string, flag string) string {
 	for n, word := range words {
 		value, found := strings.CutPrefix(word, flag+"=")
 		if word == flag && n+1 < len(words) {
-			value, found = words[n+1], true
+			value = words[n+1]
+			found = true
 		}
 
 		if found && path.IsAbs(value) {

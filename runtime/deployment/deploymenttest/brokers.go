@@ -38,12 +38,16 @@ func (b *Brokers) At(address string) *local.Broker {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.all == nil {
-		b.all, b.running = map[string]*local.Broker{}, map[brokers.Choice]*brokers.Process{}
+		b.all = map[string]*local.Broker{}
+		b.running = map[brokers.Choice]*brokers.Process{}
 	}
 	if b.all[address] == nil {
 		created := local.New()
 		created.SetAway(true)
-		created.SetFaults(local.Faults{Cut: func(id bus.Identity) bool { _, cut := b.cut.Load(id); return cut }})
+		created.SetFaults(local.Faults{Cut: func(id bus.Identity) bool {
+			_, cut := b.cut.Load(id)
+			return cut
+		}})
 		b.all[address] = created
 	}
 	return b.all[address]
@@ -93,12 +97,19 @@ func (d driver) Start(_ context.Context, s brokers.Spec) (*brokers.Process, erro
 			return nil, err
 		}
 	}
-	broker, ended := d.At(d.address()), make(chan struct{})
+	broker := d.At(d.address())
+	ended := make(chan struct{})
 	broker.SetAway(false)
-	stop := sync.OnceFunc(func() { broker.SetAway(true); close(ended) })
+	stop := sync.OnceFunc(func() {
+		broker.SetAway(true)
+		close(ended)
+	})
 	p := &brokers.Process{
 		Settings: bus.Settings{Addresses: []string{d.address()}, User: s.Manager.Name, Password: s.Manager.Password},
-		Users:    anyUser{}, Ended: ended, Stop: func(context.Context) error { stop(); return nil },
+		Users:    anyUser{}, Ended: ended, Stop: func(context.Context) error {
+			stop()
+			return nil
+		},
 		// With its own Dial, the deployment opens no links for faults, which are sockets.
 		Dial: func(context.Context, string, string) (net.Conn, error) { return nil, errors.ErrUnsupported },
 	}

@@ -61,9 +61,15 @@ func (o *Observer) Call(t testing.TB, what string, call func(context.Context) er
 	t.Helper()
 	ctx, cancel := context.WithCancel(t.Context())
 	done := make(chan struct{})
-	defer func() { cancel(); <-done }()
+	defer func() {
+		cancel()
+		<-done
+	}()
 	var result error
-	go func() { defer close(done); result = call(ctx) }()
+	go func() {
+		defer close(done)
+		result = call(ctx)
+	}()
 	o.Until(t, 0, what, func() error {
 		select {
 		case <-done:

@@ -31,7 +31,8 @@ func (h *host) saboteur() *Injector {
 			return nil
 		}
 	}
-	h.began, h.runs = time.Now(), true
+	h.began = time.Now()
+	h.runs = true
 	s, _ := Open(Options{
 		StopBroker: turn(false, "stop"), StartBroker: turn(true, "start"), Tell: func(feed.Event) {},
 		Machines: func() ([]Machine, error) { return nil, nil },

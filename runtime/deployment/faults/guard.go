@@ -23,7 +23,8 @@ func (g guarded) Observe(ctx context.Context, spec target.Spec) (target.Machine,
 	}
 	m, err := g.Handler.Observe(ctx, spec)
 	if err == nil && m.Phase == target.Stopped && g.s.holds(down, place{spec.Key.App, spec.Key.Scope}) {
-		m.Phase, m.Reason = target.Failing, "it was ended on purpose"
+		m.Phase = target.Failing
+		m.Reason = "it was ended on purpose"
 	}
 	return m, err
 }

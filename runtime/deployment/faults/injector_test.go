@@ -23,7 +23,10 @@ type box struct {
 
 func (b *box) Describe() target.Description                              { return target.Description{} }
 func (b *box) Harm(context.Context, target.Spec, target.FaultKind) error { return nil }
-func (b *box) Destroy(context.Context, target.Spec) error                { b.phase = target.Absent; return nil }
+func (b *box) Destroy(context.Context, target.Spec) error {
+	b.phase = target.Absent
+	return nil
+}
 
 func (b *box) Create(ctx context.Context, s target.Spec) (target.Machine, error) {
 	b.ups++
@@ -65,7 +68,8 @@ func TestFaultsOfWhatIsNotThere(t *testing.T) {
 	refused(fault.Evict{Machine: "/vm"}, "no engine brings")
 	engine := &evicter{box: b}
 	vm.Handler = engine
-	if done(fault.Evict{Machine: "/vm"}); engine.evicted != vm.Key {
+	done(fault.Evict{Machine: "/vm"})
+	if engine.evicted != vm.Key {
 		t.Errorf("it evicts %v", engine.evicted)
 	}
 	done(fault.Crash{Machine: "/vm"})
@@ -75,7 +79,8 @@ func TestFaultsOfWhatIsNotThere(t *testing.T) {
 		t.Error("a crashed machine is not silent")
 	}
 	vm.Ending = true
-	if done(fault.Heal{}); b.ups > 0 || len(s.List(app)) > 0 {
+	done(fault.Heal{})
+	if b.ups > 0 || len(s.List(app)) > 0 {
 		t.Errorf("what is undeployed is started again %d times; there holds %v", b.ups, s.List(app))
 	}
 	vm.Ending = false

@@ -164,7 +164,8 @@ func (s *Injector) changeLinks(ctx context.Context, app string, f fault.Fault) e
 		return s.change(placeOf(app, f.Machine), f, drop, f.Rate > 0, func(t *proxy.Trouble) { t.Loss = f.Rate })
 	case fault.Delay:
 		return s.change(placeOf(app, f.Machine), f, delay, max(f.By, f.Most) > 0, func(t *proxy.Trouble) {
-			t.Delay, t.Jitter = f.By, max(0, f.Most-f.By)
+			t.Delay = f.By
+			t.Jitter = max(0, f.Most-f.By)
 		})
 	case fault.Limit:
 		return s.change(placeOf(app, f.Machine), f, limit, true, func(t *proxy.Trouble) { t.Rate = f.Rate })
@@ -226,7 +227,8 @@ func (s *Injector) change(at place, f fault.Fault, what string, wrong bool, how 
 		s.wrong[at] = t
 		s.mu.Unlock()
 	}
-	if s.clear(what, at); wrong {
+	s.clear(what, at)
+	if wrong {
 		s.set(what, at, f.Fault(), strings.TrimSpace("heal "+at.path))
 	}
 	s.apply()

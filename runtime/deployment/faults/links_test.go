@@ -55,7 +55,8 @@ func TestAddressesOutliveTheProcess(t *testing.T) {
 		return told.Addresses[0]
 	}
 	s := open()
-	first, second := route(s, "/a", server), route(s, "/b", server)
+	first := route(s, "/a", server)
+	second := route(s, "/b", server)
 	if first == second || first == server || route(s, "/a", server) != first {
 		t.Errorf("told are %s, %s, of %s", first, second, server)
 	}
@@ -85,7 +86,8 @@ func TestAddressesOutliveTheProcess(t *testing.T) {
 	}
 	s.Close()
 	o.Ours = func(string) bool { return false }
-	if s = open(); len(s.links) != 0 {
+	s = open()
+	if len(s.links) != 0 {
 		t.Errorf("the way to a broker that is gone is kept: %+v", s.links)
 	}
 }

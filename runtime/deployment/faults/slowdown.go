@@ -31,7 +31,8 @@ func (s *Injector) slowDown(ctx context.Context, at place, factor float64) error
 	processor, has := m.Handler.(target.CPUThrottler)
 	if has {
 		err := processor.Slow(ctx, m.Spec, factor)
-		if has = !errors.Is(err, errors.ErrUnsupported); has && err != nil {
+		has = !errors.Is(err, errors.ErrUnsupported)
+		if has && err != nil {
 			return err
 		}
 	}
@@ -58,7 +59,8 @@ func (s *Injector) slowDown(ctx context.Context, at place, factor float64) error
 
 func (c *slowdown) start() {
 	ctx, stop := context.WithCancel(context.Background()) // lasts as long as the fault
-	c.stop, c.done = stop, make(chan struct{})
+	c.stop = stop
+	c.done = make(chan struct{})
 	go func() {
 		defer close(c.done)
 		rest := time.Duration(float64(turn) * (c.factor - 1))

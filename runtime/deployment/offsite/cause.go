@@ -44,7 +44,8 @@ func (e resticError) Words() i18n.Text {
 	}
 	var kept []string
 	for _, line := range e.failed.Lines {
-		text, fatal := noise.ReplaceAllString(line, ""), strings.HasPrefix(line, "Fatal: ")
+		text := noise.ReplaceAllString(line, "")
+		fatal := strings.HasPrefix(line, "Fatal: ")
 		if text != "" && (kept == nil || fatal && !strings.Contains(text, kept[0])) {
 			kept = append(kept, text)
 		}

@@ -72,7 +72,8 @@ func TestScheduleAndAlarms(t *testing.T) {
 		"clock put back": {State{Since: at(900), KeyGiven: true}, 5, 5, 0},
 		"incomplete":     {State{Since: at(0), Unsaved: "why"}, 5, 24, 1},
 	} {
-		due, alarms := c.st.Due(s, at(c.now)), c.st.Alarms(s, at(c.now))
+		due := c.st.Due(s, at(c.now))
+		alarms := c.st.Alarms(s, at(c.now))
 		if !due.Equal(at(c.due)) || len(alarms) != c.alarms {
 			t.Errorf("%s: due at %v, with the alarms %v", name, due, alarms)
 		}
@@ -114,7 +115,8 @@ func TestTheKeyIsNeverOverwritten(t *testing.T) {
 func TestAnIncompleteBackupIsNoGoodOne(t *testing.T) {
 	var st State
 	st.Stored(Manifest{Time: at(0)}, at(0))
-	if st.Stored(Manifest{Time: at(24), Unsaved: "why"}, at(24)); !st.Last.Equal(at(0)) {
+	st.Stored(Manifest{Time: at(24), Unsaved: "why"}, at(24))
+	if !st.Last.Equal(at(0)) {
 		t.Errorf("%+v", st)
 	}
 	for id, chosen := range map[string]bool{"": false, "a": true, "b": true} {

@@ -75,14 +75,17 @@ func Read(environment map[string]string) (s Settings, err error) {
 	for _, k := range targetkeys.Server {
 		s.values[k.Name] = cmp.Or(s.values[k.Name], k.Default)
 	}
-	if s.Place, err = ParsePlace(s.values[targetkeys.Backup]); err != nil || s.Kind == Nowhere {
+	s.Place, err = ParsePlace(s.values[targetkeys.Backup])
+	if err != nil || s.Kind == Nowhere {
 		return Settings{}, err
 	}
-	if s.Schedule, err = cron.Parse(s.values[targetkeys.BackupSchedule], ""); err != nil {
+	s.Schedule, err = cron.Parse(s.values[targetkeys.BackupSchedule], "")
+	if err != nil {
 		return Settings{}, i18n.Errorf("%s: %w", targetkeys.BackupSchedule, err)
 	}
 	if key := s.values[targetkeys.BackupHostKey]; key != "" {
-		if s.HostKey, err = ParseHostKey(key); err != nil {
+		s.HostKey, err = ParseHostKey(key)
+		if err != nil {
 			return Settings{}, i18n.Errorf("%s: %w", targetkeys.BackupHostKey, err)
 		}
 	}

@@ -52,17 +52,26 @@ type State struct {
 // For returns the state with the times of a place.
 func (st State) For(p Place, now time.Time) State {
 	if st.Place != p.Address {
-		st.Place, st.Since, st.Last, st.Failed, st.Failure = p.Address, now, time.Time{}, time.Time{}, ""
-		st.Unsaved, st.Omitted = "", nil
+		st.Place = p.Address
+		st.Since = now
+		st.Last = time.Time{}
+		st.Failed = time.Time{}
+		st.Failure = ""
+		st.Unsaved = ""
+		st.Omitted = nil
 	}
 	return st
 }
 
 // Stored records a new backup. An incomplete one is not a good one, but the next one waits for the schedule.
 func (st *State) Stored(m Manifest, now time.Time) {
-	st.Since, st.Failed, st.Failure, st.Unsaved = now, time.Time{}, "", m.Unsaved
+	st.Since = now
+	st.Failed = time.Time{}
+	st.Failure = ""
+	st.Unsaved = m.Unsaved
 	if m.Unsaved == "" {
-		st.Last, st.Omitted = m.Time, m.Omitted
+		st.Last = m.Time
+		st.Omitted = m.Omitted
 	}
 }
 
@@ -124,9 +133,12 @@ func Without(list, others []target.NamedVolume) []target.NamedVolume {
 // Accept records that a plan is applied, with which some volumes start empty although data were expected.
 func (st *State) Accept(empty []target.NamedVolume, now time.Time) {
 	if st.Series == "" || len(empty) > 0 {
-		st.Series, st.Since = now.UTC().Format("20060102T150405"), now
+		st.Series = now.UTC().Format("20060102T150405")
+		st.Since = now
 	}
-	st.Volumes, st.Restoring, st.Restored = Without(st.Volumes, empty), st.Restoring && len(empty) == 0, false
+	st.Volumes = Without(st.Volumes, empty)
+	st.Restoring = st.Restoring && len(empty) == 0
+	st.Restored = false
 }
 
 // Store is the file of a State. The manager and gateways change it.
@@ -160,7 +172,8 @@ func (file Store) Change(ctx context.Context, change func(*State)) (st State, er
 	if st, err = file.Read(); err != nil {
 		return st, err
 	}
-	st.Format, st.Key = stateFormat, cmp.Or(st.Key, rand.Text())
+	st.Format = stateFormat
+	st.Key = cmp.Or(st.Key, rand.Text())
 	change(&st)
 	text, err := i18n.Marshal(st)
 	if err != nil {

@@ -153,7 +153,8 @@ func split(l api.LogLine) []api.LogLine {
 	lines := make([]api.LogLine, len(texts))
 	for i, text := range texts {
 		lines[i] = l
-		lines[i].Text, lines[i].Cut = text, l.Cut && i == len(texts)-1
+		lines[i].Text = text
+		lines[i].Cut = l.Cut && i == len(texts)-1
 	}
 	return lines
 }

@@ -18,7 +18,10 @@ import (
 func Read(file, path string) ([]api.LogLine, error) {
 	var all []api.LogLine
 	c := Cursor{Path: path}
-	err := c.Read(file, func(l api.LogLine) error { all = append(all, l); return nil })
+	err := c.Read(file, func(l api.LogLine) error {
+		all = append(all, l)
+		return nil
+	})
 	return all, err
 }
 
@@ -38,10 +41,12 @@ func (c *Cursor) advance(l api.LogLine, take func(api.LogLine) error) error {
 	if c.After > 0 {
 		c.skipped += l.Seq - c.After - 1
 	}
-	if c.After = l.Seq; !l.About(c.Path) {
+	c.After = l.Seq
+	if !l.About(c.Path) {
 		return nil
 	}
-	l.Skipped, c.skipped = c.skipped, 0
+	l.Skipped = c.skipped
+	c.skipped = 0
 	return take(l)
 }
 

@@ -23,13 +23,15 @@ func pausedReader(t *testing.T, most int64, count int) (got, skipped uint64) {
 	b.Add(piece("first", "/a", "line", 0))
 	complete := errors.New("complete")
 	err = b.Stream(t.Context(), Cursor{}, func(l api.LogLine) error {
-		if got++; got == 1 {
+		got++
+		if got == 1 {
 			for n := range count / 100 {
 				b.Add(piece(fmt.Sprint(n), "/a", strings.Repeat("line\n", 100), 0))
 			}
 			b.Sync()
 		}
-		if skipped += l.Skipped; l.Seq != got+skipped {
+		skipped += l.Skipped
+		if l.Seq != got+skipped {
 			t.Fatalf("line %d follows %d lines and %d skipped ones", l.Seq, got-1, skipped)
 		}
 		if l.Seq > uint64(count) {
@@ -71,7 +73,10 @@ func TestNumbersContinueInTheNextProcess(t *testing.T) {
 	}
 	var got []api.LogLine
 	c := Cursor{After: 1}
-	err := c.Read(file, func(l api.LogLine) error { got = append(got, l); return nil })
+	err := c.Read(file, func(l api.LogLine) error {
+		got = append(got, l)
+		return nil
+	})
 	if err != nil || texts(got) != "/a:two /a:three /a:four " || c.After != 4 {
 		t.Errorf("%q up to %d, %v", texts(got), c.After, err)
 	}

@@ -48,8 +48,10 @@ func (s *Store) Choose(w Wanted, app api.App, source string) (Choice, error) {
 	kept, err := s.List(app)
 	p := Choice{Wanted: w, Kept: kept, Dir: source}
 	now := kept.Current()
-	if p.Deployed = w.Deployed && now.Foreign && !w.Back; p.Deployed {
-		p.Dir, p.Foreign = s.path(now.Folder), true
+	p.Deployed = w.Deployed && now.Foreign && !w.Back
+	if p.Deployed {
+		p.Dir = s.path(now.Folder)
+		p.Foreign = true
 	}
 	if err != nil || !w.Back {
 		return p, err
@@ -58,20 +60,24 @@ func (s *Store) Choose(w Wanted, app api.App, source string) (Choice, error) {
 	// A script that runs "push || back" must neither fail nor go back a second time.
 	undoneAlready := there && !w.Automatic() && kept.rolledBack() != nil
 	if w.Release != 0 {
-		if target, there = kept.find(w.Release); !there {
+		target, there = kept.find(w.Release)
+		if !there {
 			return p, kept.noRelease(w.Release)
 		}
 	} else if !there ||
 		(target.sameFiles(now) && !undoneAlready && (now.Result == api.ReleaseGood || now.runsIn(app))) {
 		return p, kept.noVersion()
 	}
-	p.Target, p.Dir, p.Foreign = &target, s.path(target.Folder), target.Foreign || now.Foreign
+	p.Target = &target
+	p.Dir = s.path(target.Folder)
+	p.Foreign = target.Foreign || now.Foreign
 	return p, nil
 }
 
 // Compare completes the plan with the files that were read.
 func (p *Choice) Compare(t *template.Template, app api.App) {
-	now, rollout := p.Kept.Current(), app.Rollout
+	now := p.Kept.Current()
+	rollout := app.Rollout
 	p.Content = contentOf(t)
 	p.Same = p.Content == now.Content || p.Target != nil && p.Target.sameFiles(now)
 	if !p.Same || !rollout.Open() || rollout.Release != now.Number {
@@ -80,7 +86,8 @@ func (p *Choice) Compare(t *template.Template, app api.App) {
 	// A stalled rollout gets a new plan, which also starts what it waits for.
 	p.Resumes = rollout.State != manager.RolloutStalled && !rollout.Settling() &&
 		(now.Restart || !p.Restart) && (now.AtOnce || !p.AtOnce)
-	p.Restart, p.AtOnce = p.Restart || now.Restart, p.AtOnce || now.AtOnce
+	p.Restart = p.Restart || now.Restart
+	p.AtOnce = p.AtOnce || now.AtOnce
 }
 
 // RolloutNote returns the line of a plan that says what becomes of an open rollout; "" for nothing.

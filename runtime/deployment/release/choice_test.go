@@ -12,7 +12,9 @@ func TestBackAfterARollbackNamesTheEarlierRelease(t *testing.T) {
 	var list List
 	for i, folder := range []string{"first", "second", "typo", "second"} {
 		var r Release
-		r.Number, r.Result, r.Folder = i+1, api.ReleaseGood, folder
+		r.Number = i + 1
+		r.Result = api.ReleaseGood
+		r.Folder = folder
 		list = append(list, r)
 	}
 	list[2].Result = api.ReleaseFailed

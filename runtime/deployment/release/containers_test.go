@@ -22,7 +22,8 @@ func TestReleaseWithOutdatedContainersIsNotGood(t *testing.T) {
 	}
 
 	a.set(func(app *api.App) {
-		app.Rollout.State, app.Barrier.State = status.RolloutDone, barrier.Settled
+		app.Rollout.State = status.RolloutDone
+		app.Barrier.State = barrier.Settled
 		app.OutdatedContainers = []string{"/web"}
 	})
 

@@ -96,7 +96,8 @@ func FilesDigest(dir string) (string, error) {
 // changedFiles returns the names of the files that differ between two folders, sorted. They only inform users, so a
 // file that cannot be read counts as missing.
 func changedFiles(old, next string) (names []string) {
-	before, after := fileVersions(old, next), fileVersions(next, old)
+	before := fileVersions(old, next)
+	after := fileVersions(next, old)
 	for _, versions := range []map[fileVersion]bool{before, after} {
 		for v := range versions {
 			if before[v] != after[v] {

@@ -23,7 +23,8 @@ func TestOnlyEditedFilesAreChanges(t *testing.T) {
 			"graph/main.graph":            {Data: []byte("Web {\n installer: script;\n}\n")},
 			"graph/Web/recipe.properties": {Data: []byte("source = .\nsource.files = git\nrun = true\n")},
 		}
-		project, kept := t.TempDir(), t.TempDir()
+		project := t.TempDir()
+		kept := t.TempDir()
 		err := os.CopyFS(kept, files)
 		files["app.py"] = &fstest.MapFile{Data: []byte(text)}
 		for n := range more {

@@ -88,7 +88,9 @@ func (c *GateCounter) baseline(app api.App, usage api.Usage) api.Usage {
 // growth returns what was counted between two measurements.
 func growth(last, now api.Figures) api.Figures {
 	more := api.Figures{Restarts: max(now.Restarts-last.Restarts, 0), Traffic: now.Traffic}
-	if was, is := cmp.Or(last.Traffic, now.Traffic), now.Traffic; is != nil && is.Requests >= was.Requests {
+	was := cmp.Or(last.Traffic, now.Traffic)
+	is := now.Traffic
+	if is != nil && is.Requests >= was.Requests {
 		more.Traffic = &api.Traffic{Requests: is.Requests - was.Requests, Errors: max(is.Errors-was.Errors, 0)}
 	}
 	return more
@@ -108,7 +110,8 @@ func (c *GateCounter) sides(statuses []manager.Status, usage api.Usage) []api.Ga
 	}
 	var visited, others []api.GateSide
 	for _, name := range components {
-		old, next := c.side(name, paths[rollout.Old][name], usage), c.side(name, paths[rollout.New][name], usage)
+		old := c.side(name, paths[rollout.Old][name], usage)
+		next := c.side(name, paths[rollout.New][name], usage)
 		next.New = true
 		pair := slices.DeleteFunc([]api.GateSide{old, next}, func(s api.GateSide) bool { return s.Instances == 0 })
 		if both := old.Figures.Plus(next.Figures); both.Traffic != nil {
@@ -123,7 +126,9 @@ func (c *GateCounter) sides(statuses []manager.Status, usage api.Usage) []api.Ga
 func (c *GateCounter) side(component string, paths []string, usage api.Usage) api.GateSide {
 	s := api.GateSide{Component: component, Instances: len(paths), Figures: c.total.Sum(paths...)}
 	measured := slices.DeleteFunc(slices.Clone(paths), func(path string) bool { return usage[path].Load == nil })
-	if n, sum := int64(len(measured)), usage.Sum(measured...).Load; n > 0 {
+	n := int64(len(measured))
+	sum := usage.Sum(measured...).Load
+	if n > 0 {
 		s.Figures.Load = &api.Load{MilliCPU: sum.MilliCPU / n, Memory: sum.Memory / n}
 	}
 	return s

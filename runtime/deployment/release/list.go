@@ -63,7 +63,9 @@ func (r Release) unproven(st manager.Status) bool {
 func (r *Release) reopen(orBack bool) {
 	if r.Result != api.ReleaseGood {
 		r.OrBack = orBack || r.OrBack && r.Result == api.ReleasePending
-		r.Result, r.Reason, r.Relapsed = api.ReleasePending, "", false
+		r.Result = api.ReleasePending
+		r.Reason = ""
+		r.Relapsed = false
 	}
 }
 

@@ -24,18 +24,23 @@ func (s *Store) unnumbered() (list List) {
 			continue
 		}
 		r := Release{Folder: folder}
-		r.Number, r.Applied, r.Result = len(list)+1, info.ModTime(), api.ReleaseGood
+		r.Number = len(list) + 1
+		r.Applied = info.ModTime()
+		r.Result = api.ReleaseGood
 		for _, a := range actions {
 			if _, digest, applies := strings.Cut(a.Text, planOfAction); applies && a.Time.Equal(r.Applied) {
-				r.By, r.Plan = a.Op, digest
+				r.By = a.Op
+				r.Plan = digest
 			}
 		}
 		if t, err := s.config.Read(dir); err == nil { // a plan that returns to it reports the error
-			r.Version, r.Content = t.Version, contentOf(t)
+			r.Content = contentOf(t)
+			r.Version = t.Version
 		}
 		if len(list) > 0 {
 			changes := changedFiles(s.path(list[0].Folder), dir)
-			r.Changes, r.Changed = changes[:min(len(changes), mostChanges)], len(changes)
+			r.Changes = changes[:min(len(changes), mostChanges)]
+			r.Changed = len(changes)
 		}
 		started, _ := os.ReadFile(s.path("started")) // there may be none
 		if digest, _ := FilesDigest(dir); folder == "applied" && digest != string(started) {

@@ -115,7 +115,8 @@ func (s *Store) save(list List) error {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.list, s.read = list, true
+	s.list = list
+	s.read = true
 	return nil
 }
 
@@ -147,7 +148,9 @@ func (s *Store) Describe(app api.App) ([]api.Release, error) {
 // AddTo adds to a status what the deployment should run, and what each instance runs.
 func (s *Store) AddTo(st *api.Status, app api.App) {
 	kept, _ := s.List(app) // plans and the list of releases report a damaged index
-	st.Release, st.Rollout, st.Barrier = kept.Current().Name(), app.Rollout, app.Barrier
+	st.Release = kept.Current().Name()
+	st.Rollout = app.Rollout
+	st.Barrier = app.Barrier
 	st.Rollback = kept.rolledBack()
 	for n, now := range app.Statuses {
 		st.Instances[n].Release = kept.RunBy(now).Name()
@@ -184,7 +187,9 @@ func (s *Store) Add(c Change) (Release, error) {
 	}
 	list = list.withCurrent(func(r *Release) {
 		r.reopen(c.OrBack)
-		r.Plan, r.Restart, r.AtOnce = c.Digest, c.Restart, c.AtOnce
+		r.Plan = c.Digest
+		r.Restart = c.Restart
+		r.AtOnce = c.AtOnce
 	})
 	return list.Current(), s.save(list)
 }
@@ -193,8 +198,13 @@ func (s *Store) Add(c Change) (Release, error) {
 func (s *Store) next(c Change) (Release, error) {
 	last := c.Kept.Current()
 	r := Release{Content: c.Content, Folder: strconv.Itoa(last.Number + 1), Undoes: c.undoes, Older: map[string]int{}}
-	r.Number, r.Applied, r.By, r.Version = last.Number+1, time.Now(), c.By, c.Template.Version
-	r.Foreign, r.From, r.Revisions = c.Foreign, c.From, manager.Revisions{}
+	r.Number = last.Number + 1
+	r.Applied = time.Now()
+	r.By = c.By
+	r.Version = c.Template.Version
+	r.Foreign = c.Foreign
+	r.From = c.From
+	r.Revisions = manager.Revisions{}
 	r.Warnings = c.Warnings
 	for _, own := range plan.RevisionsOf(c.Template.App.Instances) {
 		maps.Copy(r.Revisions, own)
@@ -219,8 +229,11 @@ func (s *Store) next(c Change) (Release, error) {
 			r.Older[st.Path] = number
 		}
 	}
-	if r.Origin = c.Origin; c.Target != nil {
-		r.Folder, r.Returns, r.Origin = c.Target.Folder, c.Target.Number, c.Target.Origin
+	r.Origin = c.Origin
+	if c.Target != nil {
+		r.Folder = c.Target.Folder
+		r.Returns = c.Target.Number
+		r.Origin = c.Target.Origin
 	} else if err := os.RemoveAll(s.path(r.Folder)); err != nil { // a crash may have left it
 		return r, err
 	} else if err := LinkAll(c.Template.Dir, s.path(r.Folder)); err != nil {
@@ -230,7 +243,8 @@ func (s *Store) next(c Change) (Release, error) {
 	}
 	if last.Number > 0 {
 		changes := changedFiles(s.path(last.Folder), s.path(r.Folder))
-		r.Changes, r.Changed = changes[:min(len(changes), mostChanges)], len(changes)
+		r.Changes = changes[:min(len(changes), mostChanges)]
+		r.Changed = len(changes)
 	}
 	return r, nil
 }

@@ -130,7 +130,8 @@ func (t *Tracker[P]) Await(ctx context.Context, number int, progress func(api.Ap
 			return err
 		}
 		now := kept.Current().Number
-		switch number = cmp.Or(number, now); {
+		number = cmp.Or(number, now)
+		switch {
 		case number > now || number < 0:
 			return kept.noRelease(number)
 		case number < now:
@@ -176,7 +177,9 @@ func (t *Tracker[P]) review(stuck bool) (now Release, err error) {
 		return now, err
 	}
 	list = list.withCurrent(func(r *Release) {
-		r.Relapsed, r.Result, r.Reason = r.Result == api.ReleaseGood, result, reason
+		r.Relapsed = r.Result == api.ReleaseGood
+		r.Result = result
+		r.Reason = reason
 	})
 	if result == api.ReleaseFailed || result == api.ReleaseAborted && reason.String() != now.Reason.String() {
 		t.hooks.Failed(list.Current())
@@ -295,9 +298,15 @@ func (t *Tracker[P]) awaitNews(ctx context.Context) (stuck func(api.App) bool, e
 		starting = now.Result == api.ReleasePending && !app.Rollout.Open()
 	}
 	for err == nil && !news {
-		err = t.app.Wait(ctx, func(app api.App) bool { look(app); return news || starting })
+		err = t.app.Wait(ctx, func(app api.App) bool {
+			look(app)
+			return news || starting
+		})
 		if err == nil && !news {
-			err = t.app.Await(ctx, func(app api.App) bool { look(app); return news || !starting })
+			err = t.app.Await(ctx, func(app api.App) bool {
+				look(app)
+				return news || !starting
+			})
 		}
 	}
 	if errors.Is(err, api.ErrStuck) {

@@ -114,7 +114,8 @@ func (a *fakeApp) add(w Wanted) Release {
 func (a *fakeApp) begin(w Wanted) Release {
 	r := a.add(w)
 	a.set(func(app *api.App) {
-		app.Name, app.Barrier.State = "hello", barrier.Waiting
+		app.Name = "hello"
+		app.Barrier.State = barrier.Waiting
 		app.Rollout = status.RolloutStatus{ID: app.Rollout.ID + 1, Release: r.Number, State: status.RolloutRunning}
 	})
 	return r
@@ -122,7 +123,10 @@ func (a *fakeApp) begin(w Wanted) Release {
 
 func (a *fakeApp) deploy() {
 	a.begin(Wanted{})
-	a.set(func(app *api.App) { app.Rollout.State, app.Barrier.State = status.RolloutDone, barrier.Settled })
+	a.set(func(app *api.App) {
+		app.Rollout.State = status.RolloutDone
+		app.Barrier.State = barrier.Settled
+	})
 	a.tracker.Review()
 }
 
@@ -130,7 +134,9 @@ var reason = i18n.Textf("the update of %s failed: %s", "/vm/web", "exit 1")
 
 func (a *fakeApp) fail() {
 	a.set(func(app *api.App) {
-		app.Rollout.State, app.Rollout.Failed, app.Rollout.ReasonText = status.RolloutPaused, true, reason
+		app.Rollout.State = status.RolloutPaused
+		app.Rollout.Failed = true
+		app.Rollout.ReasonText = reason
 	})
 }
 

@@ -16,7 +16,8 @@ import (
 // have. It leaves out the values of secrets.
 func ChangedValues(old, next *template.Template) []api.ValueChange {
 	found := valueChanges{index: map[[4]string]int{}}
-	before, used := maps.Collect(model.Walk(old.App.Instances)), map[string]bool{}
+	before := maps.Collect(model.Walk(old.App.Instances))
+	used := map[string]bool{}
 	for path, i := range model.Walk(next.App.Instances) {
 		if was := before[path]; was != nil && was.Component == i.Component {
 			used[i.Component] = true
@@ -86,12 +87,15 @@ func (f *valueChanges) compare(owner string, old, next map[string]value) {
 		case was.text == is.text:
 			continue
 		}
-		if c.Secret = was.isSecret(name) || is.isSecret(name); c.Secret {
-			c.Old, c.New = "", ""
+		c.Secret = was.isSecret(name) || is.isSecret(name)
+		if c.Secret {
+			c.Old = ""
+			c.New = ""
 		}
 		key := [4]string{name, string(c.Change), c.Old, c.New}
 		if _, known := f.index[key]; !known {
-			f.index[key], f.list = len(f.list), append(f.list, c)
+			f.index[key] = len(f.list)
+			f.list = append(f.list, c)
 		}
 		f.list[f.index[key]].Of = append(f.list[f.index[key]].Of, owner)
 	}
@@ -109,7 +113,8 @@ func (v value) isSecret(name string) bool {
 // Rebuilt returns the components that are built from source, and have another image in the next version.
 func Rebuilt(old, next *template.Template) []string {
 	return slices.DeleteFunc(next.UsedImages(), func(c string) bool {
-		was, is := old.Lock.Components[c].Properties, next.Lock.Components[c].Properties
+		was := old.Lock.Components[c].Properties
+		is := next.Lock.Components[c].Properties
 		return next.Images[c].Values[image.KeyBuild] == "" ||
 			was[model.DockerImageID] == is[model.DockerImageID] && was[model.DockerImage] == is[model.DockerImage]
 	})
@@ -122,7 +127,8 @@ func (list List) Pair(q api.DiffQuery) (from, to Release, err error) {
 			return from, to, list.noRelease(number)
 		}
 	}
-	if to, _ = list.find(q.Release); q.Release == 0 && q.Digest == "" {
+	to, _ = list.find(q.Release)
+	if q.Release == 0 && q.Digest == "" {
 		to = list.Current()
 	}
 	for _, r := range list {

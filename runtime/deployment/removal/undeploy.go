@@ -113,7 +113,8 @@ func (u Undeployment) undeploySoftware(ctx context.Context) error {
 		return err
 	}
 	app, _ := u.Manager.App(u.App)
-	speaks, silent := map[string]bool{}, []string(nil)
+	speaks := map[string]bool{}
+	silent := []string(nil)
 	for _, st := range app.Statuses {
 		speaks[st.Path] = st.Machine && st.State == lifecycle.DeployedStarted
 		if st.Machine && st.State == lifecycle.Problem {

@@ -82,7 +82,8 @@ func (m *fakeManager) Do(_ context.Context, _ string, op manager.Op) (string, er
 	case manager.Cancel:
 		m.calls = append(m.calls, "cancel "+op.ID)
 	case manager.UndeployAll:
-		m.calls, m.server = append(m.calls, "undeploy"), lifecycle.NotDeployed
+		m.calls = append(m.calls, "undeploy")
+		m.server = lifecycle.NotDeployed
 		if m.hangs {
 			m.server = lifecycle.Stopping
 		}
@@ -91,7 +92,9 @@ func (m *fakeManager) Do(_ context.Context, _ string, op manager.Op) (string, er
 }
 
 func (m *fakeManager) Shutdown(context.Context, string) error {
-	m.calls, m.machine, m.server = append(m.calls, "shutdown"), lifecycle.NotDeployed, lifecycle.NotDeployed
+	m.calls = append(m.calls, "shutdown")
+	m.machine = lifecycle.NotDeployed
+	m.server = lifecycle.NotDeployed
 	return nil
 }
 

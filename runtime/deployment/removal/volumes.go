@@ -91,7 +91,8 @@ func (s Volumes) Leave(ctx context.Context, remove bool) (api.KeptVolumes, error
 				continue
 			}
 		}
-		if kept.Volumes++; v.Host != "" {
+		kept.Volumes++
+		if v.Host != "" {
 			kept.HostVolumes = append(kept.HostVolumes, v.Volume)
 		} else {
 			kept.CloudVolumes = append(kept.CloudVolumes, v.Volume)

@@ -16,7 +16,8 @@ import (
 func RevisionsByPath(
 	app *model.Application, all manager.Revisions, ofMachine func(manager.Machine) []string,
 ) map[string]manager.Revisions {
-	g, byPath := app.Graph, map[string]manager.Revisions{}
+	g := app.Graph
+	byPath := map[string]manager.Revisions{}
 	if len(all) == 0 {
 		return byPath
 	}

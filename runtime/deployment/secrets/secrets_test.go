@@ -35,7 +35,8 @@ func TestUpdateNamesMissingSecrets(t *testing.T) {
 
 func TestSecretsOfTheModelNeedPermission(t *testing.T) {
 	t.Parallel()
-	trusted, lookup := trust.Store{Dir: t.TempDir()}, func(name string) (string, error) { return "of " + name, nil }
+	trusted := trust.Store{Dir: t.TempDir()}
+	lookup := func(name string) (string, error) { return "of " + name, nil }
 	places := []model.SecretUse{{Ref: model.SecretRef{Name: "db"}, Path: "/vm/db", Variable: "DB.password"}}
 	if err := trusted.Allow("/allowed", Uses(places), time.Now()); err != nil {
 		t.Fatal(err)
@@ -61,7 +62,8 @@ func generatedIn(dir string) *Generated {
 func TestGeneratedSecretIsDrawnOnce(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	g, values := generatedIn(dir), make([]string, 4)
+	g := generatedIn(dir)
+	values := make([]string, 4)
 	var all sync.WaitGroup
 	for n := range values {
 		all.Go(func() { values[n], _ = g.Value("shop", password) })

@@ -26,13 +26,15 @@ type stamped struct {
 func (t *Tracker) use() (release func()) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if t.streams++; t.streams == 1 {
+	t.streams++
+	if t.streams == 1 {
 		t.last = map[string]stamped{}
 	}
 	return func() {
 		t.mu.Lock()
 		defer t.mu.Unlock()
-		if t.streams--; t.streams == 0 {
+		t.streams--
+		if t.streams == 0 {
 			t.last = nil
 		}
 	}
@@ -43,7 +45,8 @@ func (t *Tracker) stamp(v api.View) stamped {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	last := t.last[v.App.Name]
-	now, before := v.App.Statuses, last.App.Statuses
+	now := v.App.Statuses
+	before := last.App.Statuses
 	if shared(now, before) {
 		return stamped{v, last.stamps}
 	}

@@ -145,7 +145,9 @@ func (s *stream) sendEvent(e feed.Event) error {
 func (s *stream) sendOther(what feed.What, u api.Update) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	u.What, u.Rev, u.Time = what, s.revision, time.Now()
+	u.What = what
+	u.Rev = s.revision
+	u.Time = time.Now()
 	return s.send(u)
 }
 
@@ -171,7 +173,9 @@ func (s *stream) followMachines(ctx context.Context) {
 	tick := time.NewTicker(listEvery)
 	defer tick.Stop()
 	var facts map[string]api.MachineFacts
-	followed, read, version := map[machine]context.CancelFunc{}, time.Time{}, uint64(0)
+	followed := map[machine]context.CancelFunc{}
+	read := time.Time{}
+	version := uint64(0)
 	for {
 		s.mu.Lock()
 		app := s.view.App
@@ -179,7 +183,8 @@ func (s *stream) followMachines(ctx context.Context) {
 		followed = s.followAgents(ctx, followed, app.Statuses)
 		changing := app.Version != version || inProgress(facts)
 		if since := time.Since(read); since >= factsAtRest || changing && since >= factsEvery {
-			read, version = time.Now(), app.Version
+			read = time.Now()
+			version = app.Version
 			if now := s.Facts(ctx, app.Statuses); inProgress(now) || !maps.EqualFunc(now, facts, alike) {
 				facts = now
 				_ = s.sendOther(api.MachinesUpdate, api.Update{Machines: facts})
@@ -227,7 +232,8 @@ func (s *stream) followAgents(
 			continue
 		}
 		key := machine{st.Path, st.Gen}
-		if now[key] = before[key]; now[key] == nil {
+		now[key] = before[key]
+		if now[key] == nil {
 			own, cancel := context.WithCancel(ctx)
 			now[key] = cancel
 			s.work.Go(func() { s.AgentLog(own, st, take) })

@@ -12,7 +12,8 @@ import (
 )
 
 func TestStampsHideNoChange(t *testing.T) {
-	chance, tracker := seed.Rand(t), Tracker{}
+	chance := seed.Rand(t)
+	tracker := Tracker{}
 	release := tracker.use()
 	views := make([]api.View, 12)
 	for i := range views {
@@ -27,12 +28,15 @@ func TestStampsHideNoChange(t *testing.T) {
 	var readers [3]stamped
 	for range 500 {
 		last, now := &readers[chance.IntN(len(readers))], tracker.stamp(views[chance.IntN(len(views))])
-		if got, want := now.since(*last), now.Since(last.View); !reflect.DeepEqual(got, want) {
+		got := now.since(*last)
+		want := now.Since(last.View)
+		if !reflect.DeepEqual(got, want) {
 			t.Fatalf("the change is %+v, want %+v", got, want)
 		}
 		*last = now
 	}
-	if release(); tracker.last != nil {
+	release()
+	if tracker.last != nil {
 		t.Error("snapshots are kept without a stream")
 	}
 }

@@ -225,7 +225,8 @@ func (r *Application) programs(ctx context.Context, system string) (files map[st
 		return nil, i18n.Errorf("%s has the system %s, and this program is for %s: unpack the release for that "+
 			"system, and set manager.programs to its folder", r.env.Manager, system, runtime.GOOS+"/"+runtime.GOARCH)
 	}
-	if files[workbench], err = r.Programs.Find(ctx, processor, linuxbin.Workbench); err != nil {
+	files[workbench], err = r.Programs.Find(ctx, processor, linuxbin.Workbench)
+	if err != nil {
 		return nil, err
 	}
 	if file, err := r.Programs.Find(ctx, processor, linuxbin.Agent); err == nil { // its plans report a missing one

@@ -18,7 +18,8 @@ func BackupHostKeys(ctx context.Context, p offsite.Settings, login environment.L
 	if p.HostKey != "" {
 		return []string{p.HostKey}
 	}
-	port, files := cmp.Or(p.Port, "22"), strings.Split(login.KnownHosts, ",")
+	port := cmp.Or(p.Port, "22")
+	files := strings.Split(login.KnownHosts, ",")
 	config, _ := exec.CommandContext(ctx, "ssh", "-G", "-p", port, p.Host).Output() // then none is known
 	for line := range strings.Lines(string(config)) {
 		if key, value, _ := strings.Cut(line, " "); strings.HasSuffix(key, "knownhostsfile") {

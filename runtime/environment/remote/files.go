@@ -101,7 +101,8 @@ func (r *Application) copyTo(ctx context.Context, dir string) error {
 	if err := copyModel(ctx, r.Dir, r.Lock, r.Allow, r.env, dir); err != nil {
 		return err
 	}
-	keys, there := path.Join(r.state.Root, "keys", r.folder()), path.Join(r.source(), ".roboconf")
+	keys := path.Join(r.state.Root, "keys", r.folder())
+	there := path.Join(r.source(), ".roboconf")
 	return r.env.Hand(dir, func(name string, properties map[string]string) error {
 		access := r.Platforms.ForTarget(properties).Access
 		if access == nil {

@@ -41,7 +41,8 @@ type Manager struct {
 // OpenManager returns an application of the manager of a login. It connects with the first request.
 func OpenManager(l client.Login, n Named) (m *Manager, err error) {
 	if n.Dir != "" {
-		if n.Name = NameOf(n.Dir); n.Name == "" {
+		n.Name = NameOf(n.Dir)
+		if n.Name == "" {
 			return nil, i18n.Errorf("%s has no descriptor with the name of the application", n.Dir)
 		}
 	}
@@ -86,8 +87,11 @@ func (m *Manager) Find(ctx context.Context) (n Named, err error) {
 	if m.found != nil {
 		return *m.found, nil
 	}
-	ctx, n = api.WithTimeout(ctx, max(0, api.CallerOf(ctx).Timeout)), m.named // also a stream must begin in time
-	if _, n.Environment, err = m.Verify(ctx); err == nil && n.Name == "" {
+	// also a stream must begin in time
+	ctx = api.WithTimeout(ctx, max(0, api.CallerOf(ctx).Timeout))
+	n = m.named
+	_, n.Environment, err = m.Verify(ctx)
+	if err == nil && n.Name == "" {
 		n.Name, err = m.onlyApplication(ctx)
 	}
 	if err == nil {

@@ -18,7 +18,8 @@ func newLogins(t *testing.T) (_ Logins, variables map[string]string) {
 
 func TestALoginBelongsToAFolderAndAnEnvironment(t *testing.T) {
 	logins, variables := newLogins(t)
-	own, login := Named{Dir: t.TempDir(), Environment: "staging"}, client.Login{
+	own := Named{Dir: t.TempDir(), Environment: "staging"}
+	login := client.Login{
 		Address: "https://example.org",
 		Token:   "t",
 	}

@@ -65,12 +65,15 @@ func (m MachineReview) addTo(p *api.Plan) {
 		lines = append(lines, planline.Refusalf(why))
 	}
 	for _, l := range m.Lines {
-		if lines = append(lines, l); l.IsStep() {
-			p.Doable, p.Empty = p.Doable+1, false
+		lines = append(lines, l)
+		if l.IsStep() {
+			p.Doable++
+			p.Empty = false
 		}
 	}
 	p.SetLines(append(lines, p.Lines...))
-	p.Blockers, p.Expenses = append(p.Blockers, m.Blockers...), cmp.Or(m.Expenses, p.Expenses)
+	p.Blockers = append(p.Blockers, m.Blockers...)
+	p.Expenses = cmp.Or(m.Expenses, p.Expenses)
 }
 
 // removeUnusedMachine removes the machine when no gateway has asked for the confirmation.
@@ -115,7 +118,8 @@ func (r *Application) removeMachine(ctx context.Context, volume, confirmed bool)
 		return nil
 	}
 	_ = r.tunnel.close() // it has answered
-	r.tunnel, r.stage = nil, unseen
+	r.tunnel = nil
+	r.stage = unseen
 	if !confirmed {
 		return r.removeUnusedMachine(ctx, volume)
 	}

@@ -103,8 +103,11 @@ func (g moveGuard) judge(ctx context.Context, p *api.Plan) error {
 			g.environment, g.last.Host, g.last.App)
 	}
 	warning := planline.Warningf(loss)
-	p.Confirm, p.LosesData, p.Digest = g.environment, true, p.Digest+g.suffix()
-	p.Steps, p.Notes = append(p.Steps, api.Step{Do: "start", Path: "/", Loss: loss}), append(p.Notes, warning.Text)
+	p.Confirm = g.environment
+	p.LosesData = true
+	p.Digest += g.suffix()
+	p.Steps = append(p.Steps, api.Step{Do: "start", Path: "/", Loss: loss})
+	p.Notes = append(p.Notes, warning.Text)
 	p.SetLines(append([]planline.Line{warning}, p.Lines...))
 	return nil
 }
@@ -125,7 +128,8 @@ func (g moveGuard) approve(ctx context.Context, q api.PlanQuery, a *api.Approval
 		err = checkLoss(p, *a, api.CallerOf(ctx).Confirmed)
 	}
 	if err == nil {
-		a.Digest, a.Shown = strings.TrimSuffix(a.Digest, g.suffix()), strings.TrimSuffix(a.Shown, g.suffix())
+		a.Digest = strings.TrimSuffix(a.Digest, g.suffix())
+		a.Shown = strings.TrimSuffix(a.Shown, g.suffix())
 	}
 	return err
 }

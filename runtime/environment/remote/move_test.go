@@ -38,7 +38,8 @@ func (s *fakeServer) send(_ context.Context, request client.Request, take client
 		s.deployed = true
 		return pass(api.ApplyPart{Release: 1}, take)
 	case *api.RemovalRequest:
-		if s.deployed = false; p.New {
+		s.deployed = false
+		if p.New {
 			return api.ErrNoDeployment
 		}
 	}
@@ -54,20 +55,24 @@ type clone struct {
 
 func newClone(t *testing.T, id string) clone {
 	c := clone{t, &Application{name: "shop", conn: &Connection{&sshRunner{}}}, &fakeServer{identity: "a", id: id}}
-	c.env.Name, c.Last, c.Progress = "prod", LastServerOf(t.TempDir(), ".", "prod"), func(i18n.Text) {}
+	c.env.Name = "prod"
+	c.Last = LastServerOf(t.TempDir(), ".", "prod")
+	c.Progress = func(i18n.Text) {}
 	c.push(c.first, api.Approval{}, nil)
 	return c
 }
 
 func (c clone) at(s *fakeServer) *client.Client {
-	if c.state.Identity = s.identity; c.first.id != "" {
+	c.state.Identity = s.identity
+	if c.first.id != "" {
 		c.Machine = s
 	}
 	return &client.Client{Transport: c.guardMoves(s.send)}
 }
 
 func (c clone) expect(err, want error) {
-	if c.Helper(); !errors.Is(err, want) {
+	c.Helper()
+	if !errors.Is(err, want) {
 		c.Fatalf("got %v, want %v", err, want)
 	}
 }
@@ -95,7 +100,8 @@ func (c clone) destroy(s *fakeServer, want error) {
 
 func TestAnotherServerNeedsConsent(t *testing.T) {
 	for _, id := range []string{"", "i-1"} {
-		c, other := newClone(t, id), &fakeServer{identity: "b"}
+		c := newClone(t, id)
+		other := &fakeServer{identity: "b"}
 		c.push(other, api.Approval{}, api.ErrConfirm)
 		c.push(other, api.Approval{Upgrade: true}, api.ErrLosesData)
 		c.push(other, api.Approval{Digest: "d1"}, api.ErrOtherPlan)
@@ -128,13 +134,17 @@ func TestPushesThatNeedNoConsent(t *testing.T) {
 		"it has the deployment":      func(_ clone, s *fakeServer) { s.deployed = true },
 		"destroyed":                  func(c clone, _ *fakeServer) { c.destroy(c.first, nil) },
 		"destroyed by another clone": func(_ clone, s *fakeServer) { s.identity = "a" },
-		"powered off":                func(_ clone, s *fakeServer) { s.identity, s.id = "", "i-1" },
+		"powered off": func(_ clone, s *fakeServer) {
+			s.identity = ""
+			s.id = "i-1"
+		},
 		"only the volume is left": func(c clone, s *fakeServer) {
 			s.left = []target.Leftover{{Kept: true}}
 			q := api.ManagerRequest{Approval: api.Approval{Shown: c.plan(s).Digest}}
 			_, err := c.at(s).Manage(c.Context(), q, c.Progress)
 			c.expect(err, nil)
-			s.id, s.left = "i-2", nil
+			s.id = "i-2"
+			s.left = nil
 		},
 		"restored": func(c clone, s *fakeServer) {
 			c.Restores = true
@@ -145,7 +155,8 @@ func TestPushesThatNeedNoConsent(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			c, s := newClone(t, "i-1"), &fakeServer{identity: "b"}
+			c := newClone(t, "i-1")
+			s := &fakeServer{identity: "b"}
 			before(c, s)
 			c.push(s, api.Approval{Upgrade: true}, nil)
 		})

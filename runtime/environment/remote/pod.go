@@ -28,7 +28,8 @@ type Pod interface {
 // look at the cluster, so that a plan creates nothing.
 func (r *Application) withoutPod(ctx context.Context, request client.Request, take client.Take) (done bool, err error) {
 	r.mu.Lock()
-	exists, lent := r.Pod == nil || r.tunnel != nil, r.lent
+	exists := r.Pod == nil || r.tunnel != nil
+	lent := r.lent
 	r.mu.Unlock()
 	if !exists {
 		if exists, err = r.Pod.Exists(ctx); err != nil {

@@ -132,10 +132,14 @@ func (c *Connection) Uninstall(ctx context.Context, application string, password
 func (c *Connection) send(ctx context.Context, write func(*tar.Writer) error, command, argument string) error {
 	in, out := io.Pipe()
 	buffer := bufio.NewWriterSize(out, 64<<10) // gzip writes 240 bytes at a time
-	to, finish, arguments := io.Writer(buffer), buffer.Flush, []string{argument}
+	to := io.Writer(buffer)
+	finish := buffer.Flush
+	arguments := []string{argument}
 	if ssh, is := c.Runner.(*sshRunner); is && ssh.uncompressed {
 		small, _ := gzip.NewWriterLevel(buffer, gzip.BestSpeed) // the level is valid
-		to, finish, arguments = small, small.Close, append(arguments, "-z")
+		to = small
+		finish = small.Close
+		arguments = append(arguments, "-z")
 	}
 	go func() {
 		w := tar.NewWriter(to)
@@ -169,7 +173,11 @@ func add(w *tar.Writer, name, file string) error {
 		return err
 	}
 	head.Name = name
-	head.Mode, head.Uname, head.Gname, head.Uid, head.Gid = 0o755, "", "", 0, 0
+	head.Mode = 0o755
+	head.Uname = ""
+	head.Gname = ""
+	head.Uid = 0
+	head.Gid = 0
 	if err := w.WriteHeader(head); err != nil {
 		return err
 	}

@@ -11,7 +11,8 @@ import (
 )
 
 func TestOnlyItsOwnRolloutFileGoesToTheManager(t *testing.T) {
-	r, to := &Application{env: environment.Environment{Name: "prod"}}, t.TempDir()
+	r := &Application{env: environment.Environment{Name: "prod"}}
+	to := t.TempDir()
 	r.Dir = t.TempDir()
 	err := os.CopyFS(r.Dir, fstest.MapFS{
 		".rbcignore":                             {Data: []byte(".roboconf\n")},

@@ -41,8 +41,10 @@ func (r *Application) look(ctx context.Context) (_ stage, err error) {
 	}
 	if r.Machine != nil && r.stage <= uncreated {
 		found, err := r.Machine.Find(ctx)
-		if r.off = nil; errors.Is(err, ErrMachineOff) { // a push starts it
-			r.off, err = err, nil
+		r.off = nil
+		if errors.Is(err, ErrMachineOff) { // a push starts it
+			r.off = err
+			err = nil
 		}
 		if err != nil || found.Host == (environment.Host{}) {
 			return uncreated, err
@@ -50,17 +52,21 @@ func (r *Application) look(ctx context.Context) (_ stage, err error) {
 		r.expires = found.Expires
 		r.ssh.reconnect(found.Host)
 	}
-	if r.state, err = r.conn.Inspect(ctx, r.folder()); err != nil {
+	r.state, err = r.conn.Inspect(ctx, r.folder())
+	if err != nil {
 		return unseen, err
 	}
-	if r.survey, r.inspected = nil, true; !r.state.Deployed || r.Machine != nil && !r.state.Unit {
+	r.survey = nil
+	r.inspected = true
+	if !r.state.Deployed || r.Machine != nil && !r.state.Unit {
 		said, err := r.conn.call(ctx, r.sudoPassword(), "survey")
 		if err != nil {
 			return unseen, err
 		}
 		r.survey = new(surveyOf(said))
 	}
-	if r.stage = prepared; r.survey != nil && r.survey.engine != engineAnswers {
+	r.stage = prepared
+	if r.survey != nil && r.survey.engine != engineAnswers {
 		r.stage = withoutEngine
 	} else if r.state.Deployed {
 		r.survey = nil
@@ -209,7 +215,8 @@ func (r *Application) review(ctx context.Context) (all MachineReview, err error)
 	boots := r.state.Boots || r.Pod != nil
 	if s := r.survey; s != nil {
 		own := s.review(r.conn.String(), target.ServerSettings(r.env.Target)[targetkeys.Domain] != "")
-		all.Lines, all.Blockers = append(all.Lines, own.Lines...), append(all.Blockers, own.Blockers...)
+		all.Lines = append(all.Lines, own.Lines...)
+		all.Blockers = append(all.Blockers, own.Blockers...)
 		boots = boots || s.root && s.systemd
 	}
 	if !boots {
@@ -274,7 +281,8 @@ func (r *Application) installEngine(ctx context.Context) error {
 	}
 	r.Progress(i18n.Textf("setting up Docker on %s", r.conn.String()))
 	_, err := r.conn.call(ctx, r.sudoPassword(), "docker")
-	err, r.tunnel = errors.Join(err, r.tunnel.close()), nil
+	err = errors.Join(err, r.tunnel.close())
+	r.tunnel = nil
 	r.ssh.reconnect(r.ssh.host) // an account gets a new group with its next login
 	return err
 }

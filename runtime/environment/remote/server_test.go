@@ -70,7 +70,9 @@ func (m *absentMachine) Remove(context.Context, bool, func(i18n.Text)) error {
 func (*absentMachine) Left(context.Context) (string, []target.Leftover, error) { return "", nil, nil }
 
 func TestMachineChangesOnlyWithConsent(t *testing.T) {
-	ctx, m, silent := t.Context(), new(absentMachine), func(i18n.Text) {}
+	ctx := t.Context()
+	m := new(absentMachine)
+	silent := func(i18n.Text) {}
 	r := &Application{Options: Options{Machine: m}, env: environment.Environment{
 		Name: "prod", Protected: true, Target: map[string]string{target.ServerPrefix + targetkeys.OneServer: "true"},
 	}}

@@ -36,7 +36,8 @@ func Connect(h environment.Host, quiet bool) (*Connection, error) {
 		return &Connection{c}, nil
 	}
 	var err error
-	if c.dir, err = os.MkdirTemp("", "rbc-"); err != nil { // the path of a socket is short, see unix(7)
+	c.dir, err = os.MkdirTemp("", "rbc-")
+	if err != nil { // the path of a socket is short, see unix(7)
 		return nil, i18n.Errorf("connect to %s: %w", h, err)
 	}
 	return &Connection{c}, nil
@@ -51,7 +52,8 @@ func (c *sshRunner) Run(ctx context.Context, command []string, in io.Reader, out
 	}
 	cmd := c.ssh(ctx, options...)
 	cmd.Args = append(cmd.Args, shellword.Remote(command...))
-	cmd.Stdout, cmd.Stderr = out, complaints
+	cmd.Stdout = out
+	cmd.Stderr = complaints
 	if in != nil {
 		pipe, err := cmd.StdinPipe() // Run would wait for the end of any other input
 		if err != nil {

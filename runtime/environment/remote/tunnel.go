@@ -82,7 +82,8 @@ func (r *Application) send(ctx context.Context, request client.Request, take cli
 		}
 	case *api.ApplyRequest:
 		if err == nil {
-			r.survey, r.unapplied = nil, false
+			r.survey = nil
+			r.unapplied = false
 		}
 	case *api.ManagerRequest:
 		r.unapplied = r.survey != nil && !q.Keep
@@ -142,11 +143,13 @@ func (r *Application) open(ctx context.Context, installs bool) (err error) {
 		return nil
 	}
 	if !r.inspected {
-		if r.state, err = r.conn.Inspect(ctx, r.folder()); err != nil {
+		r.state, err = r.conn.Inspect(ctx, r.folder())
+		if err != nil {
 			return err
 		}
 	}
-	if r.inspected = false; r.state.Program == "" && !installs {
+	r.inspected = false
+	if r.state.Program == "" && !installs {
 		return api.ErrNoDeployment
 	}
 	if err := r.install(ctx); err != nil {
@@ -181,7 +184,8 @@ func (r *Application) Lend(ctx context.Context, admit bool) (takeBack func(conte
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.lent = r.Pod != nil && r.tunnel == nil; !r.lent && stage != uncreated { // a request may do without the pod
+	r.lent = r.Pod != nil && r.tunnel == nil
+	if !r.lent && stage != uncreated { // a request may do without the pod
 		if err := r.open(ctx, true); err != nil {
 			return nil, err
 		}

@@ -26,7 +26,8 @@ func (a Application) clusterImages(k Kind) (some, built bool) {
 	loaded := load.Dir(a.files(), load.Options{}, nil)
 	for _, i := range model.Walk(loaded.App.Instances) {
 		if spec := loaded.Images[i.Component]; spec != nil {
-			some, built = true, built || spec.Values[image.KeyBuild] != ""
+			some = true
+			built = built || spec.Values[image.KeyBuild] != ""
 		}
 	}
 	return some, built

@@ -21,7 +21,8 @@ func (anyCluster) Propose(context.Context, target.Answers) (target.Proposal, err
 
 func TestAClusterForImages(t *testing.T) {
 	u := newUser(t)
-	u.Dir, u.Open = t.TempDir(), func(string) target.Proposer { return anyCluster{} }
+	u.Dir = t.TempDir()
+	u.Open = func(string) target.Proposer { return anyCluster{} }
 	if err := os.CopyFS(u.Dir, fstest.MapFS{
 		"descriptor/application.properties": {Data: []byte("name = a\nversion = 1.0\ndsl-id = roboconf-1.0\n" +
 			"graph-entry-point = a.graph\ninstance-entry-point = a.instances\n")},

@@ -92,7 +92,8 @@ type offer struct {
 func (a Application) Propose(ctx context.Context, last Draft, answers target.Answers) Draft {
 	d := Draft{Kind: last.Kind, Reviewed: last.Reviewed, offer: last.offer, demand: a.demandOn(last.Kind)}
 	d.OffersProtection = last.OffersProtection
-	own, theirs := target.Answers{}, target.Answers{}
+	own := target.Answers{}
+	theirs := target.Answers{}
 	for topic, value := range answers {
 		if topic != target.TopicPassword {
 			value = strings.TrimSpace(value)
@@ -124,7 +125,8 @@ func (a Application) Propose(ctx context.Context, last Draft, answers target.Ans
 		d.Fields = append(d.Fields, Field{q, a.say(about.Label), a.say(about.Hint)})
 	}
 	var warnings []string
-	if warnings, d.Err = a.check(d, own); d.Err == nil {
+	warnings, d.Err = a.check(d, own)
+	if d.Err == nil {
 		d.Summary = slices.Concat(
 			a.summary(d), a.describeLayout(d), a.describeCluster(d), a.describeProtection(d), warnings,
 		)
@@ -146,7 +148,8 @@ func (a Application) ask(ctx context.Context, d Draft, answers target.Answers) *
 	if o.err != nil || slices.ContainsFunc(o.Questions, isMissing) {
 		return o
 	}
-	if o.err = a.checkReferences(o); o.err == nil && k.isCloud() {
+	o.err = a.checkReferences(o)
+	if o.err == nil && k.isCloud() {
 		o.quote = a.quoteProposal(ctx, handler, k, o.Settings, o.oneServer)
 		hasOther := !o.oneServer || d.demand.images == 0
 		if hasOther && o.quote.err == nil { // after an error, the user would wait twice

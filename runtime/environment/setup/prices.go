@@ -74,7 +74,8 @@ func (a Application) quote(
 		}
 	}
 	fetcher, is := handler.(target.PriceFetcher)
-	if q.fetches = is; !is {
+	q.fetches = is
+	if !is {
 		return q
 	}
 	q.prices.Of = map[target.Part]float64{}
@@ -88,7 +89,8 @@ func (a Application) quote(
 		}
 		found, err := fetcher.FetchPrices(ctx, keys, parts)
 		maps.Copy(q.prices.Of, found.Of)
-		q.prices.Currency, q.err = cmp.Or(q.prices.Currency, found.Currency), cmp.Or(q.err, err)
+		q.prices.Currency = cmp.Or(q.prices.Currency, found.Currency)
+		q.err = cmp.Or(q.err, err)
 	}
 	return q
 }
@@ -173,7 +175,8 @@ func (a Application) describeBill(q quote, b price.Bill) string {
 	if q.oneServer {
 		machines = a.say("One server")
 	}
-	hour, month := fmt.Sprintf("%.3f %s", b.During(time.Hour), b.Currency), fmt.Sprintf("%.2f %s", b.Month, b.Currency)
+	hour := fmt.Sprintf("%.3f %s", b.During(time.Hour), b.Currency)
+	month := fmt.Sprintf("%.2f %s", b.Month, b.Currency)
 	switch {
 	case q.modelErr != nil:
 		return a.say("The price is unknown, because the model has severe problems.")

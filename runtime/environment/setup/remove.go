@@ -35,7 +35,8 @@ func (a Application) Remove(ctx context.Context, name string) (c Changes, err er
 	if _, err := environment.Open(a.Dir, name); !slices.Contains(environment.List(a.Dir), name) {
 		return c, err
 	}
-	if c.Notes, err = a.checkUnused(ctx, name); err != nil {
+	c.Notes, err = a.checkUnused(ctx, name)
+	if err != nil {
 		return c, err
 	}
 	users := map[string][]string{} // by file

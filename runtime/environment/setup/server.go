@@ -113,7 +113,8 @@ func plainDomains(text string) string {
 	var names []string
 	for name := range strings.FieldsSeq(strings.ReplaceAll(strings.ToLower(text), ",", " ")) {
 		plain := strings.TrimPrefix(strings.TrimPrefix(name, "https://"), "http://")
-		if plain = strings.TrimRight(plain, "/."); domainName.MatchString(plain) {
+		plain = strings.TrimRight(plain, "/.")
+		if domainName.MatchString(plain) {
 			name = plain
 		}
 		if !slices.Contains(names, name) {

@@ -57,7 +57,8 @@ func (u user) put(file, text string) {
 
 // files returns the texts of all files.
 func (u user) files() map[string]string {
-	all, fsys := map[string]string{}, os.DirFS(u.Dir)
+	all := map[string]string{}
+	fsys := os.DirFS(u.Dir)
 	_ = fs.WalkDir(fsys, ".", func(name string, _ fs.DirEntry, _ error) error { // it returns no error
 		if data, err := fs.ReadFile(fsys, name); err == nil {
 			all[name] = string(data)
@@ -152,7 +153,8 @@ func TestProviderIsAskedOnlyForItsOwnAnswers(t *testing.T) {
 
 func TestPasswordBecomesASecret(t *testing.T) {
 	u := newUser(t)
-	u.cloud.Password, u.cloud.Secrets["staging-ec2"] = true, "older"
+	u.cloud.Password = true
+	u.cloud.Secrets["staging-ec2"] = "older"
 	if m, _ := errors.AsType[*setup.Mistake](u.propose(nil).Err); m == nil || !m.Missing || m.Topic != "password" {
 		t.Fatalf("without a password: %#v", m)
 	}
@@ -212,7 +214,8 @@ func TestPricesThatCannotBeReadStopNothing(t *testing.T) {
 		prepare(u)
 		own := u.files()[priceFile]
 		contains(t, strings.Join(u.propose(nil).Summary, "\n"), want)
-		if u.add(nil); u.files()[environmentFile] == "" || own != "" && u.files()[priceFile] != own {
+		u.add(nil)
+		if u.files()[environmentFile] == "" || own != "" && u.files()[priceFile] != own {
 			t.Errorf("%s: %v", want, u.files())
 		}
 	}

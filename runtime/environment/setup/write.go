@@ -63,7 +63,8 @@ func (a Application) Write(d Draft) (c Changes, err error) {
 		if err := create(a.path(f.name), f.text); err != nil {
 			return Changes{}, i18n.Errorf("%s: %w", a.say("write %s", f.name), err)
 		}
-		c.Files, undo = append(c.Files, f.name), append(undo, func() error { return os.Remove(a.path(f.name)) })
+		c.Files = append(c.Files, f.name)
+		undo = append(undo, func() error { return os.Remove(a.path(f.name)) })
 	}
 	if file, err := a.storePrices(d.offer.quote); err != nil {
 		c.Notes = append(c.Notes, err.Error())
@@ -200,7 +201,8 @@ func (a Application) checkFiles(d Draft) (warnings []string, err error) {
 			return nil, a.mistake(TopicAllow, "write IPv4 addresses or networks such as 203.0.113.0/24, not %q", allow)
 		}
 	}
-	name, secrets := d.Value(TopicName), map[string]string{}
+	name := d.Value(TopicName)
+	secrets := map[string]string{}
 	for _, s := range d.offer.Settings {
 		secrets[s.Key] = name
 	}

@@ -106,12 +106,15 @@ func (x *Engine) notify() {
 			continue
 		}
 		if o.id == "" {
-			o.id, o.message = x.Host.NextID(), o.waiting
+			o.id = x.Host.NextID()
+			o.message = o.waiting
 			if o.dropped > 0 {
 				more := fmt.Sprintf("%d more alarms are in roboconf rules --history", o.dropped)
 				o.message = append(slices.Clip(o.message), more)
 			}
-			o.waiting, o.dropped, o.attempts = nil, 0, 0
+			o.waiting = nil
+			o.dropped = 0
+			o.attempts = 0
 		}
 		o.sending = true
 		x.Host.Mark(Stored)
@@ -140,10 +143,14 @@ func (x *Engine) notified(ev OutsideDone) {
 			o.pause = 0
 		}
 		known := o.failure != ""
-		o.sending, o.failure = false, shortened(ev.Error)
-		o.last, o.pause = x.Now, min(max(2*o.pause, firstPause), longestPause)
-		if o.attempts++; ev.Error == "" || ev.Partial || o.attempts >= maxDeliveries {
-			o.id, o.message = "", nil
+		o.failure = shortened(ev.Error)
+		o.sending = false
+		o.last = x.Now
+		o.pause = min(max(2*o.pause, firstPause), longestPause)
+		o.attempts++
+		if ev.Error == "" || ev.Partial || o.attempts >= maxDeliveries {
+			o.id = ""
+			o.message = nil
 		}
 		if o.failure != "" && !known {
 			x.Host.Emit(Alarm{App: x.App, Text: o.alarm(), unsent: true, eventless: true})
@@ -155,7 +162,8 @@ func (x *Engine) notified(ev OutsideDone) {
 // channelsWork ends the failures and pauses of the channels, because a test has passed.
 func (x *Engine) channelsWork() {
 	for k := range x.outboxes {
-		x.outboxes[k].failure, x.outboxes[k].pause = "", 0
+		x.outboxes[k].failure = ""
+		x.outboxes[k].pause = 0
 	}
 	x.notify()
 }
@@ -193,7 +201,8 @@ func oneLine(text string) string {
 // shortened is oneLine for a value. A text that must be cut stays in English.
 func shortened(text i18n.Text) i18n.Text {
 	line := oneLine(text.String())
-	if text = text.MapRaw(oneLine); text.String() != line {
+	text = text.MapRaw(oneLine)
+	if text.String() != line {
 		return i18n.Raw(line)
 	}
 	return text

@@ -130,7 +130,9 @@ func (x *Engine) carry(r *run) (done bool, err error) {
 			}
 		}
 		r.next++
-		r.asked, r.carried, r.until = "", nil, time.Time{}
+		r.asked = ""
+		r.carried = nil
+		r.until = time.Time{}
 		out := status.Outcome{Line: o.line, Text: o.text, Skipped: o.skipped, Error: i18n.FromError(err)}
 		if err != nil || o.kind != CheckFile {
 			r.lines = append(r.lines, out)
@@ -169,10 +171,12 @@ func (x *Engine) begin(r *run) error {
 	c := x.Host.Context(r.given)
 	c.UUID = x.Host.NextID()
 	orders, checks, err := x.files().orders(r.command, c)
-	if r.size += len(orders); r.size > command.MaxInstructions {
+	r.size += len(orders)
+	if r.size > command.MaxInstructions {
 		return i18n.Errorf("the run has more than %d instructions", command.MaxInstructions)
 	}
-	if r.orders = orders; x.Has.Guards {
+	r.orders = orders
+	if x.Has.Guards {
 		r.orders = append(checks, orders...)
 	}
 	return err
@@ -184,7 +188,8 @@ func (p *scripts) orders(name string, c command.Context) (list, checks []order, 
 	if name == operation.TestAlarm {
 		return []order{{kind: operation.TestAlarm, line: 1, text: "send a test to the receivers of alarms"}}, nil, nil
 	}
-	c.Commands, c.Scripts = p.names, p.commands
+	c.Commands = p.names
+	c.Scripts = p.commands
 	result, err := status.Evaluate(name, c)
 	if err != nil {
 		return nil, nil, err

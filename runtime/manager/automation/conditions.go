@@ -87,7 +87,8 @@ func (n *Started) holding(check *measure.Check, files *scripts, event string, no
 	reported := false
 	for k := range n.Readings.samples {
 		if s := &n.Readings.samples[k]; s.Event == check.Event && n.current(s, now) {
-			if reported = true; s.Failure == "" && s.Holds == (event == check.Event) {
+			reported = true
+			if s.Failure == "" && s.Holds == (event == check.Event) {
 				checks++
 			}
 		}
@@ -210,7 +211,8 @@ func (x *Engine) evaluate(c *condition, now time.Time) (o reaction.Occurrence, h
 	var since time.Time
 	for i, n := range x.Tree.Started("") {
 		if (o.Instance == "" || n.Since.Before(since)) && x.Tree.Is(i, Serving) && counts(n) {
-			o.Instance, since = x.Tree.At(i).Path, n.Since
+			o.Instance = x.Tree.At(i).Path
+			since = n.Since
 		}
 	}
 	o.Machine = x.machineOf(o.Instance)

@@ -27,8 +27,10 @@ func (x *Engine) withinLimits(key string, op operation.Op) error {
 	if r == nil || r.Effect == reaction.Repaired || !r.Most.Set() && !r.Least.Set() {
 		return nil
 	}
-	most, least := r.Most.Component.Text, r.Least.Component.Text
-	added, ended := 0, 0
+	most := r.Most.Component.Text
+	least := r.Least.Component.Text
+	added := 0
+	ended := 0
 	switch op := op.(type) {
 	case operation.Add:
 		if op.Instance.Component == most {
@@ -77,7 +79,8 @@ func (x *Engine) healthy(i int32, now time.Time) bool {
 // keepsServing refuses an operation of a rule that would leave too few healthy instances (RUL-25).
 func (x *Engine) keepsServing(key string, op operation.Op) error {
 	name, _ := reaction.Split(key)
-	r, path := x.files().rule(name), endedBy(op)
+	r := x.files().rule(name)
+	path := endedBy(op)
 	if !x.Has.Brakes || r == nil || path == "" || r.Effect == reaction.Repaired || r.Scale != nil {
 		return nil
 	}

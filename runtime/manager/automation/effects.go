@@ -95,7 +95,8 @@ func (e Alarm) Words() i18n.Text { return i18n.Textf("alarm: %s", e.Text) }
 
 // Words describes how a command ended.
 func (e CommandEnded) Words() i18n.Text {
-	by, skipped := e.Origin.Caller(e.By), 0
+	by := e.Origin.Caller(e.By)
+	skipped := 0
 	for _, l := range e.Lines {
 		if l.Error != "" && e.Error == i18n.Textf(lineFailed, l.Line, l.Error) { // it was not shortened
 			return i18n.Textf("command %s, run by %s, failed: line %d: %s", e.Command, by, l.Line, l.Error)

@@ -23,7 +23,8 @@ func withRule(when, then string) []string {
 
 func (f *fake) kill(i int) {
 	n := &f.fleet[i]
-	n.State, n.Since = lifecycle.NotDeployed, f.Now
+	n.State = lifecycle.NotDeployed
+	n.Since = f.Now
 	f.Changed(Change{Path: n.Path, From: lifecycle.DeployedStarted, To: n.State, Died: true})
 }
 
@@ -128,9 +129,11 @@ func TestRepairFailsWithItsSoftware(t *testing.T) {
 	f := newFake(t, withRule("@machine-dead", "@repair")...)
 	f.must(f.SetRule(operation.SetRule{Do: operation.Accept}))
 	f.kill(1)
-	done, n := status.Result{Command: "@repair", At: f.Now, Ending: status.CommandDone}, &f.fleet[1]
+	done := status.Result{Command: "@repair", At: f.Now, Ending: status.CommandDone}
+	n := &f.fleet[1]
 	f.equal(f.withRepairState(done).Ending, status.RepairPending)
-	n.Machine, n.Failure = false, &lifecycle.Failure{Operation: lifecycle.Start.String(), Time: f.Now}
+	n.Machine = false
+	n.Failure = &lifecycle.Failure{Operation: lifecycle.Start.String(), Time: f.Now}
 	f.equal(f.withRepairState(done).Ending, status.CommandFailed)
 	n.Failure.Time = f.Now.AddDate(0, 0, 1)
 	f.equal(f.withRepairState(done).Ending, status.CommandDone)

@@ -104,7 +104,8 @@ func (f *fake) Context(given map[string]string) command.Context {
 
 // newFake returns three started machines with scripts, given as name and text.
 func newFake(t *testing.T, files ...string) *fake {
-	f, now := &fake{t: t}, time.Date(2026, 3, 2, 10, 0, 1, 0, time.UTC)
+	f := &fake{t: t}
+	now := time.Date(2026, 3, 2, 10, 0, 1, 0, time.UTC)
 	for i, path := range []string{"/a", "/b", "/c"} {
 		f.fleet = append(f.fleet, Instance{
 			Path: path, Component: "VM", Parent: -1, Host: int32(i), Machine: true, Readings: &Readings{},

@@ -25,7 +25,8 @@ func variables(r *reaction.Rule, k int, o reaction.Occurrence) map[string]string
 	for _, name := range sortedKeys(given) {
 		pairs = append(pairs, "$("+name+")", given[name])
 	}
-	all, replacer := map[string]string{}, strings.NewReplacer(pairs...)
+	all := map[string]string{}
+	replacer := strings.NewReplacer(pairs...)
 	for name, value := range r.ParametersOf(k) { // the order does not matter
 		all[name] = replacer.Replace(value)
 	}
@@ -54,7 +55,8 @@ func (x world) forecast(r *reaction.Rule, o reaction.Occurrence) (f forecast) {
 
 func (f *forecast) add(x *Engine, name string, c command.Context, depth int) {
 	orders, _, err := x.files().orders(name, c)
-	if f.size += len(orders); err != nil || depth > maxDepth || f.size > command.MaxInstructions {
+	f.size += len(orders)
+	if err != nil || depth > maxDepth || f.size > command.MaxInstructions {
 		f.unknown = true
 	}
 	for _, o := range orders {
@@ -70,10 +72,12 @@ func (f *forecast) add(x *Engine, name string, c command.Context, depth int) {
 		case o.kind == command.Email, o.kind == command.Webhook:
 		case slices.Contains([]command.Kind{command.Define, command.Write, command.Append}, o.kind):
 		case skipped:
-			f.skipped, f.unknown = true, f.waits && !o.skipped
+			f.skipped = true
+			f.unknown = f.waits && !o.skipped
 		default:
 			ops := x.operationsOf(o)
-			f.ops, f.skipped = append(f.ops, ops...), f.skipped || len(ops) == 0
+			f.ops = append(f.ops, ops...)
+			f.skipped = f.skipped || len(ops) == 0
 		}
 	}
 }
@@ -109,7 +113,8 @@ func (x world) Loaded(r *reaction.Rule, o reaction.Occurrence) string {
 		return ""
 	}
 	nowhere := o
-	nowhere.Instance, nowhere.Machine = "", ""
+	nowhere.Instance = ""
+	nowhere.Machine = ""
 	if !slices.Equal(x.forecast(r, o).ended(), x.forecast(r, nowhere).ended()) { // the event names what goes
 		return ""
 	}

@@ -20,7 +20,8 @@ func (x *Engine) SetJob(op operation.SetJob) error {
 		if meant && op.Suspend || !meant && slices.Contains(x.suspended, j.ID) {
 			suspended = append(suspended, j.ID)
 		}
-		found, names = found || meant, append(names, j.Name)
+		found = found || meant
+		names = append(names, j.Name)
 	}
 	if !found {
 		has := listOrNone(names)

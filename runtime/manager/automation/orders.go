@@ -230,7 +230,9 @@ func (x *Engine) executeInner(r *run, o order) (done bool, err error) {
 		r.inner = []run{inner}
 		return false, nil
 	}
-	r.inner, r.below, r.size = nil, inner.below, inner.size
+	r.inner = nil
+	r.below = inner.below
+	r.size = inner.size
 	for _, path := range inner.touched {
 		r.touch(path)
 	}

@@ -16,12 +16,14 @@ import (
 
 // Probes returns the probe file of a component (PRB-1); nil if it has none.
 func Probes(scripts []model.Script, component string) *probe.File {
-	text, there := "", false
+	text := ""
+	there := false
 	parameters := map[string]string{}
 	for _, s := range scripts {
 		switch s.Name {
 		case path.Join("probes", component+".measures"):
-			text, there = s.Text, true
+			text = s.Text
+			there = true
 		case path.Join("probes", component+".measures.properties"):
 			for _, e := range properties.Parse(s.Text).Entries {
 				parameters[e.Key] = e.Value
@@ -37,13 +39,15 @@ func Probes(scripts []model.Script, component string) *probe.File {
 // probeEvents returns the longest time between two checks for each event of a probe, 0 for checks that set none, and
 // the events that are raised only on a change.
 func probeEvents(scripts []model.Script) (longest map[string]time.Duration, onChange map[string]bool) {
-	longest, onChange = map[string]time.Duration{}, map[string]bool{}
+	longest = map[string]time.Duration{}
+	onChange = map[string]bool{}
 	for _, c := range allChecks(scripts) {
 		if !c.Gauge {
 			longest[c.Event] = max(longest[c.Event], c.Every)
 		}
 		if c.OnChange {
-			onChange[c.Event], onChange[c.Event+measure.Cleared] = true, true
+			onChange[c.Event] = true
+			onChange[c.Event+measure.Cleared] = true
 		}
 	}
 	return longest, onChange
@@ -51,7 +55,8 @@ func probeEvents(scripts []model.Script) (longest map[string]time.Duration, onCh
 
 // probeQuantities returns the components that measure each quantity, and the events that are raised below a threshold.
 func probeQuantities(scripts []model.Script) (measuring map[string][]string, scarce map[string]bool) {
-	measuring, scarce = map[string][]string{}, map[string]bool{}
+	measuring = map[string][]string{}
+	scarce = map[string]bool{}
 	for component, c := range allChecks(scripts) {
 		if q := c.Quantity(); !slices.Contains(measuring[q], component) {
 			measuring[q] = append(measuring[q], component)

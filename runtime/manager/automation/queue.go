@@ -52,7 +52,9 @@ func (x *Engine) advanceRun(i int) (left bool) {
 	x.runs = slices.Delete(slices.Clone(x.runs), i, i+1)
 	if i < len(x.runs) && x.runs[i].id == r.id { // the next command of this run of a rule
 		next := &x.runs[i]
-		next.below, next.follows, next.committed = r.below, true, r.committed || len(r.touched) > 0
+		next.below = r.below
+		next.follows = true
+		next.committed = r.committed || len(r.touched) > 0
 	}
 	if r.key != "" {
 		x.rules.Touched(r.key, r.touched)
@@ -180,7 +182,8 @@ func (x *Engine) renewCauses(o reaction.Occurrence) {
 			case x.Has.Brakes && r.command == rule.Repair && cause.At.IsZero():
 				continue // a repair needs a new series
 			case cause.Event == o.Event:
-				cause.At, cause.ByHand = o.At, o.ByHand
+				cause.At = o.At
+				cause.ByHand = o.ByHand
 			case x.files().onChange[cause.Event] && opposite(cause.Event, o.Event):
 				cause = reaction.Occurrence{Event: cause.Event, Instance: cause.Instance} // older than any start
 			default:
@@ -234,7 +237,8 @@ func (x *State) discard(id string) {
 		}
 		first = false
 	}
-	if x.runs = kept; uncounted != nil {
+	x.runs = kept
+	if uncounted != nil {
 		x.rules.Revoke(uncounted.key, uncounted.fired)
 	}
 }

@@ -94,7 +94,8 @@ func (x *Engine) track(s *sample) {
 	}
 	if s.keepsFailing() {
 		p := c.status()
-		p.FailedAt, p.Failure = s.Path, oneLine(s.Failure)
+		p.FailedAt = s.Path
+		p.Failure = oneLine(s.Failure)
 		if x.Now.After(t.alarmed) {
 			x.Host.Emit(Alarm{App: x.App, Text: probeAlarm(p), instance: s.Path})
 		}
@@ -109,7 +110,9 @@ func (x *Engine) track(s *sample) {
 
 func (t *trend) add(v float64, now time.Time) {
 	if at := now.Truncate(status.HistoryStep); at.After(t.open.At) {
-		t.past, t.open, t.count = t.points(now), status.Point{At: at}, 0
+		t.past = t.points(now)
+		t.open = status.Point{At: at}
+		t.count = 0
 	}
 	t.count++
 	t.open.Mean = status.MeanWith(t.open.Mean, v, t.count)
@@ -117,7 +120,8 @@ func (t *trend) add(v float64, now time.Time) {
 
 // points returns a copy of the points within HistorySpan.
 func (t *trend) points(now time.Time) []status.Point {
-	past, from := t.past, now.Add(-status.HistorySpan)
+	past := t.past
+	from := now.Add(-status.HistorySpan)
 	if !t.open.At.After(from) {
 		return nil
 	}
@@ -131,7 +135,8 @@ func (t *trend) points(now time.Time) []status.Point {
 func (x *Engine) probeStatuses(now time.Time) (list []status.ProbeStatus) {
 	files := x.files()
 	for _, c := range files.probes {
-		p, t := c.status(), x.trends[c.key]
+		p := c.status()
+		t := x.trends[c.key]
 		p.History = t.points(now)
 		list = append(list, p)
 	}
@@ -155,13 +160,17 @@ func (x *Engine) probeStatuses(now time.Time) (list []status.ProbeStatus) {
 
 // countSample counts a sample. failing is since when the check fails at FailedAt.
 func countSample(p *status.ProbeStatus, s *sample, failing *time.Time) {
-	if p.Instances++; s.at.After(p.At) {
+	p.Instances++
+	if s.at.After(p.At) {
 		p.At = s.at
 	}
 	if s.Failure != "" {
 		p.Alarm = p.Alarm || s.keepsFailing()
-		if p.Failing++; p.Failing == 1 || s.failing.Before(*failing) {
-			p.FailedAt, p.Failure, *failing = s.Path, oneLine(s.Failure), s.failing
+		p.Failing++
+		if p.Failing == 1 || s.failing.Before(*failing) {
+			p.FailedAt = s.Path
+			p.Failure = oneLine(s.Failure)
+			*failing = s.failing
 		}
 		return
 	}

@@ -39,8 +39,10 @@ func (x *Engine) beginRepair(r *run) (orders []order) {
 	}
 	var below []int32
 	top, there := x.Tree.Find(path)
-	if there = there && x.Has.Brakes; there {
-		x.repair, below = repair{path, x.Now}, x.Tree.Below(top)[1:]
+	there = there && x.Has.Brakes
+	if there {
+		x.repair = repair{path, x.Now}
+		below = x.Tree.Below(top)[1:]
 	}
 	switch {
 	case r.replace:
@@ -99,7 +101,8 @@ func (x *Engine) withRepairState(r status.Result) status.Result {
 		}
 		ofTarget := f.Operation == lifecycle.TerminateMachine || f.Operation == lifecycle.CreateMachine
 		if ofTarget || n.gaveUpSince(r.At) && f.Time.Sub(r.At) < reaction.RepairTime {
-			r.Ending, r.ReasonText = status.CommandFailed, i18n.FromError(n.failureError())
+			r.ReasonText = i18n.FromError(n.failureError())
+			r.Ending = status.CommandFailed
 			r.Reason = r.ReasonText.String()
 			break
 		}
@@ -110,13 +113,15 @@ func (x *Engine) withRepairState(r status.Result) status.Result {
 // OtherRepair ignores repairs below the instance, because they cannot end while it is broken.
 func (x world) OtherRepair(path string, queued bool) (other string, begun time.Time) {
 	if last := x.repair; last.path != "" && !model.Within(last.path, path) && !x.repaired() {
-		other, begun = last.path, last.begun
+		other = last.path
+		begun = last.begun
 	}
 	for k := range x.runs {
 		r := &x.runs[k]
 		if of := r.given["EVENT_INSTANCE"]; queued && r.command == rule.Repair &&
 			!model.Within(of, path) && r.fired.After(begun) {
-			other, begun = of, r.fired
+			other = of
+			begun = r.fired
 		}
 	}
 	return other, begun
@@ -156,7 +161,8 @@ func (x world) Sick(component string) (sick, all int) {
 		if !n.shouldRun() || !x.Tree.Is(i, Reachable) {
 			continue
 		}
-		if all++; n.Failure != nil || n.State == lifecycle.Unresolved || x.sick(i, x.Now) {
+		all++
+		if n.Failure != nil || n.State == lifecycle.Unresolved || x.sick(i, x.Now) {
 			sick++
 		}
 	}

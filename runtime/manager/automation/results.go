@@ -35,7 +35,8 @@ func (e CommandEnded) result(now time.Time) status.Result {
 	case e.Error == "":
 		r.Ending = status.CommandDone
 	case e.Cancelled:
-		r.Ending, r.ReasonText = status.CommandCancelled, ""
+		r.Ending = status.CommandCancelled
+		r.ReasonText = ""
 	}
 	r.Reason = r.ReasonText.String()
 	return r
@@ -47,7 +48,8 @@ func (x *Engine) CommandEnded(e CommandEnded) {
 		return
 	}
 	x.Host.Mark(Shown)
-	result, key := e.result(x.Now), resultKey(e.Origin, e.By)
+	result := e.result(x.Now)
+	key := resultKey(e.Origin, e.By)
 	if result.Ending == status.CommandDone {
 		x.succeeded(key, e.Command)
 	}
@@ -56,12 +58,14 @@ func (x *Engine) CommandEnded(e CommandEnded) {
 	eventless := e.Origin == status.FromRule && x.files().reportsFailures(e.By)
 	if x.files().hasCaller(key) {
 		kept := x.results[key]
-		if kept.last = result; result.Ending == status.CommandFailed {
+		kept.last = result
+		if result.Ending == status.CommandFailed {
 			if kept.failed != e.Command || x.Now.Sub(kept.alarmed) >= remindAfter {
 				kept.alarmed = x.Now
 				x.Host.Emit(Alarm{App: x.App, Text: e.Words(), eventless: eventless})
 			}
-			kept.failed, kept.alarm = e.Command, e.Words()
+			kept.alarm = e.Words()
+			kept.failed = e.Command
 		}
 		if x.results == nil {
 			x.results = map[string]results{}

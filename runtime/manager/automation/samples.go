@@ -37,7 +37,8 @@ func (s *sample) number() (float64, bool) { return s.parsed, s.numeric }
 // parse reads the value once, because scans need it often.
 func (s *sample) parse() {
 	n, err := strconv.ParseFloat(s.Value, 64)
-	s.parsed, s.numeric = n, s.Failure == "" && err == nil && !math.IsNaN(n) && !math.IsInf(n, 0)
+	s.parsed = n
+	s.numeric = s.Failure == "" && err == nil && !math.IsNaN(n) && !math.IsInf(n, 0)
 }
 
 // Reported stores the result of a check. A message that comes twice or late is dropped.
@@ -55,13 +56,15 @@ func (x *Engine) Reported(root int32, b *message.ProbeReport, said time.Time) {
 	all := x.samplesOf(i, x.Now)
 	var before sample
 	if k := slices.IndexFunc(all, func(old sample) bool { return old.Check == b.Check }); k >= 0 {
-		if before = all[k]; !said.After(before.said) {
+		before = all[k]
+		if !said.After(before.said) {
 			return
 		}
 		all = slices.Delete(all, k, k+1)
 	}
 	if s.Failure != "" {
-		if s.failing = before.failing; s.failing.IsZero() {
+		s.failing = before.failing
+		if s.failing.IsZero() {
 			s.failing = x.Now
 		}
 	}
@@ -99,7 +102,8 @@ func (n Started) value(quantity string, now time.Time) (value float64, at time.T
 	for k := range n.Readings.samples {
 		if s := &n.Readings.samples[k]; s.Quantity == quantity && n.current(s, now) && s.at.After(at) {
 			if v, ok := s.number(); ok {
-				value, at = v, s.at
+				value = v
+				at = s.at
 			}
 		}
 	}
@@ -128,12 +132,16 @@ func (g *aggregate) add(v float64, at time.Time) {
 		g.missing++
 		return
 	}
-	if g.count++; g.count == 1 {
-		g.min, g.max = v, v
+	g.count++
+	if g.count == 1 {
+		g.min = v
+		g.max = v
 	}
 	if g.count == 1 || at.Before(g.oldest) {
 		g.oldest = at
 	}
 	n := float64(g.count)
-	g.mean, g.min, g.max = g.mean+(v/n-g.mean/n), min(g.min, v), max(g.max, v)
+	g.mean += (v/n - g.mean/n)
+	g.min = min(g.min, v)
+	g.max = max(g.max, v)
 }

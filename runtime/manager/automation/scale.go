@@ -118,12 +118,15 @@ func (x world) health(i int32) reaction.Progress {
 	case n.Dying:
 		p.Health = reaction.Leaving
 	case n.Machine && n.State == lifecycle.Problem:
-		p.Health, p.Reason = reaction.Silent, i18n.Textf("%s does not answer", n.Path)
-		if p.Since = x.deadSince(i); p.Since.IsZero() || x.Restarts { // it never counts as dead
+		p.Reason = i18n.Textf("%s does not answer", n.Path)
+		p.Health = reaction.Silent
+		p.Since = x.deadSince(i)
+		if p.Since.IsZero() || x.Restarts { // it never counts as dead
 			p.Since = x.Now
 		}
 	case x.Dead(n.Path):
-		p.Health, p.Reason = reaction.Lost, i18n.Textf("%s has ended", n.Path)
+		p.Reason = i18n.Textf("%s has ended", n.Path)
+		p.Health = reaction.Lost
 	case n.Failure != nil && n.Failure.Tries >= crashLoop && !n.Failure.Next.IsZero():
 		p.Health = reaction.Crashing
 	case n.Failure != nil && !n.Failure.Next.IsZero():
@@ -133,7 +136,8 @@ func (x world) health(i int32) reaction.Progress {
 	case !n.State.Stable():
 		p.Health = reaction.Starting
 	case x.Tree.Is(i, Pending): // its state may be much older than the request
-		p.Health, p.Since = reaction.Starting, x.Now
+		p.Health = reaction.Starting
+		p.Since = x.Now
 	case n.Failure != nil && n.State != lifecycle.DeployedStarted:
 		p.Health = reaction.Failed
 	}
@@ -156,12 +160,14 @@ func (x *Engine) stack(i int32, component string) (nodes []int32) {
 }
 
 func (x world) Pool(r *reaction.Rule) (p reaction.Pool) {
-	component, quantity := r.Scale.Component.Text, r.Scale.Quantity.Text
+	component := r.Scale.Component.Text
+	quantity := r.Scale.Quantity.Text
 	source := valueSource(x.files().measuring, component, quantity)
 	var values aggregate
 	own := false // the members measure the quantity themselves
 	for _, root := range x.Tree.Roots() {
-		n, stack := x.Tree.At(root), x.stack(root, component)
+		n := x.Tree.At(root)
+		stack := x.stack(root, component)
 		if stack == nil {
 			continue
 		}
@@ -174,20 +180,26 @@ func (x world) Pool(r *reaction.Rule) (p reaction.Pool) {
 			if x.sick(i, x.Now) && x.Tree.Is(i, Serving) {
 				m.Sick++
 			}
-			if own = own || d.Component == source; d.Component == source && m.Health == reaction.Serving {
+			own = own || d.Component == source
+			if d.Component == source && m.Health == reaction.Serving {
 				v, at := d.probed().value(quantity, x.Now)
 				values.add(v, at)
 				m.Value += v
 			}
 		}
-		if p.Members = append(p.Members, m); p.Original == "" && m.Health != reaction.Leaving {
-			p.Original, p.Size = m.Path, m.Size
+		p.Members = append(p.Members, m)
+		if p.Original == "" && m.Health != reaction.Leaving {
+			p.Original = m.Path
+			p.Size = m.Size
 		}
 	}
 	if !own {
 		values = x.aggregate(source, quantity, x.Now)
 	}
-	p.Mean, p.Measured, p.Missing, p.At = values.mean, values.count, values.missing, values.oldest
+	p.Mean = values.mean
+	p.Measured = values.count
+	p.Missing = values.missing
+	p.At = values.oldest
 	return p
 }
 
@@ -203,7 +215,9 @@ func (x world) Room(original string, copies int) (room int, limit i18n.Text) {
 // scaleStatus completes the status of a rule that scales.
 func (x world) scaleStatus(r *reaction.Rule, s *status.RuleStatus) {
 	pool, z := x.rules.Resize(r, x.Now, x)
-	s.Events, s.HoldText, s.Until = []string{}, z.Hold.Reason, z.Hold.Until
+	s.Events = []string{}
+	s.HoldText = z.Hold.Reason
+	s.Until = z.Hold.Until
 	s.Scale = &status.ScaleStatus{
 		Component: r.Scale.Component.Text, Quantity: r.Scale.Quantity.Text, Target: r.Scale.Target,
 		Min: r.Scale.Least(x.Now), Max: r.Scale.Max, Serving: pool.Serving(), Wanted: z.Wanted,

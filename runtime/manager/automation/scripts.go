@@ -73,7 +73,9 @@ func parseScripts(list []model.Script) *scripts {
 			p.rules = append(p.rules, p.compile(f.Rule, every))
 		}
 	}
-	p.jobs, p.lines, p.invariants = job.Of(list), rollout.Of(list), standingInvariants(list)
+	p.jobs = job.Of(list)
+	p.lines = rollout.Of(list)
+	p.invariants = standingInvariants(list)
 	slices.Sort(p.names)
 	p.probes = probeChecks(p.checks)
 	slices.SortFunc(p.rules, func(a, b reaction.Rule) int { return strings.Compare(a.Name.Text, b.Name.Text) })
@@ -116,7 +118,8 @@ func (p *scripts) compile(r rule.Rule, every map[string]time.Duration) reaction.
 	var all command.Effect
 	for _, c := range r.Commands {
 		if c.Text == rule.Repair {
-			out.Effect, out.Urgent = reaction.Repaired, true
+			out.Effect = reaction.Repaired
+			out.Urgent = true
 			return out
 		}
 		e := command.EffectOf(p.commands[c.Text], p.commands)
@@ -171,7 +174,8 @@ func (x *Engine) ChangeScripts(list []model.Script) error {
 // something else now must be accepted again.
 func (x *Engine) setScripts(list []model.Script) {
 	before := x.files()
-	x.scripts, x.parsed = slices.Clone(list), nil
+	x.scripts = slices.Clone(list)
+	x.parsed = nil
 	x.Host.Mark(Timed)
 	for _, old := range before.rules {
 		name := old.Name.Text

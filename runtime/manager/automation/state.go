@@ -49,7 +49,8 @@ func (x *State) Clone() State {
 	c := *x
 	c.rules, c.runs, c.jobs, c.ran = x.rules.Clone(), cloneRuns(x.runs), x.jobs.Clone(), maps.Clone(x.ran)
 	c.held = maps.Clone(x.held)
-	c.results, c.trends = maps.Clone(x.results), maps.Clone(x.trends)
+	c.results = maps.Clone(x.results)
+	c.trends = maps.Clone(x.trends)
 	return c
 }
 

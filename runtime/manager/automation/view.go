@@ -59,15 +59,18 @@ func (x *Engine) ruleStatus(r *reaction.Rule, now time.Time, w world) status.Rul
 			s.AskTexts[of] = rec.Asks
 		}
 		if rec.Last.After(s.Last) {
-			s.Last, s.Observed = rec.Last, !s.Accepted && !slices.ContainsFunc(rec.Recent, rec.Last.Equal)
+			s.Last = rec.Last
+			s.Observed = !s.Accepted && !slices.ContainsFunc(rec.Recent, rec.Last.Equal)
 		}
 		if rec.Latest.After(s.Event) || rec.Latest.Equal(s.Event) && of < instance {
-			s.Event, instance = rec.Latest, of
+			s.Event = rec.Latest
+			instance = of
 		}
 	}
 	if hold := x.rules.Holds(r, instance, now, w); !s.Event.IsZero() ||
 		hold.Until.IsZero() || hold.Until.Equal(x.rules.Push.Until) {
-		s.HoldText, s.Until = hold.Reason, hold.Until
+		s.HoldText = hold.Reason
+		s.Until = hold.Until
 	}
 	if r.Scale != nil {
 		w.scaleStatus(r, &s)

@@ -29,7 +29,8 @@ var errCut = errors.New("it ends in the middle")
 // Fail keeps the first error.
 func (c *Coder) Fail(err error) {
 	if c.Err == nil {
-		c.Err, c.Data = err, nil
+		c.Err = err
+		c.Data = nil
 	}
 }
 
@@ -45,7 +46,8 @@ func (c *Coder) Uint(n *uint64) {
 		c.Fail(errCut)
 		return
 	}
-	*n, c.Data = v, c.Data[size:]
+	*n = v
+	c.Data = c.Data[size:]
 }
 
 // Number codes a signed number.
@@ -56,7 +58,8 @@ func Number[T ~int | ~int32 | ~int64](c *Coder, n *T) {
 		return
 	}
 	back := int64(v>>1) ^ -int64(v&1)
-	if *n = T(back); int64(*n) != back {
+	*n = T(back)
+	if int64(*n) != back {
 		*n = 0
 		c.Fail(fmt.Errorf("%d is too large a number", back))
 	}
@@ -110,7 +113,8 @@ func (c *Coder) Bytes(b *[]byte) {
 		c.Data = append(c.Data, *b...)
 		return
 	}
-	if *b = nil; n > 0 {
+	*b = nil
+	if n > 0 {
 		*b = slices.Clone(c.Data[:n])
 		c.Data = c.Data[n:]
 	}
@@ -129,9 +133,11 @@ func (c *Coder) Text(s *string) {
 
 // Sentence codes a text for users. Formats before 15 have it in English.
 func (c *Coder) Sentence(t *i18n.Text) {
-	write, read := i18n.Text.Pack, i18n.Unpack
+	write := i18n.Text.Pack
+	read := i18n.Unpack
 	if c.Format < 15 {
-		write, read = i18n.Text.String, i18n.Raw
+		write = i18n.Text.String
+		read = i18n.Raw
 	}
 	stored := write(*t)
 	c.Text(&stored)
@@ -155,21 +161,24 @@ func (c *Coder) Word(s *string) {
 		known = string(c.Data[:n])
 		c.words[known] = known
 	}
-	*s, c.Data = known, c.Data[n:]
+	*s = known
+	c.Data = c.Data[n:]
 }
 
 // Time codes a time with nanoseconds, in UTC. The zero time stays zero.
 func (c *Coder) Time(t *time.Time) {
 	var seconds, nanos int64
 	if !t.IsZero() {
-		seconds, nanos = t.Unix(), int64(t.Nanosecond())+1
+		seconds = t.Unix()
+		nanos = int64(t.Nanosecond()) + 1
 	}
 	Number(c, &seconds)
 	Number(c, &nanos)
 	if !c.Reading {
 		return
 	}
-	if *t = (time.Time{}); nanos > 0 && nanos <= int64(time.Second) {
+	*t = (time.Time{})
+	if nanos > 0 && nanos <= int64(time.Second) {
 		*t = time.Unix(seconds, nanos-1).UTC()
 	}
 }
@@ -178,7 +187,8 @@ func (c *Coder) Time(t *time.Time) {
 func List[T any](c *Coder, l *[]T, each func(*T)) {
 	n := c.Size(len(*l))
 	if c.Reading {
-		if *l = nil; n > 0 {
+		*l = nil
+		if n > 0 {
 			*l = make([]T, 0, min(n, 1<<16))
 		}
 	}
@@ -194,7 +204,8 @@ func List[T any](c *Coder, l *[]T, each func(*T)) {
 // Float codes the bits of a number.
 func (c *Coder) Float(f *float64) {
 	bits := math.Float64bits(*f)
-	if c.Uint(&bits); c.Reading {
+	c.Uint(&bits)
+	if c.Reading {
 		*f = math.Float64frombits(bits)
 	}
 }
@@ -207,7 +218,8 @@ func Table[V any](c *Coder, m *map[string]V, each func(*V)) {
 	keys := slices.Sorted(maps.Keys(*m))
 	n := c.Size(len(keys))
 	if c.Reading {
-		if *m = nil; n > 0 {
+		*m = nil
+		if n > 0 {
 			*m = make(map[string]V, min(n, 1<<16))
 		}
 	}
@@ -234,7 +246,8 @@ func Optional[T any](c *Coder, p **T, each func(*T)) {
 	there := *p != nil
 	c.Flags(&there)
 	if c.Reading {
-		if *p = nil; there && c.Err == nil {
+		*p = nil
+		if there && c.Err == nil {
 			*p = new(T)
 		}
 	}

@@ -87,14 +87,18 @@ func (s *State) Added(r *Rule, path string, count int, run time.Time) {
 	}
 	g := s.Growth[r.Name.Text]
 	if !slices.ContainsFunc(g.Pending, func(a Addition) bool { return a.At.Equal(run) }) {
-		if g.Runs++; g.Runs == 1 {
-			g.First, g.Change, g.Count = g.Before, 1, count-1
+		g.Runs++
+		if g.Runs == 1 {
+			g.First = g.Before
+			g.Change = 1
+			g.Count = count - 1
 		}
 	}
 	if g.Runs == 1 { // a run may create a machine first, then the software that counts
 		g.Count = min(g.Count, count-1)
 	}
-	g.Pending, g.Grown = append(slices.Clip(g.Pending), Addition{path, run}), count
+	g.Pending = append(slices.Clip(g.Pending), Addition{path, run})
+	g.Grown = count
 	s.putGrowth(r.Name.Text, g)
 }
 
@@ -106,7 +110,8 @@ func (g *Growth) follow(now time.Time, w World) {
 		switch p := w.Progress(a.Path); {
 		case p.Health == Leaving:
 		case p.Health <= Stopped:
-			if young = append(young, a); p.Since.After(g.Started) {
+			young = append(young, a)
+			if p.Since.After(g.Started) {
 				g.Started = p.Since
 			}
 		case (p.Health < Failed || p.Health == Silent) && now.Sub(a.At) < startLimit:
@@ -115,7 +120,8 @@ func (g *Growth) follow(now time.Time, w World) {
 			g.fail(a, p)
 		}
 	}
-	g.Pending, g.Young = pending, nil
+	g.Pending = pending
+	g.Young = nil
 	for _, a := range young { // a service may crash soon after each start
 		switch p := w.Progress(a.Path); {
 		case p.Health == Failed || p.Health == Crashing:
@@ -133,8 +139,10 @@ func (g *Growth) fail(a Addition, p Progress) {
 	if a.At.Equal(g.Failed) {
 		return
 	}
-	g.Failed, g.Series = a.At, Series{}
-	if g.Failures++; g.Failures >= fewAdditions && g.Stopped == "" {
+	g.Failed = a.At
+	g.Series = Series{}
+	g.Failures++
+	if g.Failures >= fewAdditions && g.Stopped == "" {
 		g.Stopped = i18n.Textf("%d additions in a row did not start; %s", g.Failures, p.Reason)
 	}
 }
@@ -145,7 +153,8 @@ func (g *Growth) measured(value float64, at time.Time, words i18n.Text) {
 		if at.Before(g.Started.Add(takesLoad)) && value >= clearDrop*g.Before {
 			return
 		}
-		if g.Started = (time.Time{}); g.Before > 0 {
+		g.Started = (time.Time{})
+		if g.Before > 0 {
 			g.Change *= value / g.Before
 		}
 	}
@@ -205,7 +214,8 @@ func (s *State) judgeGrowth(r *Rule, o Occurrence, w World) i18n.Text {
 	if r.Any || o.Event == r.Events[0].Text { // the values of different events cannot be compared
 		g.measured(value, o.At, words)
 	}
-	if s.putGrowth(r.Name.Text, g); stopped || g.Stopped == "" {
+	s.putGrowth(r.Name.Text, g)
+	if stopped || g.Stopped == "" {
 		return ""
 	}
 	return stoppedText(r.Name.Text, g.Stopped)

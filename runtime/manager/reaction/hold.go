@@ -132,7 +132,8 @@ func (r *Rule) tooEarly(o Occurrence, w World) bool {
 }
 
 func (s *State) holdShrinking(r *Rule, rec Record, now time.Time, w World) Hold {
-	low, from := r.low(), rec.Since
+	low := r.low()
+	from := rec.Since
 	if s.Needed.After(from) {
 		from = s.Needed
 	}

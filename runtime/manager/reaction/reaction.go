@@ -162,8 +162,10 @@ type Record struct {
 
 // Clone returns an independent copy.
 func (s State) Clone() State {
-	s.Accepted, s.Records = maps.Clone(s.Accepted), maps.Clone(s.Records)
-	s.Growth, s.Scaling = maps.Clone(s.Growth), maps.Clone(s.Scaling)
+	s.Accepted = maps.Clone(s.Accepted)
+	s.Records = maps.Clone(s.Records)
+	s.Growth = maps.Clone(s.Growth)
+	s.Scaling = maps.Clone(s.Scaling)
 	return s
 }
 
@@ -249,13 +251,16 @@ func (s *State) put(key string, rec Record) {
 // fire records a run.
 func (s *State) fire(r *Rule, rec *Record, now time.Time) Firing {
 	f := Firing{Rule: r, Cause: rec.Unused, Observed: !s.Accepted[r.Name.Text]}
-	rec.Last, rec.Unused, rec.Touched = now, nil, nil
+	rec.Last = now
+	rec.Unused = nil
+	rec.Touched = nil
 	if f.Observed {
 		return f
 	}
 	rec.Recent = append(since(rec.Recent, now.Add(-time.Hour)), now)
 	if r.Effect == Repaired {
-		if f.Replace = rec.replaces(); f.Replace {
+		f.Replace = rec.replaces()
+		if f.Replace {
 			rec.Replaced = append(since(rec.Replaced, now.Add(-time.Hour)), now)
 		}
 		rec.Repairs++
@@ -290,7 +295,8 @@ func (rec Record) lastRun() time.Time {
 // seen records when the event was reported. After a pause it counts as new.
 func (rec Record) seen(o Occurrence, gap time.Duration) Record {
 	if rec.InRow == 0 || o.At.Sub(rec.Latest) > gap {
-		rec.Since, rec.InRow = o.At, 0
+		rec.Since = o.At
+		rec.InRow = 0
 	}
 	if o.At.Sub(rec.Latest) > max(gap, time.Hour) { // the last repair has helped
 		rec.Repairs = 0
@@ -313,11 +319,13 @@ func since(times []time.Time, t time.Time) []time.Time {
 
 // keep adds an event to the unused ones. Only those that can still start a run are kept.
 func (r *Rule) keep(unused []Occurrence, o Occurrence) []Occurrence {
-	needed, same := max(r.Occurrences, 1), 0
+	needed := max(r.Occurrences, 1)
+	same := 0
 	list := []Occurrence{o}
 	for _, old := range slices.Backward(unused) {
 		if old.Event == o.Event || r.Any {
-			if same++; same >= needed {
+			same++
+			if same >= needed {
 				continue
 			}
 		}
@@ -423,12 +431,16 @@ func (s *State) Touched(key string, paths []string) {
 
 // Answer lets a rule that asked continue, or all of its instances.
 func (s *State) Answer(name string) (asked bool) {
-	if asked = s.Growth[name].Stopped != ""; asked {
+	asked = s.Growth[name].Stopped != ""
+	if asked {
 		delete(s.Growth, name)
 	}
 	for key, rec := range s.Records { // the order does not matter
 		if of, _ := Split(key); of == name && rec.Asks != "" {
-			rec.Asks, rec.Repairs, rec.Recent, rec.Replaced = "", 0, nil, nil
+			rec.Asks = ""
+			rec.Repairs = 0
+			rec.Recent = nil
+			rec.Replaced = nil
 			s.Records[key] = rec
 			asked = true
 		}

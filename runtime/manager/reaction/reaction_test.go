@@ -278,7 +278,8 @@ func TestPush(t *testing.T) {
 		if !tt.hangs {
 			s.Push.End(start.Add(100 * time.Second))
 		}
-		if got += " " + run(s, rules, tt.world, every("on", 10, 110, 2000)); strings.Fields(got)[0] != tt.want {
+		got += " " + run(s, rules, tt.world, every("on", 10, 110, 2000))
+		if strings.Fields(got)[0] != tt.want {
 			t.Errorf("%s: it runs at %q, want %s first", tt.name, got, tt.want)
 		}
 	}

@@ -90,13 +90,15 @@ func (s *State) Resize(r *Rule, now time.Time, w World) (Pool, Resize) {
 
 // resize decides, and applies the holds that all rules have.
 func (s *State) resize(r *Rule, c *scaler, w World) Resize {
-	z, as := c.decide(), *r
+	z := c.decide()
+	as := *r
 	switch {
 	case s.Frozen:
 		return Resize{Wanted: z.Wanted, Hold: Hold{Reason: frozen}}
 	case z.Copies > 0:
 		var limit i18n.Text
-		if z.Copies, limit = w.Room(z.Original, z.Copies); z.Copies == 0 {
+		z.Copies, limit = w.Room(z.Original, z.Copies)
+		if z.Copies == 0 {
 			return Resize{Wanted: z.Wanted, Hold: Hold{Reason: limit}, full: true}
 		}
 		as.Effect = Grows
@@ -148,7 +150,8 @@ func (s *State) scale(r *Rule, now time.Time, w World) (fired []Firing) {
 		fired = append(fired, f)
 		s.put(name, rec)
 	}
-	c.Observed, c.Next = change, c.next(z)
+	c.Observed = change
+	c.Next = c.next(z)
 	s.putGrowth(name, c.growth)
 	s.putScaling(name, c.Scaling)
 	return fired
@@ -189,13 +192,16 @@ func (c *scaler) instances(mean float64) float64 {
 // record notes the present value. A time without values is no time of low load.
 func (c *scaler) record() {
 	if c.Measured == 0 {
-		c.Needs, c.High = nil, time.Time{}
+		c.Needs = nil
+		c.High = time.Time{}
 	}
 	if !c.current() {
 		return
 	}
 	if c.Mean <= tolerance*c.Target {
-		c.High, c.growth.Started, c.growth.Series = time.Time{}, time.Time{}, Series{}
+		c.High = time.Time{}
+		c.growth.Started = time.Time{}
+		c.growth.Series = Series{}
 		if c.growth.Failures < fewAdditions {
 			c.growth.Stopped = ""
 		}
@@ -208,7 +214,8 @@ func (c *scaler) record() {
 	need := Need{c.now, c.instances(c.Mean + unknown)}
 	needs := c.Needs
 	if n := len(needs); n > 0 && c.now.Sub(needs[n-1].At) < c.window()/needsKept {
-		need, needs = Need{needs[n-1].At, max(need.Instances, needs[n-1].Instances)}, needs[:n-1]
+		need = Need{needs[n-1].At, max(need.Instances, needs[n-1].Instances)}
+		needs = needs[:n-1]
 	}
 	needs = append(slices.Clip(needs), need)
 	for len(needs) > 1 && c.covers(needs[1].At) {
@@ -253,7 +260,8 @@ func (c *scaler) grow() Resize {
 	if c.current() && (c.Mean > urgent*c.Target || lasts) && whole(need) > coming {
 		z.Wanted = max(least, whole(need))
 		if more := min(whole(need), c.Serving()+max(leastStep, c.Serving())) - coming; more > missing {
-			missing, z.Reason = more, c.load()
+			missing = more
+			z.Reason = c.load()
 		}
 	}
 	z.Wanted = min(z.Wanted, c.Max)
@@ -270,11 +278,13 @@ func (c *scaler) grow() Resize {
 	case brake.Reason != "":
 		z.Hold = brake
 	case room <= 0:
-		z.Hold.Reason, z.full = c.noRoom(), true
+		z.Hold.Reason = c.noRoom()
+		z.full = true
 	case c.growth.Failures > 0 && c.now.Before(c.last.Add(firstPause)):
 		z.Hold = Hold{Until: c.last.Add(firstPause), Reason: "its last addition has failed"}
 	default:
-		z.Original, z.Copies = c.Original, min((missing+c.Size-1)/c.Size, room)
+		z.Original = c.Original
+		z.Copies = min((missing+c.Size-1)/c.Size, room)
 	}
 	return z
 }
@@ -290,7 +300,8 @@ func (c *scaler) noRoom() i18n.Text {
 
 // shrink returns the removal of one machine, if fewer would have been enough for the whole window.
 func (c *scaler) shrink() Resize {
-	serving, least := c.Serving(), c.Least(c.now)
+	serving := c.Serving()
+	least := c.Least(c.now)
 	z := Resize{Wanted: max(least, min(serving, c.Max))}
 	if c.current() {
 		z.Wanted = max(least, min(z.Wanted, whole(c.instances(c.Mean))))
@@ -324,9 +335,11 @@ func (c *scaler) shrink() Resize {
 
 // enough reports whether so many instances would have kept the target on average, and the tolerance at all times.
 func (c *scaler) enough(instances int) bool {
-	sum, peak := 0.0, 0.0
+	sum := 0.0
+	peak := 0.0
 	for _, n := range c.Needs {
-		sum, peak = sum+n.Instances, max(peak, n.Instances)
+		sum += n.Instances
+		peak = max(peak, n.Instances)
 	}
 	return len(c.Needs) > 0 && c.covers(c.Needs[0].At) &&
 		whole(sum/float64(len(c.Needs))) <= instances && peak <= tolerance*float64(instances)

@@ -57,7 +57,8 @@ func (s *State) endSeries(r *Rule, key string) {
 	if !ok {
 		return
 	}
-	rec.InRow, rec.Trigger = 0, Occurrence{}
+	rec.InRow = 0
+	rec.Trigger = Occurrence{}
 	if !r.Paced() && r.Effect != Other { // a deferred event would seem to have lasted
 		rec.Unused = nil
 	}
@@ -120,7 +121,8 @@ func (s *State) Brake(r *Rule, cause Occurrence, replaces bool, now time.Time, w
 	case r.Effect == Shrinks:
 		h = s.holdRemoval(r, cause, now, w)
 	case r.Effect == Repaired:
-		if h = holdCommonCause(cause.Instance, replaces, w); h.Reason == "" {
+		h = holdCommonCause(cause.Instance, replaces, w)
+		if h.Reason == "" {
 			h = holdTurn(cause.Instance, false, now, w)
 		}
 	}

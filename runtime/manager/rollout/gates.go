@@ -36,14 +36,20 @@ func (s *State) gate() (*openStep, operation.Watch) {
 
 // beginWatch begins a Watch, or begins it again.
 func (r *Run) beginWatch(o *openStep, op operation.Watch) {
-	r.status.Stage, r.status.StageText, o.passed = op.Stage, op.StageWords(), 0
+	r.status.Stage = op.Stage
+	r.status.StageText = op.StageWords()
+	o.passed = 0
 	if op.For > 0 {
 		r.status.Until = r.Now.Add(op.For)
 		r.SetGateTimer(op.For)
 	}
 }
 
-func (s *State) leaveGate() { s.status.Stage, s.status.StageText, s.status.Until = "", "", time.Time{} }
+func (s *State) leaveGate() {
+	s.status.Stage = ""
+	s.status.StageText = ""
+	s.status.Until = time.Time{}
+}
 
 // progressOfWatch returns how far a gate has come.
 func (r *Run) progressOfWatch(o *openStep, op operation.Watch) progress {
@@ -66,7 +72,8 @@ func (r *Run) progressOfWatch(o *openStep, op operation.Watch) progress {
 				return r.waitsFor(i, "%s is watched")
 			}
 		}
-		o.confirming, o.failure.text = true, r.askForChecks(o, op, list)
+		o.failure.text = r.askForChecks(o, op, list)
+		o.confirming = true
 	}
 	if open := r.Unanswered(o.checks); open != nil {
 		text := i18n.Textf("waits for the checks of %s", open[0])
@@ -166,7 +173,8 @@ func (r *Run) Promote() error {
 	}
 	r.open = r.open[:len(r.open)-1]
 	r.status.Done++
-	r.status.Failed, r.status.Back = false, false
+	r.status.Failed = false
+	r.status.Back = false
 	r.leaveGate()
 	r.set(status.RolloutRunning, reason{})
 	return nil

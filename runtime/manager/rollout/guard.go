@@ -40,15 +40,20 @@ func (g *guard) awaitInvariants(op operation.Op) progress {
 	var subject string
 	switch op := op.(type) {
 	case operation.Restart, operation.Reload:
-		format, subject = "the upgrade of %s waits: %s", upgraded(op)
+		format = "the upgrade of %s waits: %s"
+		subject = upgraded(op)
 	case operation.StartAlone:
-		format, subject = "the start of %s waits: %s", op.Path
+		format = "the start of %s waits: %s"
+		subject = op.Path
 	case operation.DeployAndStart:
-		format, subject = "the start of %s waits: %s", op.Path
+		format = "the start of %s waits: %s"
+		subject = op.Path
 	case operation.Request:
-		format, subject = "the stop of %s waits: %s", op.Path
+		format = "the stop of %s waits: %s"
+		subject = op.Path
 	case operation.Weigh:
-		format, subject = "the weight of %s waits: %s", op.Subject.String()
+		format = "the weight of %s waits: %s"
+		subject = op.Subject.String()
 	case operation.SetGraph, operation.Remove:
 		g.census = nil
 	}
@@ -144,7 +149,8 @@ func (r *Run) AwaitsJob(top int32) bool { return r.awaitJobs(top).state == waiti
 
 // awaitJobs holds a step that would interrupt a job, or take away what one imports, such as its database.
 func (r *Run) awaitJobs(top int32) progress {
-	g, path := r.Graph(), r.At(top).Path
+	g := r.Graph()
+	path := r.At(top).Path
 	var exported []string
 	for _, i := range r.Subtree(path, false) {
 		n := r.At(i)

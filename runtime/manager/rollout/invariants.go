@@ -74,7 +74,8 @@ func (c *Census) add(s counted, sign int) {
 	of := c.classes[s.class]
 	if of == nil {
 		of = &classCount{}
-		c.classes[s.class], c.known = of, append(c.known, s.class)
+		c.classes[s.class] = of
+		c.known = append(c.known, s.class)
 		for k, l := range c.lines {
 			for side, subject := range []spec.Subject{l.Subject, l.Other} {
 				if (subject.Age == spec.AnyAge || subject.Age == s.age) &&
@@ -86,7 +87,8 @@ func (c *Census) add(s counted, sign int) {
 	}
 	of.serving += sign * s.Serving
 	for _, count := range of.subjects {
-		count.Serving, count.Running = count.Serving+sign*s.Serving, count.Running+sign*s.Running
+		count.Serving += sign * s.Serving
+		count.Running += sign * s.Running
 	}
 }
 
@@ -102,7 +104,8 @@ func (c *Census) set(i int32, age spec.Age, count spec.Count) {
 // worse returns an error for the first invariant that is broken by more than at the last call.
 func (c *Census) worse() (err error) {
 	for k := range c.lines {
-		l, count := &c.lines[k], c.counts[k][0]
+		l := &c.lines[k]
+		count := c.counts[k][0]
 		n := l.Excess(count, c.counts[k][1])
 		switch {
 		case n <= c.excess[k] || err != nil || l.Default():
@@ -124,7 +127,8 @@ func (c *Census) stop(list []int32) {
 			continue
 		}
 		was := c.nodes[i]
-		if c.set(i, was.age, spec.Count{}); was.Serving > 0 && c.classes[was.class].serving == 0 {
+		c.set(i, was.age, spec.Count{})
+		if was.Serving > 0 && c.classes[was.class].serving == 0 {
 			lost = append(lost, bind.Prefixes(c.definition(was.class))...)
 		}
 	}
@@ -272,7 +276,9 @@ func (c *Census) keepsDefaults(op operation.Op) error {
 // leavesEnough checks a default line for the time without some instances. The last serving instance waits for any other
 // one; the rest only for those that are on their way.
 func (c *Census) leavesEnough(l spec.Line, without []int32) error {
-	left, missing, coming := 0, "", ""
+	left := 0
+	missing := ""
+	coming := ""
 	for k, s := range c.nodes {
 		switch n := c.r.At(int32(k)); {
 		case s.component != l.Subject.Type || slices.Contains(without, int32(k)):

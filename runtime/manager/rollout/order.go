@@ -43,12 +43,14 @@ func (r *Run) beginOrder(order *operation.Order, present Former, last *State) {
 		return
 	}
 	r.unpin(r.Subtree("", false))
-	r.order, r.former = order, present
+	r.order = order
+	r.former = present
 	if last.order != nil && !last.order.Back && !order.Back && last.status.NoReturn == "" {
 		r.former = last.former // the present model has not passed its gates
 	}
 	if last.order != nil && !order.Back { // the last good release is still the one before its job
-		r.status.NoReturn, r.status.NoReturnText = last.status.NoReturn, last.status.NoReturnText
+		r.status.NoReturn = last.status.NoReturn
+		r.status.NoReturnText = last.status.NoReturnText
 	}
 	for _, path := range order.Old {
 		if i, ok := r.Find(path); ok {
@@ -59,7 +61,9 @@ func (r *Run) beginOrder(order *operation.Order, present Former, last *State) {
 
 // endOrder lets all instances follow the present model, with their own weights.
 func (r *Run) endOrder() {
-	r.order, r.former, r.weights = nil, Former{}, nil
+	r.order = nil
+	r.former = Former{}
+	r.weights = nil
 	r.unpin(r.Subtree("", false))
 	r.ResetWeights()
 }
@@ -127,7 +131,8 @@ func (r *Run) LastPinned() map[string]string {
 // Join pins the instances that a rule or a user adds, as long as others of their component are. They get the remaining
 // steps of the last of these.
 func (r *Run) Join(top int32) {
-	last, follows := r.LastPinned(), map[string][]string{}
+	last := r.LastPinned()
+	follows := map[string][]string{}
 	for _, i := range r.Subtree(r.At(top).Path, false) {
 		n := r.At(i)
 		if leader := last[n.Component]; leader != "" {
@@ -159,7 +164,8 @@ func (r *Run) Join(top int32) {
 			}
 		}
 	}
-	r.steps, r.status.Steps = steps, len(steps)
+	r.steps = steps
+	r.status.Steps = len(steps)
 }
 
 // copiesOf returns an operation for the instances that follow the one that it concerns.
@@ -171,7 +177,8 @@ func copiesOf(op operation.Op, follows map[string][]string) (ops []operation.Op)
 			for _, path := range follows[leader] {
 				if model.Within(leader, op.Path) &&
 					!slices.ContainsFunc(tops, func(top string) bool { return model.Within(path, top) }) {
-					ops, tops = append(ops, operation.Restart{Path: path}), append(tops, path)
+					ops = append(ops, operation.Restart{Path: path})
+					tops = append(tops, path)
 				}
 			}
 		}

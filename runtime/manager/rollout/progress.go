@@ -90,7 +90,8 @@ func failedAt(f *lifecycle.Failure, op lifecycle.Operation) bool {
 
 // waitsFor returns the progress of a step that waits for the agent of an instance. The format takes its path.
 func (r *Run) waitsFor(i int32, format i18n.Text) progress {
-	n, host := r.At(i), r.HostOf(i)
+	n := r.At(i)
+	host := r.HostOf(i)
 	switch {
 	case !r.Online:
 		return waits("the broker is not reachable", silentTimeout)
@@ -305,7 +306,8 @@ func (r *Run) progressOfInstance(i int32, serves bool) progress {
 
 // waitsToStart returns the progress of an instance that waits for its parent or its imports.
 func (r *Run) waitsToStart(i int32) progress {
-	n, host := r.At(i), r.HostOf(i)
+	n := r.At(i)
+	host := r.HostOf(i)
 	if n.State != lifecycle.Unresolved {
 		return r.waitsFor(i, "%s waits for its parent")
 	}

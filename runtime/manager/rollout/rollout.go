@@ -59,7 +59,10 @@ func (r *Run) set(state status.RolloutState, why reason) {
 	if !changed && r.hasReason(why) {
 		return
 	}
-	s.State, s.Reason, s.ReasonText, s.Cause = state, why.text.String(), why.text, why.cause
+	s.Reason = why.text.String()
+	s.State = state
+	s.ReasonText = why.text
+	s.Cause = why.cause
 	r.Touch()
 	if !changed {
 		return
@@ -76,7 +79,11 @@ func (r *Run) set(state status.RolloutState, why reason) {
 		if r.order != nil && (state == status.RolloutDone || !s.Back) {
 			r.endOrder()
 		}
-		r.steps, r.targets, r.open, r.next, r.accepted = nil, nil, nil, 0, 0
+		r.steps = nil
+		r.targets = nil
+		r.open = nil
+		r.next = 0
+		r.accepted = 0
 	}
 	r.StateChanged(*s)
 }
@@ -89,7 +96,8 @@ func (r *Run) fail(why reason) {
 	if r.status.Failed {
 		return // the first failure tells most
 	}
-	r.status.Failed, r.status.Back = true, r.rollsBack()
+	r.status.Failed = true
+	r.status.Back = r.rollsBack()
 	r.set(status.RolloutPaused, why)
 }
 
@@ -114,11 +122,18 @@ func (r *Run) Continue() error {
 	if !r.Open() {
 		return i18n.Errorf("continue the rollout of %s: no rollout is in progress", r.App)
 	}
-	r.status.Failed, r.status.Refused, r.status.Back, r.refusals = false, false, false, nil
+	r.status.Failed = false
+	r.status.Refused = false
+	r.status.Back = false
+	r.refusals = nil
 	r.set(status.RolloutRunning, reason{})
 	for k := range r.open {
 		if o := &r.open[k]; o.failed {
-			o.failed, o.failure, o.tries, o.confirming, o.checks = false, requestFailure{}, 0, false, nil
+			o.failed = false
+			o.failure = requestFailure{}
+			o.tries = 0
+			o.confirming = false
+			o.checks = nil
 			r.executeStep(o)
 			r.startStopped(o)
 		}
@@ -172,7 +187,8 @@ func (r *Run) HoldStop(path string, problem i18n.Text, revoke func()) bool {
 		return false
 	}
 	revoke()
-	r.open[at].failed, r.open[at].forced = true, true
+	r.open[at].failed = true
+	r.open[at].forced = true
 	text := i18n.Textf("%s; %s still runs, and is stopped anyway if the rollout is continued", problem, path)
 	r.fail(because(status.CauseFailure, text))
 	return true

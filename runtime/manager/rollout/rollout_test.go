@@ -158,7 +158,8 @@ func (f *fleet) reload(format int) {
 	with := Coders{Steps: func(p *[]operation.RolloutStep) { *p = steps }, Checks: func(*[]barrier.Check) {}}
 	c := &codec.Coder{Format: format}
 	f.run.Code(c, with)
-	f.run.State, c.Reading = &State{}, true
+	f.run.State = &State{}
+	c.Reading = true
 	f.run.Code(c, with)
 	f.must(c.Err)
 }
@@ -173,10 +174,12 @@ func TestStoreKeepsDecisions(t *testing.T) {
 			Path: "/a", Outcome: message.Failed, Reason: "interrupted: it ended", Interrupted: true,
 		})
 		f.reload(format)
-		if f.run.Advance(); f.run.Running() {
+		f.run.Advance()
+		if f.run.Running() {
 			t.Errorf("format %d: the same reason has ended the stall", format)
 		}
-		f.pending[0], f.nodes[0].State = false, lifecycle.DeployedStopped
+		f.pending[0] = false
+		f.nodes[0].State = lifecycle.DeployedStopped
 		f.expect(status.RolloutRunning, status.CauseWait, "/a", "/a")
 		f.must(f.run.Pause())
 		f.reload(format)

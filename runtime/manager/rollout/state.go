@@ -46,7 +46,8 @@ type wait struct {
 // Clone returns a state that can be changed independently.
 func (s *State) Clone() State {
 	c := *s
-	c.open, c.former.Decls = slices.Clone(s.open), maps.Clone(s.former.Decls)
+	c.open = slices.Clone(s.open)
+	c.former.Decls = maps.Clone(s.former.Decls)
 	return c
 }
 
@@ -82,7 +83,8 @@ func (s *State) Status() status.RolloutStatus {
 	}
 	for k, step := range s.steps {
 		if gate, is := step.Op.(operation.Watch); is {
-			out.Stages, out.StageTexts = append(out.Stages, gate.Stage), append(out.StageTexts, gate.StageWords())
+			out.Stages = append(out.Stages, gate.Stage)
+			out.StageTexts = append(out.StageTexts, gate.StageWords())
 			if k < s.next && !s.isOpen(k+1) {
 				out.Passed++
 			}

@@ -101,7 +101,8 @@ func (r *Run) beginStep() {
 	r.status.Begun = r.next
 	r.Touch()
 	if r.status.NoReturn == "" {
-		r.status.NoReturn, r.status.NoReturnText = step.NoReturn, cmp.Or(step.NoReturnText, i18n.Raw(step.NoReturn))
+		r.status.NoReturn = step.NoReturn
+		r.status.NoReturnText = cmp.Or(step.NoReturnText, i18n.Raw(step.NoReturn))
 	}
 	o := openStep{number: r.next}
 	r.executeStep(&o)
@@ -144,7 +145,8 @@ func (r *Run) executeStep(o *openStep) {
 		r.refusals = append(slices.Clip(r.refusals), text)
 		return
 	}
-	o.failed, r.status.Refused = true, !r.status.Failed || r.status.Refused
+	o.failed = true
+	r.status.Refused = !r.status.Failed || r.status.Refused
 	r.fail(because(status.CauseRefusal, text))
 }
 
@@ -184,7 +186,8 @@ func (r *Run) recordInstances(o *openStep, step operation.RolloutStep) {
 		}
 	case operation.StartAlone:
 		if step.Gate {
-			o.path, o.serving = op.Path, []string{op.Path}
+			o.path = op.Path
+			o.serving = []string{op.Path}
 		}
 	default:
 		o.path = upgraded(op)
@@ -260,7 +263,8 @@ func (r *Run) closeSteps() (first progress) {
 				return progress{}
 			}
 		case undecided:
-			o.failed, r.status.Until = true, time.Time{}
+			o.failed = true
+			r.status.Until = time.Time{}
 			r.set(status.RolloutPaused, now.reason())
 		case done:
 			r.leaveGate()
@@ -269,7 +273,8 @@ func (r *Run) closeSteps() (first progress) {
 				r.status.Upgraded++
 			}
 			r.Touch()
-			r.open, k = slices.Delete(r.open, k, k+1), k-1
+			r.open = slices.Delete(r.open, k, k+1)
+			k--
 		case waiting:
 			if now.outlasts(first) {
 				first = now
@@ -291,7 +296,8 @@ func (r *Run) retry(o *openStep, failure progress) progress {
 	if o.tries >= mostTries || r.runsJobOnce(o) {
 		return failure
 	}
-	o.tries, o.failure = o.tries+1, requestFailure{}
+	o.tries++
+	o.failure = requestFailure{}
 	if _, undeploys := r.opOf(o).(operation.Request); undeploys || r.outdatedWhileStarted(o) {
 		r.executeStep(o)
 	}

@@ -21,7 +21,8 @@ type Coders struct {
 // Code writes or reads the state, in any format of the store.
 func (s *State) Code(c *codec.Coder, with Coders) {
 	st := &s.status
-	if codec.Number(c, &st.ID); st.ID == 0 {
+	codec.Number(c, &st.ID)
+	if st.ID == 0 {
 		return
 	}
 	for _, n := range []*int{
@@ -49,7 +50,8 @@ func (s *State) Code(c *codec.Coder, with Coders) {
 		c.Sentence(&st.NoReturnText)
 		c.Time(&st.Until)
 		codec.List(c, &s.weights, with.Weigh)
-		if codec.Optional(c, &s.order, with.Order); s.order != nil {
+		codec.Optional(c, &s.order, with.Order)
+		if s.order != nil {
 			with.Former(&s.former)
 		}
 	}
@@ -70,7 +72,8 @@ func (s *State) codeRefusals(c *codec.Coder) {
 		return
 	}
 	all := i18n.Join("\n", s.refusals...)
-	if c.Sentence(&all); c.Reading && all != "" {
+	c.Sentence(&all)
+	if c.Reading && all != "" {
 		s.refusals = []i18n.Text{all}
 	}
 }

@@ -82,14 +82,16 @@ func (r *Run) progressOfWeigh(o *openStep, op operation.Weigh) progress {
 	var tops []int32 // one for each component, because the others have the same importers
 	for _, i := range exporters {
 		if n := r.At(i); n.started() && !slices.Contains(components, n.Component) {
-			components, tops = append(components, n.Component), append(tops, i)
+			components = append(components, n.Component)
+			tops = append(tops, i)
 		}
 	}
 	if !o.confirming && !r.hasBarrier() {
 		o.checks = r.DryRuns.AskImporters(tops)
 	}
 	checks, awaited := r.AwaitImporters(exporters, tops, o.checks)
-	o.confirming, o.checks = true, checks
+	o.confirming = true
+	o.checks = checks
 	if awaited != "" {
 		return r.waitsForImporter(o, i18n.Textf("%s applies the weights of %s", awaited, op.Subject.Type))
 	}

@@ -149,7 +149,8 @@ type Observer interface {
 
 // lookup returns the instance at a path.
 func (w *World) lookup(path string) (n Instance, i int32, found bool) {
-	if i, found = w.Find(path); found {
+	i, found = w.Find(path)
+	if found {
 		n = w.At(i)
 	}
 	return n, i, found

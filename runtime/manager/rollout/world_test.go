@@ -76,7 +76,9 @@ func (f *fleet) begin(op operation.Rollout, steps ...operation.Op) {
 
 // end answers the request for an instance.
 func (f *fleet) end(i int32, failure *lifecycle.Failure) {
-	f.pending[i], f.nodes[i].Failure, f.nodes[i].State = false, failure, lifecycle.DeployedStarted
+	f.pending[i] = false
+	f.nodes[i].Failure = failure
+	f.nodes[i].State = lifecycle.DeployedStarted
 	if failure != nil && !failedAt(failure, lifecycle.Stop) {
 		f.nodes[i].State = lifecycle.DeployedStopped
 	}
@@ -136,7 +138,8 @@ func (f *fleet) Operate(op operation.Op) []error {
 }
 
 func (f *fleet) StartAgain(i int32) {
-	f.pending[i], f.requests = true, append(f.requests, f.nodes[i].Path)
+	f.pending[i] = true
+	f.requests = append(f.requests, f.nodes[i].Path)
 }
 
 func (f *fleet) AwaitImporters(_, _ []int32, _ []barrier.Check) ([]barrier.Check, string) {
@@ -179,7 +182,10 @@ func (f *fleet) Touch()                                 {}
 func (f *fleet) MarkDirty()                             {}
 func (f *fleet) StateChanged(status.RolloutStatus)      {}
 func (f *fleet) StepAccepted(operation.Op)              {}
-func (f *fleet) HoldRules() bool                        { f.held = true; return true }
-func (f *fleet) ReleaseRules()                          { f.held = false }
-func (f *fleet) SetStallTimer(after time.Duration)      { f.timeout = after }
-func (f *fleet) SetGateTimer(time.Duration)             {}
+func (f *fleet) HoldRules() bool {
+	f.held = true
+	return true
+}
+func (f *fleet) ReleaseRules()                     { f.held = false }
+func (f *fleet) SetStallTimer(after time.Duration) { f.timeout = after }
+func (f *fleet) SetGateTimer(time.Duration)        {}

@@ -61,7 +61,8 @@ func (s *State) Wake(jobs []job.Job, now time.Time) (next time.Time) {
 		if !j.Enabled {
 			continue
 		}
-		if enabled++; !s.knows(j, now) {
+		enabled++
+		if !s.knows(j, now) {
 			return now
 		}
 		at, ok := j.Schedule.Next(s.Records[j.ID].Until.In(now.Location()))

@@ -190,7 +190,8 @@ func TestDue(t *testing.T) {
 func TestNever(t *testing.T) {
 	now := time.Date(2027, 3, 5, 0, 0, 0, 0, time.UTC)
 	var s State
-	over, suspended := daily(t, "over", "0 0 0 1 1 ? 2020"), daily(t, "suspended", "0 0 20 * * ?")
+	over := daily(t, "over", "0 0 0 1 1 ? 2020")
+	suspended := daily(t, "suspended", "0 0 20 * * ?")
 	suspended.Enabled = false
 	jobs := []job.Job{over, suspended}
 	s.Due(jobs, now, nil)

@@ -56,7 +56,8 @@ func (p Preferences) value(key string) string {
 // list returns the values of a key that are separated by commas, each once.
 func (p Preferences) list(key string) (values []string) {
 	for v := range strings.SplitSeq(p.value(key), ",") {
-		if v = strings.TrimSpace(v); v != "" && !slices.Contains(values, v) {
+		v = strings.TrimSpace(v)
+		if v != "" && !slices.Contains(values, v) {
 			values = append(values, v)
 		}
 	}
@@ -94,7 +95,8 @@ func (p Preferences) Mail(files mail.Folder, resolve func(string) (string, error
 	if p.flag("mail.smtp.auth") && p.value("mail.user") != "" {
 		var err error
 		server.User = p.value("mail.user")
-		if server.Password, err = resolve(p.value("mail.password")); err != nil {
+		server.Password, err = resolve(p.value("mail.password"))
+		if err != nil {
 			return by, i18n.Errorf("%s: mail.password: %w", File, err)
 		}
 	}

@@ -148,7 +148,8 @@ func (f *Folder) addError(errs []error, d document, now state, err error) []erro
 	before := f.done[d].told
 	now.told = ""
 	if err != nil {
-		if now.told = err.Error(); now.told != before {
+		now.told = err.Error()
+		if now.told != before {
 			errs = append(errs, err)
 		}
 	}
@@ -185,7 +186,8 @@ func (f *Folder) place(name string) (string, error) {
 			return "", err
 		}
 	}
-	if name = filepath.Clean(name); !filepath.IsLocal(name) || name == "." {
+	name = filepath.Clean(name)
+	if !filepath.IsLocal(name) || name == "." {
 		return "", i18n.Errorf("its output %s is not below %s", name, f.Output)
 	}
 	return name, nil

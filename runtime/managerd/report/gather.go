@@ -108,14 +108,16 @@ func (g *gatherer) instance(above, address string, parent mustache.Tree, i *mode
 		t["parent"] = "" // otherwise the parent of the enclosing instance would be found
 	}
 	g.byPath[path] = t
-	children, below := []mustache.Tree{}, []mustache.Tree{}
+	children := []mustache.Tree{}
+	below := []mustache.Tree{}
 	for _, child := range i.Children {
 		made := g.instance(path, address, t, child)
 		children = append(children, made)
 		deeper, _ := made[belowKey].([]mustache.Tree)
 		below = append(append(below, made), deeper...) // depth first
 	}
-	t["children"], t[belowKey] = children, below
+	t["children"] = children
+	t[belowKey] = below
 	return t
 }
 

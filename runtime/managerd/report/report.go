@@ -74,8 +74,11 @@ func repeat(s mustache.Section, list []mustache.Tree) error {
 		for key, value := range item {
 			placed[key] = value
 		}
-		placed["@index"], placed["@first"], placed["@last"] = i, i == 0, i == len(list)-1
-		placed["@odd"], placed["@even"] = i%2 == 1, i%2 == 0
+		placed["@index"] = i
+		placed["@first"] = i == 0
+		placed["@last"] = i == len(list)-1
+		placed["@odd"] = i%2 == 1
+		placed["@even"] = i%2 == 0
 		if err := s.With(placed); err != nil {
 			return err
 		}

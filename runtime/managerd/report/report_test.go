@@ -53,7 +53,8 @@ func shop() App {
 			State:     lifecycle.DeployedStarted,
 			Since:     time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC),
 		}
-		if s.Machine = i.Component == "VM"; s.Machine {
+		s.Machine = i.Component == "VM"
+		if s.Machine {
 			s.Address = "10.0.0." + path[len(path)-1:]
 		}
 		if path == "/vm1/tomcat" {
@@ -176,7 +177,8 @@ func TestFolder(t *testing.T) {
 			t.Errorf("%s is %q, %v; want %q", name, text, err, want)
 		}
 	}
-	app, other := shop(), shop()
+	app := shop()
+	other := shop()
 	other.Name = "other"
 	if errs := f.Refresh([]App{app}); len(errs) != 1 {
 		t.Errorf("without templates: %v", errs)

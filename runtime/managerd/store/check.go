@@ -149,7 +149,8 @@ func (c *checker) page(id uint64, kinds uint16) ([]byte, error) {
 	if _, err := c.file.ReadAt(head, int64(id*c.pageSize)); err != nil {
 		return nil, damaged("page %d is missing: %w", id, err)
 	}
-	flags, more := order.Uint16(head[8:]), uint64(order.Uint32(head[12:]))
+	flags := order.Uint16(head[8:])
+	more := uint64(order.Uint32(head[12:]))
 	if order.Uint64(head) != id || flags&kinds == 0 || flags&(flags-1) != 0 || id+more >= c.end {
 		return nil, damaged("page %d has another type or number", id)
 	}
@@ -240,9 +241,13 @@ func elements(id uint64, p []byte, keys span) ([]element, error) {
 			return nil, damaged("page %d is shorter than its list of entries", id)
 		}
 		head := p[at : at+elementSize]
-		from, size, more := uint64(order.Uint32(head)), uint64(order.Uint32(head[4:])), uint64(0)
+		from := uint64(order.Uint32(head))
+		size := uint64(order.Uint32(head[4:]))
+		more := uint64(0)
 		if order.Uint16(p[8:]) == leafPage {
-			from, size, more = size, uint64(order.Uint32(head[8:])), uint64(order.Uint32(head[12:]))
+			from = size
+			size = uint64(order.Uint32(head[8:]))
+			more = uint64(order.Uint32(head[12:]))
 		}
 		from += uint64(at)
 		if size == 0 || from+size+more > uint64(len(p)) {

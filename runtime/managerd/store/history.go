@@ -131,7 +131,8 @@ func (s *Store) History(q Query) ([]Record, error) {
 			if i18n.Unmarshal(value, &r) != nil {
 				continue
 			}
-			if r.Seq = binary.BigEndian.Uint64(key); q.takes(r) {
+			r.Seq = binary.BigEndian.Uint64(key)
+			if q.takes(r) {
 				list = append(list, r)
 			}
 		}

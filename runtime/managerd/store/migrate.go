@@ -22,7 +22,8 @@ func migrations() []migration { return nil }
 // migrate rejects a newer format. It converts an older one in a single transaction, after a backup of the file
 // (MG-52).
 func (s *Store) migrate(steps []migration) error {
-	latest, found := uint64(len(steps)+1), uint64(0)
+	latest := uint64(len(steps) + 1)
+	found := uint64(0)
 	err := s.db.View(func(tx *bbolt.Tx) error {
 		if meta := tx.Bucket(metaBucket); meta != nil {
 			if data := meta.Get(formatKey); len(data) == 8 {

@@ -73,9 +73,11 @@ func ReadableTargets(m *manager.Manager, public func(manager.Target) map[string]
 	for _, t := range m.Targets() {
 		var hints, usage [][2]string
 		for _, h := range m.Hints(t.ID) {
-			name, version := h.App, ""
+			name := h.App
+			version := ""
 			if name == "" {
-				name, version = h.Template.Name, h.Template.Version
+				name = h.Template.Name
+				version = h.Template.Version
 			}
 			hints = append(hints, [2]string{key(name, version, ""), ""})
 		}

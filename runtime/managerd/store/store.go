@@ -192,7 +192,8 @@ func (s *Store) Copy(dir string) error {
 func (s *Store) Size() (size int64, err error) {
 	err = s.db.View(func(tx *bbolt.Tx) error {
 		info, err := os.Stat(filepath.Join(s.dir, fileName))
-		if size = tx.Size(); err == nil && info.Size() < size {
+		size = tx.Size()
+		if err == nil && info.Size() < size {
 			err = damaged("its file is cut")
 		}
 		return err
@@ -268,15 +269,18 @@ func unframe(b []byte) (Step, error) {
 func (s *Store) Load() (l *Loaded, err error) {
 	defer func() {
 		if r := recover(); r != nil {
-			l, err = nil, i18n.Errorf("load the store %s: %w", s.dir, damaged("%v", r))
+			err = i18n.Errorf("load the store %s: %w", s.dir, damaged("%v", r))
+			l = nil
 		}
 	}()
 	l = &Loaded{}
-	lost, next := false, uint64(0)
+	lost := false
+	next := uint64(0)
 	err = s.db.View(func(tx *bbolt.Tx) error {
 		if data := tx.Bucket(metaBucket).Get(journalKey); data != nil {
 			var err error
-			if l.Journal, err = readJournal(data); err != nil {
+			l.Journal, err = readJournal(data)
+			if err != nil {
 				return err
 			}
 		}

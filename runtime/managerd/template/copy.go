@@ -61,10 +61,12 @@ func Copy(ctx context.Context, from, to string) error {
 // to keep line ends.
 func CopyModel(ctx context.Context, from, to string, more ...string) error {
 	fsys := os.DirFS(from)
-	folders, loaded := load.Folders(fsys), load.Dir(fsys, load.Options{}, nil)
+	folders := load.Folders(fsys)
+	loaded := load.Dir(fsys, load.Options{}, nil)
 	more = append(slices.Clone(more), path.Join(loaded.Base, packages.LockFile),
 		path.Join(loaded.Base, ".gitattributes"), path.Join(loaded.Base, packages.Dir, ".gitattributes"))
-	plain, stored := loaded.PlainSources(), loaded.Stored()
+	plain := loaded.PlainSources()
+	stored := loaded.Stored()
 	err := copyOnly(ctx, from, to, "", func(name string, folder bool) bool {
 		for _, dir := range plain {
 			if inSource(path.Join(loaded.Base, dir), name) {
@@ -72,7 +74,8 @@ func CopyModel(ctx context.Context, from, to string, more ...string) error {
 			}
 		}
 		within := func(other string) bool {
-			above, below := strings.HasPrefix(other, name+"/"), strings.HasPrefix(name, other+"/")
+			above := strings.HasPrefix(other, name+"/")
+			below := strings.HasPrefix(name, other+"/")
 			return name == other || above || below && !hidden(other, name)
 		}
 		inner, inModel := strings.CutPrefix(name, loaded.Base+"/")
@@ -112,7 +115,8 @@ func copyOnly(ctx context.Context, from, to, former string, wanted func(name str
 		return err
 	}
 	defer root.Close()
-	entries, left := 0, int64(MaxUnpacked)
+	entries := 0
+	left := int64(MaxUnpacked)
 	return rules.Walk(source, func(name string, d fs.DirEntry, err error) error {
 		if err = errors.Join(err, ctx.Err()); err != nil {
 			return err
@@ -123,7 +127,8 @@ func copyOnly(ctx context.Context, from, to, former string, wanted func(name str
 		case skipped:
 			return nil
 		}
-		if entries++; entries > MaxEntries {
+		entries++
+		if entries > MaxEntries {
 			return i18n.Errorf("it has more than %d files; leave out what the application does not need (.rbcignore)",
 				MaxEntries)
 		}

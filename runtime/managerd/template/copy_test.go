@@ -12,7 +12,8 @@ import (
 // Only the model and what is named leave the folder of an application.
 func TestCopyModel(t *testing.T) {
 	for _, base := range []string{"", "src/main/model"} {
-		files, want := map[string]string{}, []string{".roboconf/prices/ec2", "cloud/extra.yaml", "pom.xml"}
+		files := map[string]string{}
+		want := []string{".roboconf/prices/ec2", "cloud/extra.yaml", "pom.xml"}
 		for _, name := range []string{
 			"descriptor/d", "graph/main.graph", "graph/Web/files/.env", "instances/i",
 			"commands/c", "rules.autonomic/r", "probes/p", "scheduler/s",
@@ -21,7 +22,8 @@ func TestCopyModel(t *testing.T) {
 		}
 		want = append(want, path.Join(base, ".gitattributes"), path.Join(base, "packages/.gitattributes"))
 		for _, name := range []string{".env", "id_rsa", "graph/.env", "instances/.env", "graphs/g", "dump/data.sql"} {
-			files[name], files[path.Join(base, name)] = "", ""
+			files[name] = ""
+			files[path.Join(base, name)] = ""
 		}
 		if base != "" {
 			delete(files, "graph/.env") // that folder would be the one of the model
@@ -31,7 +33,8 @@ func TestCopyModel(t *testing.T) {
 		}, want...) {
 			files[name] = ""
 		}
-		from, to := t.TempDir(), t.TempDir()
+		from := t.TempDir()
+		to := t.TempDir()
 		write(t, from, files)
 		if err := os.Symlink("dump", filepath.Join(from, "latest")); err != nil {
 			t.Fatal(err)
@@ -47,7 +50,8 @@ func TestCopyModel(t *testing.T) {
 			return err
 		})
 		slices.Sort(got)
-		if slices.Sort(want); err != nil || !slices.Equal(got, want) {
+		slices.Sort(want)
+		if err != nil || !slices.Equal(got, want) {
 			t.Errorf("copied %q, %v; want %q", got, err, want)
 		}
 	}
@@ -64,7 +68,8 @@ func TestAReplacementWritesOnlyWhatHasChanged(t *testing.T) {
 		}
 		files := map[string]os.FileInfo{}
 		for _, name := range []string{same, edited, program} {
-			if files[name], err = os.Stat(filepath.Join(loaded.Dir, name)); err != nil {
+			files[name], err = os.Stat(filepath.Join(loaded.Dir, name))
+			if err != nil {
 				t.Fatal(err)
 			}
 		}

@@ -93,10 +93,14 @@ func (t *Template) Unbuilt(l Lock) []string {
 // go into the data of each machine.
 func (t *Template) WithImages(l Lock) *Template {
 	t = t.withEnvFiles(l)
-	with, app := *t, *t.App
-	with.App, with.Targets, with.Notes = &app, slices.Clone(t.Targets), slices.Concat(t.Notes, l.Notes)
+	with := *t
+	app := *t.App
+	with.App = &app
+	with.Targets = slices.Clone(t.Targets)
+	with.Notes = slices.Concat(t.Notes, l.Notes)
 	with.Lock = l
-	g, inTarget := app.Graph, map[string]bool{}
+	g := app.Graph
+	inTarget := map[string]bool{}
 	for _, c := range g.Components() {
 		if held := imagesOn(g, c); g.IsMachine(c) && len(held) == 1 && l.Components[held[0]].Properties != nil {
 			with.addToTarget(t.Targets, c.Name, t.machineOf(l, held[0]))
@@ -143,7 +147,9 @@ func (t *Template) editTarget(written []Target, component string, edit func(map[
 	target := InheritedTarget(t.App.Graph, written, component)
 	at := slices.Index(t.Targets, target)
 	if target.Component != component {
-		at, target.ID, target.Component = len(t.Targets), component, component
+		at = len(t.Targets)
+		target.ID = component
+		target.Component = component
 		t.Targets = append(t.Targets, target)
 	}
 	own := target.Properties()

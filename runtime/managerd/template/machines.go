@@ -10,8 +10,11 @@ import (
 // WithMachines returns a template whose machines have other values for some properties: those of a target by its
 // component, and those of a root instance by its path.
 func (t *Template) WithMachines(changes map[string]map[string]string) *Template {
-	with, app := *t, *t.App
-	with.App, with.Targets, app.Instances = &app, slices.Clone(t.Targets), slices.Clone(app.Instances)
+	with := *t
+	app := *t.App
+	with.App = &app
+	with.Targets = slices.Clone(t.Targets)
+	app.Instances = slices.Clone(app.Instances)
 	changed := func(own, change map[string]string) map[string]string {
 		all := merged(own, nil, nil)
 		maps.Copy(all, change)

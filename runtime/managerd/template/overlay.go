@@ -53,7 +53,8 @@ func (f folders) overlay(o *load.Overlay) ([]source, error) {
 func (f folders) aboveLayers(o *load.Overlay) (list []source, err error) {
 	if o.Git {
 		parts, read := f.parts[o.Source]
-		if list = slices.Clone(parts); !read {
+		list = slices.Clone(parts)
+		if !read {
 			return nil, i18n.Errorf("its source %s needs a folder on the disk", o.Source)
 		}
 	} else if o.Source != "" {
@@ -66,7 +67,8 @@ func (f folders) aboveLayers(o *load.Overlay) (list []source, err error) {
 	}
 	texts := make([]string, len(o.Settings))
 	for i, name := range o.Settings {
-		if texts[i], _, err = textfile.Read(f.fsys, name); err != nil {
+		texts[i], _, err = textfile.Read(f.fsys, name)
+		if err != nil {
 			return nil, err
 		}
 	}

@@ -103,7 +103,9 @@ func TestTheWholeFolderAsSourceLeavesTheModelOut(t *testing.T) {
 }
 
 func TestCopyModelTakesPackagesAndSources(t *testing.T) {
-	fsys, from, to := packagedApplication("src"), t.TempDir(), t.TempDir()
+	fsys := packagedApplication("src")
+	from := t.TempDir()
+	to := t.TempDir()
 	fsys["notes/private.txt"] = &fstest.MapFile{}
 	if err := os.CopyFS(from, fsys); err != nil {
 		t.Fatal(err)

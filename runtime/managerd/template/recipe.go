@@ -83,7 +83,8 @@ func recipesWith(fsys fs.FS, loaded *load.Result, parts map[string][]source) ([]
 		return nil, err
 	}
 	var list []Recipe
-	g, folders := loaded.App.Graph, folders{fsys, rules, map[string][]source{}, parts}
+	g := loaded.App.Graph
+	folders := folders{fsys, rules, map[string][]source{}, parts}
 	for _, c := range g.Components() {
 		var files []source
 		if o := loaded.Overlays[c.Name]; o != nil {
@@ -98,7 +99,8 @@ func recipesWith(fsys fs.FS, loaded *load.Result, parts map[string][]source) ([]
 		if err != nil {
 			return nil, i18n.Errorf("read the probes of %s: %w", c.Name, err)
 		}
-		if files = append(files, probes...); len(files) > 0 {
+		files = append(files, probes...)
+		if len(files) > 0 {
 			slices.SortFunc(files, func(x, y source) int { return strings.Compare(x.Name, y.Name) })
 			if err := withinLimits(files); err != nil {
 				return nil, i18n.Errorf("read the recipe of %s: %w", c.Name, err)
@@ -113,7 +115,8 @@ func recipesWith(fsys fs.FS, loaded *load.Result, parts map[string][]source) ([]
 func recipeOf(component string, files []source) Recipe {
 	r := Recipe{Component: component, made: map[string]func(io.Writer) error{}}
 	for _, f := range files {
-		r.Files, r.Sources = append(r.Files, f.File), append(r.Sources, f.at)
+		r.Files = append(r.Files, f.File)
+		r.Sources = append(r.Sources, f.at)
 		if f.at == "" {
 			r.made[f.Name] = f.write
 		}

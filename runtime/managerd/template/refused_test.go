@@ -33,7 +33,8 @@ func link(to string) creator { return func(path string) error { return os.Symlin
 // deploy creates a small application with more files. It returns its findings, and what a manager makes of it.
 func deploy(t *testing.T, more map[string]creator) ([]diag.Code, *Template, error) {
 	t.Helper()
-	dir, stored := t.TempDir(), t.TempDir()
+	dir := t.TempDir()
+	stored := t.TempDir()
 	for _, files := range []map[string]creator{{
 		"descriptor/application.properties": text("name = a\nversion = 1.0\ngraph-entry-point = main.graph\n"),
 		"graph/main.graph":                  text(smallGraph),

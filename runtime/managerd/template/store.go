@@ -72,10 +72,12 @@ func (r *Refused) Error() string { return r.Words().String() }
 
 // Words returns the text of the error.
 func (r *Refused) Words() i18n.Text {
-	n, first := 0, i18n.Text("")
+	n := 0
+	first := i18n.Text("")
 	for _, p := range r.Problems {
 		if check.Blocks(p) {
-			if n++; n == 1 {
+			n++
+			if n == 1 {
 				first = diag.Translatable(p.Text).MapRaw(func(s string) string { return strings.TrimSuffix(s, ".") })
 			}
 		}
@@ -165,10 +167,12 @@ func readFrom(dir string, fsys fs.FS, result *load.Result, problems []diag.Probl
 		return nil, i18n.Errorf("load %s: %q cannot be a template's name with version %q", dir, d.Name, d.Version)
 	}
 	var err error
-	if t.Targets, err = Targets(fsys, t.App.Graph); err != nil {
+	t.Targets, err = Targets(fsys, t.App.Graph)
+	if err != nil {
 		return nil, i18n.Errorf("load %s: %w", dir, err)
 	}
-	t.GitSources, t.Sources = result.GitSources(), sourcesOf(result)
+	t.GitSources = result.GitSources()
+	t.Sources = sourcesOf(result)
 	parts, err := partsOf(dir, result)
 	if err == nil {
 		fsys, err = load.Model(fsys)

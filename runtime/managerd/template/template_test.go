@@ -340,7 +340,8 @@ func TestTargets(t *testing.T) { // TG-4, MG-40, D-17
 	if err != nil || len(list) != 2 {
 		t.Fatal(list, err)
 	}
-	a, b := list[0], list[1]
+	a := list[0]
+	b := list[1]
 	if a.Default || a.Scripts != "graph/VM/a" || a.Text != "# mine\nhandler = local\n" ||
 		!b.Default || b.Properties()["x"] != "1" || b.Properties()["id"] != "b" {
 		t.Errorf("%+v\n%+v", a, b)

@@ -63,7 +63,9 @@ type Setting struct {
 // SettingsOf returns the variables that count for a component, by name. Its own win over those of the components that
 // it extends, and those over the ones of the program.
 func (t *Template) SettingsOf(component string, all config.Variables) map[string]Setting {
-	g, settings, owners := t.App.Graph, map[string]Setting{}, []string{""}
+	g := t.App.Graph
+	settings := map[string]Setting{}
+	owners := []string{""}
 	for _, super := range slices.Backward(g.Supers(g.Component(component))) {
 		owners = append(owners, super.Name)
 	}
@@ -83,7 +85,8 @@ func (t *Template) WithVariables(all config.Variables) *Template {
 		return t
 	}
 	with := t.withEnv(func(component string) map[string]string {
-		values, spec := map[string]string{}, t.Images[component]
+		values := map[string]string{}
+		spec := t.Images[component]
 		for name, s := range t.SettingsOf(component, all) {
 			if s.Passed {
 				values[name] = s.Value
@@ -131,7 +134,8 @@ func (t *Template) withEnvFiles(l Lock) *Template {
 
 // withEnv adds variables to those that components have, which win. It changes the maps that it gets.
 func (t *Template) withEnv(of func(component string) map[string]string) *Template {
-	g, policies := t.App.Graph, map[string]model.Policy{}
+	g := t.App.Graph
+	policies := map[string]model.Policy{}
 	maps.Copy(policies, g.Policies())
 	for _, c := range g.Components() {
 		if values := of(c.Name); len(values) > 0 && !g.IsMachine(c) {
@@ -141,8 +145,10 @@ func (t *Template) withEnv(of func(component string) map[string]string) *Templat
 			policies[c.Name] = p
 		}
 	}
-	with, app := *t, *t.App
-	with.App, app.Graph = &app, g.WithPolicies(policies)
+	with := *t
+	app := *t.App
+	with.App = &app
+	app.Graph = g.WithPolicies(policies)
 	return &with
 }
 

@@ -56,7 +56,8 @@ func (b *batch) apply(f patch.File, n node) (err error) {
 				return err
 			}
 		}
-		n.owner, b.owners[f.Owner] = &o, o
+		n.owner = &o
+		b.owners[f.Owner] = o
 	}
 	return b.put(f.Path, n)
 }
@@ -146,7 +147,8 @@ func (b *batch) put(name string, n node) error {
 	if b.mounted(name) {
 		return errMounted
 	}
-	if n.inherit(old); old == nil {
+	n.inherit(old)
+	if old == nil {
 		if _, above := b.locate(path.Dir(name)); above == nil || !above.IsDir() {
 			if err := b.put(path.Dir(name), node{mode: fs.ModeDir | 0o755, owner: n.owner}); err != nil {
 				return err
@@ -156,7 +158,8 @@ func (b *batch) put(name string, n node) error {
 	}
 	return withNode(name, func(has node) error {
 		if n.mode.IsRegular() && has.mode.IsRegular() && b.written(name, old) {
-			if n.mode = has.mode; !n.equals(has) {
+			n.mode = has.mode
+			if !n.equals(has) {
 				return errWritten
 			}
 			return b.adopt(name, old)
@@ -166,7 +169,8 @@ func (b *batch) put(name string, n node) error {
 		}
 		err := b.check(name)
 		if err == nil && (old.IsDir() || n.mode.IsDir()) { // rename(2) does not swap these
-			old, err = nil, b.delete(name)
+			err = b.delete(name)
+			old = nil
 		}
 		if err != nil {
 			return err

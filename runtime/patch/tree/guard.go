@@ -49,7 +49,8 @@ func (b *batch) follow(name string, links *int) string {
 	if err != nil || *links >= maxLinks || b.ledger.entries[name].Origin != same {
 		return name
 	}
-	if *links++; !path.IsAbs(target) {
+	*links++
+	if !path.IsAbs(target) {
 		target = dir + "/" + target
 	}
 	return b.follow(path.Clean(target), links)
@@ -112,6 +113,7 @@ func (b *batch) written(name string, info fs.FileInfo) bool {
 		since = b.began
 	}
 	// An image may have times of the future, and entry points change owners. A whole second was set, not taken.
-	modified, changed := info.ModTime(), changeTime(info)
+	modified := info.ModTime()
+	changed := changeTime(info)
 	return modified.After(since) && changed.After(since) && (modified.Nanosecond() != 0 || changed.Nanosecond() == 0)
 }

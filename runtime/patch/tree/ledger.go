@@ -71,7 +71,8 @@ func ParseLedger(text []byte) map[string]Entry {
 }
 
 func (e Entry) storeIn(entries map[string]Entry) {
-	if entries[e.Path] = e; e.Origin == forgotten {
+	entries[e.Path] = e
+	if e.Origin == forgotten {
 		delete(entries, e.Path)
 	}
 }
@@ -91,7 +92,8 @@ type ledger struct {
 
 func (l *ledger) open(file string) error {
 	text, err := os.ReadFile(file)
-	if *l = (ledger{file, ParseLedger(text), bytes.Count(text, []byte("\n"))}); errors.Is(err, fs.ErrNotExist) {
+	*l = (ledger{file, ParseLedger(text), bytes.Count(text, []byte("\n"))})
+	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
 	return err
@@ -108,7 +110,8 @@ func (l *ledger) set(e Entry) error {
 		return err
 	}
 	e.storeIn(l.entries)
-	if l.lines++; l.lines > 2*len(l.entries)+spareLines {
+	l.lines++
+	if l.lines > 2*len(l.entries)+spareLines {
 		return l.rewrite()
 	}
 	return nil

@@ -46,7 +46,8 @@ func withNode(name string, do func(node) error) error {
 		defer f.Close()
 		n.content = f
 	} else if !n.mode.IsDir() {
-		if n.target, err = os.Readlink(name); err != nil {
+		n.target, err = os.Readlink(name)
+		if err != nil {
 			return err
 		}
 	}
@@ -56,7 +57,8 @@ func withNode(name string, do func(node) error) error {
 // inherit fills in what the node leaves to the file that it replaces, which may be nil.
 func (n *node) inherit(old fs.FileInfo) {
 	if old != nil {
-		if n.owner = cmp.Or(n.owner, new(ownerOf(old))); old.Mode().IsRegular() {
+		n.owner = cmp.Or(n.owner, new(ownerOf(old)))
+		if old.Mode().IsRegular() {
 			n.mode = cmp.Or(n.mode, old.Mode())
 		}
 	}
@@ -102,7 +104,9 @@ func (n *node) equals(old node) bool {
 		return false
 	}
 	size := min(n.size, 32<<10)
-	ours, theirs, file := make([]byte, size), make([]byte, size), old.content.(io.ReaderAt)
+	ours := make([]byte, size)
+	theirs := make([]byte, size)
+	file := old.content.(io.ReaderAt)
 	for at := int64(0); at < n.size; at += size {
 		got, err := io.ReadFull(n.content, ours[:min(size, n.size-at)])
 		has, _ := file.ReadAt(theirs, at) // less differs too

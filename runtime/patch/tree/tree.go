@@ -78,7 +78,8 @@ func (t *Tree) Begin() patch.Batch { return t.begin() }
 
 func (t *Tree) begin() *batch {
 	b := &batch{Tree: t, inherited: map[string]bool{}, emptied: map[string]bool{}, owners: map[string]owner{}}
-	if b.mounts, b.err = t.o.Mounts(); b.err != nil {
+	b.mounts, b.err = t.o.Mounts()
+	if b.err != nil {
 		b.mounts = []string{"/"}
 	}
 	if t.o.Inherited != "" {
@@ -165,7 +166,8 @@ func (t *Tree) record(name string, old fs.FileInfo, next Stamp) error {
 		return t.ledger.set(e)
 	}
 	err := create(path.Join(t.o.Dir, patch.Marker))
-	if e.Origin = added; old != nil {
+	e.Origin = added
+	if old != nil {
 		e.Origin = saved
 		err = errors.Join(err, withNode(name, func(n node) error { return n.write(t.original(name)) }))
 	}

@@ -29,7 +29,8 @@ type container struct {
 }
 
 func (c *container) must(err error) {
-	if c.Helper(); err != nil {
+	c.Helper()
+	if err != nil {
 		c.Fatal(err)
 	}
 }
@@ -81,7 +82,8 @@ func (c *container) apply(files project, removed ...string) patch.Result {
 	for name, text := range files {
 		f := patch.File{Path: path.Join(c.app, name), Content: []byte(text)}
 		if target, is := strings.CutPrefix(text, ">"); is {
-			f.Kind, f.Target = patch.Link, target
+			f.Kind = patch.Link
+			f.Target = target
 		}
 		list = append(list, f)
 	}
@@ -137,7 +139,8 @@ func TestRandomBranches(t *testing.T) {
 	for seed := range uint64(8) {
 		r := rand.New(rand.NewPCG(seed, 0))
 		image := randomProject(r, contents[:5])
-		c, last := newContainer(t, image), image
+		c := newContainer(t, image)
+		last := image
 		for range 40 {
 			next := randomProject(r, contents)
 			removed := slices.DeleteFunc(slices.Sorted(maps.Keys(last)), func(name string) bool {
@@ -149,7 +152,8 @@ func TestRandomBranches(t *testing.T) {
 				t.Fatalf("the same files change %q", again.Changed)
 			}
 			c.expect(next)
-			if last = next; r.IntN(6) == 0 {
+			last = next
+			if r.IntN(6) == 0 {
 				c.restart()
 				if c.reset() == maps.Equal(last, image) || lstat(path.Join(c.state, patch.Marker)) != nil {
 					t.Fatal("the reset does not tell what it did")
@@ -162,7 +166,8 @@ func TestRandomBranches(t *testing.T) {
 }
 
 func TestSavesLeaveNothingBehind(t *testing.T) {
-	c, seconds := newContainer(t, project{"app.py": "---"}), map[int64]bool{}
+	c := newContainer(t, project{"app.py": "---"})
+	seconds := map[int64]bool{}
 	for k := range 100 {
 		c.apply(project{"app.py": fmt.Sprintf("%3d", k), fmt.Sprint(k+1, "/m.py"): ""}, fmt.Sprint(k, "/m.py"))
 		c.write(project{fmt.Sprint(k+1, "/__pycache__/other.cpython-313.pyc"): ""}, 0)
@@ -185,7 +190,8 @@ func TestDataStay(t *testing.T) {
 	data := project{"db": "data", "new": "data", "uploads/a": "data", "logged-wal": "data"}
 	c.write(data, 0)
 	maps.Copy(want, data)
-	names, saves := strings.Fields("volume/x linked media/x db new uploads logged old"), project{}
+	names := strings.Fields("volume/x linked media/x db new uploads logged old")
+	saves := project{}
 	for _, name := range names {
 		saves[name] = "1"
 	}
@@ -243,7 +249,8 @@ func FuzzParsers(f *testing.F) {
 }
 
 func TestEqualFilesAreAdopted(t *testing.T) {
-	c, files := newContainer(t, nil), project{"new": "1", "old": "2", "again": "3"}
+	c := newContainer(t, nil)
+	files := project{"new": "1", "old": "2", "again": "3"}
 	c.write(files, 0)
 	c.must(os.Chmod(c.app+"/new", 0o600))
 	c.must(os.WriteFile(c.state+"/inherited-1", []byte(c.app+"/old"), 0o600))

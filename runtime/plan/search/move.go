@@ -24,20 +24,23 @@ type batchFunc func(from state, g, n int) (path, bool)
 
 // down stops old units.
 func (r *run) down(from state, g, n int) (path, bool) {
-	s, group := r.copy(from), &r.Groups[g]
+	s := r.copy(from)
+	group := &r.Groups[g]
 	move := Move{Group: g, Span: Span{group.Size - s.old[g], group.Size - s.old[g] + n}, Down: true}
 	s.old[g] -= n
 	var own []Action
 	for _, m := range group.Before {
 		if s.up[m] {
-			own, s.up[m] = append(own, Action{m, move.Span}), s.old[g] > 0
+			own = append(own, Action{m, move.Span})
+			s.up[m] = s.old[g] > 0
 		}
 	}
 	var byLine, ok bool
 	if s.old[g] == 0 || group.Change == Reload {
 		move.Stops, byLine = r.lower(from, s)
 	}
-	if move.Below = r.below(from, s, g); r.keepsFloors && move.Below != nil {
+	move.Below = r.below(from, s, g)
+	if r.keepsFloors && move.Below != nil {
 		return path{}, false
 	}
 	move.Stops, ok = r.dependentsFirst(from, append(own, move.Stops...))
@@ -46,7 +49,8 @@ func (r *run) down(from state, g, n int) (path, bool) {
 
 // up starts units that are down.
 func (r *run) up(from state, g, n int) (path, bool) {
-	s, group := r.copy(from), &r.Groups[g]
+	s := r.copy(from)
+	group := &r.Groups[g]
 	move := Move{Group: g, Span: Span{s.new[g], s.new[g] + n}, Up: true}
 	s.new[g] += n
 	for _, m := range group.After {
@@ -71,24 +75,31 @@ func (r *run) replace(from state, g, n int) (path, bool) {
 	if !ok || n > 1 && r.overlaps(from, second.state, g) {
 		return first.then(second), ok
 	}
-	first.moves[0].Up, first.moves[0].Starts, first.state = true, second.moves[0].Starts, second.state
+	first.moves[0].Up = true
+	first.moves[0].Starts = second.moves[0].Starts
+	first.state = second.state
 	return first, true
 }
 
 // reload changes units while they serve. Each has one member.
 func (r *run) reload(from state, g, n int) (path, bool) {
-	s, before, after := r.copy(from), r.Groups[g].Before[0], r.Groups[g].After[0]
+	s := r.copy(from)
+	before := r.Groups[g].Before[0]
+	after := r.Groups[g].After[0]
 	move := Move{Group: g, Span: Span{s.new[g], s.new[g] + n}, Down: true, Up: true, Whole: true}
-	move.OwnStops, move.OwnStarts = []Action{{before, move.Span}}, []Action{{after, move.Span}}
+	move.OwnStops = []Action{{before, move.Span}}
+	move.OwnStarts = []Action{{after, move.Span}}
 	s.old[g], s.new[g] = s.old[g]-n, s.new[g]+n
-	s.up[before], s.up[after] = s.old[g] > 0, true
+	s.up[before] = s.old[g] > 0
+	s.up[after] = true
 	stops, byLine := r.lower(from, s)
 	stops, ok := r.dependentsFirst(from, stops)
 	if !ok || !from.up[before] || r.goal.up[after] && !r.mayRun(s, after) || !r.allows(from, s, move) {
 		return path{}, false
 	}
 	s.up[after] = r.resolved(s, after)
-	move.Stops, move.Starts = stops, r.raise(s, nil)
+	move.Stops = stops
+	move.Starts = r.raise(s, nil)
 	return path{s, []Move{move}, byLine}, r.allows(from, s, move) && (n == 1 || !r.overlaps(from, s, g))
 }
 
@@ -124,14 +135,18 @@ func (r *run) repeat(change batchFunc, from state, g, left, batch int) path {
 		n := min(left, batch, r.untilStage(all.state, g))
 		next, ok := change(all.state, g, n)
 		if !ok {
-			n = sort.Search(n-1, func(k int) bool { _, ok := change(all.state, g, k+1); return !ok })
+			n = sort.Search(n-1, func(k int) bool {
+				_, ok := change(all.state, g, k+1)
+				return !ok
+			})
 			if n == 0 {
 				break
 			}
 			next, _ = change(all.state, g, n)
 			batch = n
 		}
-		all, left = all.then(next), left-n
+		all = all.then(next)
+		left -= n
 	}
 	return all
 }
@@ -168,7 +183,8 @@ func (x *space) dependentsFirst(from state, stops []Action) (sorted []Action, ok
 		if at < 0 {
 			return nil, false
 		}
-		s.up[stops[at].Member], sorted = true, append(sorted, stops[at])
+		s.up[stops[at].Member] = true
+		sorted = append(sorted, stops[at])
 		stops = slices.Delete(stops, at, at+1)
 	}
 	slices.Reverse(sorted)
@@ -179,7 +195,8 @@ func (x *space) dependentsFirst(from state, stops []Action) (sorted []Action, ok
 func (x *space) asWhole(move Move) Move {
 	group := &x.Groups[move.Group]
 	own := func(m int) bool { return x.group[m] == move.Group }
-	stops, starts := len(move.Stops), 0
+	stops := len(move.Stops)
+	starts := 0
 	if move.Down {
 		stops -= len(group.Before)
 	}
@@ -194,7 +211,10 @@ func (x *space) asWhole(move Move) Move {
 			return move
 		}
 	}
-	move.OwnStops, move.OwnStarts = move.Stops[stops:], move.Starts[:starts]
-	move.Stops, move.Starts, move.Whole = move.Stops[:stops], move.Starts[starts:], true
+	move.OwnStops = move.Stops[stops:]
+	move.OwnStarts = move.Starts[:starts]
+	move.Stops = move.Stops[:stops]
+	move.Starts = move.Starts[starts:]
+	move.Whole = true
 	return move
 }

@@ -55,7 +55,8 @@ func (r *run) visit(p path) bool {
 	}
 	r.seen[key] = true
 	r.moves = append(r.moves, p.moves...)
-	if r.last = p.state; r.reached(p.state) {
+	r.last = p.state
+	if r.reached(p.state) {
 		return true
 	}
 	for next := range r.successors(p.state) {
@@ -202,7 +203,8 @@ func (r *run) recreate(s state, g int) path {
 	if len(p.moves) == 0 || p.old[g] > 0 {
 		return path{}
 	}
-	if p = p.then(r.advance(p.state, g)); !r.changed(p.state, g) {
+	p = p.then(r.advance(p.state, g))
+	if !r.changed(p.state, g) {
 		return path{}
 	}
 	return p

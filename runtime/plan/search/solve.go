@@ -104,7 +104,8 @@ func (v *solver) withFewerStops(best *run) *run {
 		}
 		r := v.newRun(best.lines(), nil)
 		copy(r.rolling, best.rolling)
-		if r.rolling[g] = true; v.try(r) == Found {
+		r.rolling[g] = true
+		if v.try(r) == Found {
 			best = r
 		}
 	}

@@ -55,7 +55,8 @@ func newSpace(p *Problem, lines []int) *space {
 	counted := map[rollout.Subject][]int{}
 	for g, group := range p.Groups {
 		for k, m := range slices.Concat(group.Before, group.After) {
-			x.group[m], x.after[m] = g, k >= len(group.Before)
+			x.after[m] = k >= len(group.Before)
+			x.group[m] = g
 			x.size += len(p.Members[m].Needs) + len(p.Members[m].Subjects)
 			for _, s := range p.Members[m].Subjects {
 				counted[s] = append(counted[s], m)
@@ -179,7 +180,8 @@ func (x *space) resolved(s state, m int) bool {
 // hosted reports whether a member has its parent. A parent in another group must run in all units.
 func (x *space) hosted(s state, m int) bool {
 	if parent := x.Members[m].Parent; len(parent) > 0 {
-		n, g := 0, x.group[parent[0]]
+		n := 0
+		g := x.group[parent[0]]
 		for _, p := range parent {
 			if s.up[p] {
 				n += x.span(s, p).len()
@@ -200,11 +202,13 @@ func (x *space) raise(s state, preferred []int) (starts []Action) {
 		if s.up[m] || x.span(s, m).len() == 0 || !x.mayRun(s, m) {
 			return false
 		}
-		s.up[m], starts = true, append(starts, Action{m, x.span(s, m)})
+		starts = append(starts, Action{m, x.span(s, m)})
+		s.up[m] = true
 		return true
 	}
 	for more := true; more; {
-		if more = slices.ContainsFunc(preferred, try); more {
+		more = slices.ContainsFunc(preferred, try)
+		if more {
 			continue
 		}
 		for m := range s.up {
@@ -228,7 +232,9 @@ func (x *space) lower(from, s state) (stops []Action, byLine bool) {
 				lost = !x.hosted(s, m) && x.hosted(from, m)
 			}
 			if lost || !x.served(s, x.guards[m]) && x.served(from, x.guards[m]) {
-				s.up[m], more, byLine = false, true, byLine || !lost
+				s.up[m] = false
+				more = true
+				byLine = byLine || !lost
 				stops = append(stops, Action{m, x.span(s, m)})
 			}
 		}

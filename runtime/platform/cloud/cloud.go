@@ -81,7 +81,9 @@ func open(d platform.Deployment, clouds Handlers) *provider {
 			all[name] = clouds[name]()
 		case name == docker.Name:
 			beside := d
-			beside.Target, beside.Reached = p, true // its agents come to the port of the manager
+			// its agents come to the port of the manager
+			beside.Target = p
+			beside.Reached = true
 			c.containers = container.Open(beside)
 			all[name] = c.containers.Handler()
 		}

@@ -30,7 +30,8 @@ func connect(ctx context.Context, p platform.Provider, m platform.Manager) (_ pl
 	c := &connection{provider: p.(*provider), manager: m}
 	c.provider.machines.settings = c.settings
 	if slices.ContainsFunc(c.provider.Targets(), c.provider.joins) {
-		if c.port, err = join.Connect(ctx, p, m); err != nil {
+		c.port, err = join.Connect(ctx, p, m)
+		if err != nil {
 			return nil, err
 		}
 	}
@@ -39,7 +40,8 @@ func connect(ctx context.Context, p platform.Provider, m platform.Manager) (_ pl
 		maps.DeleteFunc(all, func(_ target.Key, m manager.Machine) bool { return c.provider.joins(c.targetOf(m)) })
 		return all
 	}
-	if c.tunnels, err = ssh.Connect(ctx, p, m); err != nil && c.port != nil {
+	c.tunnels, err = ssh.Connect(ctx, p, m)
+	if err != nil && c.port != nil {
 		c.port.Close()
 	}
 	return c, err

@@ -60,7 +60,8 @@ func sample(t *testing.T, name string) *model.Application {
 
 func TestBudget(t *testing.T) {
 	t.Parallel()
-	dir, app := t.TempDir(), sample(t, "hello")
+	dir := t.TempDir()
+	app := sample(t, "hello")
 	file := filepath.Join(dir, ".roboconf", "prices", "sky.properties")
 	for _, tt := range []struct {
 		prices           string

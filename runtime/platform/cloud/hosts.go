@@ -23,7 +23,8 @@ func (c *provider) hostOf(ctx context.Context, s target.Spec) (host target.Spec,
 	if !target.OverSSH(s.Properties) {
 		return s, i18n.Errorf("connect to %s: %w", s.Key.Scope, errJoins)
 	}
-	if s.Properties, err = c.Secrets.Resolve(s.Properties); err != nil {
+	s.Properties, err = c.Secrets.Resolve(s.Properties)
+	if err != nil {
 		return s, err
 	}
 	return c.machines.locate(ctx, s)
@@ -40,6 +41,7 @@ func (c *provider) Shell(ctx context.Context, m platform.Machine, t platform.Ter
 	if err != nil {
 		return 0, err
 	}
-	m.ID, m.Properties = host.ID, host.Properties
+	m.ID = host.ID
+	m.Properties = host.Properties
 	return c.hosts.Shell(ctx, m, t, command)
 }

@@ -191,7 +191,8 @@ func (i *inspection) checkOutsiders(publicMembers bool) {
 
 // describeManager says what holds while the manager is away.
 func (i *inspection) describeManager(ctx context.Context) {
-	p, address := i.Inspection.Properties, i.Target[target.ManagerAddress]
+	p := i.Inspection.Properties
+	address := i.Target[target.ManagerAddress]
 	if !target.OverSSH(p) {
 		i.notes = append(i.notes, foreignAddress(ctx, address)...)
 		if !i.EndOf(p).IsZero() {

@@ -30,7 +30,10 @@ func (*sky) Describe() target.Description {
 	return target.Description{UserData: 16384, AfterPowerOff: "terminate"}
 }
 
-func (s *sky) Probe(context.Context, map[string]string) error { s.probes++; return s.probe }
+func (s *sky) Probe(context.Context, map[string]string) error {
+	s.probes++
+	return s.probe
+}
 
 func (s *sky) Usages(context.Context, map[string]string) ([]target.Usage, error) {
 	return nil, s.quotas

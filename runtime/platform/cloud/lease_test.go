@@ -22,8 +22,10 @@ func labelledAs(domain, environment string, began time.Time) target.Machine {
 // Of two deployments of an environment, the same one may create machines, whichever asks.
 func TestRivals(t *testing.T) {
 	t.Parallel()
-	early, late := labelledAs("early", "staging", morning), labelledAs("late", "staging", morning.Add(time.Hour))
-	elsewhere, unmarked := labelledAs("other", "production", morning), labelledAs("old", "", time.Time{})
+	early := labelledAs("early", "staging", morning)
+	late := labelledAs("late", "staging", morning.Add(time.Hour))
+	elsewhere := labelledAs("other", "production", morning)
+	unmarked := labelledAs("old", "", time.Time{})
 	ends := early
 	ends.Phase = target.Deleting
 	for _, tt := range []struct {

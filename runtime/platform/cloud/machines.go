@@ -56,7 +56,8 @@ func (h *machines) note(key target.Key, change func(*sighting)) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	s := h.seen[key]
-	if change(&s); s == (sighting{}) {
+	change(&s)
+	if s == (sighting{}) {
 		delete(h.seen, key)
 	} else {
 		h.seen[key] = s
@@ -80,7 +81,8 @@ func (h *machines) inCloud(ctx context.Context, s target.Spec) (target.Machine, 
 	m, err := h.Mux.Observe(ctx, s)
 	if err == nil {
 		h.note(s.Key, func(seen *sighting) {
-			if seen.Machine = m; m.Phase == target.Absent {
+			seen.Machine = m
+			if m.Phase == target.Absent {
 				*seen = sighting{}
 			} else if m.Phase == target.Stopped {
 				seen.stopped = time.Now()
@@ -101,7 +103,8 @@ func (h *machines) Observe(ctx context.Context, s target.Spec) (target.Machine, 
 	}
 	host, err := h.host(s, m)
 	if errors.Is(err, errNotConnected) {
-		m.Phase, m.Waiting = target.Creating, h.last(s.Key).waiting
+		m.Waiting = h.last(s.Key).waiting
+		m.Phase = target.Creating
 		return m, nil
 	}
 	if err != nil {
@@ -111,9 +114,12 @@ func (h *machines) Observe(ctx context.Context, s target.Spec) (target.Machine, 
 	case err != nil: // its tunnel reports the reason
 		m.Waiting = waitingForSSH(s.Properties, m.Address, err)
 	case on.Phase == target.Stopped:
-		m.Phase, m.Reason, m.Waiting = on.Phase, on.Reason, "starting its agent"
+		m.Phase = on.Phase
+		m.Reason = on.Reason
+		m.Waiting = "starting its agent"
 	case on.Phase != target.Running:
-		m.Phase, m.Waiting = target.Creating, "copying the agent"
+		m.Phase = target.Creating
+		m.Waiting = "copying the agent"
 	}
 	return m, nil
 }
@@ -124,7 +130,8 @@ func (h *machines) Advance(ctx context.Context, s target.Spec, seen target.Machi
 		return h.Mux.Advance(ctx, s, seen)
 	}
 	m, end := h.last(s.Key).Machine, h.end(s.Properties)
-	if s.EndsItself = !end.IsZero(); s.EndsItself && m.Phase == target.Stopped && !time.Now().Before(end) {
+	s.EndsItself = !end.IsZero()
+	if s.EndsItself && m.Phase == target.Stopped && !time.Now().Before(end) {
 		return false, 0, &target.Error{
 			Op:    i18n.Key("start the machine"),
 			Scope: s.Key.Scope,
@@ -265,8 +272,11 @@ func (h *machines) host(s target.Spec, m target.Machine) (target.Spec, error) {
 func (h *machines) hostSpec(s target.Spec, m target.Machine, hostKey string) target.Spec {
 	p := maps.Clone(s.Properties)
 	maps.DeleteFunc(p, func(key, _ string) bool { return !isAgentKey(key) })
-	p["handler"], p["embedded.ip"] = "embedded", login+"@"+m.Address+":22" // whatever ~/.ssh/config says
-	p["scp.keyfile"], p["hostkey."+m.Address] = h.keys.file(), hostKey
+	// whatever ~/.ssh/config says
+	p["handler"] = "embedded"
+	p["embedded.ip"] = login + "@" + m.Address + ":22"
+	p["scp.keyfile"] = h.keys.file()
+	p["hostkey."+m.Address] = hostKey
 	p[target.PortsKey] = ssh.AllPorts
 	if s.Properties[target.AddressKey] == target.AddressPublic {
 		p["embedded.address."+m.Address] = m.Address

@@ -44,7 +44,8 @@ func (g *guest) login(p map[string]string, do func()) error {
 		return &target.Error{Class: target.Credentials, Err: errors.New("it has another key")}
 	}
 	do()
-	if g.left--; g.left == -1 {
+	g.left--
+	if g.left == -1 {
 		return errKilled
 	}
 	return nil
@@ -57,7 +58,8 @@ func (g *guest) Run(_ context.Context, p map[string]string, _ string, arguments 
 			return
 		}
 		if arguments[1] == g.first {
-			g.first, g.replaced = "", true
+			g.first = ""
+			g.replaced = true
 		}
 		g.timer = arguments[3]
 	})
@@ -74,7 +76,8 @@ func (g *guest) Create(_ context.Context, s target.Spec) (target.Machine, error)
 		if !g.replaced {
 			s.UserData = "sent while others know a host key"
 		}
-		g.agent, g.settings = target.Creating, append(g.settings, s.UserData)
+		g.agent = target.Creating
+		g.settings = append(g.settings, s.UserData)
 	})
 }
 
@@ -181,7 +184,11 @@ func TestTheFirstHostKeyIsNotTrustedAgain(t *testing.T) {
 	if _, err := p.up(t); err != nil {
 		t.Fatal(err)
 	}
-	p.own, p.replaced, p.agent, p.settings = "", false, target.Absent, nil // another host answers at its address
+	// another host answers at its address
+	p.own = ""
+	p.replaced = false
+	p.agent = target.Absent
+	p.settings = nil
 	if _, err := p.up(t); target.ClassOf(err) != target.Credentials || p.settings != nil {
 		t.Errorf("it got %q: %v", p.settings, err)
 	}
@@ -189,7 +196,8 @@ func TestTheFirstHostKeyIsNotTrustedAgain(t *testing.T) {
 
 func TestAFirewallThatKeepsTheManagerOutIsNamed(t *testing.T) {
 	p := newPromotion(t)
-	p.reachable, p.spec.Properties[target.AllowKey] = p.reachable.Add(time.Hour), "203.0.113.7"
+	p.reachable = p.reachable.Add(time.Hour)
+	p.spec.Properties[target.AllowKey] = "203.0.113.7"
 	if _, err := p.up(t); err == nil || !strings.Contains(err.Error(), "which is only open to 203.0.113.7") {
 		t.Errorf("the error is %v", err)
 	}
@@ -202,7 +210,8 @@ func TestAMachineThatPoweredOffAtItsEnd(t *testing.T) {
 		t.Fatal(err)
 	}
 	p.infra.Kill(p.spec.Key, target.Stopped, "it powered off")
-	p.end, p.agent = time.Now().Add(-time.Hour), target.Stopped
+	p.end = time.Now().Add(-time.Hour)
+	p.agent = target.Stopped
 	if _, err := p.up(t); !errors.Is(err, errEnded) || p.infra.Machines()[0].Phase != target.Stopped {
 		t.Errorf("it is %s: %v", p.infra.Machines()[0].Phase, err)
 	}

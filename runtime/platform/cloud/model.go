@@ -48,7 +48,8 @@ func (c *provider) AgentSettings(ctx context.Context, s target.Spec) (string, er
 		return "", nil
 	}
 	var err error
-	if s.Properties, err = c.Secrets.Resolve(s.Properties); err != nil {
+	s.Properties, err = c.Secrets.Resolve(s.Properties)
+	if err != nil {
 		return "", err
 	}
 	return c.agentSettings(ctx, s)

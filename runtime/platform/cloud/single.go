@@ -31,7 +31,8 @@ func (a Access) Boot(s *target.Spec, source string, others []string, end time.Ti
 	if err != nil {
 		return "", err
 	}
-	s.PublicKey, keys.manager = keys.manager, strings.Join(append([]string{keys.manager}, others...), "\n")
+	s.PublicKey = keys.manager
+	keys.manager = strings.Join(append([]string{keys.manager}, others...), "\n")
 	s.UserData, err = firstBoot(source, s.Properties, keys, end)
 	return keys.hostPublic, err
 }
@@ -76,7 +77,8 @@ func SampleBoot(source string, properties map[string]string) (string, error) {
 func ExpensesOfOne(
 	ctx context.Context, h target.Mux, source string, properties map[string]string, limit string, isNew bool,
 ) (*api.Expenses, error) {
-	e, parts := &api.Expenses{}, h.Parts(properties)
+	e := &api.Expenses{}
+	parts := h.Parts(properties)
 	prices, err := pricesFor(e.Bill, source, platform.HandlerOf(properties))
 	if err != nil {
 		return nil, err
@@ -86,7 +88,8 @@ func ExpensesOfOne(
 			parts = sized
 		}
 	}
-	if e.Bill.Add(prices, parts); !isNew {
+	e.Bill.Add(prices, parts)
+	if !isNew {
 		return e, budget(e, limit, 0)
 	}
 	usages, err := h.Usages(ctx, properties)

@@ -64,7 +64,8 @@ func (s agentStore) hold(key target.Key) (err error) {
 // prune removes the earlier agents that none of the machines holds.
 func (s agentStore) prune(machines []target.Key) error {
 	files, err := os.ReadDir(s.dir)
-	exists, needed := map[string]bool{}, map[string]bool{}
+	exists := map[string]bool{}
+	needed := map[string]bool{}
 	for _, key := range machines {
 		exists[key.Token()] = true
 	}
@@ -98,7 +99,8 @@ func connect(_ context.Context, from platform.Provider, m platform.Manager) (pla
 	if err != nil {
 		return nil, err
 	}
-	if p.agents, err = openAgents(filepath.Join(m.Dir, "agents"), programs()); err != nil {
+	p.agents, err = openAgents(filepath.Join(m.Dir, "agents"), programs())
+	if err != nil {
 		return nil, err
 	}
 	m.Target = map[string]string{target.ManagerAddress: p.managerAddress()}
@@ -117,7 +119,10 @@ func connect(_ context.Context, from platform.Provider, m platform.Manager) (pla
 		case <-closed:
 		}
 	})
-	return connection{port, p.agents, sync.OnceFunc(func() { close(closed); pruning.Wait() })}, nil
+	return connection{port, p.agents, sync.OnceFunc(func() {
+		close(closed)
+		pruning.Wait()
+	})}, nil
 }
 
 func (c connection) Route(key target.Key, to bus.Settings) (bus.Settings, error) {

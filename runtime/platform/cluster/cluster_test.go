@@ -36,7 +36,8 @@ func (e *spy) Review(_ context.Context, machines []target.Spec) (cluster.Review,
 }
 
 func (e *spy) Facts(ctx context.Context, _ target.Spec) (cluster.Facts, error) {
-	if e.asked++; e.node == "" {
+	e.asked++
+	if e.node == "" {
 		<-ctx.Done()
 		return cluster.Facts{}, ctx.Err()
 	}
@@ -140,7 +141,8 @@ func TestEndpointsFollowTheMachineAndOutlastTheEngine(t *testing.T) {
 }
 
 func TestAnAgentStaysWhileAMachineNamesIt(t *testing.T) {
-	dir, key := t.TempDir(), target.Key{App: "shop", Scope: "/web", Gen: 1}
+	dir := t.TempDir()
+	key := target.Key{App: "shop", Scope: "/web", Gen: 1}
 	old, err := openAgents(dir, map[string][]byte{"amd64": []byte("old")})
 	next, failed := openAgents(dir, map[string][]byte{"amd64": []byte("next")})
 	if err := errors.Join(err, failed, old.hold(key), next.prune([]target.Key{key})); err != nil {
@@ -173,7 +175,8 @@ func (e lagging) Facts(ctx context.Context, s target.Spec) (cluster.Facts, error
 func TestEndpointsOfAMachineWhoseAgentWasFasterThanTheEngine(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p, e := open(properties{})
-		e.node, p.engine = "one", lagging{e, time.Now().Add(time.Second)}
+		e.node = "one"
+		p.engine = lagging{e, time.Now().Add(time.Second)}
 		st := manager.Status{Path: "/web", MachineID: "1", Address: "10.0.0.2", Since: time.Now()}
 		if _, got, _ := p.Locate("shop", st, true); len(got) != 1 {
 			t.Errorf("the endpoints are %q", got)

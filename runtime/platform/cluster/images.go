@@ -34,7 +34,8 @@ func pushedImage(own, described map[string]string) (name string, image docker.Im
 	if own[registryKey] == "" || own[cluster.ImageKey] != "" || runsImage(described) {
 		return "", image
 	}
-	if image = docker.ImageOf(platform.ModelKeys(described)); image.On == nil {
+	image = docker.ImageOf(platform.ModelKeys(described))
+	if image.On == nil {
 		return "", image
 	}
 	return inRegistry(own, image.Tag), image

@@ -41,7 +41,8 @@ func (p *provider) factsOf(ctx context.Context, app string, st manager.Status) (
 		return facts
 	}
 	facts = api.MachineFacts{Kind: seen.Kind, Image: seen.Image, Memory: seen.Memory}
-	facts.Node, facts.Access = seen.Node, seen.Access
+	facts.Node = seen.Node
+	facts.Access = seen.Access
 	for _, e := range seen.Endpoints {
 		facts.Endpoints = append(facts.Endpoints, api.EndpointAt(e.Host, e.Port, e.Machine, e.Protocol))
 	}
@@ -68,7 +69,8 @@ type location struct {
 
 // Locate implements platform.Locator. While the engine is away, it returns the last answer.
 func (p *provider) Locate(app string, st manager.Status, hasPorts bool) (string, []string, i18n.Text) {
-	c, key := &p.locations, target.Key{App: app, Scope: st.Path}
+	c := &p.locations
+	key := target.Key{App: app, Scope: st.Path}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	last := c.known[key]
@@ -82,11 +84,14 @@ func (p *provider) Locate(app string, st manager.Status, hasPorts bool) (string,
 	ctx, cancel := context.WithTimeout(context.Background(), factsTimeout)
 	defer cancel()
 	if facts := p.placedFacts(ctx, app, st, hasPorts); facts.Kind != "" {
-		last.node, last.endpoints, last.access = facts.Node, facts.Endpoints, facts.Access
+		last.node = facts.Node
+		last.endpoints = facts.Endpoints
+		last.access = facts.Access
 	} else if ctx.Err() != nil {
 		c.away = time.Now()
 	}
-	if last.read = time.Now(); c.known == nil {
+	last.read = time.Now()
+	if c.known == nil {
 		c.known = map[target.Key]location{}
 	}
 	c.known[key] = last

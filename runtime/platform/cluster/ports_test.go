@@ -23,7 +23,8 @@ func TestOnlyAllowedPortsReachTheEngine(t *testing.T) {
 		{"wbe, 6379:6379", "", 5, 1},
 	} {
 		p, _ := open(properties{targetkeys.ClusterPorts: c.allowed})
-		got, notes := p.Properties(m, nil)[target.PortsKey], closedPorts(m.Path, p.Target, m.Properties)
+		got := p.Properties(m, nil)[target.PortsKey]
+		notes := closedPorts(m.Path, p.Target, m.Properties)
 		if blockers := p.portRefusals(); got != c.want || len(notes) != c.notes || len(blockers) != c.blockers {
 			t.Errorf("%q: %q, %q, %q", c.allowed, got, notes, blockers)
 		}

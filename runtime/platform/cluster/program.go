@@ -35,7 +35,8 @@ func runsImage(described map[string]string) bool { return described[model.Docker
 
 // IsBuilt reports whether it runs one that was built. Package build names those by their ids.
 func IsBuilt(described map[string]string) bool {
-	name, id := described[model.DockerImage], strings.TrimPrefix(described[model.DockerImageID], "sha256:")
+	name := described[model.DockerImage]
+	id := strings.TrimPrefix(described[model.DockerImageID], "sha256:")
 	return runsImage(described) && strings.HasPrefix(name, "roboconf/") &&
 		strings.HasSuffix(name, fmt.Sprintf("-%.12s", id))
 }
@@ -69,8 +70,8 @@ func addNames(all, described map[string]string, machine string) {
 func addProgram(all, described map[string]string) {
 	all[cluster.ProgramImageKey] = described[model.DockerImage]
 	if IsBuilt(described) && all[registryKey] != "" {
-		all[cluster.ProgramImageKey], all[cluster.ProgramBuiltKey] = inRegistry(all, described[model.DockerImage]),
-			"true"
+		all[cluster.ProgramImageKey] = inRegistry(all, described[model.DockerImage])
+		all[cluster.ProgramBuiltKey] = "true"
 	}
 	volumes := targetkeys.Items(all[target.VolumesKey])
 	for _, v := range image.Mounts(described) {
@@ -159,7 +160,8 @@ func volumeRefusals(described map[string]string, users map[string][]string) (lis
 	own := targetkeys.VolumesOf(map[string]string{target.VolumesKey: described[model.DockerVolumes]})
 	for _, v := range image.Mounts(described) {
 		_, _, invalid := targetkeys.ParseVolume(v.Source + ":" + v.Target)
-		machines, why := slices.Compact(slices.Clone(users[v.Source])), i18n.Text("")
+		machines := slices.Compact(slices.Clone(users[v.Source]))
+		why := i18n.Text("")
 		switch {
 		case v.Kind == image.Bind:
 			why = i18n.Textf("mounts %s, which the nodes of a cluster do not have; for files of the project, "+

@@ -20,7 +20,8 @@ import (
 func (p *provider) Review(ctx context.Context, q platform.Review) (lines []planline.Line, blockers []i18n.Text) {
 	var specs []target.Spec
 	var installing, pushed, volatile, unused, closed []string
-	if blockers = p.refusals(q.Template); blockers != nil { // the engine would report what follows from them
+	blockers = p.refusals(q.Template)
+	if blockers != nil { // the engine would report what follows from them
 		return nil, blockers
 	}
 	for m := range platform.ModelMachines(q.Template) {
@@ -35,7 +36,8 @@ func (p *provider) Review(ctx context.Context, q platform.Review) (lines []planl
 		}
 		described := p.SharedProperties(platform.ModelProperties(q.Template.App.Graph, q.Template.Targets, m.Component))
 		maps.Copy(described, m.Properties)
-		if m.Properties = described; len(q.Template.Images) > 0 {
+		m.Properties = described
+		if len(q.Template.Images) > 0 {
 			described[modelPeers] = ""
 		}
 		properties := p.Properties(m, nil)

@@ -36,7 +36,8 @@ func CheckEngine(e Engine, err error) api.Requirement {
 	n := api.Requirement{Name: "container engine"}
 	switch {
 	case errors.Is(err, docker.ErrPermission):
-		n.Problem, n.Fix = i18n.FromError(err), "add yourself to the group of the socket, then log in again"
+		n.Problem = i18n.FromError(err)
+		n.Fix = "add yourself to the group of the socket, then log in again"
 	case err != nil:
 		n.Problem = i18n.FromError(err)
 		n.Fix = "install and start Docker or Podman, or set DOCKER_HOST; otherwise, machines are processes"

@@ -116,10 +116,13 @@ func (p *Provider) Prepare(ctx context.Context) (n platform.Network, err error) 
 	if err != nil {
 		return n, err
 	}
-	p.network, p.gateway = shared.Name, shared.Gateway
+	p.network = shared.Name
+	p.gateway = shared.Gateway
 	agent, processor, _ := p.findAgent(ctx, e) // the plan reports that; machines that exist need none
 	n.Apart, err = e.Apart(ctx, shared)
-	if p.processor, p.apart = processor, n.Apart != ""; !p.apart && err == nil {
+	p.processor = processor
+	p.apart = n.Apart != ""
+	if !p.apart && err == nil {
 		n.Apart = p.probe(ctx, e, agent)
 	}
 	if n.Apart == "" && err == nil {
@@ -181,7 +184,9 @@ func (p *Provider) Properties(m manager.Machine, agent []string) map[string]stri
 	for name, value := range platform.Variables(m.Properties, p.deployment.Recipes) {
 		all[platform.VariablePrefix+name] = value
 	}
-	all["handler"], all["docker.network"], all["docker.recipes"] = docker.Name, p.network, p.deployment.Recipes
+	all["handler"] = docker.Name
+	all["docker.network"] = p.network
+	all["docker.recipes"] = p.deployment.Recipes
 	agent = p.agentFor(agent, all[model.DockerImageID] != "")
 	all["docker.agent"], all["docker.agent.args"] = platform.SplitAgent(agent)
 	return all
@@ -234,7 +239,8 @@ func (p *Provider) RemoveVolume(ctx context.Context, name string) error {
 
 // FollowLog implements platform.LogReader. The engine stops when the machine does, so it is asked again.
 func (p *Provider) FollowLog(ctx context.Context, app string, st manager.Status, take func(...api.AgentLine)) {
-	spec, last := target.Spec{Key: p.deployment.Key(app, st), ID: st.MachineID}, time.Time{}
+	spec := target.Spec{Key: p.deployment.Key(app, st), ID: st.MachineID}
+	last := time.Time{}
 	for {
 		_ = p.machines.FollowLog(ctx, spec, last, func(l docker.LogLine) { // without the engine there is no log
 			last = l.Time

@@ -46,7 +46,8 @@ func checkProperties(t *template.Template) (err error) {
 	for m := range platform.Machines(t.App) {
 		properties, where := platform.Described(t.App.Graph, m, t.Targets)
 		for _, f := range new(docker.Handler).Check(properties) {
-			text, value := fmt.Sprintf("%s: %s %s", where(f.Key), f.Key, f.Text), properties[f.Key]
+			text := fmt.Sprintf("%s: %s %s", where(f.Key), f.Key, f.Text)
+			value := properties[f.Key]
 			later := len(secret.References(value)) > 0 || strings.Contains(value, "{{") // known when it is created
 			if f.Severe && !later && !told[text] {
 				told[text] = true
@@ -95,7 +96,8 @@ func (p *Provider) MissingFor(
 
 // Uses implements platform.HostUser. Variables are resolved only if recipes really run.
 func (p *Provider) Uses(properties map[string]string, where func(key string) string) []trust.Use {
-	list, mounted := ImageUses(properties, where), platform.HostPaths(properties)
+	list := ImageUses(properties, where)
+	mounted := platform.HostPaths(properties)
 	for key, value := range properties {
 		if p.deployment.Recipes != platform.Run && strings.HasPrefix(key, platform.VariablePrefix) {
 			continue

@@ -20,10 +20,12 @@ const pushTime = time.Hour
 func (p *Provider) OfferImage(ctx context.Context, q api.ImageOffer) (need api.ImageNeed, err error) {
 	err = withEngine(ctx, p.engines, func(e *docker.Engine) error {
 		there, err := e.Hold(ctx, p.deployment.Domain, q.Image)
-		if need.Missing = !there; there || err != nil {
+		need.Missing = !there
+		if there || err != nil {
 			return err
 		}
-		if need.Processor, err = e.Processor(ctx); err == nil && len(q.Layers) > 0 {
+		need.Processor, err = e.Processor(ctx)
+		if err == nil && len(q.Layers) > 0 {
 			need.Shared, err = e.SharedLayers(ctx, q.Layers)
 		}
 		return err

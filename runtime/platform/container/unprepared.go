@@ -14,7 +14,8 @@ import (
 // server is its address; "" if it has none yet.
 func Unprepared(server string) platform.Platform {
 	p := Platform()
-	p.FindEngine, p.Open = nil, func(d platform.Deployment) platform.Provider {
+	p.FindEngine = nil
+	p.Open = func(d platform.Deployment) platform.Provider {
 		provider := Open(d)
 		return unprepared{provider, provider, d, server}
 	}

@@ -28,7 +28,9 @@ func templateOf(t *testing.T, services string) *template.Template {
 	lock := template.Lock{Components: map[string]template.Locked{}}
 	for service := range strings.SplitSeq(services, ";") {
 		words := strings.Fields(service)
-		name, imports, recipe := words[0], "", "image = other"
+		name := words[0]
+		imports := ""
+		recipe := "image = other"
 		if len(words) > 2 {
 			imports = "imports: " + words[2] + ".*;"
 		}
@@ -42,7 +44,8 @@ func templateOf(t *testing.T, services string) *template.Template {
 			name, strings.ToLower(name))
 		lock.Components[name] = template.Locked{Properties: map[string]string{model.DockerPorts: words[1]}}
 	}
-	dir, tree := t.TempDir(), fstest.MapFS{}
+	dir := t.TempDir()
+	tree := fstest.MapFS{}
 	for name, text := range files {
 		tree[name] = &fstest.MapFile{Data: []byte(text)}
 	}
@@ -162,7 +165,9 @@ func TestMachinesLeaveTheRoutesBeforeTheirStop(t *testing.T) {
 				{Path: "/b/it", State: lifecycle.Starting, Weight: new(5)},
 			},
 		}
-		r, site, backends := &Router{}, &recordingSite{}, func() []Backend { return Backends(app) }
+		r := &Router{}
+		site := &recordingSite{}
+		backends := func() []Backend { return Backends(app) }
 		_ = r.Update(t.Context(), site, backends)
 		_ = r.Withdraw(t.Context(), site, backends, "/db/it")
 		app.Statuses[3].State = started

@@ -69,7 +69,8 @@ var (
 // DevelopmentNotes warns of what a Compose file had for development.
 func DevelopmentNotes(t *template.Template, environment string) (lines []planline.Line) {
 	for _, component := range t.UsedImages() {
-		spec, configured := t.Images[component], t.App.Graph.Policy(component).Variables.Values()
+		spec := t.Images[component]
+		configured := t.App.Graph.Policy(component).Variables.Values()
 		lines = append(lines, debugNotes(component, environment, t.Lock.Components[component].Debug, configured)...)
 		variables := spec.Family(image.KeyEnv)
 		for _, name := range slices.Sorted(maps.Keys(variables)) {

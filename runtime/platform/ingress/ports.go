@@ -66,7 +66,8 @@ func (s Settings) isPublic(p model.PublishedPort) bool { return slices.Contains(
 // fit, and leaves the low ports to the server.
 func private(p model.PublishedPort) model.PublishedPort {
 	const firstUnprivileged, shift, others = 1024, 8000, 99
-	if p.Address = (netip.Addr{}); p.Host == 0 {
+	p.Address = (netip.Addr{})
+	if p.Host == 0 {
 		return p
 	}
 	if p.Host < firstUnprivileged {
@@ -131,7 +132,8 @@ func (s Settings) Apply(t *template.Template) (*template.Template, error) {
 // Confine changes the properties with which a container is created. It closes the ports that Apply has not seen, such
 // as those of a machine that a command adds, and says whose X-Forwarded-* headers count.
 func (s Settings) Confine(properties map[string]string, gateway netip.Addr) {
-	ports, open := parsePorts(properties[model.DockerPorts]), false
+	ports := parsePorts(properties[model.DockerPorts])
+	open := false
 	for k, p := range ports {
 		if p.Address == netip.IPv4Unspecified() && p.Host != 0 && p.HostLast == 0 && s.isPublic(p) {
 			open = true
@@ -161,7 +163,8 @@ var (
 // AllowNames returns a template whose lists of allowed hosts for the lab also have the names of the server. A variable
 // of the environment wins.
 func (s Settings) AllowNames(t *template.Template, server string) *template.Template {
-	names, variables := s.Names, config.Variables{}
+	names := s.Names
+	variables := config.Variables{}
 	if names == nil {
 		names = []string{server}
 	}

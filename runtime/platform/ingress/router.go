@@ -60,7 +60,8 @@ func (r *Router) Update(ctx context.Context, site Site, backends func() []Backen
 	ctx, cancel := context.WithTimeout(ctx, routeTimeout)
 	defer cancel()
 	err := site.Route(ctx, ready)
-	r.routed, r.known = ready, err == nil
+	r.routed = ready
+	r.known = err == nil
 	return err
 }
 
@@ -71,7 +72,8 @@ func (r *Router) Withdraw(ctx context.Context, site Site, backends func() []Back
 	if at < 0 {
 		return r.awaitDependency(ctx, site, backends, path)
 	}
-	leaving, limit := all[at], lastDrainTime
+	leaving := all[at]
+	limit := lastDrainTime
 	if slices.ContainsFunc(all, func(b Backend) bool { return b.Ready && b.Machine != leaving.Machine }) {
 		limit = drainTime
 	}

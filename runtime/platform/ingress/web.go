@@ -94,7 +94,8 @@ func (s Settings) chooseWeb(t *template.Template, machines []machine) (candidate
 	case "":
 		list, sure = s.likely(t, machines)
 	default:
-		if list = named(s.Web, machines); len(list) == 0 {
+		list = named(s.Web, machines)
+		if len(list) == 0 {
 			return candidate{}, i18n.Errorf("web = %s fits no published port of the model; write web = MACHINE:PORT",
 				s.Web)
 		}

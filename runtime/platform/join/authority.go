@@ -70,7 +70,9 @@ func newAuthority() ([]byte, error) {
 		return nil, err
 	}
 	about := certificate("Roboconf manager", lasting)
-	about.IsCA, about.BasicConstraintsValid, about.KeyUsage = true, true, x509.KeyUsageCertSign
+	about.IsCA = true
+	about.BasicConstraintsValid = true
+	about.KeyUsage = x509.KeyUsageCertSign
 	cert, err := x509.CreateCertificate(rand.Reader, about, about, key.Public(), key)
 	if err != nil {
 		return nil, err
@@ -99,7 +101,8 @@ func (a *authority) server(host string) (tls.Certificate, error) {
 		return tls.Certificate{}, err
 	}
 	about := certificate(host, lasting)
-	about.KeyUsage, about.ExtKeyUsage = x509.KeyUsageDigitalSignature, []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}
+	about.KeyUsage = x509.KeyUsageDigitalSignature
+	about.ExtKeyUsage = []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}
 	about.DNSNames = []string{"*" + machines}
 	if ip := net.ParseIP(host); ip != nil {
 		about.IPAddresses = []net.IP{ip}

@@ -58,14 +58,22 @@ func ConnectContainers(p platform.Provider, m platform.Manager, plain fs.FS) (pl
 	}
 	with := Config{Plain: plain, Agents: func() map[string][]byte { return nil }}
 	if plain == nil {
-		if with.Agents, err = Agents(m); err != nil {
+		with.Agents, err = Agents(m)
+		if err != nil {
 			return nil, err
 		}
 	}
 	c := &connection{manager: m, provider: p}
-	with.Dir, with.Listen, with.Address, with.Log = filepath.Join(m.Dir, "join"), ":"+port, address, m.Log
-	with.Settings, with.Dial, with.Awaits, with.Report = c.settings, c.dial, c.awaits, c.report
-	if c.server, err = Start(with); err != nil {
+	with.Dir = filepath.Join(m.Dir, "join")
+	with.Listen = ":" + port
+	with.Address = address
+	with.Log = m.Log
+	with.Settings = c.settings
+	with.Dial = c.dial
+	with.Awaits = c.awaits
+	with.Report = c.report
+	c.server, err = Start(with)
+	if err != nil {
 		return nil, err
 	}
 	return c, nil
@@ -158,7 +166,8 @@ func (c *connection) settings(ctx context.Context, token string) (string, error)
 		return "", err
 	}
 	settings, err := c.manager.Settings(ctx, key)
-	h, p := c.provider.Handler(), c.provider.Properties(m, c.manager.Agent)
+	h := c.provider.Handler()
+	p := c.provider.Properties(m, c.manager.Agent)
 	if configurer, is := c.provider.(Configurer); is && err == nil {
 		var more string
 		more, err = configurer.AgentSettings(ctx, target.Spec{
@@ -189,9 +198,11 @@ func (c *connection) settings(ctx context.Context, token string) (string, error)
 // BootOf returns how the machines of a target boot (TG-165). With plain, an agent in their image reads the
 // user data itself.
 func BootOf(source string, p map[string]string) (b Boot, plain bool, err error) {
-	format, install := strings.ToLower(p[target.UserDataFormat]), strings.ToLower(p[target.AgentInstall])
+	format := strings.ToLower(p[target.UserDataFormat])
+	install := strings.ToLower(p[target.AgentInstall])
 	extra := p[target.UserDataExtra]
-	b.InImage, plain = install == "image", targetkeys.AgentReadsUserData(p)
+	b.InImage = install == "image"
+	plain = targetkeys.AgentReadsUserData(p)
 	switch conflicts := targetkeys.BootMistakes(p); {
 	case !slices.Contains([]string{"", "cloud-config", "properties", "multipart"}, format):
 		err = i18n.Errorf("%s must be cloud-config, properties or multipart, not %q", target.UserDataFormat, format)

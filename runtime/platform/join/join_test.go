@@ -180,7 +180,8 @@ func TestTokenHoldsWhileTheManagerWaits(t *testing.T) {
 }
 
 func TestRefusalsAreReported(t *testing.T) {
-	reports, failures := make(chan string, 1), make(chan error, 1)
+	reports := make(chan string, 1)
+	failures := make(chan error, 1)
 	s := open(t, t.TempDir(), func(c *Config) {
 		c.Report = func(machine string, problem error) { reports <- fmt.Sprint(machine, " ", problem) }
 		c.Settings = func(context.Context, string) (string, error) { return "", <-failures }
@@ -245,7 +246,10 @@ func TestBroker(t *testing.T) {
 // Clients that say nothing, or never end their request, keep no machine away.
 func TestSilentClients(t *testing.T) {
 	t.Parallel()
-	s := open(t, t.TempDir(), func(c *Config) { c.Patience, c.Unknown = time.Second, 4 })
+	s := open(t, t.TempDir(), func(c *Config) {
+		c.Patience = time.Second
+		c.Unknown = 4
+	})
 	j := s.Invite(web)
 	for n := range 2 * s.Unknown {
 		c, err := net.Dial("tcp", s.Address)
@@ -277,7 +281,8 @@ func TestSlowDownload(t *testing.T) {
 	t.Parallel()
 	program := bytes.Repeat([]byte("agent"), 4<<20)
 	s := open(t, t.TempDir(), func(c *Config) {
-		c.Patience, c.Agents = time.Second, agentOf(string(program))
+		c.Patience = time.Second
+		c.Agents = agentOf(string(program))
 	})
 	j := s.Invite(web)
 	client := &http.Client{Transport: &http.Transport{TLSClientConfig: trusting(t, j.CA, "")}}

@@ -10,7 +10,8 @@ import (
 
 func TestOnlyAgentsAreServedWithoutTLS(t *testing.T) {
 	agents := fstest.MapFS{"ab12": {Data: []byte("the agent")}, "ab12.token": {Data: []byte("no agent")}}
-	cluster, cloud := open(t, t.TempDir(), func(c *Config) { c.Plain = agents }), open(t, t.TempDir())
+	cluster := open(t, t.TempDir(), func(c *Config) { c.Plain = agents })
+	cloud := open(t, t.TempDir())
 	token := "token=" + cluster.Invite(web).Token
 	const missing = "HTTP/1.0 404 Not Found\r\n\r\n"
 	for _, c := range []struct {

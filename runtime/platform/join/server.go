@@ -83,9 +83,11 @@ func Start(c Config) (*Server, error) {
 	if err := os.MkdirAll(filepath.Join(c.Dir, joined), 0o700); err != nil {
 		return nil, i18n.Errorf("serve machines of clouds: %w", err)
 	}
-	c.Patience, c.Unknown = cmp.Or(c.Patience, 10*time.Second), cmp.Or(c.Unknown, 256)
+	c.Patience = cmp.Or(c.Patience, 10*time.Second)
+	c.Unknown = cmp.Or(c.Unknown, 256)
 	s := &Server{Config: c, unknown: make(chan struct{}, c.Unknown)}
-	if s.authority, err = openAuthority(c.Dir); err != nil {
+	s.authority, err = openAuthority(c.Dir)
+	if err != nil {
 		return nil, err
 	}
 	own, err := s.authority.server(host)
@@ -94,7 +96,8 @@ func Start(c Config) (*Server, error) {
 	}
 	s.offer()
 	s.secure = &tls.Config{MinVersion: tls.VersionTLS13, Certificates: []tls.Certificate{own}}
-	if s.listener, err = net.Listen("tcp", c.Listen); err != nil {
+	s.listener, err = net.Listen("tcp", c.Listen)
+	if err != nil {
 		return nil, i18n.Errorf("serve machines of clouds: %w; another program may use the port, or choose "+
 			"another one in the environment", err)
 	}
@@ -301,9 +304,11 @@ func (s *Server) join(w http.ResponseWriter, r *http.Request) {
 		_, _ = io.WriteString(w, text) // the machine asks again
 		return
 	}
-	code, level := http.StatusServiceUnavailable, slog.LevelInfo
+	code := http.StatusServiceUnavailable
+	level := slog.LevelInfo
 	if errors.Is(err, errExpired) || errors.Is(err, errTaken) {
-		code, level = http.StatusForbidden, slog.LevelWarn
+		code = http.StatusForbidden
+		level = slog.LevelWarn
 	}
 	if !errors.Is(err, errExpired) { // such a token is not that of the present machine
 		s.Report(i.machine, i18n.Errorf("its agent cannot join: %w", err))

@@ -65,7 +65,8 @@ func parseInvitation(name string) (invitation, error) {
 // admit binds a token to the first secret that comes with it. The same one may come again.
 func (s *Server) admit(i invitation, secret string, now time.Time) error {
 	sum := sha256.Sum256([]byte(secret))
-	mark, file := hex.EncodeToString(sum[:]), filepath.Join(s.Dir, joined, i.name)
+	mark := hex.EncodeToString(sum[:])
+	file := filepath.Join(s.Dir, joined, i.name)
 	s.admitting.Lock()
 	defer s.admitting.Unlock()
 	was, err := os.ReadFile(file)

@@ -54,7 +54,10 @@ func (m *Machines) Unplug(path string) (plug func()) {
 		if id := identity(machine.Key); id.Scope == path {
 			m.unplugged.Store(machine.Key, true)
 			m.options.Cut(id, true)
-			return func() { m.unplugged.Delete(machine.Key); m.options.Cut(id, false) }
+			return func() {
+				m.unplugged.Delete(machine.Key)
+				m.options.Cut(id, false)
+			}
 		}
 	}
 	m.t.Fatalf("there is no machine at %s", path)
@@ -85,13 +88,17 @@ func (m *Machines) start(machine target.Machine, recipes string) error {
 		return nil
 	}
 	c := m.config(a, recipes)
-	c.Dir, c.Address = m.Folder(machine.Key), machine.Address
+	c.Dir = m.Folder(machine.Key)
+	c.Address = machine.Address
 	if m.options.Program != nil {
 		c.Any = programs{c.Any, m, machine.Key}
 	}
 	ctx, cancel := context.WithCancel(context.Background())
-	done, previous := make(chan struct{}), a.done
-	a.cancel, a.done, a.starts = cancel, done, a.starts+1
+	done := make(chan struct{})
+	previous := a.done
+	a.cancel = cancel
+	a.done = done
+	a.starts++
 	_, unplugged := m.unplugged.Load(machine.Key)
 	m.options.Cut(identity(machine.Key), unplugged)
 	go func() {
@@ -122,7 +129,8 @@ func (m *Machines) config(a *agent, recipes string) agentd.Config {
 		Switched: func(_ string, keys map[string]string) { a.data, _ = userdata.Of(keys, nil) }, // Switch read them
 	}
 	if recipes == platform.Run && m.options.Scripts {
-		c.Probes, c.Plugins = m.Probes, plugin.NewRegistry(scripts{script.New(), m}, logger.New(nil))
+		c.Probes = m.Probes
+		c.Plugins = plugin.NewRegistry(scripts{script.New(), m}, logger.New(nil))
 		c.Any = external.New()
 	} else {
 		o := m.options.Recipes
@@ -137,7 +145,9 @@ func (m *Machines) stop(k target.Key, silent bool) {
 	m.mu.Lock()
 	var was agent
 	if a := m.agents[k]; a != nil {
-		was.cancel, was.done, a.cancel = a.cancel, a.done, nil
+		was.cancel = a.cancel
+		was.done = a.done
+		a.cancel = nil
 	}
 	m.mu.Unlock()
 	if was.cancel != nil {

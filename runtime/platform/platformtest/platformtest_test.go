@@ -44,7 +44,8 @@ func (memory) Start(context.Context, brokers.Spec) (*brokers.Process, error) {
 // A new kind of machines needs one package and one line of a registry.
 func TestDeploymentOnANewPlatform(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		ctx, broker := t.Context(), memory{broker: local.New()}
+		ctx := t.Context()
+		broker := memory{broker: local.New()}
 		machines := platformtest.New(t, platformtest.Options{
 			Bus: func(bus.Settings) bus.Opener { return broker.Opener(brokers.Connection{}) },
 		})

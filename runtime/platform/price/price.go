@@ -105,12 +105,14 @@ func (b Bill) During(t time.Duration) float64 { return b.Month * t.Hours() / hou
 // Add adds the parts of a machine.
 func (b *Bill) Add(t Table, parts []target.Part) {
 	if t.Date != "" {
-		b.Currency, b.Date = t.Currency, cmp.Or(b.Date, t.Date)
+		b.Currency = t.Currency
+		b.Date = cmp.Or(b.Date, t.Date)
 	}
 	for _, p := range parts {
 		what := Describe(p)
 		cost, date := t.month(p)
-		known, first := date != "", !slices.ContainsFunc(b.Lines, func(l Line) bool { return !l.Unknown })
+		known := date != ""
+		first := !slices.ContainsFunc(b.Lines, func(l Line) bool { return !l.Unknown })
 		if !known {
 			b.Unknown++
 		} else if first || date < b.Date {
@@ -147,7 +149,9 @@ func (b Bill) String() string { return b.Until(0).String() }
 
 // Until is String, and adds what they cost until their end, unless the time that is left is 0.
 func (b Bill) Until(left time.Duration) i18n.Text {
-	hour, month, rest := amount(b.During(time.Hour)), fmt.Sprintf("%.2f", b.Month), amount(b.During(left))
+	hour := amount(b.During(time.Hour))
+	month := fmt.Sprintf("%.2f", b.Month)
+	rest := amount(b.During(left))
 	switch { // whole sentences, because they are translated
 	case len(b.Lines) == 0:
 		return ""

@@ -81,7 +81,8 @@ func (t Table) With(p target.Prices, now time.Time) (Table, error) {
 	for part, price := range p.Of {
 		key := strings.Trim(part.Place+"."+string(part.Kind)+"."+part.Name, ".")
 		if plainKey.MatchString(key) && price >= 0 && !t.IsUsers(part) {
-			next.prices[key], next.fetched[key] = price, today
+			next.prices[key] = price
+			next.fetched[key] = today
 		}
 	}
 	return next, nil
@@ -96,7 +97,8 @@ func (t Table) IsUsers(p target.Part) bool {
 // Store writes fetched prices into the file of a handler, in the folder of an application. A part keeps a price that
 // the user wrote, and all other lines stay. header begins a new file.
 func Store(dir, handler string, p target.Prices, now time.Time, header string) error {
-	fsys, name := os.DirFS(dir), config.Path(Folder, handler)
+	fsys := os.DirFS(dir)
+	name := config.Path(Folder, handler)
 	old, err := Read(fsys, handler)
 	if err != nil || len(p.Of) == 0 {
 		return err
@@ -105,7 +107,8 @@ func Store(dir, handler string, p target.Prices, now time.Time, header string) e
 	if err != nil {
 		return err
 	}
-	file, mode := filepath.Join(dir, filepath.FromSlash(name)), fs.FileMode(0o666)
+	file := filepath.Join(dir, filepath.FromSlash(name))
+	mode := fs.FileMode(0o666)
 	text, form, err := textfile.Read(fsys, name)
 	if errors.Is(err, fs.ErrNotExist) {
 		text = header + config.KeyDate + " =\n" + config.KeyCurrency + " =\n\n"

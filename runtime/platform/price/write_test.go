@@ -53,7 +53,8 @@ func TestStoreKeepsWhatTheUserWrote(t *testing.T) {
 			}
 			table, err := Read(os.DirFS(dir), "iaas-ec2")
 			var b Bill
-			if b.Add(table, small[:1]); err != nil || b.Date != c.date {
+			b.Add(table, small[:1])
+			if err != nil || b.Date != c.date {
 				t.Errorf("the bill has the date %s, want %s; %v", b.Date, c.date, err)
 			}
 		})

@@ -65,7 +65,9 @@ func (e *tail) read() []string {
 		e.at = max(0, info.Size()-oldLog)
 	}
 	if info.Size() < e.at {
-		e.at, e.rest = 0, nil // it began anew
+		// it began anew
+		e.at = 0
+		e.rest = nil
 	}
 	text, _ := io.ReadAll(io.NewSectionReader(f, e.at, info.Size()-e.at)) // the rest is read the next time
 	e.at += int64(len(text))
@@ -76,7 +78,8 @@ func (e *tail) read() []string {
 
 // Facts implements platform.Observer.
 func (p provider) Facts(_ context.Context, app string, machines []manager.Status) map[string]api.MachineFacts {
-	facts, used := map[string]api.MachineFacts{}, memory()
+	facts := map[string]api.MachineFacts{}
+	used := memory()
 	for _, st := range machines {
 		var run struct{ Pid int }
 		text, err := os.ReadFile(filepath.Join(p.dir(p.Key(app, st)), runFile))

@@ -14,7 +14,8 @@ import (
 
 func TestFolderOfAMachineIsObserved(t *testing.T) {
 	t.Parallel()
-	p, st := open(platform.Deployment{Domain: "d", Dir: t.TempDir()}), manager.Status{Path: "/vm", Gen: 1}
+	p := open(platform.Deployment{Domain: "d", Dir: t.TempDir()})
+	st := manager.Status{Path: "/vm", Gen: 1}
 	if Platform().Recognize(p.Deployment) {
 		t.Error("an empty folder has processes")
 	}

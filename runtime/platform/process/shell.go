@@ -57,7 +57,10 @@ func runWithPipes(cmd *exec.Cmd, t platform.Terminal) error {
 		if err != nil {
 			return err
 		}
-		defer func() { _, _ = w.Close(), r.SetReadDeadline(time.Now()) }() // drain may have closed it
+		defer func() {
+			_ = w.Close()
+			_ = r.SetReadDeadline(time.Now())
+		}() // drain may have closed it
 		*stream = w
 		copying.Go(func() { drain(to, r) })
 	}
@@ -96,9 +99,13 @@ func runInTerminal(cmd *exec.Cmd, t platform.Terminal) error {
 		return err
 	}
 	defer tty.Close()
-	copied, ended := make(chan struct{}), make(chan error, 1)
+	copied := make(chan struct{})
+	ended := make(chan error, 1)
 	go func() { _, _ = io.Copy(tty, t.In) }()
-	go func() { _, _ = io.Copy(t.Out, tty); close(copied) }() // its end is an error on Linux
+	go func() {
+		_, _ = io.Copy(t.Out, tty)
+		close(copied)
+	}() // its end is an error on Linux
 	go func() { ended <- cmd.Wait() }()
 	for {
 		select {

@@ -40,8 +40,8 @@ func (access) Dismiss(ctx context.Context, targets []map[string]string, admitted
 
 func (access) Relocate(properties map[string]string, keys string, bring func(string, []byte) (string, error)) error {
 	maps.Copy(properties, sshtarget.Routes(context.Background(), properties))
-	properties["scp.keyfile"], properties["scp.known.hosts.file"] = path.Join(keys, "key"),
-		path.Join(keys, "known_hosts")
+	properties["scp.keyfile"] = path.Join(keys, "key")
+	properties["scp.known.hosts.file"] = path.Join(keys, "known_hosts")
 	for key, file := range properties {
 		if !namesAgent(key) || file == "" {
 			continue

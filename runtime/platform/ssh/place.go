@@ -48,10 +48,12 @@ func (p *Provider) Place(ctx context.Context, q platform.Placement) platform.Pla
 			notes, blockers := judgeSystem(choice, m.Path, q.Packages[m.Path], func(packages []string) []string {
 				return p.machines.Offered(ctx, wanted.Machines[m.Path], choice.Host, packages)
 			})
-			places.Notes, places.Blockers = append(places.Notes, notes...), append(places.Blockers, blockers...)
+			places.Notes = append(places.Notes, notes...)
+			places.Blockers = append(places.Blockers, blockers...)
 		}
 	}
-	if places.Blockers = append(places.Blockers, shortages...); shortages != nil {
+	places.Blockers = append(places.Blockers, shortages...)
+	if shortages != nil {
 		return places
 	}
 	if lists[true] != nil {

@@ -109,7 +109,8 @@ func (p *Provider) Properties(m manager.Machine, _ []string) map[string]string {
 
 // Complete adds to a target what does not depend on the user.
 func (p *Provider) Complete(own map[string]string) map[string]string {
-	own["handler"], own["embedded.recipes"] = sshtarget.Name, ""
+	own["handler"] = sshtarget.Name
+	own["embedded.recipes"] = ""
 	if p.deployment.Recipes == platform.Simulated {
 		own["embedded.recipes"] = "pretend"
 	}
@@ -137,7 +138,8 @@ func (p *Provider) Claim(ctx context.Context, s target.Spec) (target.Term, error
 // Tunnel implements Tunneler.
 func (p *Provider) Tunnel(ctx context.Context, s target.Spec, dial func(context.Context) (net.Conn, error)) error {
 	var err error
-	if s.Properties, err = p.deployment.Secrets.Resolve(s.Properties); err != nil {
+	s.Properties, err = p.deployment.Secrets.Resolve(s.Properties)
+	if err != nil {
 		return err
 	}
 	if err = p.machines.Tunnel(ctx, s, dial); p.lists(s.ID) {

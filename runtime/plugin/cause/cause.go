@@ -112,7 +112,9 @@ func (o *Output) Cause(in Folders) lifecycle.Cause {
 			break
 		}
 		if file, n := in.place(colours().ReplaceAllString(line, "")); file != "" {
-			if c.File, c.Line = file, n; !isFrame(line) {
+			c.File = file
+			c.Line = n
+			if !isFrame(line) {
 				break
 			}
 		}
@@ -130,12 +132,14 @@ func isFrame(line string) bool {
 func (in Folders) place(line string) (file string, n int) {
 	for _, pattern := range places() {
 		for _, found := range pattern.FindAllStringSubmatch(line, -1) {
-			name, digits := found[1], found[2]
+			name := found[1]
+			digits := found[2]
 			if pattern.SubexpIndex("line") == 1 {
 				name, digits = digits, name
 			}
 			n, _ = strconv.Atoi(digits) // too large a number is no line
-			if file, n = in.source(name, n); file != "" {
+			file, n = in.source(name, n)
+			if file != "" {
 				return file, n
 			}
 		}
@@ -190,14 +194,17 @@ func sameLine(template, rendered []byte, line int) (found int) {
 	if line < 1 || line > len(lines) {
 		return 0
 	}
-	want, longest := bytes.TrimSpace(lines[line-1]), 0
+	want := bytes.TrimSpace(lines[line-1])
+	longest := 0
 	for i, text := range bytes.Split(template, []byte("\n")) {
-		n, text := 0, bytes.TrimSpace(text)
+		n := 0
+		text := bytes.TrimSpace(text)
 		for n < len(text) && n < len(want) && text[n] == want[n] {
 			n++
 		}
 		if n > longest || n == longest && n > 0 && i+1-line < line-found {
-			found, longest = i+1, n
+			found = i + 1
+			longest = n
 		}
 	}
 	return found

@@ -49,10 +49,12 @@ func TestErrorIsLastOfItsMoment(t *testing.T) {
 	at := time.Unix(1, 0)
 	o.AddFrom(true, "not found", at)
 	o.AddFrom(false, "hello", at)
-	if o.AddFrom(false, "world", at.Add(time.Millisecond)); o.Last() != "not found" {
+	o.AddFrom(false, "world", at.Add(time.Millisecond))
+	if o.Last() != "not found" {
 		t.Errorf("at the same moment: %q", o.lines)
 	}
-	if o.AddFrom(false, "later", at.Add(time.Second)); o.Last() != "later" {
+	o.AddFrom(false, "later", at.Add(time.Second))
+	if o.Last() != "later" {
 		t.Errorf("a second later: %q", o.lines)
 	}
 }

@@ -99,8 +99,10 @@ func (f *Finder) Add(line string) {
 	default:
 		f.ordinary = line
 		f.sinceLogged++
-		if f.sinceException++; p.logged.MatchString(line) {
-			f.logged, f.sinceLogged = line, 0
+		f.sinceException++
+		if p.logged.MatchString(line) {
+			f.logged = line
+			f.sinceLogged = 0
 		}
 	}
 }
@@ -117,7 +119,9 @@ func exceptionIn(line string) string {
 }
 
 func (f *Finder) found(exception string) {
-	f.exception, f.sinceException, f.expects = strings.TrimSuffix(exception, ":"), 0, false
+	f.exception = strings.TrimSuffix(exception, ":")
+	f.sinceException = 0
+	f.expects = false
 	if strings.HasPrefix(exception, "pydantic") && strings.Contains(exception, " validation error") {
 		f.continues = 2 // the first field, and what is wrong with it
 	}

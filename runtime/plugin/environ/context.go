@@ -78,7 +78,8 @@ func Config(c *plugin.Call, env Environ) Tree {
 			maps.Copy(list[i], byLocalName(imp.Vars))
 			setFullNames(list[i], imp.Vars)
 		}
-		if t[p.Prefix] = list; len(list) > 0 {
+		t[p.Prefix] = list
+		if len(list) > 0 {
 			setFullNames(t, p.From[0].Vars)
 		}
 	}
@@ -155,7 +156,9 @@ func JSON(c *plugin.Call) ([]byte, error) {
 	t := Context(c)
 	t["action"] = c.Op.String()
 	t["filesDir"] = filepath.Join(c.Dir, "files")
-	t["domain"], t["request"], t["data"] = c.Who.Domain, c.Who.Request, c.View.Data
+	t["domain"] = c.Who.Domain
+	t["request"] = c.Who.Request
+	t["data"] = c.View.Data
 	prefixes := make([]string, len(c.View.Imports))
 	for i, p := range c.View.Imports {
 		prefixes[i] = p.Prefix

@@ -106,7 +106,8 @@ func Of(c *plugin.Call, context string) (Environ, error) {
 
 // Configured returns the variables that the user has set for a component, once their secrets are replaced.
 func Configured(env model.Env) map[string]string {
-	decoded, plain := map[string]string{}, env.Values()
+	decoded := map[string]string{}
+	plain := env.Values()
 	for name, value := range plain {
 		if name, is := strings.CutPrefix(name, model.EnvEncoded); is {
 			text, _ := base64.StdEncoding.DecodeString(value) // like any secret, it is empty if it was refused

@@ -92,7 +92,8 @@ func TestExample(t *testing.T) {
 		t.Errorf("got  %q\nwant %q\nwarnings %q", e.Vars, want, e.Warnings)
 	}
 	start := apache()
-	start.Op, start.Change = lifecycle.Start, nil
+	start.Op = lifecycle.Start
+	start.Change = nil
 	for _, v := range of(t, start).Vars {
 		if strings.Contains(v, "CHANGED") || strings.Contains(v, "UPDATE_STATUS") {
 			t.Errorf("a start gets %s", v)

@@ -140,7 +140,8 @@ func TestSafety(t *testing.T) {
 
 // PL-60: a move to another disk copies and then deletes, also for folders.
 func TestMoveToAnotherDisk(t *testing.T) {
-	from, to := filepath.Join(t.TempDir(), "from"), filepath.Join(t.TempDir(), "to")
+	from := filepath.Join(t.TempDir(), "from")
+	to := filepath.Join(t.TempDir(), "to")
 	for name, text := range map[string]string{"x": "1", "deep/y": "2"} {
 		path := filepath.Join(from, name)
 		if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {

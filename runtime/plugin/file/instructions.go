@@ -62,7 +62,8 @@ func read(entries []settings.Entry, action string) (list []instruction, err erro
 // parameter parses the value of an instruction. It returns what is wrong with it, or "".
 func (i *instruction) parameter(value string) string {
 	from, to, arrow := strings.Cut(value, "->")
-	from, to = strings.TrimSpace(from), strings.TrimSpace(to)
+	from = strings.TrimSpace(from)
+	to = strings.TrimSpace(to)
 	switch i.verb {
 	case "delete":
 		i.from = strings.TrimSpace(value)
@@ -81,6 +82,7 @@ func (i *instruction) parameter(value string) string {
 	default:
 		return fmt.Sprintf("%q is not a verb; use download, move, copy or delete", i.verb)
 	}
-	i.from, i.to = from, to
+	i.from = from
+	i.to = to
 	return ""
 }

@@ -81,10 +81,12 @@ func (b *Blobs) Has(digest string) bool {
 // Missing returns the digests of the files whose content is neither inlined nor in the store: each once, in their
 // order. Existing contents are marked as used, so that they are not deleted before the files are written.
 func (b *Blobs) Missing(list []message.File) (digests []string) {
-	seen, total := make(map[string]bool, len(list)), int64(0)
+	seen := make(map[string]bool, len(list))
+	total := int64(0)
 	for _, f := range list {
 		again := seen[f.SHA256]
-		seen[f.SHA256], total = again || f.Data == nil, total+f.Size
+		seen[f.SHA256] = again || f.Data == nil
+		total += f.Size
 		switch {
 		case f.Data != nil || f.Size == 0 || again:
 		case b.Has(f.SHA256):

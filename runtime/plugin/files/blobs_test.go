@@ -94,7 +94,8 @@ func TestPiecesComeInAnyWay(t *testing.T) {
 // MS-65: a content with a wrong digest is deleted and can be sent again.
 func TestWrongContentIsForgotten(t *testing.T) {
 	b := store(t, 0)
-	right, wrong := pieces([]byte("right"), 2), pieces([]byte("wrong"), 2)
+	right := pieces([]byte("right"), 2)
+	wrong := pieces([]byte("wrong"), 2)
 	for i, c := range wrong {
 		c.SHA256 = right[0].SHA256
 		_, err := b.Put(c)
@@ -147,7 +148,10 @@ func TestBadPiecesAreRefused(t *testing.T) {
 func TestStoreIsBounded(t *testing.T) {
 	b := store(t, 1000)
 	at := time.Unix(1e9, 0)
-	b.now = func() time.Time { at = at.Add(time.Second); return at }
+	b.now = func() time.Time {
+		at = at.Add(time.Second)
+		return at
+	}
 	var digests []string
 	for i := range 5 {
 		if i == 4 { // the first is used again

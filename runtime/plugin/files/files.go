@@ -194,13 +194,15 @@ func writeAll(root *os.Root, dir string, list []message.File, open Opener, repla
 	if err != nil {
 		return err
 	}
-	all, former := slices.Clone(plain), readWritten(dir)
+	all := slices.Clone(plain)
+	former := readWritten(dir)
 	now := written{modes: map[string]string{}, packs: map[string]bool{}}
 	if !replace {
 		now.modes = maps.Clone(former.modes)
 	}
 	for digest, files := range packed { // updateIndex sorts them
-		all, now.packs[digest] = append(all, files...), true
+		all = append(all, files...)
+		now.packs[digest] = true
 	}
 	if err := os.RemoveAll(writtenFile(dir)); err != nil {
 		return fmt.Errorf("replace the files of the recipe: %w", err)

@@ -64,13 +64,26 @@ func TestBadFilesAreRefused(t *testing.T) {
 		return f
 	}
 	for what, list := range map[string][]message.File{
-		"mode":          {change(func(f *message.File) { f.Mode = "4755" })},
-		"no mode":       {change(func(f *message.File) { f.Mode = "" })},
-		"size":          {change(func(f *message.File) { f.Size, f.Data = 101, nil })},
-		"negative size": {change(func(f *message.File) { f.Size, f.Data = -1, nil })},
+		"mode":    {change(func(f *message.File) { f.Mode = "4755" })},
+		"no mode": {change(func(f *message.File) { f.Mode = "" })},
+		"size": {change(func(f *message.File) {
+			f.Size = 101
+			f.Data = nil
+		})},
+		"negative size": {change(func(f *message.File) {
+			f.Size = -1
+			f.Data = nil
+		})},
 		"size of all": {
-			change(func(f *message.File) { f.Size, f.Data = 60, nil }),
-			change(func(f *message.File) { f.Name, f.Size, f.Data = "b", 60, nil }),
+			change(func(f *message.File) {
+				f.Size = 60
+				f.Data = nil
+			}),
+			change(func(f *message.File) {
+				f.Name = "b"
+				f.Size = 60
+				f.Data = nil
+			}),
 		},
 		"size of content":   {change(func(f *message.File) { f.Size = 2 })},
 		"digest":            {change(func(f *message.File) { f.SHA256 = "../x" })},

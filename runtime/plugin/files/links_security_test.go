@@ -58,7 +58,8 @@ func TestWhatRecipesLeaveLeadsNowhere(t *testing.T) {
 		} {
 			t.Run(what+", "+how, func(t *testing.T) {
 				base := t.TempDir()
-				dir, outside := filepath.Join(base, "instance"), filepath.Join(base, "outside")
+				dir := filepath.Join(base, "instance")
+				outside := filepath.Join(base, "outside")
 				if err := errors.Join(os.Mkdir(outside, 0o700),
 					os.WriteFile(filepath.Join(outside, "start.sh"), []byte("precious"), 0o600)); err != nil {
 					t.Fatal(err)

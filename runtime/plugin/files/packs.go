@@ -28,14 +28,16 @@ const (
 // members returns the files in the packs of a list, without digests and contents, by the digests of the packs. plain
 // are the other files of the list, unless a pack has one with their name.
 func members(list []message.File, open Opener) (plain []message.File, packed map[string][]message.File, err error) {
-	packed, seen := map[string][]message.File{}, map[string]bool{}
+	packed = map[string][]message.File{}
+	seen := map[string]bool{}
 	for _, f := range list {
 		if f.Mode != message.ModePack {
 			plain = append(plain, f)
 			continue
 		}
 		err := readPack(f, open, false, func(member message.File) error {
-			if packed[f.SHA256] = append(packed[f.SHA256], member); len(seen) > 2*maxMembers {
+			packed[f.SHA256] = append(packed[f.SHA256], member)
+			if len(seen) > 2*maxMembers {
 				return refuse("more than %d files", maxMembers)
 			}
 			return place(seen, member.Name)
@@ -61,7 +63,9 @@ func readPack(pack message.File, open Opener, contents bool, visit func(message.
 		return err
 	}
 	defer from.Close()
-	sum, in := sha256.New(), io.Reader(from) // package tar skips contents by seeking
+	// package tar skips contents by seeking
+	sum := sha256.New()
+	in := io.Reader(from)
 	if contents {
 		in = bufio.NewReaderSize(io.TeeReader(from, sum), 64<<10)
 	}
@@ -97,7 +101,9 @@ func readPack(pack message.File, open Opener, contents bool, visit func(message.
 func memberOf(h *tar.Header) (message.File, error) {
 	f := message.File{Name: h.Name, Size: h.Size, Mode: message.ModeOf(fs.FileMode(h.Mode))}
 	if h.Typeflag == tar.TypeSymlink {
-		f.Mode, f.Data, f.Size = message.ModeLink, []byte(h.Linkname), int64(len(h.Linkname))
+		f.Mode = message.ModeLink
+		f.Data = []byte(h.Linkname)
+		f.Size = int64(len(h.Linkname))
 	} else if h.Typeflag != tar.TypeReg || h.Size < 0 || h.Size > maxMemberSize {
 		return f, refuse("%.80q is neither a link nor a file of at most %d bytes", h.Name, maxMemberSize)
 	}

@@ -21,9 +21,11 @@ func pack(t *testing.T, list ...message.File) message.File {
 	archive := tar.NewWriter(&data)
 	for _, f := range list {
 		permissions, _ := message.Permissions(f.Mode)
-		header, content := tar.Header{Name: f.Name, Mode: int64(permissions), Size: f.Size}, f.Data
+		header := tar.Header{Name: f.Name, Mode: int64(permissions), Size: f.Size}
+		content := f.Data
 		if f.Mode == message.ModeLink {
-			header, content = tar.Header{Name: f.Name, Typeflag: tar.TypeSymlink, Linkname: string(f.Data)}, nil
+			header = tar.Header{Name: f.Name, Typeflag: tar.TypeSymlink, Linkname: string(f.Data)}
+			content = nil
 		}
 		err := archive.WriteHeader(&header)
 		if _, more := archive.Write(content); err != nil || more != nil {
@@ -86,7 +88,8 @@ func TestUnchangedPackRestoresItsFiles(t *testing.T) {
 	list := []message.File{
 		file("files/a", "0644", "of a layer"), pack(t, file("files/a", "0644", "1"), file("files/b", "0644", "2")),
 	}
-	name, later := filepath.Join(dir, "files", "b"), time.Now().Add(time.Minute)
+	name := filepath.Join(dir, "files", "b")
+	later := time.Now().Add(time.Minute)
 	for _, damage := range []func() error{
 		func() error { return nil },
 		func() error { return os.Remove(name) },
@@ -102,7 +105,8 @@ func TestUnchangedPackRestoresItsFiles(t *testing.T) {
 
 // PL-22: links and the files of packs stay in files/.
 func TestBadLinksAndPacksAreRefused(t *testing.T) {
-	link, damaged := file("files/d", "link", "."), pack(t, file("files/a", "0644", "1"))
+	link := file("files/d", "link", ".")
+	damaged := pack(t, file("files/a", "0644", "1"))
 	damaged.SHA256 = digest("other")
 	for name, list := range map[string][]message.File{
 		"absolute":       {file("files/a", "link", "/x")},

@@ -25,7 +25,10 @@ func TestVariables(t *testing.T) {
 		"none": "ROBOCONF_LISTEN_m_port=::1 ROBOCONF_LISTEN_port=::1",
 	} {
 		env := map[string]string{"port": "80", "m_port": "8404", PublishedVariable: published}
-		lookup := func(name string) (string, bool) { value, has := env[name]; return value, has }
+		lookup := func(name string) (string, bool) {
+			value, has := env[name]
+			return value, has
+		}
 		if got := strings.Join(Variables("::1", names, lookup), " "); got != want {
 			t.Errorf("%q gives %q", published, got)
 		}

@@ -101,14 +101,16 @@ func (d Folder) rotate(dir string) error {
 	if err != nil {
 		return err
 	}
-	count, limit := d.Count, d.Bytes
+	count := d.Count
+	limit := d.Bytes
 	if count <= 0 {
 		count = 20
 	}
 	if limit <= 0 {
 		limit = 16 << 20
 	}
-	kept, size := 0, int64(0)
+	kept := 0
+	size := int64(0)
 	for i, e := range slices.Backward(entries) {
 		info, bad := e.Info()
 		if bad != nil || !strings.HasSuffix(e.Name(), ".log") {

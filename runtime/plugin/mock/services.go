@@ -33,7 +33,10 @@ func (s *Services) Supervisor(post func(fsm.Event)) plugin.Supervisor { return s
 
 // Running returns the view with which the service of an instance was started or last updated, and whether it runs.
 func (s *Services) Running(path string) (v agent.View, runs bool) {
-	s.with(path, func(p *service) { v, runs = p.view, p.runs() })
+	s.with(path, func(p *service) {
+		v = p.view
+		runs = p.runs()
+	})
 	return v, runs
 }
 
@@ -46,8 +49,10 @@ func (s *Services) Starts(path string) (n int) {
 // Report makes a running service change its state by itself. It reports whether the service ran.
 func (s *Services) Report(change agent.ServiceChanged) (ran bool) {
 	s.with(change.Path, func(p *service) {
-		if ran = p.runs(); ran {
-			p.state, p.owed = change, true
+		ran = p.runs()
+		if ran {
+			p.state = change
+			p.owed = true
 			p.report()
 		}
 	})
@@ -67,7 +72,8 @@ func (s *Services) End(path string) {
 	defer s.mu.Unlock()
 	for at, p := range s.all {
 		if at == path || strings.HasPrefix(at, path+"/") {
-			p.state, p.owed = agent.ServiceChanged{}, false
+			p.state = agent.ServiceChanged{}
+			p.owed = false
 		}
 	}
 }
@@ -101,7 +107,8 @@ type supervisor struct {
 }
 
 func (s supervisor) Run(ctx context.Context, p plugin.Plugin, c *plugin.Call) plugin.Result {
-	path, serves := c.View.Path, c.View.Policy.Service()
+	path := c.View.Path
+	serves := c.View.Policy.Service()
 	if serves {
 		s.with(path, func(p *service) { p.post = nil })
 	}
@@ -111,7 +118,12 @@ func (s supervisor) Run(ctx context.Context, p plugin.Plugin, c *plugin.Call) pl
 		s.End(path)
 	case !serves || r.Failed():
 	case c.Op == lifecycle.Start:
-		s.with(path, func(p *service) { p.view, p.state, p.starts, p.owed = c.View, begin(c.View), p.starts+1, true })
+		s.with(path, func(p *service) {
+			p.state = begin(c.View)
+			p.view = c.View
+			p.starts++
+			p.owed = true
+		})
 	case c.Op == lifecycle.Update:
 		s.with(path, func(p *service) { p.view = c.View })
 	}
@@ -144,11 +156,14 @@ func (s supervisor) Adopt(c *plugin.Call) {
 	s.with(c.View.Path, func(p *service) {
 		switch {
 		case p.starts == 0:
-			p.view, p.state, p.starts = c.View, begin(c.View), 1
+			p.state = begin(c.View)
+			p.view = c.View
+			p.starts = 1
 		case p.state.State == 0:
 			p.state = agent.ServiceChanged{Path: c.View.Path, State: agent.ServiceExited, Error: "its process is gone"}
 		}
-		p.post, p.owed = s.post, true
+		p.post = s.post
+		p.owed = true
 		p.report()
 	})
 }

@@ -22,7 +22,8 @@ const (
 // await returns the device of a volume, without links. It waits until the device appears, at most for patience.
 func await(ctx context.Context, names []string, patience time.Duration) (string, error) {
 	for begun := time.Now(); ; {
-		waited, candidates := time.Since(begun), names[:1]
+		waited := time.Since(begun)
+		candidates := names[:1]
 		if waited >= otherNames {
 			candidates = names
 		}
@@ -49,7 +50,8 @@ const nothingFound = 2
 // isBlank decides from the result of "blkid -p -o export" whether a device has no signature. It returns an error unless
 // the device is blank or holds exactly one file system.
 func isBlank(exitCode int, output string) (bool, error) {
-	if output = strings.TrimSpace(output); exitCode == nothingFound && output == "" {
+	output = strings.TrimSpace(output)
+	if exitCode == nothingFound && output == "" {
 		return true, nil
 	}
 	if exitCode != 0 {

@@ -66,7 +66,8 @@ func TestADeviceThatCannotBeReadIsNotBlank(t *testing.T) {
 
 func TestADeviceMayAppearLate(t *testing.T) {
 	dir := resolve(t.TempDir())
-	certain, other := filepath.Join(dir, "by-id"), filepath.Join(dir, "vdb")
+	certain := filepath.Join(dir, "by-id")
+	other := filepath.Join(dir, "vdb")
 	synctest.Test(t, func(t *testing.T) {
 		expect := func(want string, after time.Duration) {
 			t.Helper()

@@ -28,7 +28,8 @@ func Format(volumes []Volume) string {
 func Parse(text string) (volumes []Volume, err error) {
 	relative := func(name string) bool { return !path.IsAbs(name) || path.Clean(name) != name || name == "/" }
 	for item := range strings.SplitSeq(text, ",") {
-		if item = strings.TrimSpace(item); item == "" {
+		item = strings.TrimSpace(item)
+		if item == "" {
 			continue
 		}
 		name, rest, _ := strings.Cut(item, ":")

@@ -89,7 +89,8 @@ func (r *renderer) all(nodes []node) error {
 		if err := r.one(&nodes[i]); err != nil {
 			return err
 		}
-		if r.steps++; r.steps > maxSteps {
+		r.steps++
+		if r.steps > maxSteps {
 			return errorAt(nodes[i].line, "more than %d steps", int(maxSteps))
 		}
 		if r.out.Len() > maxOutput {
@@ -158,7 +159,8 @@ func (r *renderer) with(value any, nodes []node) error {
 }
 
 func (r *renderer) include(n *node) error {
-	if r.depth++; r.depth > maxDepth {
+	r.depth++
+	if r.depth > maxDepth {
 		return errorAt(n.line, "the partial %s includes itself more than %d times", n.name, maxDepth)
 	}
 	defer func() { r.depth-- }()

@@ -60,7 +60,8 @@ func (p *parser) add(n node) {
 // tag parses the tag that begins at start, with the text before it.
 func (p *parser) tag(start int) error {
 	inner := start + len(p.open)
-	shut, sign := p.shut, byte(0)
+	shut := p.shut
+	sign := byte(0)
 	if inner < len(p.text) {
 		sign = p.text[inner]
 	}
@@ -80,12 +81,14 @@ func (p *parser) tag(start int) error {
 	} else {
 		sign = 0
 	}
-	if n = strings.Index(p.text[inner:], shut); n < 0 {
+	n = strings.Index(p.text[inner:], shut)
+	if n < 0 {
 		return i18n.Errorf("the tag %s is not closed by %s", p.open, shut)
 	}
 	name := strings.TrimSpace(p.text[inner : inner+n])
 	end := inner + n + len(shut)
-	before, after := start, end
+	before := start
+	after := end
 	turns := p.turns(sign, name)
 	alone := (turns || strings.IndexByte("#^/!>=", sign) >= 0 && sign != 0) && p.alone(&before, &after)
 	p.literal(p.text[p.at:before])
@@ -99,7 +102,9 @@ func (p *parser) tag(start int) error {
 	}
 	if turns {
 		top := &p.stack[len(p.stack)-1]
-		top.otherwise, top.inside = top.inside, nil // swapped at the end of the section
+		// swapped at the end of the section
+		top.otherwise = top.inside
+		top.inside = nil
 		top.turned = true
 		return nil
 	}
@@ -108,7 +113,8 @@ func (p *parser) tag(start int) error {
 
 // alone reports whether a tag is alone on its line. Then the spaces before it and the line break belong to the tag.
 func (p *parser) alone(before, after *int) bool {
-	b, a := *before, *after
+	b := *before
+	a := *after
 	for b > 0 && (p.text[b-1] == ' ' || p.text[b-1] == '\t') {
 		b--
 	}
@@ -124,7 +130,8 @@ func (p *parser) alone(before, after *int) bool {
 	if a < len(p.text) && p.text[a] != '\n' {
 		return false
 	}
-	*before, *after = b, min(a+1, len(p.text))
+	*before = b
+	*after = min(a+1, len(p.text))
 	return true
 }
 
@@ -138,7 +145,9 @@ func (p *parser) do(sign byte, name, blanks string, line int) error {
 		}
 		argument := ""
 		if word, rest, _ := strings.Cut(name, " "); k == section && p.blocks[word] != nil {
-			k, name, argument = block, word, strings.TrimSpace(rest)
+			k = block
+			name = word
+			argument = strings.TrimSpace(rest)
 		}
 		if len(p.stack) > maxDepth {
 			return i18n.Errorf("more than %d nested sections", maxDepth)
@@ -161,7 +170,8 @@ func (p *parser) do(sign byte, name, blanks string, line int) error {
 		if len(words) != 2 || strings.Contains(name, "=") {
 			return i18n.Errorf("new delimiters must be two words without an equals sign")
 		}
-		p.open, p.shut = words[0], words[1]
+		p.open = words[0]
+		p.shut = words[1]
 	default:
 		p.add(node{kind: variable, name: name, line: line, bare: sign != 0})
 	}

@@ -87,10 +87,12 @@ func (s System) InstallForMachine(ctx context.Context, c *plugin.Call, wanted []
 func (s System) install(ctx context.Context, c *plugin.Call, names []string) (err error) {
 	c.Print("installing " + strings.Join(names, " "))
 	cmd := process.Of(c)
-	if cmd.Path, err = exec.LookPath("sh"); err != nil {
+	cmd.Path, err = exec.LookPath("sh")
+	if err != nil {
 		return err
 	}
-	cmd.Args, cmd.RunAs = append([]string{"-c", installScript, "packages", s.Root}, names...), ""
+	cmd.Args = append([]string{"-c", installScript, "packages", s.Root}, names...)
+	cmd.RunAs = ""
 	if r := process.Run(ctx, cmd); r.Failed() {
 		return i18n.Errorf("apt-get: %s", r.Reason())
 	}
@@ -109,14 +111,17 @@ func (s System) missing(wanted []string) ([]string, error) {
 
 // lacks reads the status file of dpkg, in which Package and Status come first (deb-control(5), dpkg(1)).
 func lacks(status io.Reader, wanted []string) ([]string, error) {
-	missing, name, installed := slices.Clone(wanted), "", false
+	missing := slices.Clone(wanted)
+	name := ""
+	installed := false
 	found := func(name string) { missing = slices.DeleteFunc(missing, func(p string) bool { return p == name }) }
 	lines := bufio.NewScanner(status)
 	lines.Buffer(nil, 1<<20)
 	for lines.Scan() && len(missing) > 0 {
 		switch key, value, _ := strings.Cut(lines.Text(), ": "); {
 		case key == "Package":
-			name, installed = value, false
+			name = value
+			installed = false
 		case key == "Status" && strings.HasSuffix(value, " installed"):
 			installed = true
 			found(name)

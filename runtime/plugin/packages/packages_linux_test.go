@@ -46,7 +46,8 @@ func TestInstall(t *testing.T) {
 	} {
 		last := ""
 		call := &plugin.Call{Dir: root, Environ: []string{"PATH=" + root + "/usr/sbin:/usr/bin:/bin"}}
-		call.View.Policy.Packages, call.Output = c.packages, func(l plugin.Line) { last = l.Text }
+		call.View.Policy.Packages = c.packages
+		call.Output = func(l plugin.Line) { last = l.Text }
 		r := c.system.Install(t.Context(), call)
 		if got := last + r.Error; !strings.HasSuffix(got, c.want) || c.want == "" && got != "" {
 			t.Errorf("%+v gives %q", c, got)
@@ -78,7 +79,8 @@ func testInstallForMachine(t *testing.T, root string) {
 	} {
 		got := ""
 		call := &plugin.Call{Dir: root, Environ: []string{"PATH=" + root + "/usr/sbin:/usr/bin:/bin"}}
-		call.Output, call.Warn = func(l plugin.Line) { got = l.Text }, func(text string) { got = "warning: " + text }
+		call.Output = func(l plugin.Line) { got = l.Text }
+		call.Warn = func(text string) { got = "warning: " + text }
 		if err := c.system.InstallForMachine(t.Context(), call, strings.Fields(c.packages)); err != nil {
 			got = err.Error()
 		}

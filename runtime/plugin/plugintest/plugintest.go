@@ -119,7 +119,9 @@ func Run(t *testing.T, p plugin.Plugin, files map[string]string) {
 	})
 	t.Run("a call without functions is a call", func(t *testing.T) {
 		c := call(t, lifecycle.Start, files)
-		c.Output, c.Warn, c.Log = nil, nil, nil
+		c.Output = nil
+		c.Warn = nil
+		c.Log = nil
 		if err := p.Initialize(t.Context(), &c.Call); err != nil {
 			t.Fatal(err)
 		}

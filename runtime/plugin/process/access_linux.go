@@ -21,9 +21,12 @@ func AsOwner(pid int, read func()) {
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
 	dumpable, _, _ := syscall.RawSyscall(syscall.SYS_PRCTL, syscall.PR_GET_DUMPABLE, 0, 0)
-	_, _ = syscall.Setfsgid(int(owner.Gid)), syscall.Setfsuid(int(owner.Uid)) // they report no errors (setfsuid(2))
+	// they report no errors (setfsuid(2))
+	_ = syscall.Setfsgid(int(owner.Gid))
+	_ = syscall.Setfsuid(int(owner.Uid))
 	defer func() {
-		_, _ = syscall.Setfsuid(0), syscall.Setfsgid(os.Getegid())
+		_ = syscall.Setfsuid(0)
+		_ = syscall.Setfsgid(os.Getegid())
 		// a change of ids resets it
 		_, _, _ = syscall.RawSyscall(syscall.SYS_PRCTL, syscall.PR_SET_DUMPABLE, dumpable, 0)
 	}()

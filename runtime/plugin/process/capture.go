@@ -105,8 +105,10 @@ func (k *capture) forward() {
 	for range k.wake {
 		for {
 			k.mu.Lock()
-			segments, done := k.kept.head, k.done
-			k.kept.head, k.kept.held = nil, 0
+			segments := k.kept.head
+			done := k.done
+			k.kept.head = nil
+			k.kept.held = 0
 			k.mu.Unlock()
 			for _, s := range segments {
 				k.lines.add(s.stream, s.data)
@@ -155,7 +157,8 @@ func (s *store) add(stream int, data []byte) (news bool) {
 		s.head, more = push(s.head, stream, data[:n], nil)
 		s.held += more
 		s.used += n
-		data, news = data[n:], true
+		data = data[n:]
+		news = true
 	}
 	if len(data) == 0 {
 		return news
@@ -258,7 +261,8 @@ func (l *lines) end(stream int, cut bool) {
 		for !utf8.RuneStart(text[n]) {
 			n--
 		}
-		text, cut = text[:n], true
+		text = text[:n]
+		cut = true
 	}
 	l.forward(plugin.Line{Stream: streams[stream], Text: text, Cut: cut})
 }

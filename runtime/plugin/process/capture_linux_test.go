@@ -53,7 +53,8 @@ func TestSecretsAreMasked(t *testing.T) {
 	text := "#!/bin/bash\nprintf 'a hunter2 b hunter2-and-more c\\nfirst line\\nsecond line\\nhun'\nsleep 0.05\nprintf 'ter2\\n'\n" +
 		"head -c " + strconv.Itoa(maxLine-3) + " /dev/zero | tr '\\0' x\nprintf 'hunter2-and-more tail\\n'\n"
 	run(t, t.Context(), text, func(c *Command) {
-		c.Secrets, c.Output = secrets, func(l plugin.Line) { all.WriteString(l.Text + "\n") }
+		c.Secrets = secrets
+		c.Output = func(l plugin.Line) { all.WriteString(l.Text + "\n") }
 	})
 	got := strings.Split(all.String(), "\n")
 	want := []string{"a " + mask + " b " + mask + " c", mask, mask, mask, strings.Repeat("x", maxLine-3) + mask[:3], ""}
@@ -134,7 +135,10 @@ func TestSlowReaderDoesNotBlockTheProgram(t *testing.T) {
 		c.Output = func(plugin.Line) {
 			if first { // block on the first line until the program has ended
 				first = false
-				wait.True(t, "the program goes on", func() bool { _, err := os.Stat(done); return err == nil })
+				wait.True(t, "the program goes on", func() bool {
+					_, err := os.Stat(done)
+					return err == nil
+				})
 			}
 		}
 	})
@@ -155,7 +159,8 @@ func TestStoreIsBounded(t *testing.T) {
 			s.add(chance.IntN(2), chunk[:n])
 			total += int64(n)
 		}
-		cost, kept := 0, int64(0)
+		cost := 0
+		kept := int64(0)
 		for _, list := range [][]segment{s.head, s.tail} {
 			for _, one := range list {
 				cost += one.cost()

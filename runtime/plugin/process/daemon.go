@@ -43,7 +43,8 @@ func Watch(id ID) *Daemon {
 	}
 	go func() {
 		defer close(returned)
-		if d.result = id.wait(ctx); ctx.Err() == nil {
+		d.result = id.wait(ctx)
+		if ctx.Err() == nil {
 			close(d.done)
 		}
 	}()

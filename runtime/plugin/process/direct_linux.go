@@ -22,7 +22,9 @@ var marking sync.Mutex
 
 func (d Direct) command(ctx context.Context) *exec.Cmd {
 	cmd := exec.CommandContext(ctx, d.Path)
-	cmd.Args, cmd.Dir, cmd.Env = d.Args, d.Dir, append([]string{}, d.Env...)
+	cmd.Args = d.Args
+	cmd.Dir = d.Dir
+	cmd.Env = append([]string{}, d.Env...)
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true, Setctty: d.Terminal}
 	if os.Getuid() == 0 {
 		cmd.SysProcAttr.Credential = &syscall.Credential{Uid: d.UID, Gid: d.GID, Groups: d.Groups}
@@ -35,7 +37,8 @@ func (d Direct) command(ctx context.Context) *exec.Cmd {
 func (d Direct) Spawn(mark procmark.Mark, record func(ID) error) (*Daemon, error) {
 	catchIgnored()
 	cmd := d.command(context.Background())
-	cmd.Stdout, cmd.Stderr = d.Output, d.Output
+	cmd.Stdout = d.Output
+	cmd.Stderr = d.Output
 	if d.Input != nil {
 		cmd.Stdin = d.Input
 	}
@@ -86,7 +89,9 @@ func (d Direct) Check(ctx context.Context, timeout time.Duration) error {
 	defer cancel()
 	var output lastOutput
 	cmd := d.command(ctx)
-	cmd.Stdout, cmd.Stderr, cmd.WaitDelay = &output, &output, time.Second
+	cmd.Stdout = &output
+	cmd.Stderr = &output
+	cmd.WaitDelay = time.Second
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
 	marking.Lock()
 	err := cmd.Start()

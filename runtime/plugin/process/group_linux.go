@@ -92,7 +92,8 @@ func lookup(pid int) (member, bool) {
 	var buffer [1024]byte
 	n, _ := syscall.Read(fd, buffer[:]) // it fails if the process has just ended
 	text := string(buffer[:max(n, 0)])
-	begin, end := strings.IndexByte(text, '('), strings.LastIndexByte(text, ')')
+	begin := strings.IndexByte(text, '(')
+	end := strings.LastIndexByte(text, ')')
 	fields := strings.Fields(text[end+1:])
 	if len(fields) < 20 {
 		return member{}, false

@@ -8,7 +8,8 @@ import (
 )
 
 func TestOnlyPrivilegedPortsGetTheCapability(t *testing.T) {
-	other, first := &syscall.Credential{Uid: 65534}, uint16(firstUnprivilegedPort())
+	other := &syscall.Credential{Uid: 65534}
+	first := uint16(firstUnprivilegedPort())
 	for _, c := range []struct {
 		account *syscall.Credential
 		port    uint16

@@ -136,11 +136,16 @@ func start(ctx context.Context, c Command) (*running, error) {
 	if err != nil {
 		return nil, errors.Join(i18n.Errorf("create a pipe: %w", err), out.Close(), outEnd.Close())
 	}
-	cmd.Stdout, cmd.Stderr = outEnd, errsEnd
+	cmd.Stdout = outEnd
+	cmd.Stderr = errsEnd
 	cmd, err = launch(ctx, cmd)
-	_, _ = outEnd.Close(), errsEnd.Close() // the program has its own copies
+	// the program has its own copies
+	_ = outEnd.Close()
+	_ = errsEnd.Close()
 	if err != nil {
-		_, _ = out.Close(), errs.Close() // nothing was written
+		// nothing was written
+		_ = out.Close()
+		_ = errs.Close()
 		return nil, err
 	}
 	r := &running{cmd: cmd, waited: make(chan error, 1), forget: remember(&c, cmd.Process.Pid)}
@@ -183,7 +188,8 @@ func (r *running) end(grace time.Duration) error {
 		look := time.NewTimer(pause)
 		select {
 		case err = <-r.waited:
-			waited, r.waited = true, nil
+			waited = true
+			r.waited = nil
 		case <-look.C:
 		case <-timeout.C:
 			look.Stop()
@@ -203,7 +209,8 @@ func (r *running) kill(group int, waited bool, err error) error {
 		look := time.NewTimer(pause)
 		select {
 		case err = <-r.waited:
-			waited, r.waited = true, nil
+			waited = true
+			r.waited = nil
 		case <-look.C:
 		case <-timeout.C:
 			look.Stop()

@@ -232,7 +232,8 @@ func TestDaemonKeepsThePipes(t *testing.T) {
 // number.
 func TestReap(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "group")
-	up, ended := make(chan int, 1), make(chan plugin.Result, 1)
+	up := make(chan int, 1)
+	ended := make(chan plugin.Result, 1)
 	go func() {
 		r, _ := run(t, context.WithoutCancel(t.Context()),
 			"#!/bin/sh\ntrap '' TERM\n(trap '' TERM; sleep 600) &\necho up\nsleep 600\n", func(c *Command) {
@@ -281,11 +282,13 @@ func TestReap(t *testing.T) {
 // Own changes files with any name, and nothing that a link points to.
 func TestOwn(t *testing.T) {
 	dir := t.TempDir()
-	uid, gid := os.Getuid(), os.Getgid()
+	uid := os.Getuid()
+	gid := os.Getgid()
 	if uid == 0 {
 		uid = 65534
 	}
-	data, outside := filepath.Join(dir, "data"), filepath.Join(dir, "outside")
+	data := filepath.Join(dir, "data")
+	outside := filepath.Join(dir, "outside")
 	inner := filepath.Join(data, "\xff", "file")
 	if err := errors.Join(os.MkdirAll(filepath.Dir(inner), 0o700),
 		os.WriteFile(inner, nil, 0o600), os.Mkdir(outside, 0o700),

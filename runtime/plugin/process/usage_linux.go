@@ -17,9 +17,12 @@ func (id ID) Usage() (u Usage, known bool) {
 		var size, resident, shared int64
 		if _, err := fmt.Sscan(string(text), &size, &resident, &shared); err == nil && runs {
 			u.Time += time.Duration(m.ticks) * tick
-			private, mostShared, known = private+resident-shared, max(mostShared, shared), true
+			private = private + resident - shared
+			mostShared = max(mostShared, shared)
+			known = true
 		}
 	}
-	u.PID, u.Memory = id.PID, (private+mostShared)*int64(os.Getpagesize())
+	u.PID = id.PID
+	u.Memory = (private + mostShared) * int64(os.Getpagesize())
 	return u, known
 }

@@ -114,7 +114,8 @@ func bySize(secrets []string) []string {
 			list = append(list, s)
 		}
 		for line := range strings.Lines(s) {
-			if line = strings.TrimRight(line, "\r\n"); line != s && len(line) >= 4 {
+			line = strings.TrimRight(line, "\r\n")
+			if line != s && len(line) >= 4 {
 				list = append(list, line)
 			}
 		}

@@ -22,11 +22,13 @@ type Account struct {
 func LookUp(root fs.FS, name string) (Account, error) {
 	user, group, _ := strings.Cut(name, ":")
 	user = cmp.Or(user, "0")
-	a, login := Account{Home: "/"}, ""
+	a := Account{Home: "/"}
+	login := ""
 	if entry := find(table(root, "etc/passwd", 6), user); entry != nil {
 		a.UID, _ = number(entry[2])
 		a.GID, _ = number(entry[3])
-		a.Home, login = cmp.Or(entry[5], "/"), entry[0]
+		a.Home = cmp.Or(entry[5], "/")
+		login = entry[0]
 	} else if uid, is := number(user); is {
 		a.UID = uid
 	} else {
@@ -42,7 +44,8 @@ func LookUp(root fs.FS, name string) (Account, error) {
 		if !is {
 			return a, i18n.Errorf("the image has no group %s", group)
 		}
-		a.GID, groups = gid, nil
+		a.GID = gid
+		groups = nil
 	}
 	a.Groups = []uint32{a.GID}
 	for _, entry := range groups {

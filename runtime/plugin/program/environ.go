@@ -90,7 +90,8 @@ func (p *Program) Configure(variables map[string]string, secretPrefix string) {
 			p.Configured[name] = variables[name]
 		}
 	}
-	secrets, commands := strings.NewReplacer(pairs...), [][]string{p.Args}
+	secrets := strings.NewReplacer(pairs...)
+	commands := [][]string{p.Args}
 	if p.Health != nil {
 		commands = append(commands, p.Health.Args)
 	}

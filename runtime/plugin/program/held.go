@@ -24,12 +24,14 @@ type HeldPorts map[uint16]uint16
 func HeldPortsFor(published []uint16) HeldPorts {
 	const most = 16 // a long range is no web server
 	// That is above the default of ip_local_port_range (Linux, Documentation/networking/ip-sysctl.rst).
-	held, own := HeldPorts{}, uint16(61000)
+	held := HeldPorts{}
+	own := uint16(61000)
 	for _, port := range slices.Compact(slices.Sorted(slices.Values(published))) {
 		if slices.Contains(DebugPorts, port) || slices.Contains(storePorts, port) || len(held) == most {
 			continue
 		}
-		if own++; !slices.Contains(published, own) {
+		own++
+		if !slices.Contains(published, own) {
 			held[port] = own
 		}
 	}

@@ -162,7 +162,8 @@ var keywords = map[string]bool{
 }
 
 func diff(c *agent.Change) string {
-	added, removed := "{ "+entry(c.Import)+" }", "undef"
+	added := "{ " + entry(c.Import) + " }"
+	removed := "undef"
 	if c.Status != lifecycle.DeployedStarted {
 		added, removed = removed, added
 	}

@@ -187,7 +187,8 @@ func (p Plugin) run(ctx context.Context, c *plugin.Call, args []string) plugin.R
 		return plugin.ResultOf(err)
 	}
 	cmd := process.Of(c)
-	cmd.Path, cmd.Args = path, args
+	cmd.Path = path
+	cmd.Args = args
 	return process.Run(ctx, cmd)
 }
 

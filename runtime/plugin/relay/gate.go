@@ -36,7 +36,8 @@ type Gate struct {
 func (g *Gate) Hold() {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if g.holders++; g.holders == 1 {
+	g.holders++
+	if g.holders == 1 {
 		g.opened = make(chan struct{})
 	}
 }
@@ -45,7 +46,8 @@ func (g *Gate) Hold() {
 func (g *Gate) Release() {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if g.holders--; g.holders == 0 {
+	g.holders--
+	if g.holders == 0 {
 		close(g.opened)
 	}
 }
@@ -127,7 +129,10 @@ func (v *visitor) serve(ctx context.Context, answered func()) {
 	defer answered()
 	defer v.gate.leave(v)
 	defer v.client.Close()
-	defer context.AfterFunc(ctx, func() { v.end(ctx.Err()); _ = v.client.Close() })()
+	defer context.AfterFunc(ctx, func() {
+		v.end(ctx.Err())
+		_ = v.client.Close()
+	})()
 	var (
 		server  *net.TCPConn
 		answers sync.WaitGroup
@@ -166,13 +171,15 @@ func (v *visitor) serve(ctx context.Context, answered func()) {
 // admit waits until a request may pass, and reports whether it needs a new connection.
 func (v *visitor) admit(ctx context.Context) (lost bool) {
 	v.mu.Lock()
-	v.waiting, v.inHTTP = true, true
+	v.waiting = true
+	v.inHTTP = true
 	v.mu.Unlock()
 	v.gate.enter(ctx, v)
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	lost = v.lost != nil && !v.over
-	v.waiting, v.lost = false, nil
+	v.waiting = false
+	v.lost = nil
 	return lost
 }
 
@@ -182,12 +189,14 @@ func (v *visitor) answer(ctx context.Context, server *net.TCPConn, answered func
 	for buffer := make([]byte, bufferSize); err == nil; {
 		var n int
 		n, err = server.Read(buffer)
-		if v.gate.leave(v); n > 0 {
+		v.gate.leave(v)
+		if n > 0 {
 			_, err = v.client.Write(buffer[:n])
 		}
 	}
 	v.mu.Lock()
-	if v.lost = server; v.inHTTP {
+	v.lost = server
+	if v.inHTTP {
 		v.mu.Unlock()
 		v.gate.await(ctx)
 		v.mu.Lock()

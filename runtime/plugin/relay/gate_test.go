@@ -55,13 +55,15 @@ func TestHeldRequestReachesOnlyTheNextProcess(t *testing.T) {
 		old := g.accept()
 		must(io.WriteString(g.outside, post))
 		g.receive(old, post)
-		if g.gate.Hold(); g.gate.Answered(time.Hour) {
+		g.gate.Hold()
+		if g.gate.Answered(time.Hour) {
 			t.Error("the open request does not count")
 		}
 		must(io.WriteString(g.outside, "body"))
 		g.receive(old, "body")
 		must(io.WriteString(old, "old"))
-		if g.receive(g.outside, "old"); !g.gate.Answered(time.Hour) {
+		g.receive(g.outside, "old")
+		if !g.gate.Answered(time.Hour) {
 			t.Error("the answered request counts")
 		}
 		for _, sends := range []bool{requestFirst, !requestFirst} {
@@ -78,7 +80,9 @@ func TestHeldRequestReachesOnlyTheNextProcess(t *testing.T) {
 		g.receive(next, post)
 		must(io.WriteString(next, "new"))
 		must(0, next.Close())
-		if got, twice := must(io.ReadAll(g.outside)), must(io.ReadAll(old)); string(got) != "new" || len(twice) > 0 {
+		got := must(io.ReadAll(g.outside))
+		twice := must(io.ReadAll(old))
+		if string(got) != "new" || len(twice) > 0 {
 			t.Errorf("the answer is %q, and the old process got %q", got, twice)
 		}
 	}
@@ -94,7 +98,8 @@ func TestEndDuringAHoldReachesASilentClient(t *testing.T) {
 	must(io.WriteString(server, "all"))
 	must(0, server.Close())
 	g.await("the end of the process", func() bool { return g.lost != nil })
-	if g.gate.Release(); string(must(io.ReadAll(g.outside))) != "all" {
+	g.gate.Release()
+	if string(must(io.ReadAll(g.outside))) != "all" {
 		t.Error("the answer is cut")
 	}
 }

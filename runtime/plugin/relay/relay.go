@@ -75,7 +75,8 @@ func (r *Relay) listen(addresses []netip.AddrPort, handle handler) (err error) {
 	defer r.mu.Unlock()
 	r.handle = handle
 	if r.listeners == nil {
-		r.listeners, r.links = map[netip.AddrPort]*net.TCPListener{}, map[*link]bool{}
+		r.listeners = map[netip.AddrPort]*net.TCPListener{}
+		r.links = map[*link]bool{}
 	}
 	for at, l := range r.listeners {
 		if !slices.Contains(addresses, at) {
@@ -223,4 +224,7 @@ func passEnd(to *net.TCPConn, err error) {
 }
 
 // reset ends a connection so that its peer sees an error, and does not take a part of an answer for all of it.
-func reset(c *net.TCPConn) { _, _ = c.SetLinger(0), c.Close() } // it may be closed already
+func reset(c *net.TCPConn) {
+	_ = c.SetLinger(0)
+	_ = c.Close()
+} // it may be closed already

@@ -53,8 +53,12 @@ func (b *bed) dial() (*net.TCPConn, error) {
 
 // connect returns both ends of a new connection.
 func (b *bed) connect() (client, server *net.TCPConn) {
-	client, server = must(b.dial()), must(b.target.AcceptTCP())
-	b.t.Cleanup(func() { _, _ = client.Close(), server.Close() })
+	client = must(b.dial())
+	server = must(b.target.AcceptTCP())
+	b.t.Cleanup(func() {
+		_ = client.Close()
+		_ = server.Close()
+	})
 	return client, server
 }
 
@@ -76,9 +80,15 @@ func TestCloseLetsClientsReadTheRest(t *testing.T) {
 	b := newBed(t)
 	client, server := b.connect()
 	page := bytes.Repeat([]byte("page"), 8<<20) // more than the sockets hold
-	go func() { _, _ = server.Write(page); _ = server.Close() }()
+	go func() {
+		_, _ = server.Write(page)
+		_ = server.Close()
+	}()
 	closed := make(chan struct{})
-	go func() { b.Close(context.Background()); close(closed) }()
+	go func() {
+		b.Close(context.Background())
+		close(closed)
+	}()
 	if got, err := io.ReadAll(client); err != nil || !bytes.Equal(got, page) {
 		t.Errorf("%d of %d bytes: %v", len(got), len(page), err)
 	}

@@ -250,6 +250,8 @@ func Execute(ctx context.Context, c *plugin.Call, root *os.Root, file, dir strin
 	}
 	cmd := process.Of(c)
 	cmd.Path = filepath.Join(c.Dir, filepath.FromSlash(file))
-	cmd.Args, cmd.Dir, cmd.Env = args, filepath.Join(c.Dir, dir), env.Vars
+	cmd.Args = args
+	cmd.Dir = filepath.Join(c.Dir, dir)
+	cmd.Env = env.Vars
 	return process.Run(ctx, cmd)
 }

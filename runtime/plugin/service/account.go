@@ -52,7 +52,8 @@ func (s *Supervisor) makeAccount(ctx context.Context, c *plugin.Call, name strin
 		return i18n.Errorf("the account is missing, and only root can create it; start the agent as root")
 	}
 	cmd := process.Of(c)
-	if cmd.Path, err = exec.LookPath("useradd"); err != nil {
+	cmd.Path, err = exec.LookPath("useradd")
+	if err != nil {
 		return i18n.Errorf("the account is missing, and so is useradd; install the package passwd")
 	}
 	group := []string{"--user-group"}

@@ -45,16 +45,19 @@ func mysqlClient(env []string) string {
 	value := func(name string) string {
 		return cmp.Or(expansion(env, "MARIADB_"+name), expansion(env, "MYSQL_"+name))
 	}
-	user, password := value("USER"), value("PASSWORD")
+	user := value("USER")
+	password := value("PASSWORD")
 	if user == "" || password == "" { // docker_setup_db creates the account only with both
-		user, password = "root", value("ROOT_PASSWORD")
+		user = "root"
+		password = value("ROOT_PASSWORD")
 	}
 	return "MYSQL_PWD=" + password + ` "$(command -v mariadb || echo mysql)" --user=` + user + " " + value("DATABASE")
 }
 
 func mongoClient(env []string) string {
 	line := `"$(command -v mongosh || echo mongo)" `
-	user, password := expansion(env, "MONGO_INITDB_ROOT_USERNAME"), expansion(env, "MONGO_INITDB_ROOT_PASSWORD")
+	user := expansion(env, "MONGO_INITDB_ROOT_USERNAME")
+	password := expansion(env, "MONGO_INITDB_ROOT_PASSWORD")
 	if user != "" {
 		line += "--username=" + user + " --password=" + password + " --authenticationDatabase=admin "
 	}

@@ -68,11 +68,14 @@ func (s *Supervisor) command(of *plugin.Call) (command, error) {
 	if info, err := os.Stat(filepath.Join(c.Dir, "files")); err == nil && info.IsDir() {
 		want.Dir = filepath.Join(c.Dir, "files")
 	}
-	if want.Path, want.Args = process.Shell(c.View.Policy.Run); c.View.Policy.Run == model.RunScript {
-		want.Path, want.Args = filepath.Join(c.Dir, filepath.FromSlash(model.RunScript)), nil
+	want.Path, want.Args = process.Shell(c.View.Policy.Run)
+	if c.View.Policy.Run == model.RunScript {
+		want.Path = filepath.Join(c.Dir, filepath.FromSlash(model.RunScript))
+		want.Args = nil
 	}
 	env, err := environ.Of(c, c.Context)
-	if want.Env = env.Vars; err == nil && c.View.Policy.Image {
+	want.Env = env.Vars
+	if err == nil && c.View.Policy.Image {
 		err = s.imageOf(&want, env)
 	}
 	return want, err
@@ -86,7 +89,9 @@ func inherited(c *plugin.Call) []string {
 		vars[name] = value
 	}
 	if u, err := user.Lookup(account(c)); err == nil && account(c) != "" && u.Uid != fmt.Sprint(os.Getuid()) {
-		vars["USER"], vars["LOGNAME"], vars["HOME"] = u.Username, u.Username, u.HomeDir
+		vars["USER"] = u.Username
+		vars["LOGNAME"] = u.Username
+		vars["HOME"] = u.HomeDir
 		if _, err := os.Stat(u.HomeDir); err != nil {
 			vars["HOME"] = c.DataDir
 		}

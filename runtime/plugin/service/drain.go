@@ -29,12 +29,15 @@ func (s *Supervisor) Drain(ctx context.Context, c *plugin.Call) {
 		return
 	}
 	machine, _ := netip.ParseAddr(s.o.Address) // only a loopback address matters
-	known, began, used := map[string]bool{}, time.Now(), false
+	known := map[string]bool{}
+	began := time.Now()
+	used := false
 	overflows := s.overflows.Load()
 	defer func() { s.overflows.Store(listenOverflows()) }()
 	for active := began; ; {
 		all, ok := sockets(int(port), false)
-		open, listens := 0, false
+		open := 0
+		listens := false
 		for _, k := range all {
 			switch {
 			case k.state == listening:
@@ -46,7 +49,9 @@ func (s *Supervisor) Drain(ctx context.Context, c *plugin.Call) {
 				open++
 			}
 			if !known[k.remote] {
-				known[k.remote], active, used = true, time.Now(), true
+				known[k.remote] = true
+				active = time.Now()
+				used = true
 			}
 		}
 		quiet := time.Since(active)

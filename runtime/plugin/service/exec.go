@@ -60,7 +60,10 @@ func (s *Supervisor) ExecContext(c *plugin.Call) (ExecContext, error) {
 func (i *image) complete(in *ExecContext) error {
 	in.Account = &program.Account{UID: i.direct.UID, GID: i.direct.GID, Groups: i.direct.Groups}
 	in.Args = i.Args
-	inPath := func(name string) bool { _, err := program.LookPath(name, in.Dir, in.Env); return err == nil }
+	inPath := func(name string) bool {
+		_, err := program.LookPath(name, in.Dir, in.Env)
+		return err == nil
+	}
 	in.Client = cmp.Or(in.Client, clientOf(i.Args, in.Env, inPath))
 	switch {
 	case in.Port != 0:
@@ -69,6 +72,9 @@ func (i *image) complete(in *ExecContext) error {
 	case len(i.Ports) > 0:
 		in.Port = i.Ports[0]
 	}
-	i.Files = slices.DeleteFunc(i.Files, func(f program.File) bool { _, err := os.Stat(f.Path); return err == nil })
+	i.Files = slices.DeleteFunc(i.Files, func(f program.File) bool {
+		_, err := os.Stat(f.Path)
+		return err == nil
+	})
 	return errors.Join(os.MkdirAll(in.Dir, 0o755), i.writeFiles())
 }

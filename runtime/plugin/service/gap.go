@@ -18,7 +18,10 @@ type gap struct {
 }
 
 // open notes an open port, with the size that the output had before.
-func (g *gap) open(output int64) { g.output, g.began = output, 0 }
+func (g *gap) open(output int64) {
+	g.output = output
+	g.began = 0
+}
 
 // closed returns the state, which is 0 during a reload, and an error that only newer output may explain.
 func (g *gap) closed(age time.Duration, output int64, problem i18n.Text) (agent.ServiceState, error) {

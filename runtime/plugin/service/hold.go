@@ -67,7 +67,8 @@ func (s *Supervisor) Hold(ctx context.Context) (release func(), err error) {
 			release()
 			return release, i18n.Errorf("hold the requests of %s: %w", v.path, err)
 		}
-		held, ports = append(held, v), append(ports, strings.Fields(string(text))...)
+		held = append(held, v)
+		ports = append(ports, strings.Fields(string(text))...)
 	}
 	if len(ports) > 0 {
 		awaitAnswers(ctx, held, ports)
@@ -81,7 +82,8 @@ func (g *gate) hold(path, account string) (err error) {
 	defer g.mu.Unlock()
 	if g.holders == 0 {
 		_ = os.Remove(path) // an agent that was killed leaves it
-		if g.socket, err = net.Listen("unix", path); err != nil {
+		g.socket, err = net.Listen("unix", path)
+		if err != nil {
 			return err
 		}
 		if err := process.Own(path, account); err != nil {
@@ -95,7 +97,8 @@ func (g *gate) hold(path, account string) (err error) {
 func (g *gate) release() {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if g.holders--; g.holders == 0 {
+	g.holders--
+	if g.holders == 0 {
 		_ = g.socket.Close() // it is closed also after an error
 	}
 }

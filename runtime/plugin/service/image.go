@@ -55,7 +55,8 @@ func (s *Supervisor) imageOf(want *command, instance environ.Environ) error {
 	added, _ := os.Getgroups() // by the option group-add
 	machine := s.o.Environ
 	if run := c.View.Policy.Run; run != model.RunImage && run != "" {
-		p.Args, machine = append([]string{want.Path}, want.Args...), nil
+		p.Args = append([]string{want.Path}, want.Args...)
+		machine = nil
 		isHome := func(v string) bool { return strings.HasPrefix(v, "HOME=") }
 		p.Env = append(slices.DeleteFunc(slices.Clone(instance.Vars), isHome), p.Env...)
 	}
@@ -148,7 +149,8 @@ func (s *Supervisor) runJob(ctx context.Context, c *plugin.Call, want command) p
 	defer v.release()
 	select {
 	case <-v.daemon.Done():
-		if r = v.result(); v.succeeded() {
+		r = v.result()
+		if v.succeeded() {
 			r = plugin.Result{}
 		}
 	case <-ctx.Done():

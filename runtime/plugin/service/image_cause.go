@@ -97,7 +97,8 @@ func (v *service) explainUnready(err error) (message i18n.Text, output string) {
 	// The code is the cause after a save, and also if a program that serves visitors seems to be no web server.
 	_, servesVisitors := pageOf(v.o.Environ)
 	if a.otherCheck && (want.former != nil || a.guess && servesVisitors) {
-		a.fix, err = "", i18n.Errorf(a.problem)
+		err = i18n.Errorf(a.problem)
+		a.fix = ""
 	}
 	f := v.finding(a.output)
 	switch last := v.tail.recent().Last(); {

@@ -64,7 +64,8 @@ func (r *readiness) dueCheck(o observation) (due, counts bool) {
 	if h == nil {
 		return false, false
 	}
-	interval, starting := h.Interval, !r.wasReady && o.age <= h.StartPeriod
+	interval := h.Interval
+	starting := !r.wasReady && o.age <= h.StartPeriod
 	if starting {
 		interval = min(interval, h.StartInterval)
 	}
@@ -77,10 +78,13 @@ func (r *readiness) dueCheck(o observation) (due, counts bool) {
 
 // checkEnded takes the result of a health check that ended at an age.
 func (r *readiness) checkEnded(age time.Duration, err error, counts bool) {
-	r.checked, r.last = age, err
+	r.checked = age
+	r.last = err
 	switch {
 	case err == nil && !r.healthy:
-		r.healthy, r.healthyAge, r.failed = true, age, 0
+		r.healthy = true
+		r.healthyAge = age
+		r.failed = 0
 	case err == nil:
 		r.failed = 0
 	case counts:
@@ -108,7 +112,8 @@ func (r *readiness) state(o observation) (agent.ServiceState, error) {
 	case len(p.Ports) > 0 && !o.reachable && r.wasReady:
 		return r.gap.closed(o.age, o.output, i18n.FromError(r.portError(o)))
 	case len(p.Ports) > 0 && !o.reachable:
-		if r.closedAge = o.age; o.silence >= r.timeout || o.elsewhere != nil && o.silence >= otherPortTime ||
+		r.closedAge = o.age
+		if o.silence >= r.timeout || o.elsewhere != nil && o.silence >= otherPortTime ||
 			o.age >= max(longestStart, r.timeout) {
 			return agent.ServiceUnready, r.portError(o)
 		}
@@ -158,11 +163,15 @@ func (v *service) checkImage(ctx context.Context) {
 	r.timeout = limit(want.call.Dir, lifecycle.Start, startTimeout)
 	_, r.servesVisitors = pageOf(v.o.Environ)
 	page := newPageCheck(v.o.Environ, r.timeout, rec.Ready)
-	printed, printedAt, busyAt, hinted := int64(0), time.Now(), time.Now(), rec.Ready
+	printed := int64(0)
+	printedAt := time.Now()
+	busyAt := time.Now()
+	hinted := rec.Ready
 	for {
 		now := time.Now()
 		if size := v.tail.size(); size != printed {
-			printed, printedAt = size, now
+			printed = size
+			printedAt = now
 		}
 		if !r.wasReady && len(r.program.Ports) == 0 && slices.ContainsFunc(v.daemon.Members(), process.Busy) {
 			busyAt = now

@@ -67,11 +67,13 @@ func (want command) checksOnce() bool {
 func (v *service) startingInLab(ctx context.Context, k *checker) bool {
 	want, rec := v.current()
 	most := limit(want.call.Dir, lifecycle.Start, 0)
-	deadline, hinted := rec.Began.Add(cmp.Or(most, startTimeout)), false
+	deadline := rec.Began.Add(cmp.Or(most, startTimeout))
+	hinted := false
 	var failing time.Time // since when it listens, and fails its check
 	for {
 		err := k.accepts(ctx)
-		listens, age := err == nil, time.Since(rec.Began)
+		listens := err == nil
+		age := time.Since(rec.Began)
 		// a script would take processor time from the start
 		if listens || age > min(hintAfter, deadline.Sub(rec.Began)) {
 			err = k.check(ctx)
@@ -83,7 +85,8 @@ func (v *service) startingInLab(ctx context.Context, k *checker) bool {
 			v.set(v.ready())
 			return true
 		case listens && failing.IsZero():
-			failing, hinted = time.Now(), true
+			failing = time.Now()
+			hinted = true
 			v.tail.note("not ready yet: " + err.Error())
 			if patience := v.patienceWithErrors(ctx, k); most == 0 || patience == 0 {
 				deadline = failing.Add(patience)

@@ -31,7 +31,8 @@ func TestHoldLastsUntilTheLastRelease(t *testing.T) {
 	}
 	m.must(os.WriteFile(filepath.Join(m.call.ConfigDir, holdPorts), []byte("1\n"), 0o600))
 	m.must(os.WriteFile(socket, nil, 0o600))
-	first, second := hold(), hold()
+	first := hold()
+	second := hold()
 	first()
 	first()
 	request, err := net.Dial("unix", socket)

@@ -107,7 +107,8 @@ func (v *service) checkPage(ctx context.Context, c *pageCheck) (agent.ServiceSta
 	want, rec := v.current()
 	at, listens := c.socket(listenersOf(v.daemon.Members(), rec.Foreign), want.image.Ports)
 	if route := v.web.current(); want.web() != nil && route.err == nil { // its web port may be relayed
-		at, listens = route.target, true
+		at = route.target
+		listens = true
 	}
 
 	var headers []string

@@ -12,11 +12,16 @@ import (
 
 // connect gives a program its streams, and begins to copy its output. The caller closes them after the start.
 func (v *service) connect(d *process.Direct, p program.Program) (closeStreams func(), err error) {
-	closeStreams = func() { _, _ = d.Output.Close(), d.Input.Close() } // either may be nil
+	closeStreams = func() {
+		_ = d.Output.Close()
+		_ = d.Input.Close()
+	} // either may be nil
 	if p.TTY {
 		var master *os.File
-		if master, d.Output, err = process.OpenTerminal(); err == nil {
-			d.Input, d.Terminal = d.Output, true
+		master, d.Output, err = process.OpenTerminal()
+		if err == nil {
+			d.Input = d.Output
+			d.Terminal = true
 			v.addPump(master)
 		}
 	} else {

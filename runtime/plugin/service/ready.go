@@ -39,7 +39,8 @@ func (k *checker) check(ctx context.Context) error {
 	want, rec := k.v.current()
 	ready := want.call.View.Policy.Ready
 	port, err := want.port()
-	web, route := want.web(), k.v.web.current()
+	web := want.web()
+	route := k.v.web.current()
 	switch {
 	case err != nil:
 		return err
@@ -179,7 +180,8 @@ func exportedPort(v *agent.View) uint16 {
 
 // port returns the port that is checked; 0 if the check needs none.
 func (want command) port() (uint16, error) {
-	ready, port := want.call.View.Policy.Ready, exportedPort(&want.call.View)
+	ready := want.call.View.Policy.Ready
+	port := exportedPort(&want.call.View)
 	if web := want.web(); web != nil && port == 0 {
 		port = web.Port
 	}

@@ -97,14 +97,16 @@ func (s *Supervisor) recorded(below string) (paths []string) {
 func (s *Supervisor) load(path string, want command) *service {
 	v := newService(s, path, want)
 	var ok bool
-	if v.record, ok = readRecord(v.folder); !ok {
+	v.record, ok = readRecord(v.folder)
+	if !ok {
 		return nil
 	}
 	if v.record.Boot != s.o.Boot && !v.record.Process.Alive() {
 		_ = v.removeRecord() // the next call tries again
 		return nil
 	}
-	if v.daemon = process.Watch(v.record.Process); v.record.StopSignal != "" {
+	v.daemon = process.Watch(v.record.Process)
+	if v.record.StopSignal != "" {
 		v.readPipes()
 	}
 	v.follow()
@@ -115,7 +117,8 @@ func (s *Supervisor) load(path string, want command) *service {
 func (s *Supervisor) spawn(ctx context.Context, want command, reported agent.ServiceState) (*service, plugin.Result) {
 	v, r := s.launch(ctx, want)
 	if !r.Failed() {
-		v.reported, v.web.memory = reported, s.memoryOf(v.path)
+		v.reported = reported
+		v.web.memory = s.memoryOf(v.path)
 		s.watch(v)
 	}
 	return v, r
@@ -160,7 +163,8 @@ func (v *service) follow() {
 	out := agent.ServiceOutput{Path: v.path, Run: rand.Text()}
 	v.tail = follow(v.folder, v.want.call.Secrets, v.o.Online, func(text string, truncated bool) {
 		out.Offset += int64(len(out.Text))
-		out.Text, out.Truncated = text, truncated
+		out.Text = text
+		out.Truncated = truncated
 		v.o.Post(out)
 	})
 }

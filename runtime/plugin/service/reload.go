@@ -44,7 +44,8 @@ func (v *service) reload(ctx context.Context, c *plugin.Call, want command) plug
 	} else {
 		cmd := process.Of(c)
 		cmd.Path, cmd.Args = process.Shell(how)
-		cmd.Dir, cmd.RunAs = want.Dir, want.RunAs
+		cmd.Dir = want.Dir
+		cmd.RunAs = want.RunAs
 		cmd.Env = append(want.recipeEnv(), "MAINPID="+strconv.Itoa(main)) // the name that systemd uses
 		if r := process.Run(ctx, cmd); r.Failed() {
 			r = r.Because(i18n.Textf("reload: %s", r.Reason()))
@@ -85,7 +86,8 @@ func (v *service) awaitWorkers(ctx context.Context, want command, main int, old 
 	ctx, cancel := context.WithTimeout(ctx, workersTime)
 	defer cancel()
 	began := time.Now()
-	patience, busy := replaceTime, began
+	patience := replaceTime
+	busy := began
 	if len(old) == 0 {
 		patience = handleTime
 	}
@@ -93,7 +95,8 @@ func (v *service) awaitWorkers(ctx context.Context, want command, main int, old 
 	process.Until(ctx, func() bool {
 		_, now := v.daemon.Main(how)
 		left = slices.DeleteFunc(slices.Clone(now), func(pid int) bool { return !slices.Contains(old, pid) })
-		if replacing = len(old) > 0 && len(now) > len(left); replacing { // a new child may be a short command
+		replacing = len(old) > 0 && len(now) > len(left)
+		if replacing { // a new child may be a short command
 			replaced()
 			return !slices.ContainsFunc(left, func(pid int) bool { return !slices.Contains(v.lingering, pid) })
 		}
@@ -113,7 +116,8 @@ func (v *service) awaitWorkers(ctx context.Context, want command, main int, old 
 func (v *service) awaitCheck(ctx context.Context, c *plugin.Call) (err error) {
 	ctx, cancel := context.WithTimeout(ctx, limit(c.Dir, lifecycle.Start, startTimeout))
 	defer cancel()
-	k, began := &checker{v: v}, time.Now()
+	k := &checker{v: v}
+	began := time.Now()
 	silent := began // when it last did not listen
 	process.Until(ctx, func() bool {
 		if err = k.check(ctx); !k.own.IsValid() {

@@ -69,7 +69,8 @@ func awaitRequests(ctx context.Context, at []netip.AddrPort, balanced bool, most
 			case c.sinceReceived >= most:
 				gaveUp = true
 			default:
-				waits, waitedAt = true, time.Now()
+				waits = true
+				waitedAt = time.Now()
 			}
 		}
 		return !waits

@@ -46,14 +46,16 @@ func (s *Supervisor) Restart(ctx context.Context, c *plugin.Call) (restarted boo
 	var r plugin.Result
 	old := s.find(path)
 	if old != nil {
-		if old.hold(); old.reported == agent.ServiceExited {
+		old.hold()
+		if old.reported == agent.ServiceExited {
 			return false, stopped
 		}
 		s.forget(path)
 		var err error
 		stopped, err = old.stopQuickly(ctx)
 		want, r = old.want, plugin.ResultOf(err)
-		want.digest, want.former = old.record.Digest, new(old.record)
+		want.digest = old.record.Digest
+		want.former = new(old.record)
 		old.release()
 	}
 	if old == nil || old.reported == agent.ServiceFinished {
@@ -76,7 +78,9 @@ func (v *service) stopQuickly(ctx context.Context) (stopped Stopped, err error) 
 		return stopped, nil
 	}
 	want, _ := v.current()
-	how, at, balanced := v.record.stopping(), v.entrances(), want.backend("port") != ""
+	how := v.record.stopping()
+	at := v.entrances()
+	balanced := want.backend("port") != ""
 	own := limit(v.record.Recipe, lifecycle.Stop, 0)
 	stopped.GaveUp = len(at) > 0 && awaitRequests(ctx, at, balanced, cmp.Or(own, slowRequestTime))
 	ctx, kill := context.WithCancel(ctx)
@@ -143,8 +147,10 @@ func (v *service) awaitServing(ctx context.Context, at []netip.AddrPort) patch.S
 	began := time.Now()
 	for seen := (activity{busyAt: began}); len(at) > 0; {
 		limited, cancel := context.WithTimeout(ctx, time.Second)
-		serves, timedOut := v.awaitPort(limited, at, v.settled), limited.Err() != nil
-		if cancel(); serves {
+		serves := v.awaitPort(limited, at, v.settled)
+		timedOut := limited.Err() != nil
+		cancel()
+		if serves {
 			return patch.Serving
 		} else if !timedOut || ctx.Err() != nil {
 			return patch.Idle
@@ -178,13 +184,15 @@ func (v *service) deferChecks(ctx context.Context) {
 
 // Await waits until a service listens, or with checked until it has its first state, and returns what it does.
 func (s *Supervisor) Await(ctx context.Context, path string, checked bool) patch.Outcome {
-	v, o := s.find(path), patch.Outcome{Path: path}
+	v := s.find(path)
+	o := patch.Outcome{Path: path}
 	if v == nil {
 		return o
 	}
 	var at []netip.AddrPort
 	if !v.exited() {
-		if at = v.entrances(); !checked {
+		at = v.entrances()
+		if !checked {
 			o.State = v.awaitServing(ctx, at)
 		}
 	}
@@ -201,9 +209,11 @@ func (s *Supervisor) Await(ctx context.Context, path string, checked bool) patch
 	if !process.Until(ctx, func() bool { return known() || s.find(path) != v }) || !known() {
 		return o // it was stopped or replaced
 	}
-	switch o.Cause = state.Error; state.State {
+	o.Cause = state.Error
+	switch state.State {
 	case agent.ServiceReady:
-		if o.State = patch.Running; slices.ContainsFunc(at, accepts) {
+		o.State = patch.Running
+		if slices.ContainsFunc(at, accepts) {
 			o.State = patch.Serving
 		}
 	case agent.ServiceFinished:
@@ -237,9 +247,13 @@ func (s *Supervisor) RunBeside(ctx context.Context, c *plugin.Call, command patc
 		if err != nil {
 			return err
 		}
-		d.UID, d.GID, d.Groups, d.Env = a.UID, a.GID, a.Groups, append(d.Env, "HOME="+a.Home)
+		d.UID = a.UID
+		d.GID = a.GID
+		d.Groups = a.Groups
+		d.Env = append(d.Env, "HOME="+a.Home)
 	}
-	d.Dir, d.Env = cmp.Or(command.Dir, d.Dir), append(d.Env, command.Env...)
+	d.Dir = cmp.Or(command.Dir, d.Dir)
+	d.Env = append(d.Env, command.Env...)
 	run, err := want.image.command(command.Args)
 	if err == nil {
 		err = run.Check(ctx, most)

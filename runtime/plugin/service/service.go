@@ -119,7 +119,8 @@ func (v *service) exited() bool {
 func (v *service) applied(want command) error {
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	v.want, v.record.Digest = want, want.digest
+	v.record.Digest = want.digest
+	v.want = want
 	return v.record.write(v.folder)
 }
 
@@ -202,7 +203,8 @@ func (v *service) check(ctx context.Context) {
 			failed = 0
 			v.set(v.ready())
 		default:
-			if failed++; failed == failures {
+			failed++
+			if failed == failures {
 				v.set(v.unready(err))
 			}
 		}
@@ -257,7 +259,8 @@ func (v *service) ready() agent.ServiceChanged {
 // unready returns the state after a failed check.
 func (v *service) unready(err error) agent.ServiceChanged {
 	want, _ := v.current()
-	reason, output := i18n.FromError(err), ""
+	reason := i18n.FromError(err)
+	output := ""
 	if want.image != nil {
 		reason, output = v.explainUnready(err)
 	} else {
@@ -273,7 +276,8 @@ func (v *service) unready(err error) agent.ServiceChanged {
 // ended ends what the first process has left, then reports its end.
 func (v *service) ended(ctx context.Context) {
 	v.web.relay.Pause()
-	r, final := v.result(), false
+	r := v.result()
+	final := false
 	want, rec := v.current()
 	background := v.succeeded() && len(v.daemon.Members()) > 0
 	if background && want.image == nil {

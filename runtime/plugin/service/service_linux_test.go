@@ -280,12 +280,14 @@ func TestAdoptionAndKill(t *testing.T) {
 	first := m.id()
 	m.must(m.Close(false))
 	m.Adopt(&m.call)
-	if m.next(agent.ServiceReady); m.id() != first || !first.Alive() {
+	m.next(agent.ServiceReady)
+	if m.id() != first || !first.Alive() {
 		t.Fatalf("adopted %+v, want %+v", m.id(), first)
 	}
 	m.must(m.Close(false))
 	m.run(lifecycle.Start) // as after a crash of the agent during a start
-	if m.next(agent.ServiceReady); first.Alive() {
+	m.next(agent.ServiceReady)
+	if first.Alive() {
 		t.Error("two processes run")
 	}
 	kill := target.KillServiceCommand(m.o.Dir, instance)
@@ -343,7 +345,8 @@ func TestUpdateRestartsOnlyForChanges(t *testing.T) {
 	m.run(lifecycle.Start)
 	m.printed("1 x: x\n")
 	first := m.id()
-	if m.run(lifecycle.Update); m.id() != first {
+	m.run(lifecycle.Update)
+	if m.id() != first {
 		t.Error("restarted without a change")
 	}
 	m.imports("x", "y")
@@ -473,7 +476,8 @@ func TestFloodIsLimited(t *testing.T) {
 	sent := 0
 	for _, e := range m.events.Since(0) {
 		out, _ := e.(agent.ServiceOutput)
-		if sent += len(out.Text); strings.Contains(out.Text, "cret") {
+		sent += len(out.Text)
+		if strings.Contains(out.Text, "cret") {
 			t.Fatal("a part of a secret was sent")
 		}
 	}
@@ -489,7 +493,8 @@ func TestDrainWaitsForConnections(t *testing.T) {
 	m.must(err)
 	ctx, cancel := context.WithTimeout(t.Context(), 2*quietTime)
 	defer cancel()
-	if m.Drain(ctx, &m.call); ctx.Err() == nil {
+	m.Drain(ctx, &m.call)
+	if ctx.Err() == nil {
 		t.Error("it did not wait for an open connection")
 	}
 	server, err := l.Accept()
@@ -511,7 +516,8 @@ func TestDrainWaitsForRepeatedConnections(t *testing.T) {
 	var connected wait.Log[error]
 	connect := func() {
 		c, err := net.Dial("tcp", l.Addr().String())
-		if connected.Add(err); err == nil {
+		connected.Add(err)
+		if err == nil {
 			_ = c.Close() // nothing was written
 		}
 	}

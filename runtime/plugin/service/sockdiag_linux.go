@@ -49,7 +49,9 @@ func diagnose[T any](states uint32, parse func(message []byte) T) (list []T, err
 	defer syscall.Close(fd)
 	for _, family := range []uint8{syscall.AF_INET, syscall.AF_INET6} {
 		r := diagRequest{family: family, protocol: syscall.IPPROTO_TCP, extensions: 1 << (diagInfo - 1), states: states}
-		r.Len, r.Type, r.Flags = uint32(binary.Size(r)), diagByFamily, syscall.NLM_F_REQUEST|syscall.NLM_F_DUMP
+		r.Len = uint32(binary.Size(r))
+		r.Type = diagByFamily
+		r.Flags = syscall.NLM_F_REQUEST | syscall.NLM_F_DUMP
 		data, _ := binary.Append(nil, binary.NativeEndian, r) // it has a fixed size
 		if _, err := syscall.Write(fd, data); err != nil {
 			return nil, err
@@ -95,7 +97,8 @@ func addressAt(data []byte, offset int) netip.Addr {
 
 // parseConnection reads a struct inet_diag_msg with its attributes.
 func parseConnection(data []byte) connection {
-	state, c := data[1], connection{
+	state := data[1]
+	c := connection{
 		localPort: binary.BigEndian.Uint16(data[4:]), remotePort: binary.BigEndian.Uint16(data[6:]),
 		remote: addressAt(data, 24), id: binary.NativeEndian.Uint64(data[44:]), // idiag_cookie
 		queued: binary.NativeEndian.Uint32(data[60:]), // idiag_wqueue
@@ -107,8 +110,10 @@ func parseConnection(data []byte) connection {
 			field := func(offset int) uint32 {
 				return binary.NativeEndian.Uint32(data[at+syscall.SizeofRtAttr+offset:])
 			}
-			c.sent, c.sinceSent = field(dataSegsOut), time.Duration(field(lastDataSent))*time.Millisecond
-			c.received, c.sinceReceived = field(dataSegsIn), time.Duration(field(lastDataRecv))*time.Millisecond
+			c.sent = field(dataSegsOut)
+			c.sinceSent = time.Duration(field(lastDataSent)) * time.Millisecond
+			c.received = field(dataSegsIn)
+			c.sinceReceived = time.Duration(field(lastDataRecv)) * time.Millisecond
 		}
 		at += max(int(binary.NativeEndian.Uint16(data[at:]))+3, syscall.SizeofRtAttr) &^ 3
 	}

@@ -80,7 +80,8 @@ func socketsInProc(port int, onlyListening bool) (list []socket, ok bool) {
 func listenOverflows() int64 {
 	text, _ := os.ReadFile("/proc/net/netstat") // a line of names, then one of values, for TcpExt first
 	names, values, _ := strings.Cut(string(text), "\n")
-	at, counts := slices.Index(strings.Fields(names), "ListenOverflows"), strings.Fields(values)
+	at := slices.Index(strings.Fields(names), "ListenOverflows")
+	counts := strings.Fields(values)
 	if at < 0 || at >= len(counts) {
 		return 0
 	}
@@ -144,11 +145,14 @@ func listenersOf(pids []int, foreign []string) (list []netip.AddrPort) {
 		if s.local == engineDNS || slices.Contains(foreign, s.inode) {
 			continue
 		}
-		inodes, held, hidden := []string{s.inode}, false, false
+		inodes := []string{s.inode}
+		held := false
+		hidden := false
 		for _, pid := range pids {
 			process.AsOwner(pid, func() {
 				found, unread := holder([]int{pid}, inodes)
-				held, hidden = found.path != "", hidden || unread
+				held = found.path != ""
+				hidden = hidden || unread
 			})
 			if held {
 				break

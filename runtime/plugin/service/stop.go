@@ -31,7 +31,8 @@ func (r record) stopping() stopping {
 		}
 	}
 	if r.StopSignal != "" { // an image stops as in an engine
-		how.signal, how.mainFirst = r.StopSignal, true
+		how.signal = r.StopSignal
+		how.mainFirst = true
 	}
 	return how
 }

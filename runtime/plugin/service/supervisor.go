@@ -85,7 +85,8 @@ func New(o Options) *Supervisor {
 		webs:    map[string]webMemory{},
 		local:   map[uint16]*relay.Relay{},
 	}
-	s.published, s.visitors.Expected = map[uint16]*relay.Relay{}, s.mayListen
+	s.published = map[uint16]*relay.Relay{}
+	s.visitors.Expected = s.mayListen
 	s.overflows.Store(listenOverflows())
 	return s
 }
@@ -181,7 +182,8 @@ func (s *Supervisor) update(ctx context.Context, p plugin.Plugin, c *plugin.Call
 	switch {
 	case hasScript(c):
 	case c.View.Policy.Reload != "":
-		if r = v.reload(ctx, c, want); r.Failed() {
+		r = v.reload(ctx, c, want)
+		if r.Failed() {
 			return at(r, c, "reload")
 		}
 	case want.digest != v.record.Digest && c.NoRestart:
@@ -225,7 +227,8 @@ func (s *Supervisor) stop(ctx context.Context, p plugin.Plugin, c *plugin.Call) 
 		if r.Failed() {
 			c.Print("the stop script failed (" + r.Error + "); ending the service anyway")
 		}
-		r, err = plugin.Result{}, s.endBelow(ctx, c.View.Path, c)
+		r = plugin.Result{}
+		err = s.endBelow(ctx, c.View.Path, c)
 	}
 	if err != nil {
 		return plugin.ResultOf(err)
@@ -249,7 +252,8 @@ func (s *Supervisor) end(ctx context.Context, path string, c *plugin.Call) error
 	}
 	v := s.forget(path)
 	if v == nil {
-		if v = s.load(path, command{call: c}); v == nil {
+		v = s.load(path, command{call: c})
+		if v == nil {
 			return nil
 		}
 	}
@@ -360,7 +364,8 @@ func at(r plugin.Result, c *plugin.Call, key string) plugin.Result {
 		return r
 	}
 	if line := settings.Line(c.Dir, key); line > 0 {
-		r.Cause.File, r.Cause.Line = settings.File, line
+		r.Cause.File = settings.File
+		r.Cause.Line = line
 	}
 	return r
 }

@@ -82,7 +82,8 @@ func follow(folder string, secrets []string, online func() bool, send func(strin
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.saved, t.pause = t.at, busyPause
+	t.saved = t.at
+	t.pause = busyPause
 	t.file, _ = os.OpenFile(filepath.Join(folder, outputFile), os.O_RDWR, 0) // without it, there is no output
 	t.timer = time.AfterFunc(t.pause, t.tick)
 	return t
@@ -105,7 +106,8 @@ func (t *tail) tick() {
 func (t *tail) close(last bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if t.timer.Stop(); t.file == nil {
+	t.timer.Stop()
+	if t.file == nil {
 		return
 	}
 	if last {
@@ -137,10 +139,12 @@ func (t *tail) read(last bool) bool {
 	if err != nil {
 		return false
 	}
-	size, now := info.Size(), time.Now()
+	size := info.Size()
+	now := time.Now()
 	if t.rewritten(size) {
 		t.lines.Flush()
-		t.at, t.seen = 0, t.seen[:0]
+		t.at = 0
+		t.seen = t.seen[:0]
 	}
 	t.credit = min(t.credit+int64(now.Sub(t.credited).Seconds()*rate), burst)
 	t.credited = now
@@ -177,7 +181,9 @@ func (t *tail) rewritten(size int64) bool {
 
 func (t *tail) skipTo(at int64) {
 	if at > t.at {
-		t.lost, t.at, t.seen = t.lost+at-t.at, at, t.seen[:0]
+		t.lost = t.lost + at - t.at
+		t.at = at
+		t.seen = t.seen[:0]
 	}
 }
 
@@ -196,7 +202,8 @@ func (t *tail) forward(to int64, all bool) {
 		if n == 0 {
 			return // it was emptied meanwhile
 		}
-		t.at, t.credit = t.at+int64(n), t.credit-int64(n)
+		t.at += int64(n)
+		t.credit -= int64(n)
 		t.seen = append(t.seen[:0], buffer[max(n-32, 0):n]...)
 		t.lines.Add(buffer[:n])
 	}
@@ -209,7 +216,8 @@ func (t *tail) line(l plugin.Line) {
 	t.credit -= lineCost
 	t.truncated = t.truncated || l.Cut || l.Left > 0
 	t.text.WriteString(strings.ReplaceAll(l.Text, "\x00", "\ufffd"))
-	if t.text.WriteByte('\n'); t.text.Len() >= maxEvent {
+	t.text.WriteByte('\n')
+	if t.text.Len() >= maxEvent {
 		t.flush()
 	}
 }
@@ -233,12 +241,14 @@ func (t *tail) shorten(size int64) {
 		if info, err := t.file.Stat(); err == nil {
 			size = info.Size()
 		}
-		if cut = size; t.file.Truncate(0) != nil {
+		cut = size
+		if t.file.Truncate(0) != nil {
 			return
 		}
 	}
 	t.skipTo(cut)
-	t.at, t.seen = t.at-cut, t.seen[:0]
+	t.at -= cut
+	t.seen = t.seen[:0]
 }
 
 // save stores how much was sent, for the next agent process.

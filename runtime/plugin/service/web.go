@@ -90,7 +90,8 @@ func (v *service) watchWeb(ctx context.Context) {
 	defer func() { v.web.memory.known = s.known }()
 	var requests sync.WaitGroup
 	defer requests.Wait()
-	answers, hinted := make(chan func()), rec.Ready
+	answers := make(chan func())
+	hinted := rec.Ready
 	seen := activity{printedAt: time.Now(), busyAt: time.Now()}
 	for {
 		o := observation{age: time.Since(rec.Began), output: v.tail.size()}
@@ -146,8 +147,10 @@ func (v *service) watchWeb(ctx context.Context) {
 func (v *service) ask(ctx context.Context, at netip.AddrPort, web program.Web) answer {
 	before := v.tail.size()
 	a := ask(ctx, at, web)
-	if a.output = before; a.kind == inHTTP && a.status == http.StatusBadRequest {
-		if v.flush(); v.tail.since(before, refusedHost().MatchString).Last() != "" {
+	a.output = before
+	if a.kind == inHTTP && a.status == http.StatusBadRequest {
+		v.flush()
+		if v.tail.since(before, refusedHost().MatchString).Last() != "" {
 			a.kind = hostRefused
 		}
 	}
@@ -156,14 +159,16 @@ func (v *service) ask(ctx context.Context, at netip.AddrPort, web program.Web) a
 
 // connectWeb relays the web port to the chosen endpoint if that is needed, and returns the state of the program.
 func (v *service) connectWeb(s *webSearch, o observation) (agent.ServiceState, error) {
-	w, e := &v.web, s.chosen
+	w := &v.web
+	e := s.chosen
 	if e == nil {
 		w.relay.Pause()
 		state, err := s.state(o)
 		w.route.Store(&route{err: err})
 		return state, err
 	}
-	next, open := route{target: dialAddress(e.at, e.answer.onlyV6)}, s.relayed()
+	next := route{target: dialAddress(e.at, e.answer.onlyV6)}
+	open := s.relayed()
 	if err := w.relay.Listen(open, next.target); err != nil {
 		next.err = i18n.Errorf("it listens on %s, and port %d cannot be relayed to it: %s",
 			e.at, s.web.Port, reason(err.Error()))
@@ -184,7 +189,8 @@ func (v *service) connectWeb(s *webSearch, o observation) (agent.ServiceState, e
 func (v *service) recordWeb(at netip.AddrPort, note string) {
 	v.mu.Lock()
 	changed := v.record.Web != at
-	if v.record.Web = at; changed {
+	v.record.Web = at
+	if changed {
 		_ = v.record.write(v.folder) // otherwise a later agent process searches again
 	}
 	v.mu.Unlock()
@@ -243,7 +249,8 @@ func (a *activity) update(printed int64, pids []int) (silence, idle time.Duratio
 	const period = 400 * time.Millisecond // the kernel counts in steps of 10 ms
 	now := time.Now()
 	if printed != a.printed {
-		a.printed, a.printedAt = printed, now
+		a.printed = printed
+		a.printedAt = now
 	}
 	if slices.ContainsFunc(pids, process.Busy) {
 		a.busyAt = now
@@ -256,7 +263,8 @@ func (a *activity) update(printed int64, pids []int) (silence, idle time.Duratio
 		if (work - a.work).Abs() > passed/20 {
 			a.busyAt = now
 		}
-		a.work, a.measuredAt = work, now
+		a.work = work
+		a.measuredAt = now
 	}
 	return now.Sub(a.printedAt), now.Sub(a.busyAt)
 }

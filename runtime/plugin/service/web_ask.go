@@ -66,7 +66,8 @@ func dialAddress(socket netip.AddrPort, onlyV6 bool) netip.AddrPort {
 
 // ask sends the request of a program to one of its sockets. It follows no redirect.
 func ask(ctx context.Context, socket netip.AddrPort, web program.Web, headers ...string) answer {
-	d, onlyV6 := net.Dialer{Timeout: pageTime}, false
+	d := net.Dialer{Timeout: pageTime}
+	onlyV6 := false
 	c, err := d.DialContext(ctx, "tcp", dialAddress(socket, false).String())
 	if err != nil && socket.Addr() == netip.IPv6Unspecified() {
 		c, err = d.DialContext(ctx, "tcp", dialAddress(socket, true).String())
@@ -108,7 +109,8 @@ func readAnswer(from io.Reader, hurry func()) answer {
 	}
 	hurry()
 	body, _ := io.ReadAll(got.Body) // servers log a client that leaves early; a part is enough here
-	a, format := answer{kind: inHTTP, status: got.StatusCode}, got.Header.Get("Content-Type")
+	a := answer{kind: inHTTP, status: got.StatusCode}
+	format := got.Header.Get("Content-Type")
 	switch {
 	case (a.status == http.StatusBadRequest || a.status == http.StatusForbidden) && refusedHost().Match(body):
 		a.kind = hostRefused

@@ -91,7 +91,8 @@ func (s *webSearch) due(age time.Duration) (list []*endpoint) {
 		switch pause := retryPause(e.last - e.first); {
 		case e.asking, e != best && (s.chosen != nil || best != nil && s.isExpected(best) || s.isDebugger(e)):
 		case e.answer.kind == notAsked, again && age-e.last >= pause:
-			e.asking, list = true, append(list, e)
+			e.asking = true
+			list = append(list, e)
 		}
 	}
 	return list
@@ -107,7 +108,10 @@ func (e *endpoint) answered(age time.Duration, a answer) {
 	if e.answer.kind == notAsked {
 		e.first = age
 	}
-	e.asking, e.output, e.answer, e.last = false, e.answer.output, a, age
+	e.asking = false
+	e.output = e.answer.output
+	e.answer = a
+	e.last = age
 }
 
 func (s *webSearch) isExpected(e *endpoint) bool { return e.at.Port() == s.web.Port || e.at == s.known }
@@ -169,7 +173,8 @@ func (s *webSearch) choose(o observation) {
 	settled := o.age >= s.notBefore && stable >= wait && (o.idle >= wait || stable >= wait+busyTime)
 	if s.isExpected(e) && (e.answer.kind > closed || o.age-e.opened >= heldTime) ||
 		e.answer.kind >= notHTTP && settled {
-		s.chosen, s.known = e, e.at
+		s.chosen = e
+		s.known = e.at
 	}
 }
 
@@ -180,9 +185,12 @@ func (s *webSearch) state(o observation) (agent.ServiceState, error) {
 	if s.chosen != nil {
 		s.gap.open(o.output)
 	}
-	switch e, best := s.chosen, s.best(); {
+	e := s.chosen
+	best := s.best()
+	switch {
 	case e == nil && (s.serves || s.served) && (best == nil || !s.isExpected(best)):
-		s.serves, s.served = false, true
+		s.serves = false
+		s.served = true
 		return s.gap.closed(o.age, o.output, i18n.Textf("it no longer listens on %s", s.known))
 	case e == nil && best != nil:
 		return 0, i18n.Errorf("it listens on %s, and may still open port %d", s.list(), s.web.Port)
@@ -227,13 +235,16 @@ func (s *webSearch) portError() error {
 
 // answerError returns why the last answer does not count, and whether that has lasted for too long.
 func (s *webSearch) answerError(e *endpoint) (overdue bool, err error) {
-	request, lasted, status := "GET "+s.web.Path, e.last-e.first, e.answer.status
+	request := "GET " + s.web.Path
+	lasted := e.last - e.first
+	status := e.answer.status
 	a := advised{fix: "if it is no web server, write ready = tcp into its recipe", output: e.output, guess: true}
 	switch e.answer.kind {
 	case notAsked:
 		return false, i18n.Errorf(i18n.Textf("it has not answered %s yet", request))
 	case refused:
-		a.problem, a.fix = i18n.Textf("it listens on %s, which cannot be reached", e.at), "let it listen on 0.0.0.0"
+		a.problem = i18n.Textf("it listens on %s, which cannot be reached", e.at)
+		a.fix = "let it listen on 0.0.0.0"
 		return lasted >= errorTime, a
 	case closed:
 		a.problem = i18n.Textf("it listens on %s, but closes the connection of %s without an answer", e.at, request)
@@ -253,7 +264,9 @@ func (s *webSearch) answerError(e *endpoint) (overdue bool, err error) {
 	if status < http.StatusInternalServerError {
 		return false, nil
 	}
-	a.problem, a.guess, a.otherCheck = i18n.Textf("it answers %s with %d", request, status), false, true
+	a.problem = i18n.Textf("it answers %s with %d", request, status)
+	a.guess = false
+	a.otherCheck = true
 	a.fix = i18n.Textf("to check another path, write web = %d/PATH into its recipe", s.web.Port)
 	if s.pathOfEnvironment {
 		a.fix = pageAdvice

@@ -24,13 +24,16 @@ var page = answer{kind: inHTTP, status: 200}
 // search follows a program in steps of 100 ms. It returns its first state, and the number of requests for each socket
 // within a minute.
 func search(s webSearch, b behaviour, servers ...server) (first string, requests map[string]int) {
-	s.web, s.decides, requests = program.Web{Port: 8000, Path: "/", Host: "localhost:8000"}, true, map[string]int{}
+	s.web = program.Web{Port: 8000, Path: "/", Host: "localhost:8000"}
+	s.decides = true
+	requests = map[string]int{}
 	for age := time.Duration(0); age < time.Minute || first == "" && age < time.Hour; age += 100 * time.Millisecond {
 		answers := map[netip.AddrPort]answer{}
 		var open []netip.AddrPort
 		for _, k := range servers {
 			if at := netip.MustParseAddrPort(k.at); age >= k.opens && age < cmp.Or(k.closes, never) {
-				answers[at], open = k.answer, append(open, at)
+				answers[at] = k.answer
+				open = append(open, at)
 			}
 		}
 		s.see(age, open)

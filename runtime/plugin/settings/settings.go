@@ -52,7 +52,8 @@ func Parse(text string) []Entry {
 	entries, _ := javaprops.Decode(text) // invalid escape sequences are used as they are written
 	for i, e := range entries {
 		e.Value = strings.TrimRightFunc(e.Value, func(c rune) bool { return c <= ' ' })
-		entries[i].Key, entries[i].Value = textfile.Trim(e.Key), textfile.Trim(e.Value)
+		entries[i].Key = textfile.Trim(e.Key)
+		entries[i].Value = textfile.Trim(e.Value)
 	}
 	return entries
 }
@@ -93,7 +94,8 @@ func Timeout(dir string, op lifecycle.Operation) (limit time.Duration, set bool,
 		if !strings.EqualFold(e.Key, "timeout."+op.String()) {
 			continue
 		}
-		if limit, set = model.ParseDuration(e.Value); !set {
+		limit, set = model.ParseDuration(e.Value)
+		if !set {
 			return 0, false, i18n.Errorf("read %s in recipe.properties, line %d: %q is not a duration up to 24h, "+
 				"such as 90s or 15m", e.Key, e.Line, e.Value)
 		}

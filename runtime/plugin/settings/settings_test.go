@@ -23,7 +23,8 @@ var texts = []string{
 // Agent and editor read the same values.
 func agree(t *testing.T, text string) {
 	t.Helper()
-	got, want := Parse(text), properties.Parse(text).Entries
+	got := Parse(text)
+	want := properties.Parse(text).Entries
 	if len(got) != len(want) {
 		t.Errorf("%q: %d entries %+v, want %d", text, len(got), got, len(want))
 		return

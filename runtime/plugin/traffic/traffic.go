@@ -62,7 +62,8 @@ func (m *Meter) Read(dial Dial, backends []string) (list []message.BackendCount)
 	if m.present == nil {
 		return nil
 	}
-	total, uses := m.total(), keysOf(backends)
+	total := m.total()
+	uses := keysOf(backends)
 	for _, path := range backends {
 		if n, known := total[keyOf(path)]; known && uses[keyOf(path)] == 1 {
 			list = append(list, message.BackendCount{Path: path, Requests: n.requests, Errors: n.errors})
@@ -105,7 +106,8 @@ func (m *Meter) Replaced(backends []string) {
 	m.readLeaving()
 	m.leaving.close()
 	stay := keysOf(backends)
-	m.former, m.present = m.total(), counts{}
+	m.former = m.total()
+	m.present = counts{}
 	maps.DeleteFunc(m.former, func(key string, _ count) bool { return stay[key] == 0 })
 }
 
@@ -168,7 +170,9 @@ func get(socket net.Conn) ([]byte, error) {
 // sent, so the requests without one are added. Version 3.0 counts a closed connection as two errors, so the number of
 // sessions limits them.
 func parse(metrics string) counts {
-	all, sessions, unanswered := counts{}, map[string]int64{}, map[string]int64{}
+	all := counts{}
+	sessions := map[string]int64{}
+	unanswered := map[string]int64{}
 	for line := range strings.Lines(metrics) {
 		metric, rest, _ := strings.Cut(line, "{")
 		labels, value, _ := strings.Cut(rest, "} ")

@@ -69,7 +69,8 @@ func (k *kernel) unified() bool { return k.has(cgroupMount + "/cgroup.controller
 func (k *kernel) cgroup(controller string) string {
 	mount := cgroupMount + "/" + controller
 	if k.unified() {
-		mount, controller = cgroupMount, ""
+		mount = cgroupMount
+		controller = ""
 	}
 	switch {
 	case k.has(mount+"/cgroup.type") || k.has(mount+"/tasks") && !k.has(mount+"/release_agent"):
@@ -103,7 +104,8 @@ func (k *kernel) groupUsed(dir string) float64 {
 
 // groupMemory returns the used part of the memory of a group.
 func (k *kernel) groupMemory(dir string, total float64) float64 {
-	used, limit := k.groupUsed(dir), numberAt(k.words(dir+"/memory.max"), 0)
+	used := k.groupUsed(dir)
+	limit := numberAt(k.words(dir+"/memory.max"), 0)
 	if !k.unified() {
 		limit = k.number(dir+"/memory.stat", "hierarchical_memory_limit")
 	}

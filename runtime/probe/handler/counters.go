@@ -25,8 +25,11 @@ const maxPeriods = 100
 
 // add takes the values of a check. It returns the growth of each series, and the time that it took; 0 at first.
 func (c *counters) add(now time.Time, values map[string]float64) (growth map[string]float64, took time.Duration) {
-	before, from := c.last, c.at
-	if c.last, c.at = maps.Clone(values), now; from.IsZero() {
+	before := c.last
+	from := c.at
+	c.last = maps.Clone(values)
+	c.at = now
+	if from.IsZero() {
 		return nil, 0
 	}
 	if n := len(c.periods); n == 0 || from.Sub(c.periods[n-1].from) >= c.window/maxPeriods {

@@ -22,7 +22,8 @@ func logfile(c *probe.Check, on *Instance) Func {
 	f := &follower{name: on.path(c.Source), pattern: pattern, within: c.Within}
 	var begun time.Time
 	return func(ctx context.Context) ([]probe.Measurement, error) {
-		now, first := time.Now(), begun.IsZero()
+		now := time.Now()
+		first := begun.IsZero()
 		if first {
 			begun = now
 		}
@@ -59,7 +60,8 @@ func (f *follower) read(ctx context.Context, now time.Time) (count int, err erro
 	f.looked = true
 	file, err := os.Open(f.name)
 	if err != nil {
-		f.before, f.offset = nil, 0
+		f.before = nil
+		f.offset = 0
 		return 0, err
 	}
 	defer file.Close()

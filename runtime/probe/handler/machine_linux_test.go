@@ -81,8 +81,8 @@ func TestLog(t *testing.T) {
 	quiet := check(t, on, "[EVENT log e]\nCheck app.log THAT GET < 5")
 	quiet.wants("nothing")
 	quiet.wants("e 0")
-	some, many := check(t, on, "[EVENT log e]\nCheck app.log THAT ERROR"),
-		check(t, on, "[EVENT log e]\nCheck app.log THAT \"E.*R\" >= 3 within 1h")
+	some := check(t, on, "[EVENT log e]\nCheck app.log THAT ERROR")
+	many := check(t, on, "[EVENT log e]\nCheck app.log THAT \"E.*R\" >= 3 within 1h")
 	some.wants("no event")
 	many.wants("no event")
 	add("ERROR 1\nfine\nERROR 2\nERR")
@@ -109,8 +109,8 @@ func TestProcess(t *testing.T) {
 		t.Fatal(err)
 	}
 	on := Instance{}
-	dead, alive := check(t, on, "[EVENT process e]\nCheck busyprogram THAT dead"),
-		check(t, on, "[EVENT process e]\nCheck %s THAT alive", name)
+	dead := check(t, on, "[EVENT process e]\nCheck busyprogram THAT dead")
+	alive := check(t, on, "[EVENT process e]\nCheck %s THAT alive", name)
 	dead.wants("e 1")
 	alive.wants("no event")
 	check(t, on, "[EVENT process e]\nCheck busyprogram THAT cpu < 20").wants("error: no process of busyprogram")
@@ -119,7 +119,10 @@ func TestProcess(t *testing.T) {
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
-	defer func() { _, _ = cmd.Process.Kill(), cmd.Wait() }()
+	defer func() {
+		_ = cmd.Process.Kill()
+		_ = cmd.Wait()
+	}()
 	dead.wants("no event")
 	alive.wants("e 1")
 	check(t, on, "[EVENT process e]\nCheck done one two THAT count = 1").wants("e 1")
@@ -140,8 +143,12 @@ func TestSystem(t *testing.T) {
 	for _, content := range []string{
 		"load THAT value >= 0", "cpu THAT value >= 0", "memory THAT value > 0", "disk / THAT value > 0",
 	} {
-		s, got := check(t, Instance{}, "[EVENT system e]\nCheck %s", content), ""
-		wait.True(t, "a value", func() bool { got = s.run(); return got != "nothing" })
+		s := check(t, Instance{}, "[EVENT system e]\nCheck %s", content)
+		got := ""
+		wait.True(t, "a value", func() bool {
+			got = s.run()
+			return got != "nothing"
+		})
 		if got[:2] != "e " {
 			t.Errorf("%s: %s", content, got)
 		}

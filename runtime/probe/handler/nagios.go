@@ -28,7 +28,8 @@ func nagios(c *probe.Check, _ *Instance) Func {
 		}
 		names := columns
 		if header && len(rows) > 0 {
-			names, rows = rows[0], rows[1:]
+			names = rows[0]
+			rows = rows[1:]
 		}
 		if c.Name != measure.Answers {
 			return column(c.Name, names, rows)
@@ -74,9 +75,11 @@ func livestatusRequest(query string) (request string, columns []string, header b
 		switch name, rest, _ := strings.Cut(line, ":"); name {
 		case "OutputFormat", "ResponseHeader", "ColumnHeaders", "KeepAlive", "Separators":
 		case "Columns", "StatsGroupBy":
-			columns, header = append(columns, strings.Fields(rest)...), false
+			columns = append(columns, strings.Fields(rest)...)
+			header = false
 		default:
-			request, header = request+line, header && name != "Stats"
+			request += line
+			header = header && name != "Stats"
 		}
 	}
 	if len(columns) > 0 {
@@ -93,7 +96,8 @@ func livestatusRows(text string) (rows [][]string, err error) {
 	if !statusLine.MatchString(text) {
 		return nil, fmt.Errorf("the answer has no status line of Livestatus: %s", text)
 	}
-	status, body := text[:3], strings.TrimSpace(text[16:])
+	status := text[:3]
+	body := strings.TrimSpace(text[16:])
 	if status != "200" {
 		return nil, fmt.Errorf("the server answers %s: %s", status, body)
 	}

@@ -25,14 +25,18 @@ func processes(c *probe.Check, _ *Instance) Func {
 			return nil, err
 		}
 		info := fmt.Sprintf("%d processes of %s", len(all), c.Source)
-		memory, now, used := 0.0, map[string]float64{}, 0.0
+		memory := 0.0
+		now := map[string]float64{}
+		used := 0.0
 		for _, p := range all {
 			memory += p.memory
 			now[p.id] = p.time
 			used += p.time - before[p.id]
 		}
-		first, since := looked.IsZero(), time.Since(looked)
-		before, looked = now, time.Now()
+		first := looked.IsZero()
+		since := time.Since(looked)
+		before = now
+		looked = time.Now()
 		switch c.Name {
 		case "alive":
 			return one(yes(len(all) > 0), info)
@@ -91,7 +95,8 @@ func running(program string) (list []processInfo, err error) {
 // 24 pages of memory; and /proc/PID/cmdline, whose arguments end with a NUL (proc(5)). Fields are counted from the last
 // parenthesis, because a name may contain anything.
 func parseProcess(pid, stat string, line []byte, program string) (p processInfo, ok bool) {
-	open, end := strings.IndexByte(stat, '('), strings.LastIndexByte(stat, ')')
+	open := strings.IndexByte(stat, '(')
+	end := strings.LastIndexByte(stat, ')')
 	if open < 0 || end < open {
 		return p, false
 	}

@@ -115,9 +115,13 @@ func (m *metric) growth(now time.Time, series []sample) (grown []sample) {
 }
 
 func aggregate(name string, series []sample) float64 {
-	sum, least, most := 0.0, math.Inf(1), math.Inf(-1)
+	sum := 0.0
+	least := math.Inf(1)
+	most := math.Inf(-1)
 	for _, s := range series {
-		sum, least, most = sum+s.value, min(least, s.value), max(most, s.value)
+		sum += s.value
+		least = min(least, s.value)
+		most = max(most, s.value)
 	}
 	return map[string]float64{"sum": sum, "avg": sum / float64(len(series)), "min": least, "max": most}[name]
 }
@@ -128,7 +132,8 @@ const maxLine = 64 << 10
 // readSamples returns the series of a metric, and whether the page declares its type. Pages can be large, so other
 // lines are neither kept nor parsed.
 func readSamples(page io.Reader, name string) (all []sample, declared bool, err error) {
-	r, declaration := bufio.NewReaderSize(page, maxLine), []byte("# TYPE "+name+" ")
+	r := bufio.NewReaderSize(page, maxLine)
+	declaration := []byte("# TYPE " + name + " ")
 	for err == nil {
 		continued := false
 		var line []byte
@@ -174,10 +179,12 @@ func parseSample(line string) (s sample, err error) {
 	if end <= 0 {
 		return s, problem
 	}
-	s.name, s.line = line[:end], line
+	s.name = line[:end]
+	s.line = line
 	rest := strings.TrimLeft(line[end:], " \t")
 	if inner, ok := strings.CutPrefix(rest, "{"); ok {
-		if s.labels, rest, ok = parseLabels(inner); !ok {
+		s.labels, rest, ok = parseLabels(inner)
+		if !ok {
 			return s, problem
 		}
 	}
@@ -185,7 +192,8 @@ func parseSample(line string) (s sample, err error) {
 	if len(words) == 0 {
 		return s, problem
 	}
-	if s.value, err = strconv.ParseFloat(words[0], 64); err != nil { // NaN, +Inf and -Inf are valid
+	s.value, err = strconv.ParseFloat(words[0], 64)
+	if err != nil { // NaN, +Inf and -Inf are valid
 		return s, problem
 	}
 	return s, nil
@@ -196,7 +204,8 @@ func parseLabels(text string) (labels map[string]string, rest string, ok bool) {
 	labels = map[string]string{}
 	for {
 		text = strings.TrimLeft(text, " \t,")
-		if rest, ok = strings.CutPrefix(text, "}"); ok {
+		rest, ok = strings.CutPrefix(text, "}")
+		if ok {
 			return labels, rest, true
 		}
 		name, value, found := strings.Cut(text, "=")
@@ -208,7 +217,8 @@ func parseLabels(text string) (labels map[string]string, rest string, ok bool) {
 		i := 0
 		for ; i < len(value) && value[i] != '"'; i++ {
 			if value[i] == '\\' && i+1 < len(value) {
-				if i++; value[i] == 'n' {
+				i++
+				if value[i] == 'n' {
 					b.WriteByte('\n')
 					continue
 				}

@@ -42,10 +42,12 @@ func TestNagios(t *testing.T) { // PRB-22, AU-5
 		defer c.Close()
 		text, _ := io.ReadAll(c) // the client closes its side
 		has := func(line string) bool { return strings.Contains(string(text), line) }
-		status, body := 200, `[["name","state"],["db",1],["web",2]]`
+		status := 200
+		body := `[["name","state"],["db",1],["web",2]]`
 		switch {
 		case has("GET bad"):
-			status, body = 404, "no such table"
+			status = 404
+			body = "no such table"
 		case !has("OutputFormat: json\n") || has("OutputFormat: csv"):
 			body = "db;1"
 		case has("Filter: state > 2"):
@@ -96,20 +98,24 @@ func TestDocker(t *testing.T) { // PRB-23, AU-8
 		if err != nil {
 			return
 		}
-		status, body := http.StatusNotFound, `{"message": "No such container"}`
+		status := http.StatusNotFound
+		body := `{"message": "No such container"}`
 		switch r.URL.Path {
 		case "/containers/server_vm/json", "/containers/app-server/json":
-			status, body = http.StatusOK, `{"State": {"Running": true, "Status": "running"}}`
+			status = http.StatusOK
+			body = `{"State": {"Running": true, "Status": "running"}}`
 		case "/containers/old/json":
-			status, body = http.StatusOK, `{"State": {"Running": false, "Status": "exited"}}`
+			status = http.StatusOK
+			body = `{"State": {"Running": false, "Status": "exited"}}`
 		case "/containers/paused/json", "/containers/restarting/json":
-			status, body = http.StatusOK,
-				`{"State": {"Running": true, "Status": "`+strings.Split(r.URL.Path, "/")[2]+`"}}`
+			status = http.StatusOK
+			body = `{"State": {"Running": true, "Status": "` + strings.Split(r.URL.Path, "/")[2] + `"}}`
 		case "/containers/sick/json":
-			status, body = http.StatusOK,
-				`{"State": {"Running": true, "Status": "running", "Health": {"Status": "unhealthy"}}}`
+			status = http.StatusOK
+			body = `{"State": {"Running": true, "Status": "running", "Health": {"Status": "unhealthy"}}}`
 		case "/containers/broken/json":
-			status, body = http.StatusInternalServerError, `{"message": "disk full"}`
+			status = http.StatusInternalServerError
+			body = `{"message": "disk full"}`
 		case "/containers/slow/json":
 			mute(c)
 		}
@@ -131,7 +137,8 @@ func TestDocker(t *testing.T) { // PRB-23, AU-8
 }
 
 func TestTCP(t *testing.T) {
-	open, closed := listen(t, "tcp", "127.0.0.1:0", func(c net.Conn) { _ = c.Close() }), refusing(t)
+	open := listen(t, "tcp", "127.0.0.1:0", func(c net.Conn) { _ = c.Close() })
+	closed := refusing(t)
 	check(t, Instance{}, "[EVENT tcp e]\nCheck %s THAT connects", open).wants("e 1")
 	check(t, Instance{}, "[EVENT tcp e]\nCheck %s THAT refuses", open).wants("no event")
 	check(t, Instance{}, "[EVENT tcp e]\nCheck %s THAT connects", closed).wants("no event")
@@ -184,8 +191,9 @@ func TestPrometheus(t *testing.T) {
 func TestSectionsShareNothing(t *testing.T) {
 	first := serve(t, func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, "load: 1") })
 	second := serve(t, func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, "load: 2") })
-	a, b := check(t, Instance{}, "[EVENT rest a]\nCheck %s THAT load > 0",
-		first), check(t, Instance{}, "[EVENT rest b]\nCheck %s THAT load > 0", second)
+	a := check(t, Instance{}, "[EVENT rest a]\nCheck %s THAT load > 0",
+		first)
+	b := check(t, Instance{}, "[EVENT rest b]\nCheck %s THAT load > 0", second)
 	a.wants("a 1")
 	b.wants("b 2")
 	a.wants("a 1")

@@ -55,7 +55,8 @@ func (m *machine) measure(now time.Time, source string) (n float64, err error) {
 		return 0, fmt.Errorf("%s is not cpu, load, memory or disk", what)
 	}
 	if k.err != nil {
-		m.times, m.averaged = counters{}, false
+		m.times = counters{}
+		m.averaged = false
 	}
 	return n, k.err
 }
@@ -67,7 +68,8 @@ func (m *machine) cpu(k *kernel, now time.Time) float64 {
 		growth, took := m.times.add(now, map[string]float64{"used": k.groupTime(dir)})
 		return percent(growth["used"], took.Seconds()*k.groupProcessors(m.processors))
 	}
-	words, used := k.words("proc/stat"), k.number("proc/stat", "cpu")
+	words := k.words("proc/stat")
+	used := k.number("proc/stat", "cpu")
 	for _, at := range []int{2, 3, 6, 7, 8} {
 		used += numberAt(words, at)
 	}
@@ -99,7 +101,8 @@ func (m *machine) load(k *kernel, now time.Time) float64 {
 	if m.averaged {
 		load += (m.average - load) * math.Exp(-took.Minutes())
 	}
-	m.average, m.averaged = load, true
+	m.average = load
+	m.averaged = true
 	return load
 }
 
@@ -121,7 +124,8 @@ func disk(path string) (float64, error) {
 	if err := syscall.Statfs(path, &s); err != nil {
 		return 0, fmt.Errorf("look at the disk of %s: %w", path, err)
 	}
-	used, usable := float64(s.Blocks-s.Bfree), float64(s.Bavail)
+	used := float64(s.Blocks - s.Bfree)
+	usable := float64(s.Bavail)
 	if used+usable == 0 {
 		return 0, fmt.Errorf("the file system of %s has no size", path)
 	}

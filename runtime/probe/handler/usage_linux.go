@@ -10,7 +10,8 @@ func MachineUsage() (used time.Duration, memory int64, known bool) {
 	k := &kernel{root: os.DirFS("/")}
 	var seconds, bytes float64
 	if dir := k.cgroup("memory"); dir != "" {
-		seconds, bytes = k.groupTime(k.cgroup("cpuacct")), k.groupUsed(dir)
+		seconds = k.groupTime(k.cgroup("cpuacct"))
+		bytes = k.groupUsed(dir)
 	} else {
 		times := k.words("proc/stat")
 		for _, field := range []int{1, 2, 3, 6, 7} { // user, nice, system, irq, softirq (proc_stat(5))

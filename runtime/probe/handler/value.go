@@ -21,7 +21,8 @@ func find(text, name string) (string, error) {
 	}
 	for line := range strings.Lines(text) {
 		rest, named := strings.CutPrefix(strings.TrimLeft(line, " \t\""), strings.TrimPrefix(name, "."))
-		if rest = strings.TrimLeft(rest, " \t\""); named && strings.IndexAny(rest, ":=") == 0 {
+		rest = strings.TrimLeft(rest, " \t\"")
+		if named && strings.IndexAny(rest, ":=") == 0 {
 			return strings.TrimSpace(rest[1:]), nil
 		}
 	}

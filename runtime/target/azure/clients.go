@@ -38,7 +38,8 @@ func (h *Handler) connect(s settings) (c clients, err error) {
 	// Converge repeats failed calls, so that its limits count. Registering a provider takes minutes, which a call must
 	// not wait for.
 	o := &arm.ClientOptions{ClientOptions: h.options(), DisableRPRegistration: true}
-	if c.compute, err = armcompute.NewClientFactory(s.subscription, from, o); err == nil {
+	c.compute, err = armcompute.NewClientFactory(s.subscription, from, o)
+	if err == nil {
 		c.network, err = armnetwork.NewClientFactory(s.subscription, from, o)
 	}
 	if err == nil {
@@ -157,7 +158,8 @@ func (p *provided) GetToken(ctx context.Context, o policy.TokenRequestOptions) (
 		return p.token, nil
 	}
 	var err error
-	if p.token, err = p.from.GetToken(ctx, o); err != nil && ctx.Err() == nil {
+	p.token, err = p.from.GetToken(ctx, o)
+	if err != nil && ctx.Err() == nil {
 		err = i18n.Errorf("%w: %w", errLogin, err)
 	}
 	return p.token, err

@@ -53,39 +53,52 @@ func failure(op i18n.Text, s target.Spec, err error) error {
 	var network net.Error
 	switch {
 	case errors.Is(err, errNested):
-		e.Class, e.Fix = target.Invalid, "use another target for it"
+		e.Class = target.Invalid
+		e.Fix = "use another target for it"
 	case errors.Is(err, errOthers):
-		e.Class, e.Fix = target.Invalid, "choose another "+keyVolumeName
+		e.Class = target.Invalid
+		e.Fix = "choose another " + keyVolumeName
 	case errors.Is(err, errForeign):
-		e.Class, e.Fix = target.Conflict, "remove it yourself if it is not needed"
+		e.Class = target.Conflict
+		e.Fix = "remove it yourself if it is not needed"
 	case errors.Is(err, errTaken), errors.Is(err, errUsed):
-		e.Class, e.Retry = target.Conflict, true
+		e.Class = target.Conflict
+		e.Retry = true
 	case errors.Is(err, errSize):
-		e.Class, e.Fix = target.NotFound, "choose another "+keySize+" or "+keyLocation
+		e.Class = target.NotFound
+		e.Fix = "choose another " + keySize + " or " + keyLocation
 	case errors.Is(err, errElsewhere), errors.Is(err, errUnfit):
-		e.Class, e.Fix = target.Invalid, "correct the target's properties"
+		e.Class = target.Invalid
+		e.Fix = "correct the target's properties"
 	case errors.Is(err, errUnregistered):
-		e.Class, e.Fix = target.Invalid, register
+		e.Class = target.Invalid
+		e.Fix = register
 	case errors.Is(err, errImage), errors.Is(err, errSubnet), errors.Is(err, errSubscription),
 		errors.Is(err, errLocation):
 		e.Class = target.NotFound
 	case errors.Is(err, errQuota):
-		e.Class, e.Fix = target.Quota, moreQuota
+		e.Class = target.Quota
+		e.Fix = moreQuota
 	case errors.Is(err, errNoCLI):
-		e.Class, e.Fix = target.Credentials, "install the Azure CLI first, then run az login"
+		e.Class = target.Credentials
+		e.Fix = "install the Azure CLI first, then run az login"
 	case errors.Is(err, errLogin):
-		e.Class, e.Fix = target.Credentials, "run az login, or give the account with "+keySecret
+		e.Class = target.Credentials
+		e.Fix = "run az login, or give the account with " + keySecret
 	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, context.Canceled):
-		e.Class, e.Retry = target.Timeout, true
+		e.Class = target.Timeout
+		e.Retry = true
 	case errors.As(err, &login):
 		refused(e, login)
 	case errors.As(err, &answer):
 		answered(e, answer)
 		if errors.As(err, new(lateError)) {
-			e.Class, e.Retry = target.Conflict, true
+			e.Class = target.Conflict
+			e.Retry = true
 		}
 	case errors.As(err, &network):
-		e.Class, e.Retry = target.Unavailable, true
+		e.Class = target.Unavailable
+		e.Retry = true
 		if network.Timeout() {
 			e.Class = target.Timeout
 		}
@@ -101,14 +114,18 @@ const moreQuota = "ask Azure for more, remove machines, or choose another " + ke
 func refused(e *target.Error, login *azidentity.AuthenticationFailedError) {
 	r := login.RawResponse
 	if r == nil { // there was no answer, or a program of the provider failed
-		e.Class, e.Retry = target.Unavailable, true
+		e.Class = target.Unavailable
+		e.Retry = true
 		return
 	}
 	if r.StatusCode == http.StatusTooManyRequests || r.StatusCode >= http.StatusInternalServerError {
-		e.Class, e.Retry, e.Wait = target.Unavailable, true, waitOf(r)
+		e.Class = target.Unavailable
+		e.Retry = true
+		e.Wait = waitOf(r)
 		return
 	}
-	e.Class, e.Fix = target.Credentials, "check "+keyTenant+", "+keyClient+" and "+keySecret
+	e.Class = target.Credentials
+	e.Fix = "check " + keyTenant + ", " + keyClient + " and " + keySecret
 	var body struct {
 		Description string `json:"error_description"`
 	}
@@ -137,35 +154,47 @@ func answered(e *target.Error, answer *azcore.ResponseError) {
 	}
 	e.Code = answer.ErrorCode
 	if r := answer.RawResponse; r != nil {
-		e.Request, e.Wait = r.Header.Get("x-ms-request-id"), waitOf(r)
+		e.Request = r.Header.Get("x-ms-request-id")
+		e.Wait = waitOf(r)
 	}
 	status := answer.StatusCode
 	switch {
 	case quotaCode.MatchString(e.Code),
 		e.Code == "OperationNotAllowed" && strings.Contains(strings.ToLower(message), "quota"):
-		e.Class, e.Fix = target.Quota, moreQuota
+		e.Class = target.Quota
+		e.Fix = moreQuota
 	case busyCode.MatchString(e.Code):
-		e.Class, e.Retry = target.Conflict, true
+		e.Class = target.Conflict
+		e.Retry = true
 	case e.Code == "MissingSubscriptionRegistration":
-		e.Class, e.Fix = target.Invalid, register
+		e.Class = target.Invalid
+		e.Fix = register
 	case status == http.StatusUnauthorized, status == http.StatusForbidden:
-		e.Class, e.Fix = target.Credentials, "check the account and its rights: docs/targets/azure.md"
+		e.Class = target.Credentials
+		e.Fix = "check the account and its rights: docs/targets/azure.md"
 	case status == http.StatusTooManyRequests:
-		e.Class, e.Retry = target.Throttled, true
+		e.Class = target.Throttled
+		e.Retry = true
 	case status == http.StatusNotFound && e.Code == "": // from a proxy
-		e.Class, e.Retry = target.Unavailable, true
+		e.Class = target.Unavailable
+		e.Retry = true
 	case status == http.StatusNotFound:
 		e.Class = target.NotFound
 	case status == http.StatusConflict:
 		// Another operation on the resource or on its group is under way, or another manager made the machine at the
 		// same time.
-		e.Class, e.Retry = target.Conflict, e.Code != "ScopeLocked" // which an administrator did
+		// which an administrator did
+		e.Class = target.Conflict
+		e.Retry = e.Code != "ScopeLocked"
 	case status == http.StatusRequestTimeout:
-		e.Class, e.Retry = target.Timeout, true
+		e.Class = target.Timeout
+		e.Retry = true
 	case status >= http.StatusInternalServerError:
-		e.Class, e.Retry = target.Unavailable, true
+		e.Class = target.Unavailable
+		e.Retry = true
 	case status >= http.StatusBadRequest:
-		e.Class, e.Fix = target.Invalid, "correct the target's properties"
+		e.Class = target.Invalid
+		e.Fix = "correct the target's properties"
 	}
 }
 

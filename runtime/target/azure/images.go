@@ -30,7 +30,8 @@ func (at site) readImage(ctx context.Context) (imageFacts, error) {
 		if err != nil {
 			return facts, err
 		}
-		facts.version, id = text(version.Name), text(version.ID)
+		facts.version = text(version.Name)
+		id = text(version.ID)
 	case !strings.Contains(strings.ToLower(id), "/providers/microsoft.compute/images/"):
 		return facts, nil
 	}
@@ -50,7 +51,9 @@ func (at site) readImage(ctx context.Context) (imageFacts, error) {
 		return facts, at.elsewhere("the image", image.Location)
 	}
 	p := image.Properties
-	facts.processor, facts.generation, facts.plan = processorOf(p.Architecture), p.HyperVGeneration, p.Plan != nil
+	facts.processor = processorOf(p.Architecture)
+	facts.generation = p.HyperVGeneration
+	facts.plan = p.Plan != nil
 	facts.gb = max(p.OSDiskImage.SizeInGB, p.StorageProfile.OSDisk.DiskSizeGB, usualGB(at.image))
 	return facts, nil
 }
@@ -58,7 +61,8 @@ func (at site) readImage(ctx context.Context) (imageFacts, error) {
 // findVersion returns the version of an image of the marketplace.
 func (at site) findVersion(ctx context.Context) (*armcompute.VirtualMachineImageResource, error) {
 	type version = *armcompute.VirtualMachineImageResource
-	i, images := at.image, at.compute.NewVirtualMachineImagesClient()
+	i := at.image
+	images := at.compute.NewVirtualMachineImagesClient()
 	answer, err := images.List(ctx, regionName(at.location), *i.Publisher, *i.Offer, *i.SKU, nil)
 	if err != nil && !isAbsent(err) {
 		return nil, err

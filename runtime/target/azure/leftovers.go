@@ -33,7 +33,8 @@ func (h *Handler) Leftovers(
 	ctx context.Context, properties map[string]string, domain string,
 ) ([]target.Leftover, error) {
 	const op = "list what machines left"
-	ctx, spec := patient(ctx), target.Spec{Properties: properties}
+	ctx = patient(ctx)
+	spec := target.Spec{Properties: properties}
 	at, err := h.site(op, spec)
 	if err != nil {
 		return nil, failure(op, spec, err)
@@ -90,7 +91,8 @@ func (in inventory) asLeftover(group *armresources.ResourceGroup, domain string)
 	whole := target.Leftover{Key: k, Origin: target.OriginOf(labels(group.Tags)), Kind: kindGroup, ID: text(group.ID)}
 	for _, l := range in.left {
 		if l.Kind == kindNetwork && l.Key.Domain == domain && k.Domain != domain {
-			whole.Key, whole.Origin = l.Key, l.Origin
+			whole.Key = l.Key
+			whole.Origin = l.Origin
 		}
 	}
 	stays := func(l target.Leftover) bool {
@@ -126,7 +128,8 @@ func (at site) inventory(ctx context.Context) (in inventory, err error) {
 		case k == target.Key{}:
 			in.busy = true
 		case p.exists():
-			in.busy, running[k.Domain] = true, true
+			in.busy = true
+			running[k.Domain] = true
 		case p.firewall.Properties != nil &&
 			len(p.firewall.Properties.NetworkInterfaces)+len(p.firewall.Properties.Subnets) > 0:
 			in.busy = true

@@ -16,7 +16,8 @@ import (
 // subscription.
 func (h *Handler) List(ctx context.Context, properties map[string]string, domain string) ([]target.Machine, error) {
 	const op = "list the machines"
-	ctx, spec := patient(ctx), target.Spec{Properties: properties}
+	ctx = patient(ctx)
+	spec := target.Spec{Properties: properties}
 	at, err := h.site(op, spec)
 	if err != nil {
 		return nil, failure(op, spec, err)
@@ -81,7 +82,8 @@ func (at site) machines(ctx context.Context, domain string) ([]target.Machine, e
 		}
 		p := all[k]
 		if p.vm != nil { // a list does not say whether a machine runs
-			if p.vm, err = at.of(k).vm(ctx); err != nil {
+			p.vm, err = at.of(k).vm(ctx)
+			if err != nil {
 				return nil, err
 			}
 		}

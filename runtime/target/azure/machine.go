@@ -119,7 +119,8 @@ func (p parts) addressState() string {
 
 // look reads the resources of the machine.
 func (at site) look(ctx context.Context) (p parts, err error) {
-	if p.vm, err = at.vm(ctx); err != nil {
+	p.vm, err = at.vm(ctx)
+	if err != nil {
 		return p, err
 	}
 	card, err := found(at.network.NewInterfacesClient().Get(ctx, at.group, at.name, nil))
@@ -234,7 +235,8 @@ func (at site) machine(p parts) target.Machine {
 	if !p.exists() {
 		return m
 	}
-	m.ID, m.Phase = at.id(typeMachine, at.name), target.Creating
+	m.ID = at.id(typeMachine, at.name)
+	m.Phase = target.Creating
 	if p.card != nil && p.card.Properties != nil {
 		for _, c := range p.card.Properties.IPConfigurations {
 			if c.Properties != nil && c.Properties.PrivateIPAddress != nil {
@@ -261,7 +263,9 @@ func phaseOf(vm *armcompute.VirtualMachine) (target.Phase, string) {
 	if p == nil {
 		return target.Unknown, ""
 	}
-	power, reason, inside := "", "", false
+	power := ""
+	reason := ""
+	inside := false
 	if p.InstanceView != nil {
 		for _, s := range p.InstanceView.Statuses {
 			if s == nil || s.Code == nil {
@@ -271,7 +275,8 @@ func phaseOf(vm *armcompute.VirtualMachine) (target.Phase, string) {
 				power = state
 			}
 			if code, ok := strings.CutPrefix(*s.Code, "ProvisioningState/failed/"); ok {
-				reason, inside = code, strings.HasPrefix(code, "OSProvisioning")
+				reason = code
+				inside = strings.HasPrefix(code, "OSProvisioning")
 				if s.Message != nil {
 					reason += ": " + *s.Message
 				}
@@ -316,7 +321,8 @@ func (h *Handler) Advance(
 		return false, 0, failure(op, spec, err)
 	}
 	if seen.Phase == target.Stopped {
-		again, err = bootTime, begun(at.compute.NewVirtualMachinesClient().BeginStart(ctx, at.group, at.name, nil))
+		again = bootTime
+		err = begun(at.compute.NewVirtualMachinesClient().BeginStart(ctx, at.group, at.name, nil))
 	} else {
 		again, err = at.next(ctx)
 	}

@@ -32,7 +32,8 @@ func TestUserDataForTheAgent(t *testing.T) {
 		userdata.Join{URL: "https://manager:28568"}.Format(): true,
 		"password = secret\n":                                false,
 	} {
-		w, s := azuretest.New(), spec(properties())
+		w := azuretest.New()
+		s := spec(properties())
 		s.UserData = text
 		p := azuretest.Sent[armcompute.VirtualMachine](t, w, converge(t, w, s, target.Up).ID).Properties
 		if (p.UserData != nil) != shared || shared && *p.UserData != *p.OSProfile.CustomData {
@@ -105,7 +106,8 @@ func TestDeadManager(t *testing.T) {
 				if list := left(w); len(list) != 0 {
 					t.Errorf("before change %d: left are %v", n, list)
 				}
-				if down(t, w, s); w.IDs("") != nil {
+				down(t, w, s)
+				if w.IDs("") != nil {
 					t.Errorf("before change %d: down leaves %v", n, w.IDs(""))
 				}
 				if !died {
@@ -122,7 +124,8 @@ func TestDeadManager(t *testing.T) {
 // Two managers that do not know of each other make one machine.
 func TestTwoManagers(t *testing.T) {
 	for range 20 {
-		w, s := azuretest.New(), spec(overSSH(keyVolumes, "data"))
+		w := azuretest.New()
+		s := spec(overSSH(keyVolumes, "data"))
 		var both sync.WaitGroup
 		for range 2 {
 			both.Go(func() {
@@ -143,8 +146,10 @@ func TestTwoManagers(t *testing.T) {
 // last.
 func TestLeftovers(t *testing.T) {
 	w := azuretest.New()
-	h, p := handler(t, w), properties(keyVolumes, "data")
-	first, second := spec(p), spec(p)
+	h := handler(t, w)
+	p := properties(keyVolumes, "data")
+	first := spec(p)
+	second := spec(p)
 	second.Key.Gen = 2
 	converge(t, w, first, target.Up)
 	if list, err := h.Leftovers(t.Context(), p, "d"); err != nil || len(list) != 0 {
@@ -184,7 +189,8 @@ func TestLeftovers(t *testing.T) {
 
 // TG-150: a disk that was detached is reported.
 func TestDetachedDisk(t *testing.T) {
-	w, s := azuretest.New(), spec(properties(keyVolumes, "data"))
+	w := azuretest.New()
+	s := spec(properties(keyVolumes, "data"))
 	id := converge(t, w, s, target.Up).ID
 	vm := azuretest.Sent[armcompute.VirtualMachine](t, w, id)
 	if list, err := handler(t, w).Compare(t.Context(), s); err != nil || len(list) != 0 {
@@ -201,7 +207,8 @@ func TestDetachedDisk(t *testing.T) {
 func TestGroupOfTheUser(t *testing.T) {
 	w := azuretest.New()
 	shops(t, w, nil)
-	h, p := handler(t, w), properties(keyGroup, "shops", keyNetwork, "shop", keySubnet, "web", keySecurityGroup, "open")
+	h := handler(t, w)
+	p := properties(keyGroup, "shops", keyNetwork, "shop", keySubnet, "web", keySecurityGroup, "open")
 	if err := h.Probe(t.Context(), p); err != nil {
 		t.Error(err)
 	}
@@ -289,7 +296,8 @@ func TestPhases(t *testing.T) {
 
 // TG-112: a group that the services do not know yet is waited for, at each step.
 func TestLateGroup(t *testing.T) {
-	w, late := azuretest.New(), map[string]bool{}
+	w := azuretest.New()
+	late := map[string]bool{}
 	w.Intercept(func(r *http.Request) (*http.Response, error) {
 		if r.Method != http.MethodPut || !strings.Contains(r.URL.Path, "/providers/") || late[r.URL.Path] {
 			return nil, nil
@@ -306,7 +314,9 @@ func TestOneNameInTwoEnvironments(t *testing.T) {
 	for gen := range 2 {
 		for _, environment := range []string{"production", "staging"} {
 			s := spec(properties(keyVolumes, "data", "azure.volume-name.data", "shop"))
-			s.Key.Domain, s.Key.Gen, s.Origin.Environment = environment, gen, environment
+			s.Key.Domain = environment
+			s.Key.Gen = gen
+			s.Origin.Environment = environment
 			converge(t, w, s, target.Up)
 			if list, err := handler(t, w).Compare(t.Context(), s); err != nil || len(list) != 0 {
 				t.Errorf("%s differs: %+v, %v", environment, list, err)
@@ -322,7 +332,8 @@ func TestOneNameInTwoEnvironments(t *testing.T) {
 
 // TG-143: what has only the name of one of our resources is not removed.
 func TestResourcesWithoutTagsStay(t *testing.T) {
-	w, s := azuretest.New(), spec(properties(keyVolumes, "data", "azure.volume-name.data", "mine",
+	w := azuretest.New()
+	s := spec(properties(keyVolumes, "data", "azure.volume-name.data", "mine",
 		"azure.delete-volume-on-termination.data", "true"))
 	if _, err := handler(t, w).Create(t.Context(), s); err != nil {
 		t.Fatal(err)

@@ -81,7 +81,8 @@ func (at site) networkNamed(ctx context.Context, name string) (*armnetwork.Virtu
 
 // runsIn reports whether the deployment has made a network since it began, or has a machine in it.
 func (at site) runsIn(ctx context.Context, network *armnetwork.VirtualNetwork) (bool, error) {
-	tags, began := labels(network.Tags), at.spec.Origin.Began
+	tags := labels(network.Tags)
+	began := at.spec.Origin.Began
 	if tags[target.LabelDomain] == at.spec.Key.Domain && target.OriginOf(tags).Began.Unix() == began.Unix() {
 		return true, nil
 	}

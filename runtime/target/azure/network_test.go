@@ -26,7 +26,8 @@ func overSSH(more ...string) map[string]string {
 // machineOf returns a machine in the deployment of an environment.
 func machineOf(environment, scope string, properties map[string]string) target.Spec {
 	s := spec(properties)
-	s.Key.Domain, s.Key.Scope = environment, scope
+	s.Key.Domain = environment
+	s.Key.Scope = scope
 	s.Origin = target.Origin{Environment: environment, Began: time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)}
 	return s
 }
@@ -37,13 +38,15 @@ func down(t *testing.T, w *azuretest.Cloud, machines ...target.Spec) {
 	for _, s := range machines {
 		converge(t, w, s, target.Gone)
 	}
-	h, s := handler(t, w), machines[0]
+	h := handler(t, w)
+	s := machines[0]
 	for range 30 {
 		list, err := h.Leftovers(t.Context(), s.Properties, s.Key.Domain)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if list = slices.DeleteFunc(list, func(l target.Leftover) bool { return l.Kept }); len(list) == 0 {
+		list = slices.DeleteFunc(list, func(l target.Leftover) bool { return l.Kept })
+		if len(list) == 0 {
 			return
 		}
 		for _, l := range list {
@@ -76,10 +79,10 @@ func shops(t *testing.T, w *azuretest.Cloud, subnet object, rules ...object) {
 
 func TestNetworkForEachEnvironmentAndLocation(t *testing.T) {
 	w := azuretest.New()
-	web, db := machineOf("production", "/web", properties()),
-		machineOf("production", "/db", properties(keySubnet, "data"))
-	far, staging := machineOf("production", "/far", properties(keyLocation, "North Europe")),
-		machineOf("staging", "/web", overSSH())
+	web := machineOf("production", "/web", properties())
+	db := machineOf("production", "/db", properties(keySubnet, "data"))
+	far := machineOf("production", "/far", properties(keyLocation, "North Europe"))
+	staging := machineOf("staging", "/web", overSSH())
 	for _, s := range []*target.Spec{&web, &db, &far, &staging} {
 		s.ID = converge(t, w, *s, target.Up).ID
 	}
@@ -91,7 +94,8 @@ func TestNetworkForEachEnvironmentAndLocation(t *testing.T) {
 		len(w.IDs(typeNetwork)) != 1 {
 		t.Errorf("staging is %s, %v; there are %v", m.Phase, err, w.IDs(""))
 	}
-	if down(t, w, staging); w.IDs("") != nil {
+	down(t, w, staging)
+	if w.IDs("") != nil {
 		t.Errorf("the last environment leaves %v", w.IDs(""))
 	}
 }
@@ -120,22 +124,25 @@ func TestNetworkOfEarlierVersions(t *testing.T) {
 	w := azuretest.New()
 	running := map[string][]target.Spec{}
 	for _, environment := range []string{"production", "staging"} { // the first one has made the network
-		old, added := machineOf(environment, "/db", properties()), machineOf(environment, "/web", overSSH())
+		old := machineOf(environment, "/db", properties())
+		added := machineOf(environment, "/web", overSSH())
 		old.ID = oldMachine(t, w, old)
-		if added.ID = converge(t, w, added, target.Up).ID; !w.Reaches(added.ID, old.ID, 3306) {
+		added.ID = converge(t, w, added, target.Up).ID
+		if !w.Reaches(added.ID, old.ID, 3306) {
 			t.Errorf("the new machine of %s does not reach its older peer", environment)
 		}
 		running[environment] = []target.Spec{old, added}
 	}
-	test, far := machineOf("test", "/web", properties()),
-		machineOf("production", "/far", properties(keyLocation, "northeurope"))
+	test := machineOf("test", "/web", properties())
+	far := machineOf("production", "/far", properties(keyLocation, "northeurope"))
 	if w.Reaches(converge(t, w, test, target.Up).ID, running["production"][0].ID, 3306) {
 		t.Error("a new environment reaches production")
 	}
 	converge(t, w, far, target.Up)
 	down(t, w, test)
 	down(t, w, append(running["staging"], machineOf("staging", "/none", properties()))...)
-	if down(t, w, append(running["production"], far)...); w.IDs("") != nil {
+	down(t, w, append(running["production"], far)...)
+	if w.IDs("") != nil {
 		t.Errorf("left are %v", w.IDs(""))
 	}
 }
@@ -144,7 +151,8 @@ func TestNetworkOfEarlierVersions(t *testing.T) {
 // Afterwards it is a leftover of the first.
 func TestOldNetworkOutlivesItsEnvironment(t *testing.T) {
 	w := azuretest.New()
-	first, last := machineOf("staging", "/db", properties()), machineOf("production", "/db", properties())
+	first := machineOf("staging", "/db", properties())
+	last := machineOf("production", "/db", properties())
 	oldMachine(t, w, first)
 	oldMachine(t, w, last)
 	down(t, w, first)
@@ -156,7 +164,8 @@ func TestOldNetworkOutlivesItsEnvironment(t *testing.T) {
 	if err := handler(t, w).Remove(t.Context(), properties(), list[0]); err != nil {
 		t.Error(err)
 	}
-	if w.Wait(time.Minute); w.IDs("") != nil {
+	w.Wait(time.Minute)
+	if w.IDs("") != nil {
 		t.Errorf("left are %v", w.IDs(""))
 	}
 }
@@ -167,7 +176,8 @@ func TestGroupWithResourcesOfOthersStays(t *testing.T) {
 		"Microsoft.Storage/storageAccounts", typeDisk, typeAddress, typeSecurityGroup,
 		typeNetwork,
 	} {
-		w, s := azuretest.New(), spec(overSSH())
+		w := azuretest.New()
+		s := spec(overSSH())
 		converge(t, w, s, target.Up)
 		own := azuretest.ID("rbc-lamp", kind, "mine")
 		w.Put(t, own, here)
@@ -179,14 +189,16 @@ func TestGroupWithResourcesOfOthersStays(t *testing.T) {
 		for _, l := range []target.Leftover{group, {Key: group.Key, ID: own}, {Key: s.Key, ID: own}} {
 			_ = handler(t, w).Remove(t.Context(), s.Properties, l) // it may refuse
 		}
-		if w.Wait(time.Minute); !slices.Equal(w.IDs(""), []string{group.ID, own}) {
+		w.Wait(time.Minute)
+		if !slices.Equal(w.IDs(""), []string{group.ID, own}) {
 			t.Errorf("%s: there are %v", kind, w.IDs(""))
 		}
 	}
 }
 
 func TestDeletedMachineLeavesItsSecurityGroup(t *testing.T) {
-	w, s := azuretest.New(), spec(overSSH())
+	w := azuretest.New()
+	s := spec(overSSH())
 	w.Delete(t, converge(t, w, s, target.Up).ID)
 	for range 3 { // the machine, its card, its address
 		w.Wait(time.Minute)
@@ -201,15 +213,19 @@ func TestDeletedMachineLeavesItsSecurityGroup(t *testing.T) {
 	if err := handler(t, w).Remove(t.Context(), s.Properties, list[0]); err != nil {
 		t.Error(err)
 	}
-	if w.Wait(time.Minute); len(left(w)) > 0 {
+	w.Wait(time.Minute)
+	if len(left(w)) > 0 {
 		t.Errorf("left are %v", left(w))
 	}
 }
 
 func TestChangedRules(t *testing.T) {
-	w, s := azuretest.New(), spec(overSSH(target.AllowKey, "198.51.100.0/24, 198.51.100.7", target.PortsKey, "8080:80"))
-	h, id := handler(t, w), converge(t, w, s, target.Up).ID
-	want, changes := []string{"22 from 198.51.100.0/24", "80 from 198.51.100.0/24"}, len(w.Changes())
+	w := azuretest.New()
+	s := spec(overSSH(target.AllowKey, "198.51.100.0/24, 198.51.100.7", target.PortsKey, "8080:80"))
+	h := handler(t, w)
+	id := converge(t, w, s, target.Up).ID
+	want := []string{"22 from 198.51.100.0/24", "80 from 198.51.100.0/24"}
+	changes := len(w.Changes())
 	if err := h.Relabel(t.Context(), s); err != nil || len(w.Changes()) != changes || !slices.Equal(w.Open(id), want) {
 		t.Errorf("without a change: %v, %v; open is %v", err, w.Changes()[changes:], w.Open(id))
 	}
@@ -233,7 +249,8 @@ func TestSecurityGroupOfTheUserIsNotEdited(t *testing.T) {
 		!slices.Equal(w.Open(id), []string{"22 from 0.0.0.0/0"}) {
 		t.Errorf("%v; open is %v", err, w.Open(id))
 	}
-	if down(t, w, s); len(w.IDs("")) != 3 || strings.Contains(strings.Join(w.Changes(), " "), typeSecurityGroup) {
+	down(t, w, s)
+	if len(w.IDs("")) != 3 || strings.Contains(strings.Join(w.Changes(), " "), typeSecurityGroup) {
 		t.Errorf("there are %v, after %v", w.IDs(""), w.Changes())
 	}
 }

@@ -79,7 +79,8 @@ func (h *Handler) meters(ctx context.Context, filter string) (list []meter, err 
 		if err == nil {
 			err = runtime.UnmarshalAsJSON(answer, &page)
 		}
-		if list = append(list, page.Items...); err != nil || page.NextPageLink == "" {
+		list = append(list, page.Items...)
+		if err != nil || page.NextPageLink == "" {
 			return list, err
 		}
 		next = page.NextPageLink

@@ -14,7 +14,8 @@ import (
 // one resource group cannot read what belongs to the subscription; its machines come up all the same.
 func (h *Handler) Probe(ctx context.Context, properties map[string]string) error {
 	const op = "probe Azure"
-	ctx, spec := patient(ctx), target.Spec{Properties: properties}
+	ctx = patient(ctx)
+	spec := target.Spec{Properties: properties}
 	at, err := h.site(op, spec)
 	if err == nil {
 		_, err = at.groups(ctx)

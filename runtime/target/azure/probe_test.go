@@ -39,7 +39,8 @@ func TestProbeSeesRefusals(t *testing.T) {
 			"hyperVGeneration": "V2", "storageProfile": object{"osDisk": object{"diskSizeGB": 50}},
 		}})
 		w.Cores = 0
-		h, p := handler(t, w), properties(more...)
+		h := handler(t, w)
+		p := properties(more...)
 		if err := h.Probe(t.Context(), p); target.ClassOf(err) != target.Invalid ||
 			!strings.Contains(err.Error(), reason) {
 			t.Errorf("%s: %v", reason, err)
@@ -64,12 +65,14 @@ func TestQuestionsOfAPlanAreRepeated(t *testing.T) {
 	shops(t, w, nil)
 	throttle := false
 	w.Intercept(func(r *http.Request) (*http.Response, error) {
-		if throttle = !throttle && r.URL.Host != azuretest.LoginHost; !throttle {
+		throttle = !throttle && r.URL.Host != azuretest.LoginHost
+		if !throttle {
 			return nil, nil
 		}
 		return azuretest.Refusal(r, http.StatusTooManyRequests, "TooManyRequests", "Wait.", "Retry-After-Ms", "1"), nil
 	})
-	h, ctx := handler(t, w), t.Context()
+	h := handler(t, w)
+	ctx := t.Context()
 	p := properties(keyGroup, "shops", keySecurityGroup, "open", keyVolumes, "data", keyImage,
 		"RedHat:RHEL:9-lvm-gen2:latest")
 	second := func(_ any, err error) error { return err }
@@ -86,7 +89,8 @@ func TestQuestionsOfAPlanAreRepeated(t *testing.T) {
 
 func TestPrices(t *testing.T) {
 	w := azuretest.New()
-	h, p := handler(t, w), properties(keyImage, "RedHat:RHEL:9-lvm-gen2:latest", keyVolumes, "a, b, c",
+	h := handler(t, w)
+	p := properties(keyImage, "RedHat:RHEL:9-lvm-gen2:latest", keyVolumes, "a, b, c",
 		"azure.volume-size.a", "10", "azure.volume-size.b", "50", "azure.volume-type.b", "Premium_LRS",
 		"azure.volume-type.c", "PremiumV2_LRS")
 	if system := h.Parts(p)[1]; system.GB != 0 {
@@ -120,9 +124,11 @@ func TestPrices(t *testing.T) {
 }
 
 func TestSizeOfTheSystemDisk(t *testing.T) {
-	w, s := azuretest.New(), spec(properties(keySystemSize, "100"))
+	w := azuretest.New()
+	s := spec(properties(keySystemSize, "100"))
 	vm := azuretest.Sent[armcompute.VirtualMachine](t, w, converge(t, w, s, target.Up).ID)
-	if gb, part := *vm.Properties.StorageProfile.OSDisk.DiskSizeGB, handler(t, w).Parts(s.Properties)[1]; gb != 100 ||
+	gb, part := *vm.Properties.StorageProfile.OSDisk.DiskSizeGB, handler(t, w).Parts(s.Properties)[1]
+	if gb != 100 ||
 		part.GB != 128 {
 		t.Errorf("%d GB, charged as %+v", gb, part)
 	}

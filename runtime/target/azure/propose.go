@@ -63,7 +63,10 @@ func (p *proposer) askSubscription(ctx context.Context) error {
 		return i18n.Errorf("%w: %s", errSubscription, q.Value)
 	}
 	s := list[i]
-	q.Value, p.subscription, p.login, p.public = s.ID, s.ID, login{from: "cli", tenant: s.TenantID}, true
+	q.Value = s.ID
+	p.subscription = s.ID
+	p.login = login{from: "cli", tenant: s.TenantID}
+	p.public = true
 	p.set(keyCredentials, p.login.from, "")
 	p.set(keyTenant, s.TenantID, "")
 	p.set(keySubscription, s.ID, s.Name)
@@ -107,10 +110,12 @@ func (p *proposer) askLocation(ctx context.Context) error {
 // usualLocation returns the location with the most resource groups.
 func (p *proposer) usualLocation(ctx context.Context) string {
 	groups, _ := p.allGroups(ctx) // without them, the default serves
-	usual, count := defaultLocation, map[string]int{}
+	usual := defaultLocation
+	count := map[string]int{}
 	for _, g := range groups {
 		location := text(g.Location)
-		if count[location]++; count[location] > count[usual] {
+		count[location]++
+		if count[location] > count[usual] {
 			usual = location
 		}
 	}
@@ -135,7 +140,8 @@ func (p *proposer) askSize(ctx context.Context) error {
 		}
 	}
 	p.size = cmp.Or(q.Value, "any")
-	if p.chosen, err = p.sizeAmong(sizes); err != nil {
+	p.chosen, err = p.sizeAmong(sizes)
+	if err != nil {
 		return err
 	}
 	q.Value = p.chosen.name
@@ -154,7 +160,8 @@ func offeredSizes(sizes []size, quotas []quota) []size {
 		for _, unusual := range []bool{
 			checkRoom(quotas, s) != nil, s.processor == "arm64", !strings.HasPrefix(s.name, "Standard_B"),
 		} {
-			if rank[s.name] *= 2; unusual {
+			rank[s.name] *= 2
+			if unusual {
 				rank[s.name]++
 			}
 		}
@@ -170,14 +177,16 @@ func offeredSizes(sizes []size, quotas []quota) []size {
 // out, so that all machines get the same one.
 func (p *proposer) askImage(ctx context.Context) error {
 	q := p.ask(target.TopicImage)
-	release, sku := p.answers.Debian(), "-gen2"
+	release := p.answers.Debian()
+	sku := "-gen2"
 	if p.chosen.processor == "arm64" {
 		sku = "-arm64"
 	} else if p.chosen.generations == "V1" {
 		sku = ""
 	}
 	name := cmp.Or(q.Value, fmt.Sprintf("Debian:debian-%s:%[1]s%s:latest", release.Number(), sku))
-	if p.image = imageOf(name); p.image == nil {
+	p.image = imageOf(name)
+	if p.image == nil {
 		return i18n.Errorf("%w: %q is neither an id nor publisher:offer:sku:version", errImage, name)
 	}
 	facts, err := p.readImage(ctx)

@@ -46,7 +46,8 @@ func propose(t *testing.T, h *Handler, answers target.Answers) map[string]string
 }
 
 func TestPropose(t *testing.T) {
-	dir, w := logIn(t), azuretest.New()
+	dir := logIn(t)
+	w := azuretest.New()
 	h := handler(t, w)
 	if diff := cmp.Diff(map[string]string{
 		keyCredentials: "cli", keyTenant: azuretest.Tenant, keySubscription: azuretest.Subscription,
@@ -114,10 +115,17 @@ type guest struct{ off bool }
 func (g *guest) Boot([]byte) (cloudtest.Guest, error) { return g, nil }
 func (g *guest) Admit([]cloudtest.Rule) error         { return nil }
 func (g *guest) Running() bool                        { return !g.off }
-func (g *guest) Stop() error                          { g.off = true; return nil }
-func (g *guest) Start(bool) error                     { g.off = false; return nil }
-func (g *guest) Console() string                      { return "login: " }
-func (g *guest) Remove() error                        { return nil }
+func (g *guest) Stop() error {
+	g.off = true
+	return nil
+}
+
+func (g *guest) Start(bool) error {
+	g.off = false
+	return nil
+}
+func (g *guest) Console() string { return "login: " }
+func (g *guest) Remove() error   { return nil }
 
 func (g *guest) Addresses() (private, public netip.Addr) {
 	return netip.MustParseAddr("10.0.0.4"), netip.MustParseAddr("203.0.113.4")
@@ -126,9 +134,11 @@ func (g *guest) Addresses() (private, public netip.Addr) {
 // A whole life from the login on needs the rights that the page lists, and all of them.
 func TestRightsOfThePage(t *testing.T) {
 	logIn(t)
-	w, g := azuretest.New(), &guest{}
+	w := azuretest.New()
+	g := &guest{}
 	w.Hypervisor = g
-	h, ctx := handler(t, w), t.Context()
+	h := handler(t, w)
+	ctx := t.Context()
 	s := spec(propose(t, h, nil))
 	maps.Copy(s.Properties, map[string]string{target.ConnectKey: "ssh", target.PortsKey: "80:80"})
 	s.PublicKey = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAI" + strings.Repeat("A", 43)
@@ -160,7 +170,8 @@ func TestRightsOfThePage(t *testing.T) {
 		for ; err == nil && w.IDs(last) == nil; w.Wait(partTime) {
 			_, _, err = h.Advance(ctx, s, target.Machine{})
 		}
-		if down(t, w, s); err != nil || w.IDs("") != nil {
+		down(t, w, s)
+		if err != nil || w.IDs("") != nil {
 			t.Fatalf("%v; left are %v", err, w.IDs(""))
 		}
 	}
@@ -186,19 +197,23 @@ func TestDocumentedTarget(t *testing.T) {
 	values := strings.NewReplacer("TENANT", azuretest.Tenant, "SUBSCRIPTION", azuretest.Subscription, "VERSION",
 		"0.20260101.10")
 	entries, err := javaprops.Decode(values.Replace(text))
-	w, p := azuretest.New(), map[string]string{}
+	w := azuretest.New()
+	p := map[string]string{}
 	for _, e := range entries {
 		p[e.Key] = e.Value
 	}
 	want := propose(t, handler(t, w), nil)
-	want["handler"], want[target.ConnectKey] = Name, target.ConnectSSH
+	want["handler"] = Name
+	want[target.ConnectKey] = target.ConnectSSH
 	if diff := cmp.Diff(want, p); diff != "" || err != nil {
 		t.Fatal(diff, err)
 	}
 	shops(t, w, nil)
-	w.OnlyGroup, p[keyGroup] = "shops", "shops"
+	w.OnlyGroup = "shops"
+	p[keyGroup] = "shops"
 	converge(t, w, spec(p), target.Up)
-	if down(t, w, spec(p)); len(w.IDs("")) != 3 {
+	down(t, w, spec(p))
+	if len(w.IDs("")) != 3 {
 		t.Errorf("there are %v", w.IDs(""))
 	}
 }

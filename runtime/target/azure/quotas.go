@@ -15,7 +15,8 @@ import (
 // addresses. An account with rights on one resource group cannot read them, and gets an error.
 func (h *Handler) Usages(ctx context.Context, properties map[string]string) ([]target.Usage, error) {
 	const op = "read the quotas"
-	ctx, spec := patient(ctx), target.Spec{Properties: properties}
+	ctx = patient(ctx)
+	spec := target.Spec{Properties: properties}
 	at, err := h.site(op, spec)
 	if err != nil {
 		return nil, failure(op, spec, err)

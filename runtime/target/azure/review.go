@@ -26,7 +26,8 @@ type given struct {
 func (at site) readGiven(ctx context.Context) (g given, err error) {
 	ids := values(at.refer(typeSecurityGroup, at.securityGroup), nil)
 	if at.vnet != "" {
-		if g.subnet, err = at.givenSubnet(ctx); err != nil {
+		g.subnet, err = at.givenSubnet(ctx)
+		if err != nil {
 			return g, err
 		}
 		if group := g.subnet.NetworkSecurityGroup; group != nil {
@@ -95,7 +96,8 @@ func (h *Handler) Review(ctx context.Context, spec target.Spec) (target.Review, 
 			at.reviewGroup(&r, group, g.addresses())
 		}
 	case class == target.NotFound, class == target.Invalid:
-		r.Refusals, err = []i18n.Text{i18n.FromError(err)}, nil
+		r.Refusals = []i18n.Text{i18n.FromError(err)}
+		err = nil
 	}
 	return r, err
 }
@@ -163,14 +165,17 @@ func (at site) reviewGroup(r *target.Review, group *armnetwork.SecurityGroup, su
 	}
 	for _, port := range at.firewall.Open() {
 		in := flow{subnet: subnet, inside: !at.public, protocol: port.Protocol}
-		in.first, in.last = int(port.Number), int(port.Number)
+		in.first = int(port.Number)
+		in.last = int(port.Number)
 		var lacking []string
 		var worst verdict
 		best := extentNone
 		for _, in.peer = range at.firewall.Allow {
 			v := judge(group, in)
-			if best = max(best, v.passes); v.passes != extentAll {
-				lacking, worst = append(lacking, in.peer.String()), v
+			best = max(best, v.passes)
+			if v.passes != extentAll {
+				lacking = append(lacking, in.peer.String())
+				worst = v
 			}
 		}
 		if lacking == nil || port.Protocol == "sctp" {
@@ -199,12 +204,17 @@ func missingRule(group *armnetwork.SecurityGroup, v verdict, does i18n.Text, f f
 	if id, err := arm.ParseResourceID(text(group.ID)); err == nil {
 		in = id.ResourceGroupName
 	}
-	direction, side, protocol, ports := "Inbound", "source", "*", "*"
+	direction := "Inbound"
+	side := "source"
+	protocol := "*"
+	ports := "*"
 	if f.outbound {
-		direction, side = "Outbound", "destination"
+		direction = "Outbound"
+		side = "destination"
 	}
 	if f.protocol != "" {
-		protocol, ports = strings.ToUpper(f.protocol[:1])+f.protocol[1:], fmt.Sprint(f.first)
+		protocol = strings.ToUpper(f.protocol[:1]) + f.protocol[1:]
+		ports = fmt.Sprint(f.first)
 	}
 	// Names of groups have no quotes (Azure, "Naming rules and restrictions for Azure resources").
 	return i18n.Textf("the security group %[1]s %[2]s; add the rule: az network nsg rule create -g '%[3]s' "+

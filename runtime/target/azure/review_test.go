@@ -18,14 +18,17 @@ func rule(priority int, text string) object {
 		"sourceAddressPrefix": f[4], "destinationAddressPrefix": "*",
 	}
 	if f[1] == "Outbound" {
-		p["sourceAddressPrefix"], p["destinationAddressPrefix"] = "*", f[4]
+		p["sourceAddressPrefix"] = "*"
+		p["destinationAddressPrefix"] = f[4]
 	}
 	return object{"properties": p}
 }
 
 func TestReview(t *testing.T) {
-	ssh, web := rule(100, "Allow Inbound Tcp 22 *"), rule(110, "Allow Inbound * 80-90 Internet")
-	group, network := []string{keySecurityGroup, "open"}, []string{keyNetwork, "shop", keySubnet, "web"}
+	ssh := rule(100, "Allow Inbound Tcp 22 *")
+	web := rule(110, "Allow Inbound * 80-90 Internet")
+	group := []string{keySecurityGroup, "open"}
+	network := []string{keyNetwork, "shop", keySubnet, "web"}
 	private := slices.Concat(network, []string{keyPublic, "false"})
 	onSubnet := object{"networkSecurityGroup": object{"id": azuretest.ID("shops", typeSecurityGroup, "open")}}
 	for _, c := range []struct {

@@ -46,7 +46,8 @@ func judge(group *armnetwork.SecurityGroup, f flow) (v verdict) {
 	})
 	rest := f.outbound || f.inside // whether what is left passes
 	for _, r := range rules {
-		matched, allows := f.match(r.Properties), is(r.Properties.Access, "Allow")
+		matched := f.match(r.Properties)
+		allows := is(r.Properties.Access, "Allow")
 		if matched != extentNone && allows {
 			v.passes = extentSome
 		} else if matched != extentNone {

@@ -110,7 +110,8 @@ func (h *Handler) read(properties map[string]string) (settings, *target.Reader) 
 	// A network made for the deployment has no other way out, and the manager is outside unless the user says
 	// otherwise.
 	s.public = s.public || s.vnet == "" || s.firewall.SSH && r.Text(keyPublic) == ""
-	s.image, s.volumes = imageOf(r.Text(keyImage)), volumesOf(r)
+	s.image = imageOf(r.Text(keyImage))
+	s.volumes = volumesOf(r)
 	return s, r
 }
 
@@ -127,7 +128,9 @@ func imageOf(text string) *armcompute.ImageReference {
 
 // volumesOf reads the disks for data. The reader has reported invalid values.
 func volumesOf(r *target.Reader) (list []volume) {
-	names, sizes, kinds := r.Family(keyVolumeName), r.Family(keyVolumeSize), r.Family(keyVolumeType)
+	names := r.Family(keyVolumeName)
+	sizes := r.Family(keyVolumeSize)
+	kinds := r.Family(keyVolumeType)
 	ends := r.Family(keyVolumeDelete)
 	for _, v := range r.List(keyVolumes) {
 		gb, _ := strconv.Atoi(strings.TrimSpace(sizes[v]))

@@ -56,8 +56,8 @@ func TestCheck(t *testing.T) {
 func TestExpenses(t *testing.T) {
 	w := azuretest.New()
 	w.Cores = 4
-	h, p := handler(t, w),
-		properties(keyVolumes, "data", "azure.volume-size.data", "50", "azure.volume-type.data", "Premium_LRS")
+	h := handler(t, w)
+	p := properties(keyVolumes, "data", "azure.volume-size.data", "50", "azure.volume-type.data", "Premium_LRS")
 	want := []target.Part{
 		{Kind: target.PartMachine, Name: "Standard_B2s", Place: "westeurope"},
 		{Kind: target.PartVolume, Name: "StandardSSD_LRS", Place: "westeurope", GB: 32},

@@ -35,7 +35,8 @@ func (at site) volumeName(v volume) string {
 }
 
 func (at site) plainVolumeName(v volume) string {
-	k, name := at.spec.Key, v.name
+	k := at.spec.Key
+	name := v.name
 	if name == "" {
 		if !v.deleted {
 			k.Gen = 0
@@ -96,7 +97,8 @@ func (at site) findDisk(ctx context.Context, v volume) (name string, disk *armco
 			return !ours || !is(d.Name, at.of(k).volumeName(v))
 		})
 	}
-	if disk = at.chooseDisk(named); disk != nil && !at.isHere(disk.Location) {
+	disk = at.chooseDisk(named)
+	if disk != nil && !at.isHere(disk.Location) {
 		return "", nil, at.elsewhere(i18n.Textf("the volume %s", text(disk.Name)), disk.Location)
 	} else if disk != nil {
 		return text(disk.Name), disk, nil
@@ -206,7 +208,8 @@ func (h *Handler) Volumes(ctx context.Context, spec target.Spec) (plan target.Vo
 
 // AddVolume implements target.VolumeAttacher.
 func (h *Handler) AddVolume(properties map[string]string, name string, gb int) {
-	r, more := target.Read(h.Describe(), properties), map[string]string{}
+	r := target.Read(h.Describe(), properties)
+	more := map[string]string{}
 	if names := r.List(keyVolumes); !slices.Contains(names, name) {
 		more[keyVolumes] = strings.Join(append(names, name), ", ")
 	}

@@ -12,7 +12,8 @@ import (
 
 func TestVolumesOfTheModel(t *testing.T) {
 	w := azuretest.New()
-	h, s := handler(t, w), spec(properties(keyVolumes, "logs", "azure.volume-size.logs", "8"))
+	h := handler(t, w)
+	s := spec(properties(keyVolumes, "logs", "azure.volume-size.logs", "8"))
 	names := []string{"logs", "my.data", "my_data"} // the last two are the same as names of disks
 	for _, name := range append(names, names...) {
 		h.AddVolume(s.Properties, name, 16)
@@ -30,7 +31,8 @@ func TestVolumesOfTheModel(t *testing.T) {
 			t.Errorf("%s: %v, %v", name, paths, err)
 		}
 	}
-	if down(t, w, s); len(w.IDs(typeDisk)) != 3 || w.IDs(typeNetwork) != nil {
+	down(t, w, s)
+	if len(w.IDs(typeDisk)) != 3 || w.IDs(typeNetwork) != nil {
 		t.Errorf("down leaves %v", w.IDs(""))
 	}
 	s.Properties[keyLocation] = "eastus"

@@ -46,7 +46,8 @@ func (f Firewall) Open() []Port {
 func FirewallOf(properties map[string]string) (Firewall, error) {
 	f := Firewall{SSH: target.OverSSH(properties)}
 	var err error
-	if f.Allow, err = targetkeys.ParseAllow(properties[target.AllowKey]); err != nil {
+	f.Allow, err = targetkeys.ParseAllow(properties[target.AllowKey])
+	if err != nil {
 		return f, &PropertyError{target.AllowKey, err}
 	}
 	ports, err := model.OpenPorts(properties[target.PortsKey])

@@ -91,7 +91,8 @@ func (w *Workload) runProgram(p map[string]string, host, port string) {
 			"bash", "--norc", "-c", installScript(), "roboconf", host, port, p[AgentsKey], "", download, agentFile,
 		}},
 	}
-	w.Image, w.Command = p[ProgramImageKey], []string{agentFile}
+	w.Image = p[ProgramImageKey]
+	w.Command = []string{agentFile}
 }
 
 // Shell returns the command of a shell on a machine, which may run the image of a component.

@@ -49,7 +49,8 @@ func TestInstallerFetchesTheAgentAndEnds(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	dir, command := t.TempDir(), w.Program.Installer.Command
+	dir := t.TempDir()
+	command := w.Program.Installer.Command
 	for i, word := range command {
 		command[i] = strings.Replace(word, AgentFolder, dir, 1)
 	}

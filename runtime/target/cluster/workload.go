@@ -84,7 +84,8 @@ func WorkloadOf(s target.Spec) (w Workload, err error) {
 		w.Ports = append(w.Ports, published)
 	}
 	if text := p[MemoryKey]; text != "" {
-		if w.Memory, err = targetkeys.ParseMemory(text); err != nil {
+		w.Memory, err = targetkeys.ParseMemory(text)
+		if err != nil {
 			return w, invalid(s, MemoryKey, err)
 		}
 	}

@@ -39,7 +39,8 @@ func (h *Handler) Compare(ctx context.Context, s target.Spec) ([]target.Differen
 	}
 	var names, ids []string
 	for _, g := range i.SecurityGroups {
-		names, ids = append(names, aws.ToString(g.GroupName)), append(ids, aws.ToString(g.GroupId))
+		names = append(names, aws.ToString(g.GroupName))
+		ids = append(ids, aws.ToString(g.GroupId))
 	}
 	differs("security group", list(c.groups), list(names))
 	differs("security group", list(c.groupIDs), list(ids))

@@ -176,8 +176,11 @@ func isSnapshot(source string) bool { return strings.HasPrefix(source, "snap-") 
 
 func readVolumes(r *target.Reader) []volume {
 	var all []volume
-	sources, sizes, kinds, devices, ends := r.Family(keyVolume), r.Family(keyVolumeSize),
-		r.Family(keyVolumeType), r.Family(keyDevice), r.Family(keyEnds)
+	sources := r.Family(keyVolume)
+	sizes := r.Family(keyVolumeSize)
+	kinds := r.Family(keyVolumeType)
+	devices := r.Family(keyDevice)
+	ends := r.Family(keyEnds)
 	given := func(values map[string]string, key, name string) string {
 		if value := strings.TrimSpace(values[name]); value != "" {
 			return value
@@ -197,7 +200,8 @@ func readVolumes(r *target.Reader) []volume {
 			device: given(devices, keyDevice, name),
 		}
 		var err error
-		if v.size, err = strconv.Atoi(given(sizes, keyVolumeSize, name)); err != nil || v.size <= 0 {
+		v.size, err = strconv.Atoi(given(sizes, keyVolumeSize, name))
+		if err != nil || v.size <= 0 {
 			r.Wrong(keyFor(keyVolumeSize, name), "must be a number of GB")
 		}
 		if least, _ := targetkeys.EBSLimits(v.kind); strings.TrimSpace(sizes[name]) == "" {

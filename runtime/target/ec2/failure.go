@@ -159,36 +159,47 @@ func (c *session) failure(err error) error {
 	var network net.Error
 	status := 0
 	if errors.As(err, &answer) {
-		status, e.Request = answer.HTTPStatusCode(), answer.ServiceRequestID()
+		status = answer.HTTPStatusCode()
+		e.Request = answer.ServiceRequestID()
 	}
 	switch {
 	case errors.As(err, &api):
 		k := kindOf(api, status)
-		e.Code, e.Class, e.Retry, e.Fix = api.ErrorCode(), k.class, k.retry, k.advice
+		e.Code = api.ErrorCode()
+		e.Class = k.class
+		e.Retry = k.retry
+		e.Fix = k.advice
 		said, _, _ := strings.Cut(api.ErrorMessage(), " Encoded authorization failure message:")
 		if op := (*smithy.OperationError)(nil); e.Code == unauthorized && errors.As(err, &op) {
 			e.Fix = i18n.Textf("the account needs more rights for ec2:%s, see docs/targets/ec2.md", op.OperationName)
 		}
 		e.Err = short{i18n.Textf("%s (%s)", said, e.Code), err}
 	case errors.Is(err, errNested):
-		e.Class, e.Fix = target.Invalid, "use another target for it"
+		e.Class = target.Invalid
+		e.Fix = "use another target for it"
 	case errors.Is(err, errInvalid):
 		e.Class = target.Invalid
 	case errors.Is(err, errMissing), errors.Is(err, errGone):
 		e.Class = target.NotFound
 	case errors.Is(err, errNoDefaultNetwork):
-		e.Class, e.Fix = target.NotFound, i18n.Textf(subnetAdvice, c.region)
+		e.Fix = i18n.Textf(subnetAdvice, c.region)
+		e.Class = target.NotFound
 	case errors.Is(err, errZone):
-		e.Class, e.Fix = target.Conflict, "set "+keyZone+" to the zone of the volume, and create the machine again"
+		e.Class = target.Conflict
+		e.Fix = "set " + keyZone + " to the zone of the volume, and create the machine again"
 	case errors.Is(err, errBusy), errors.Is(err, errDeleting):
-		e.Class, e.Retry = target.Conflict, true
+		e.Class = target.Conflict
+		e.Retry = true
 	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, context.Canceled),
 		errors.As(err, &network) && network.Timeout():
-		e.Class, e.Retry, e.Err = target.Timeout, true, short{"the service did not answer in time", err}
+		e.Class = target.Timeout
+		e.Retry = true
+		e.Err = short{"the service did not answer in time", err}
 	case errors.Is(err, errAccount), strings.Contains(err.Error(), "get credentials"): // the SDK has no type for it
 		e.Class = target.Credentials
 	default:
-		e.Class, e.Retry = target.Unavailable, true
+		e.Class = target.Unavailable
+		e.Retry = true
 	}
 	if e.Class == target.Credentials && c.profile != "" {
 		c.forget()

@@ -115,7 +115,8 @@ func (c *session) isOwn(g types.SecurityGroup) bool {
 
 // setRules gives a group exactly its rules. Stale ones go first, because the number of rules is limited.
 func (c *session) setRules(ctx context.Context, g types.SecurityGroup, own ownGroup) (err error) {
-	has, want := rulesOf(g.IpPermissions), own.rules(*g.GroupId)
+	has := rulesOf(g.IpPermissions)
+	want := own.rules(*g.GroupId)
 	if stale := without(has, want); len(stale) > 0 {
 		_, err = c.api.RevokeSecurityGroupIngress(ctx, &ec2.RevokeSecurityGroupIngressInput{
 			GroupId: g.GroupId, IpPermissions: permissionsOf(stale),

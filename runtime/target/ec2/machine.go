@@ -208,7 +208,8 @@ func (h *Handler) Observe(ctx context.Context, s target.Spec) (target.Machine, e
 	case found != nil:
 		return c.machine(*found), nil
 	case left != "":
-		none.Phase, none.Reason = target.Failing, "its instance is gone, its volume "+left+" is not"
+		none.Phase = target.Failing
+		none.Reason = "its instance is gone, its volume " + left + " is not"
 		return none, nil
 	}
 	none.Phase = target.Absent
@@ -299,7 +300,8 @@ func (h *Handler) List(ctx context.Context, properties map[string]string, domain
 		key, ours := target.KeyOf(own)
 		if ours && phaseOf(i) != target.Absent {
 			m := c.machine(i)
-			m.Key, m.Origin = key, target.OriginOf(own)
+			m.Key = key
+			m.Origin = target.OriginOf(own)
 			all = append(all, m)
 		}
 	}

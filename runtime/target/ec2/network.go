@@ -31,7 +31,8 @@ func exitOf(s types.Subnet, tables []types.RouteTable) exit {
 		for _, a := range t.Associations {
 			isMain := aws.ToBool(a.Main) && aws.ToString(t.VpcId) == aws.ToString(s.VpcId)
 			if named := aws.ToString(a.SubnetId) == aws.ToString(s.SubnetId); named || isMain && !own {
-				routes, own = t.Routes, named
+				routes = t.Routes
+				own = named
 			}
 		}
 	}
@@ -128,7 +129,9 @@ func (c *session) givenGroups(ctx context.Context, s types.Subnet) ([]types.Secu
 // connect puts the network into a request. Unless that is a dry run, it creates the groups of the deployment.
 func (c *session) connect(ctx context.Context, in *ec2.RunInstancesInput) error {
 	if !c.overSSH && !c.mayAskForAddress() && (c.subnet == "" || c.groups == nil) {
-		in.SubnetId, in.SecurityGroups, in.SecurityGroupIds = optional(c.subnet), c.groups, c.groupIDs
+		in.SubnetId = optional(c.subnet)
+		in.SecurityGroups = c.groups
+		in.SecurityGroupIds = c.groupIDs
 		return nil
 	}
 	s, err := c.findSubnet(ctx)
@@ -150,7 +153,8 @@ func (c *session) connect(ctx context.Context, in *ec2.RunInstancesInput) error 
 		ids, err = c.makeFirewall(ctx, *s.VpcId)
 	}
 	if !public {
-		in.SubnetId, in.SecurityGroupIds = optional(c.subnet), ids
+		in.SubnetId = optional(c.subnet)
+		in.SecurityGroupIds = ids
 		return err
 	}
 	in.NetworkInterfaces = []types.InstanceNetworkInterfaceSpecification{{

@@ -65,7 +65,8 @@ func (c *session) measured(ctx context.Context, v volume) (_ volume, err error) 
 	} else if strings.HasPrefix(v.source, "vol-") {
 		var found []types.Volume
 		if found, err = c.usable(ctx, with("volume-id", v.source)); len(found) > 0 {
-			v.size, v.kind = int(aws.ToInt32(found[0].Size)), string(found[0].VolumeType)
+			v.size = int(aws.ToInt32(found[0].Size))
+			v.kind = string(found[0].VolumeType)
 		}
 	}
 	return v, err

@@ -36,7 +36,8 @@ func queryFor(p target.Part) priceQuery {
 		q.units = []string{"gb-mo", "gb-month"}
 	case target.PartAddress:
 		fields = append(fields, "group", "VPCPublicIPv4Address")
-		q.ServiceCode, q.usage = "AmazonVPC", "PublicIPv4:InUseAddress"
+		q.ServiceCode = "AmazonVPC"
+		q.usage = "PublicIPv4:InUseAddress"
 	}
 	for pair := range slices.Chunk(fields, 2) {
 		q.Filters = append(q.Filters, priceFilter{"TERM_MATCH", pair[0], pair[1]})
@@ -85,7 +86,8 @@ func (h *Handler) FetchPrices(
 	s := service{"Pricing", "api.pricing", "pricing", "AWSPriceListService", "us-east-1"}
 	prices := target.Prices{Currency: "USD", Of: map[target.Part]float64{}}
 	if c.inChina() {
-		s.region, prices.Currency = "cn-northwest-1", "CNY"
+		s.region = "cn-northwest-1"
+		prices.Currency = "CNY"
 	}
 	var unknown error
 	for _, p := range parts {

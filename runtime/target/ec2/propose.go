@@ -92,7 +92,8 @@ func profiles() (names []string) {
 }
 
 func (p *proposer) askProfile(ctx context.Context) error {
-	names, fallback := profiles(), "default"
+	names := profiles()
+	fallback := "default"
 	if len(names) > 0 && !slices.Contains(names, fallback) && os.Getenv("AWS_ACCESS_KEY_ID") == "" {
 		fallback = "" // the user chooses the account that pays, unless there is only one
 		if len(names) == 1 {
@@ -137,7 +138,8 @@ func (p *proposer) askRegion(ctx context.Context) error {
 		}
 	}
 	slices.Sort(names)
-	switch p.region = p.ask(target.TopicRegion, home, choicesOf(names)...); {
+	p.region = p.ask(target.TopicRegion, home, choicesOf(names)...)
+	switch {
 	case err != nil && codeOf(err) != unauthorized:
 		return err
 	case p.region == "":
@@ -172,7 +174,8 @@ func (p *proposer) askSize(ctx context.Context) error {
 		}
 		choices = append(choices, target.Choice{Value: s.name, Detail: s.detail()})
 	}
-	if p.size = p.ask(target.TopicSize, fallback, choices...); err != nil || p.size == "" {
+	p.size = p.ask(target.TopicSize, fallback, choices...)
+	if err != nil || p.size == "" {
 		return err
 	}
 	chosen, err := p.describeSize(ctx)
@@ -220,7 +223,8 @@ func first(choices []target.Choice) string {
 
 func (p *proposer) askImage(ctx context.Context) error {
 	choices, err := p.debianImages(ctx)
-	if p.image = p.ask(target.TopicImage, first(choices), choices...); err != nil || p.image == "" {
+	p.image = p.ask(target.TopicImage, first(choices), choices...)
+	if err != nil || p.image == "" {
 		return err
 	}
 	image, err := p.describeImage(ctx)
@@ -239,7 +243,8 @@ func (p *proposer) askSubnet(ctx context.Context) error {
 		}
 	}
 	choices, err := p.publicSubnets(ctx)
-	if p.subnet = p.ask(target.TopicPublicNetwork, first(choices), choices...); err != nil || p.subnet == "" {
+	p.subnet = p.ask(target.TopicPublicNetwork, first(choices), choices...)
+	if err != nil || p.subnet == "" {
 		return cmp.Or(err, errNoDefaultNetwork)
 	}
 	p.set(keySubnet, p.subnet, "")

@@ -66,7 +66,9 @@ func (h *Handler) Usages(ctx context.Context, properties map[string]string) ([]t
 		if err != nil {
 			return nil, c.failure(err)
 		}
-		u.Limit, u.Used, accounts = u.Limit+limit, u.Used+used(running, code), append(accounts, account)
+		u.Limit += limit
+		u.Used += used(running, code)
+		accounts = append(accounts, account)
 	}
 	u.Account = strings.Join(accounts, " ")
 	return []target.Usage{u}, nil

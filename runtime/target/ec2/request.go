@@ -52,7 +52,8 @@ func (c *session) request(ctx context.Context, dryRun bool) (*ec2.RunInstancesIn
 	if name, version, _ := strings.Cut(c.template, ":"); name != "" {
 		in.LaunchTemplate = &types.LaunchTemplateSpecification{LaunchTemplateName: &name, Version: optional(version)}
 		if strings.HasPrefix(name, "lt-") {
-			in.LaunchTemplate.LaunchTemplateName, in.LaunchTemplate.LaunchTemplateId = nil, &name
+			in.LaunchTemplate.LaunchTemplateName = nil
+			in.LaunchTemplate.LaunchTemplateId = &name
 		}
 	}
 	zone, err := c.place(ctx)

@@ -26,7 +26,8 @@ func (h *Handler) backOff(attempt int) time.Duration { return h.settle / 20 << a
 // whenThrottled returns the retryer for calls outside a convergence, which nobody else repeats.
 func (h *Handler) whenThrottled() aws.Retryer {
 	return retry.NewStandard(func(o *retry.StandardOptions) {
-		o.MaxAttempts, o.RateLimiter = attempts, ratelimit.None
+		o.MaxAttempts = attempts
+		o.RateLimiter = ratelimit.None
 		o.Retryables = []retry.IsErrorRetryable{retry.IsErrorRetryableFunc(func(err error) aws.Ternary {
 			return aws.BoolTernary(isThrottled(err))
 		})}

@@ -45,13 +45,15 @@ func (h *Handler) Review(ctx context.Context, s target.Spec) (target.Review, err
 }
 
 func (c *session) review(ctx context.Context, r *review) (err error) {
-	if r.firewall, err = c.firewall(); err != nil {
+	r.firewall, err = c.firewall()
+	if err != nil {
 		return err
 	}
 	if c.ownsFirewall() {
 		r.checkOwnGroups()
 	}
-	if r.place, err = c.findSubnet(ctx); err != nil {
+	r.place, err = c.findSubnet(ctx)
+	if err != nil {
 		return err
 	}
 	if !c.ownsFirewall() && (c.template == "" || len(c.groups)+len(c.groupIDs) > 0) {
@@ -74,7 +76,8 @@ func (c *session) review(ctx context.Context, r *review) (err error) {
 }
 
 func (r *review) checkOwnGroups() {
-	r.Created, r.OwnFirewall = []i18n.Text{"security groups"}, true
+	r.Created = []i18n.Text{"security groups"}
+	r.OwnFirewall = true
 	for _, p := range r.firewall.Ports {
 		if p.Protocol == "sctp" {
 			r.warn("%s opens all ports of SCTP, because security groups cannot tell them apart", p)
@@ -92,7 +95,8 @@ func (r *review) checkGivenGroups(groups []types.SecurityGroup) {
 		has = append(has, rulesOf(g.IpPermissions)...)
 		leaves = leaves || len(g.IpPermissionsEgress) > 0
 	}
-	id, name := *groups[0].GroupId, aws.ToString(groups[0].GroupName)
+	id := *groups[0].GroupId
+	name := aws.ToString(groups[0].GroupName)
 	covered := func(want cloud.Rule) bool {
 		return slices.ContainsFunc(has, func(r cloud.Rule) bool { return r.Covers(want) })
 	}

@@ -42,7 +42,8 @@ func rulesOf(permissions []types.IpPermission) []cloud.Rule {
 				First: aws.ToInt32(p.FromPort), Last: aws.ToInt32(p.ToPort),
 			}
 			if !hasPorts(r) {
-				r.First, r.Last = 0, 0
+				r.First = 0
+				r.Last = 0
 			}
 			all = append(all, r)
 		}
@@ -71,7 +72,8 @@ func permissionsOf(rules []cloud.Rule) []types.IpPermission {
 	for _, r := range rules {
 		p := types.IpPermission{IpProtocol: &r.Protocol}
 		if hasPorts(r) {
-			p.FromPort, p.ToPort = &r.First, &r.Last
+			p.FromPort = &r.First
+			p.ToPort = &r.Last
 		}
 		switch {
 		case strings.HasPrefix(r.Source, "sg-"):

@@ -55,7 +55,8 @@ func (h *Handler) openWith(ctx context.Context, op i18n.Text, s target.Spec, ret
 func (c *session) login(ctx context.Context) (err error) {
 	c.account = aws.Config{Region: c.region, HTTPClient: client{c.h.http}}
 	if c.profile != "" || c.endpoint == "" {
-		if c.account, err = c.h.account(ctx, c.profile, c.region); err != nil {
+		c.account, err = c.h.account(ctx, c.profile, c.region)
+		if err != nil {
 			return i18n.Errorf("%w: %w", errAccount, err)
 		}
 	}
@@ -63,7 +64,9 @@ func (c *session) login(ctx context.Context) (err error) {
 		c.account.Credentials = credentials.NewStaticCredentialsProvider(c.access, c.secret, "")
 	}
 	c.api = ec2.NewFromConfig(c.account, func(o *ec2.Options) {
-		o.Retryer, o.RetryMaxAttempts, o.BaseEndpoint = c.retryer, 0, cmp.Or(optional(c.endpoint), o.BaseEndpoint)
+		o.Retryer = c.retryer
+		o.RetryMaxAttempts = 0
+		o.BaseEndpoint = cmp.Or(optional(c.endpoint), o.BaseEndpoint)
 	})
 	return nil
 }
@@ -87,7 +90,8 @@ func (h *Handler) load(ctx context.Context, profile, region string) (aws.Config,
 	// The SDK adds the certificates of AWS_CA_BUNDLE to clients of its own type only.
 	base := awshttp.NewBuildableClient().WithTransportOptions(func(t *http.Transport) {
 		if own, ok := h.http.Transport.(*http.Transport); ok {
-			t.DialContext, t.ResponseHeaderTimeout = own.DialContext, own.ResponseHeaderTimeout
+			t.DialContext = own.DialContext
+			t.ResponseHeaderTimeout = own.ResponseHeaderTimeout
 		}
 	})
 	options := []func(*config.LoadOptions) error{

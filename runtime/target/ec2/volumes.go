@@ -28,7 +28,8 @@ const ownName = "roboconf-%APP%-%NAME%-"
 
 func (c *session) volumeLabels(name string, ends bool) map[string]string {
 	own := c.spec.Labels()
-	own[labelVolume], own[labelKeep] = name, fmt.Sprint(!ends)
+	own[labelVolume] = name
+	own[labelKeep] = fmt.Sprint(!ends)
 	return own
 }
 
@@ -89,7 +90,8 @@ func (c *session) findByID(ctx context.Context, id string) (*types.Volume, error
 	if err != nil || len(found) == 0 {
 		return nil, cmp.Or(err, i18n.Errorf("%w volume %s", errMissing, id))
 	}
-	v, anyInstance := volumeOf(found[0]), c.spec
+	v := volumeOf(found[0])
+	anyInstance := c.spec
 	anyInstance.Key.Scope = v.Labels[target.LabelScope]
 	if !v.Unlabelled() && v.Labels[target.LabelDomain] != c.spec.Key.Domain && !anyInstance.Owns(v.Labels) {
 		return nil, i18n.Errorf("%w: the volume %s belongs to %s in %s", errInvalid, id, v.Labels[target.LabelApp],
@@ -118,7 +120,8 @@ func (h *Handler) Volumes(ctx context.Context, s target.Spec) (plan target.Volum
 			existing := volumeOf(*found)
 			wanted.Existing = &existing
 		}
-		plan.Wanted, names = append(plan.Wanted, wanted), append(names, wanted.Name)
+		plan.Wanted = append(plan.Wanted, wanted)
+		names = append(names, wanted.Name)
 	}
 	for _, filter := range []types.Filter{with("tag:"+target.LabelApp, s.Key.App), with("tag:Name", names...)} {
 		found, err := c.usable(ctx, filter)
@@ -150,7 +153,8 @@ func (c *session) mount(ctx context.Context, i types.Instance, v volume) (bool, 
 	if found == nil {
 		return false, c.make(ctx, i, v)
 	}
-	id, zone := aws.ToString(found.VolumeId), aws.ToString(i.Placement.AvailabilityZone)
+	id := aws.ToString(found.VolumeId)
+	zone := aws.ToString(i.Placement.AvailabilityZone)
 	switch {
 	case aws.ToString(found.AvailabilityZone) != zone:
 		return false, i18n.Errorf("%w: the volume %s is in %s, the machine in %s",
@@ -197,7 +201,9 @@ func (c *session) checkNewVolume(ctx context.Context, v volume) (err error) {
 		}
 	}
 	least, most := targetkeys.EBSLimits(v.kind)
-	switch gb, key := cmp.Or(v.size, snapshot), keyFor(keyVolumeSize, v.name); {
+	gb := cmp.Or(v.size, snapshot)
+	key := keyFor(keyVolumeSize, v.name)
+	switch {
 	case gb < snapshot:
 		return i18n.Errorf("%w: %s is %d, but the snapshot %s has %d GB", errInvalid, key, gb, v.source, snapshot)
 	case gb > 0 && (gb < least || gb > most):

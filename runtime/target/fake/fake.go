@@ -281,7 +281,8 @@ func (i *Infra) settle() {
 
 // die changes the phase of a machine. One that disappears loses its resources too.
 func (i *Infra) die(m *machine, into target.Phase, reason string) {
-	m.phase, m.reason = into, reason
+	m.phase = into
+	m.reason = reason
 	if into == target.Absent {
 		delete(i.machines, m.key)
 	}

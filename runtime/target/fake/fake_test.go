@@ -79,7 +79,10 @@ func TestContract(t *testing.T) {
 		"lagging": {Boot: 5 * time.Second, Shutdown: 5 * time.Second, Lag: 3 * time.Second, Parts: 1, Nested: true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			script.User, script.Password, script.Images, script.Quota = "me", "mine", []string{"debian"}, 100
+			script.User = "me"
+			script.Password = "mine"
+			script.Images = []string{"debian"}
+			script.Quota = 100
 			targettest.Run(t, func(t *testing.T) targettest.Fixture {
 				script.Seed = seed.First(t)
 				return fixture(fake.New(script))
@@ -216,9 +219,11 @@ func story(t *testing.T, seed uint64) string {
 	goal := target.Up
 	for range 4 {
 		ctx, cancel := context.WithCancel(context.Background())
-		o, steps := i.Options(), chance.IntN(12)
+		o := i.Options()
+		steps := chance.IntN(12)
 		o.Tell = func(target.Progress) { // it stops the manager after some steps
-			if steps--; steps < 0 {
+			steps--
+			if steps < 0 {
 				cancel()
 			}
 		}

@@ -148,7 +148,9 @@ func (h *handler) Advance(
 		case m == nil:
 			return "", failed(target.NotFound, i18n.Errorf("no such machine"))
 		case m.phase == target.Stopped:
-			m.phase, m.reason, m.boots = target.Creating, "", h.now().Add(h.longer(m, h.script.Boot))
+			m.boots = h.now().Add(h.longer(m, h.script.Boot))
+			m.phase = target.Creating
+			m.reason = ""
 			again = m.boots.Sub(h.now())
 		case m.phase == target.Creating:
 			again = m.boots.Sub(h.now())
@@ -174,7 +176,8 @@ func (h *handler) Destroy(ctx context.Context, s target.Spec) error {
 				m.parts--
 				more = true
 			case m.phase != target.Deleting:
-				m.phase, m.ends = target.Deleting, h.now().Add(h.longer(m, h.script.Shutdown))
+				m.ends = h.now().Add(h.longer(m, h.script.Shutdown))
+				m.phase = target.Deleting
 			}
 			h.settle()
 			return m.phase.String(), nil
@@ -278,8 +281,11 @@ func (h *handler) withDetails(op string, k target.Key, err error) error {
 		return err
 	}
 	full := *e
-	full.Op, full.Target, full.Scope = op+" the machine", h.script.Handler, k.Scope
-	full.Code, full.Request = "Fake"+strings.ReplaceAll(e.Class.String(), " ", ""), fmt.Sprintf("req-%d", len(h.calls))
+	full.Op = op + " the machine"
+	full.Target = h.script.Handler
+	full.Scope = k.Scope
+	full.Code = "Fake" + strings.ReplaceAll(e.Class.String(), " ", "")
+	full.Request = fmt.Sprintf("req-%d", len(h.calls))
 	full.Retry = target.MayRetry(e)
 	return &full
 }
@@ -291,9 +297,11 @@ func (h *handler) scripted(op string, k target.Key) (now, late error) {
 	}
 	if second := h.now().Truncate(time.Second); h.script.Rate > 0 {
 		if second != h.second {
-			h.second, h.inSecond = second, 0
+			h.second = second
+			h.inSecond = 0
 		}
-		if h.inSecond++; h.inSecond > h.script.Rate {
+		h.inSecond++
+		if h.inSecond > h.script.Rate {
 			return &target.Error{
 				Class: target.Throttled, Err: i18n.Errorf("too many calls"),
 				Wait: second.Add(time.Second).Sub(h.now()),

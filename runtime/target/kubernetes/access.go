@@ -28,7 +28,8 @@ func (h *Handler) Facts(ctx context.Context, s target.Spec) (f cluster.Facts, er
 		own := containerOf(pod.Spec)
 		f = cluster.Facts{Kind: i18n.Textf("pod %s", pod.Name), Image: shortName(own.Image)}
 		f.Memory = own.Resources.Limits["memory"].Milli() / 1000
-		if f.Node = pod.Spec.NodeName; f.Node != "" {
+		f.Node = pod.Spec.NodeName
+		if f.Node != "" {
 			f.Kind = i18n.Textf("%s on %s", f.Kind, f.Node)
 		}
 		if waiting.Text != "" {
@@ -64,7 +65,8 @@ func endpoints(s *kubeapi.Service, node string) (all []cluster.Endpoint) {
 		if in := s.Status.LoadBalancer.Ingress; len(in) > 0 {
 			e.Host = cmp.Or(in[0].Hostname, in[0].IP)
 		} else if p.NodePort != 0 {
-			e.Host, e.Port = node, p.NodePort
+			e.Host = node
+			e.Port = p.NodePort
 		}
 		if e.Host != "" {
 			all = append(all, e)

@@ -71,8 +71,10 @@ func compareSets(want, has *kubeapi.StatefulSet) (d differences) {
 	if has.Spec.Replicas > 1 {
 		d.add("replicas", "1", fmt.Sprint(has.Spec.Replicas))
 	}
-	wanted, actual := want.Spec.Template.Spec, has.Spec.Template.Spec
-	w, h := containerOf(wanted), containerOf(actual)
+	wanted := want.Spec.Template.Spec
+	actual := has.Spec.Template.Spec
+	w := containerOf(wanted)
+	h := containerOf(actual)
 	d.add("image", shortName(w.Image), shortName(h.Image))
 	for _, name := range []string{"cpu", "memory"} {
 		amount := w.Resources.Limits[name]

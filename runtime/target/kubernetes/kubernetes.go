@@ -144,7 +144,10 @@ func (h *Handler) call(op i18n.Text, s target.Spec, run func(*kubeapi.Client) er
 	if e, is := errors.AsType[*target.Error](err); is {
 		named = *e
 	}
-	named.Op, named.Action, named.Target, named.Scope = i18n.Key(op), op, Name, s.Key.Scope
+	named.Op = i18n.Key(op)
+	named.Action = op
+	named.Target = Name
+	named.Scope = s.Key.Scope
 	return &named
 }
 

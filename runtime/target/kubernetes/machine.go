@@ -79,7 +79,8 @@ func (h *Handler) Create(ctx context.Context, s target.Spec) (target.Machine, er
 		if err := b.ensure(ctx, c, set); err != nil {
 			return err
 		}
-		m.ID, m.Phase = set.Name, target.Creating
+		m.ID = set.Name
+		m.Phase = target.Creating
 		return b.complete(ctx, c, set)
 	})
 	return m, err
@@ -154,7 +155,8 @@ func (h *Handler) Observe(ctx context.Context, s target.Spec) (target.Machine, e
 		pod, waiting, err := c.PodOf(ctx, set)
 		if err == nil {
 			m = machineOf(s.Key, set, pod)
-			m.Waiting, m.Hindered = waiting.Text, waiting.Hindered
+			m.Waiting = waiting.Text
+			m.Hindered = waiting.Hindered
 		}
 		return err
 	})
@@ -163,14 +165,16 @@ func (h *Handler) Observe(ctx context.Context, s target.Spec) (target.Machine, e
 
 // remains returns the state of a machine without a StatefulSet. Its pod may still run.
 func remains(ctx context.Context, c *kubeapi.Client, s target.Spec) (target.Machine, error) {
-	m, pod := target.Machine{Key: s.Key}, &kubeapi.Pod{}
+	m := target.Machine{Key: s.Key}
+	pod := &kubeapi.Pod{}
 	switch found, err := c.Get(ctx, kubeapi.PodName(nameOf(s.Key)), pod); {
 	case err != nil:
 		return m, err
 	case found && belongs(pod, s):
 		m.ID, m.Phase, m.Waiting = nameOf(s.Key), target.Deleting, pod.Obstacle().Text
 	case s.ID != "": // the API reads its own writes, so it will not appear later
-		m.Phase, m.Reason = target.Absent, "its StatefulSet was deleted"
+		m.Phase = target.Absent
+		m.Reason = "its StatefulSet was deleted"
 	default:
 		m.Phase = target.Absent
 	}
@@ -185,7 +189,8 @@ func machineOf(k target.Key, set *kubeapi.StatefulSet, pod *kubeapi.Pod) target.
 	case set.Spec.Replicas == 0:
 		m.Phase = target.Stopped
 	case pod != nil && pod.Runs() && pod.OwnedBy(set):
-		m.Phase, m.Address = target.Running, pod.Status.PodIP
+		m.Phase = target.Running
+		m.Address = pod.Status.PodIP
 	}
 	return m
 }

@@ -249,7 +249,8 @@ func (b *blueprint) dependents() []kubeapi.Object {
 // dataKey is the same for all machines that own the same volumes, see target.Spec.Owns.
 func (b *blueprint) dataKey() target.Key {
 	k := b.spec.Key
-	if k.Gen = 0; b.spec.Origin.Environment != "" {
+	k.Gen = 0
+	if b.spec.Origin.Environment != "" {
 		k.Domain = "@" + b.spec.Origin.Environment
 	}
 	return k
@@ -258,7 +259,8 @@ func (b *blueprint) dataKey() target.Key {
 // claims returns one claim for each of Volumes. Claims have no generation, no expiry and no owner.
 func (b *blueprint) claims() (all []*kubeapi.PersistentVolumeClaim) {
 	s := b.spec
-	s.Key.Gen, s.Origin.Expires = 0, time.Time{}
+	s.Key.Gen = 0
+	s.Origin.Expires = time.Time{}
 	for _, v := range b.Volumes {
 		k := b.dataKey()
 		k.Scope += "/" + v.Name

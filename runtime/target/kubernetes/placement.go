@@ -41,7 +41,8 @@ func (s *storage) lacks(driver string) bool {
 
 func readStorage(ctx context.Context, c *kubeapi.Client) (s *storage, err error) {
 	s = &storage{}
-	if s.classes, err = visible[kubeapi.StorageClass](ctx, c); err == nil {
+	s.classes, err = visible[kubeapi.StorageClass](ctx, c)
+	if err == nil {
 		s.volumes, err = visible[kubeapi.PersistentVolume](ctx, c)
 	}
 	provisions := func(class kubeapi.StorageClass) bool { return class.Provisioner != noProvisioner }
@@ -97,7 +98,8 @@ func (r *review) checkKept(it *item, claim *kubeapi.PersistentVolumeClaim) {
 
 // checkSupply checks that a claim will get a volume. A dry run accepts any class.
 func (r *review) checkSupply(who string, claim *kubeapi.PersistentVolumeClaim, s *storage) {
-	name, size := claim.Spec.StorageClassName, claim.Spec.Resources.Requests["storage"]
+	name := claim.Spec.StorageClassName
+	size := claim.Spec.Resources.Requests["storage"]
 	class := slices.IndexFunc(s.classes, func(c kubeapi.StorageClass) bool { return c.Name == name })
 	problem := i18n.Textf("the storage class %s does not exist", name)
 	switch {

@@ -21,7 +21,8 @@ const fillFolder = "/.roboconf-volumes"
 // adaptToProgram changes the pod of a machine that runs an image. Init containers run in their order, each to its
 // end, and an emptyDir lasts as long as the pod (Kubernetes documentation, "Init Containers" and "Volumes").
 func (b *blueprint) adaptToProgram(t *kubeapi.PodTemplate) {
-	pod, p := &t.Spec, b.Program
+	pod := &t.Spec
+	p := b.Program
 	machine := &pod.Containers[0]
 	machine.Image = fullName(machine.Image) // Docker has pulled or built it
 	for _, v := range cluster.Environ() {
@@ -35,7 +36,8 @@ func (b *blueprint) adaptToProgram(t *kubeapi.PodTemplate) {
 		Name: "agent", Image: SystemImage(p.Installer.Image), Command: p.Installer.Command,
 		Resources: machine.Resources, VolumeMounts: []kubeapi.Mount{agent},
 	}}
-	if agent.ReadOnly = true; len(b.Volumes) > 0 {
+	agent.ReadOnly = true
+	if len(b.Volumes) > 0 {
 		pod.InitContainers = append(pod.InitContainers, filler(*machine, agent))
 	}
 	machine.VolumeMounts = append(machine.VolumeMounts, agent)
@@ -59,7 +61,8 @@ func runsImage(pod *kubeapi.Pod) bool {
 // filler returns the container that fills new volumes from the image, which Kubernetes does not do. The kubelet makes
 // a missing subPath only when the container that mounts it starts (makeMounts in pkg/kubelet/kubelet_pods.go).
 func filler(machine kubeapi.Container, agent kubeapi.Mount) kubeapi.Container {
-	mounts, volumes := []kubeapi.Mount{agent}, []pid1.Volume{}
+	mounts := []kubeapi.Mount{agent}
+	volumes := []pid1.Volume{}
 	for _, m := range machine.VolumeMounts {
 		if root := path.Join(fillFolder, m.Name); m.SubPath != "" {
 			mounts = append(mounts, kubeapi.Mount{Name: m.Name, MountPath: root})

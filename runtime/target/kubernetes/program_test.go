@@ -29,12 +29,14 @@ func TestPodOfAnImage(t *testing.T) {
 	})
 	const web = "docker.io/library/web:1"
 	template := b.statefulSet().Spec.Template
-	pod, machine := template.Spec, containerOf(template.Spec)
+	pod := template.Spec
+	machine := containerOf(template.Spec)
 	if len(pod.InitContainers) != 2 || len(machine.Command) != 1 || machine.Image != web ||
 		pod.NodeSelector["kubernetes.io/arch"] != "arm64" || template.Meta.Annotations["rule"] == "" {
 		t.Fatalf("the pod is %+v", template)
 	}
-	install, fill := pod.InitContainers[0], pod.InitContainers[1]
+	install := pod.InitContainers[0]
+	fill := pod.InitContainers[1]
 	if install.Image != "docker.io/library/"+cluster.StockImage || install.VolumeMounts[0].ReadOnly ||
 		install.Resources.Limits["memory"] == "" {
 		t.Errorf("the installer is %+v", install)
@@ -50,12 +52,15 @@ func TestPodOfAnImage(t *testing.T) {
 
 func TestNamesAreSharedWithinOneApplication(t *testing.T) {
 	names := map[string]string{cluster.NamesKey: "Web, web, my_web"}
-	first, second := imageMachine(t, "shop", "/web1", names), imageMachine(t, "shop", "/web2", names)
-	other, keys := imageMachine(t, "blog", "/web1", names), first.nameKeys()
+	first := imageMachine(t, "shop", "/web1", names)
+	second := imageMachine(t, "shop", "/web2", names)
+	other := imageMachine(t, "blog", "/web1", names)
+	keys := first.nameKeys()
 	if len(keys) != 1 {
 		t.Fatalf("the names are %v", keys)
 	}
-	service, set := first.nameService(keys[0]), second.statefulSet()
+	service := first.nameService(keys[0])
+	set := second.statefulSet()
 	if service.Name != "web" || service.Spec.ClusterIP != "None" || len(nameLabel(keys[0])) > 63 {
 		t.Errorf("the Service is %+v", service)
 	}
@@ -77,10 +82,12 @@ func TestReviewNamesTheKeysOfAnImage(t *testing.T) {
 		cluster.ProgramHostnameKey: "rabbit",
 	})
 	for _, c := range []struct{ answered, want string }{{"rabbit", "key aliases"}, {"", "key aliases,key hostname"}} {
-		r, pod := &review{}, podOf(b.statefulSet())
+		r := &review{}
+		pod := podOf(b.statefulSet())
 		pod.Spec.HostnameOverride = c.answered
 		r.checkProgram(&item{who: "/my_db", machine: b, object: pod})
-		blockers, want := r.blockers.lines(), strings.Split(c.want, ",")
+		blockers := r.blockers.lines()
+		want := strings.Split(c.want, ",")
 		if len(blockers) != len(want) || !strings.Contains(blockers[len(want)-1].String(), want[len(want)-1]) ||
 			!strings.Contains(r.notes.lines()[0].String(), "my_db does not resolve") {
 			t.Errorf("with the host name %q: %q, %q", c.answered, blockers, r.notes.lines())

@@ -47,7 +47,8 @@ func TestAnAddressThatMayNotAnswerIsExplained(t *testing.T) {
 }
 
 func TestAClassWithoutItsDriver(t *testing.T) {
-	none, ebs := []kubeapi.CSIDriver{}, []kubeapi.CSIDriver{{Meta: kubeapi.Meta{Name: "ebs.csi.aws.com"}}}
+	none := []kubeapi.CSIDriver{}
+	ebs := []kubeapi.CSIDriver{{Meta: kubeapi.Meta{Name: "ebs.csi.aws.com"}}}
 	for _, c := range []struct {
 		provisioner     string
 		drivers         []kubeapi.CSIDriver
@@ -59,7 +60,8 @@ func TestAClassWithoutItsDriver(t *testing.T) {
 		{"ebs.csi.aws.com", none, 0, 1},
 		{"example.org/nfs", none, 0, 0},
 	} {
-		r, claim := &review{}, &kubeapi.PersistentVolumeClaim{}
+		r := &review{}
+		claim := &kubeapi.PersistentVolumeClaim{}
 		claim.Spec.StorageClassName = "gp2"
 		r.checkSupply("/db", claim, &storage{
 			classes: []kubeapi.StorageClass{{Meta: kubeapi.Meta{Name: "gp2"}, Provisioner: c.provisioner}},

@@ -81,8 +81,8 @@ func addUsage(sum map[string]int64, o kubeapi.Object) {
 			sum["services.nodeports"] += one * int64(len(o.Spec.Ports))
 		}
 	case *kubeapi.PersistentVolumeClaim:
-		size, class := o.Spec.Resources.Requests["storage"].Milli(),
-			o.Spec.StorageClassName+".storageclass.storage.k8s.io/"
+		size := o.Spec.Resources.Requests["storage"].Milli()
+		class := o.Spec.StorageClassName + ".storageclass.storage.k8s.io/"
 		sum["requests.storage"] += size
 		sum[class+"requests.storage"] += size
 		sum[class+kind.Plural] += one

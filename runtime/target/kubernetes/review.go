@@ -42,7 +42,8 @@ func (h *Handler) ReviewWith(
 			r = &review{client: c}
 			return r.run(ctx, here, manager)
 		})
-		if rest = elsewhere; err == nil {
+		rest = elsewhere
+		if err == nil {
 			all.Notes, all.Blockers = append(all.Notes, r.notes.lines()...), append(all.Blockers, r.blockers.lines()...)
 		}
 	}
@@ -175,7 +176,8 @@ func visible[T interface{ Resource() kubeapi.Resource }](ctx context.Context, c 
 }
 
 func (r *review) read(ctx context.Context) (err error) {
-	if r.running, err = listWorkloads(ctx, r.client, kubeapi.Selector{}); err == nil {
+	r.running, err = listWorkloads(ctx, r.client, kubeapi.Selector{})
+	if err == nil {
 		r.nodes, err = visible[kubeapi.Node](ctx, r.client)
 	}
 	return err
@@ -187,7 +189,8 @@ func (r *review) dryRun(ctx context.Context) error {
 	for _, it := range r.items {
 		slots <- struct{}{}
 		work.Go(func() {
-			if it.stored, it.err = r.client.Stored(ctx, it.object); it.stored == nil && it.err == nil {
+			it.stored, it.err = r.client.Stored(ctx, it.object)
+			if it.stored == nil && it.err == nil {
 				it.err = r.client.DryRun(ctx, it.object)
 			}
 			<-slots
@@ -250,7 +253,8 @@ func (r *review) checkPorts() {
 			r.warn(it.who, "%s is open to all who reach the load balancer, which may cost money", describePorts(s))
 		}
 		for _, p := range s.Spec.Ports {
-			if fixed[p.NodePort] = cmp.Or(fixed[p.NodePort], it.who); p.NodePort != 0 && fixed[p.NodePort] != it.who {
+			fixed[p.NodePort] = cmp.Or(fixed[p.NodePort], it.who)
+			if p.NodePort != 0 && fixed[p.NodePort] != it.who {
 				r.block(it.who, "%s has the node port %d too; give each machine its own", fixed[p.NodePort], p.NodePort)
 			}
 		}

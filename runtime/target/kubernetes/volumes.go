@@ -16,7 +16,8 @@ type workloads struct {
 
 // listWorkloads reads the pods last, because they outlive their StatefulSets.
 func listWorkloads(ctx context.Context, c *kubeapi.Client, s kubeapi.Selector) (w workloads, err error) {
-	if w.sets, err = kubeapi.List[kubeapi.StatefulSet](ctx, c, s); err == nil {
+	w.sets, err = kubeapi.List[kubeapi.StatefulSet](ctx, c, s)
+	if err == nil {
 		w.pods, err = kubeapi.List[kubeapi.Pod](ctx, c, s)
 	}
 	if err != nil {

@@ -19,7 +19,9 @@ func BenchmarkMachines(b *testing.B) {
 			for b.Loop() {
 				each(n, func(i int) {
 					s := l.spec(fmt.Sprintf("/vm%d", i), "")
-					s.Properties[keyAgent], s.Properties[keyArgs], s.Properties[keySettle] = "sleep", "1000", "0"
+					s.Properties[keyAgent] = "sleep"
+					s.Properties[keyArgs] = "1000"
+					s.Properties[keySettle] = "0"
 					if _, err := target.Converge(b.Context(), l, s, target.Up, target.Options{}); err != nil {
 						b.Error(err)
 					}

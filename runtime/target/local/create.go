@@ -181,7 +181,8 @@ func (h *Handler) address(with settings, k target.Key, f folder) (string, error)
 	if !loopbacks() {
 		return "127.0.0.1", nil
 	}
-	dir, owner := filepath.Join(with.root, addresses), filepath.Base(string(f))
+	dir := filepath.Join(with.root, addresses)
+	owner := filepath.Base(string(f))
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return "", err
 	}

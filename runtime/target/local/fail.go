@@ -50,26 +50,36 @@ func failure(op i18n.Text, s target.Spec, err error) error {
 	}
 	switch {
 	case is(errUnsupported):
-		e.Class, e.Fix = target.Invalid, "use another handler on this system"
+		e.Class = target.Invalid
+		e.Fix = "use another handler on this system"
 	case is(errNoProgram) && !is(fs.ErrNotExist, exec.ErrNotFound):
-		e.Class, e.Fix = target.Invalid, "set the property agent to a program that this account may run"
+		e.Class = target.Invalid
+		e.Fix = "set the property agent to a program that this account may run"
 	case is(errNoProgram):
-		e.Class, e.Fix = target.NotFound, "set the property agent to the program roboconf-agent"
+		e.Class = target.NotFound
+		e.Fix = "set the property agent to the program roboconf-agent"
 	case is(context.DeadlineExceeded, context.Canceled, os.ErrDeadlineExceeded):
-		e.Class, e.Retry = target.Timeout, true
+		e.Class = target.Timeout
+		e.Retry = true
 	case full(err):
-		e.Class, e.Fix = target.Quota, "free some disk space, or set the property dir to another folder"
+		e.Class = target.Quota
+		e.Fix = "free some disk space, or set the property dir to another folder"
 	case is(syscall.EMFILE, syscall.ENFILE, syscall.EAGAIN, syscall.ENOMEM):
-		e.Class, e.Retry, e.Fix = target.Quota, true,
-			"this host or account has reached its limit of processes, files or memory"
+		e.Class = target.Quota
+		e.Retry = true
+		e.Fix = "this host or account has reached its limit of processes, files or memory"
 	case is(fs.ErrPermission, syscall.EROFS):
-		e.Class, e.Fix = target.Credentials, "give this account write access, or set the property dir to another folder"
+		e.Class = target.Credentials
+		e.Fix = "give this account write access, or set the property dir to another folder"
 	case is(errNotFolder, syscall.ENOTDIR, syscall.ENAMETOOLONG):
-		e.Class, e.Fix = target.Invalid, "set the property dir to a folder"
+		e.Class = target.Invalid
+		e.Fix = "set the property dir to a folder"
 	case is(errGone):
-		e.Class, e.Retry = target.Conflict, true
+		e.Class = target.Conflict
+		e.Retry = true
 	case is(syscall.EIO, syscall.EBUSY, syscall.ESTALE):
-		e.Class, e.Retry = target.Unavailable, true
+		e.Class = target.Unavailable
+		e.Retry = true
 	}
 	return e
 }

@@ -119,7 +119,8 @@ func (f folder) run() (run, error) {
 	case errors.Is(err, fs.ErrNotExist):
 		err = nil
 	case errors.As(err, new(*json.SyntaxError)):
-		r, err = run{Starts: []time.Time{{}}}, nil
+		r = run{Starts: []time.Time{{}}}
+		err = nil
 	}
 	return r, err
 }

@@ -46,7 +46,8 @@ func TestAgentSurvivesTheManager(t *testing.T) {
 
 func TestAMachineWithoutItsFolderIsEnded(t *testing.T) {
 	l := newLab(t)
-	lost, other := l.spec("/lost", "serve"), l.spec("/other", "serve")
+	lost := l.spec("/lost", "serve")
+	other := l.spec("/other", "serve")
 	id := l.up(lost).ID
 	before := l.up(other)
 
@@ -232,7 +233,9 @@ func TestCrashingAgent(t *testing.T) {
 	s.Properties[keyRestarts] = "2"
 	s.Properties[keySettle] = "0.05"
 	now := time.Now()
-	l.now, l.gap = func() time.Time { return now }, 0 // so an agent that is slow to crash never counts as settled
+	// so an agent that is slow to crash never counts as settled
+	l.now = func() time.Time { return now }
+	l.gap = 0
 	_, err := target.Converge(t.Context(), l, s, target.Up, target.Options{Limits: fastLimits()})
 	for _, words := range []string{"ended 3 times", "exit status 3", "no broker answers  [31mat all [0m", "agent.log"} {
 		if err == nil || !strings.Contains(err.Error(), words) {
@@ -346,7 +349,8 @@ func TestAddresses(t *testing.T) {
 	given := map[string]string{}
 	for n := range many {
 		s := l.spec(fmt.Sprintf("/vm%d", n), "serve")
-		s.Properties[keyAgent], s.Properties[keyArgs] = "sleep", "1000"
+		s.Properties[keyAgent] = "sleep"
+		s.Properties[keyArgs] = "1000"
 		m, err := l.Create(t.Context(), s)
 		if err != nil {
 			t.Fatal(err)
@@ -521,7 +525,9 @@ func TestHostStartedAgain(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	last.Boot, last.Pid, last.Start = "another", os.Getpid(), "1"
+	last.Boot = "another"
+	last.Pid = os.Getpid()
+	last.Start = "1"
 	if err := save(f.path("run.json"), last); err != nil {
 		t.Fatal(err)
 	}

@@ -162,7 +162,8 @@ func fast() *Handler {
 
 func fastLimits() target.Limits {
 	l := target.DefaultLimits()
-	l.First, l.Longest = 5*time.Millisecond, 100*time.Millisecond
+	l.First = 5 * time.Millisecond
+	l.Longest = 100 * time.Millisecond
 	return l
 }
 

@@ -68,7 +68,8 @@ func (h *Handler) look(f folder, rec record) (target.Machine, error) {
 	case last.Pid == 0: // the first start has not completed, so the agent has not ended
 		m.Phase = target.Creating
 	default:
-		m.Phase, m.Reason = target.Stopped, h.ended(f, last)
+		m.Reason = h.ended(f, last)
+		m.Phase = target.Stopped
 		if n := len(since(last.Starts, h.now().Add(-window))); n > rec.Restarts {
 			m.Phase = target.Failing
 			m.Reason = fmt.Sprintf("the agent ended %d times within %.0f minutes; %s; its log is %s",

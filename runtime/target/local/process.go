@@ -51,7 +51,8 @@ func belonging(all []process, agent process, known []process, self int) []proces
 		grew = false
 		for _, p := range all {
 			if !ours[p.pid] && ours[p.parent] && p.pid != self {
-				ours[p.pid], grew = true, true
+				ours[p.pid] = true
+				grew = true
 			}
 		}
 	}

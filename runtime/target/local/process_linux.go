@@ -47,7 +47,8 @@ func readFile(path string, into []byte) ([]byte, error) {
 		case got <= 0:
 			return into[:n], nil
 		}
-		if n += got; n == len(into) {
+		n += got
+		if n == len(into) {
 			into = append(into, make([]byte, len(into))...)
 		}
 	}
@@ -84,8 +85,10 @@ func table(id, oldest string) ([]process, error) {
 	if err = errors.Join(err, dir.Close()); err != nil {
 		return nil, err
 	}
-	marker, mark := markerOf(id), procmark.Machine(id)
-	all, buffer := make([]process, 0, len(names)), make([]byte, 16<<10)
+	marker := markerOf(id)
+	mark := procmark.Machine(id)
+	all := make([]process, 0, len(names))
+	buffer := make([]byte, 16<<10)
 	for _, name := range names {
 		pid := number(name)
 		if pid == 0 {
@@ -106,7 +109,8 @@ func table(id, oldest string) ([]process, error) {
 				return nil, err
 			}
 			if hasMarker(env, marker) {
-				p.marked, p.words = true, words(pid)
+				p.marked = true
+				p.words = words(pid)
 			} else if procmark.Of(pid).Machine() == mark { // it has overwritten its environment, or has another account
 				p.marked = true
 			}

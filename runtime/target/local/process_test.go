@@ -57,7 +57,9 @@ func TestBelonging(t *testing.T) {
 	if got, want := pids(agent), []int{10, 11, 12, 13, 14, 15, 22, 23}; !slices.Equal(got, want) {
 		t.Errorf("with a living agent: %v, want %v", got, want)
 	}
-	if got, want := pids(process{}), []int{13, 14, 15}; !slices.Equal(got, want) {
+	got := pids(process{})
+	want := []int{13, 14, 15}
+	if !slices.Equal(got, want) {
 		t.Errorf("without an agent its session proves nothing: %v, want %v", got, want)
 	}
 }

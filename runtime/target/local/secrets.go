@@ -15,7 +15,8 @@ func envKey(name string) string { return strings.TrimSuffix(keyEnv, "<NAME>") + 
 
 // hideSecrets replaces the variables that have secrets by their references.
 func (r *record) hideSecrets(s target.Spec) {
-	r.Env, r.References = maps.Clone(r.Env), map[string]string{}
+	r.Env = maps.Clone(r.Env)
+	r.References = map[string]string{}
 	for name := range r.Env {
 		if written, secret := s.References[envKey(name)]; secret {
 			r.References[name] = written
@@ -27,7 +28,8 @@ func (r *record) hideSecrets(s target.Spec) {
 // revealSecrets returns the record with all variables in Env. It must not be stored.
 func (h *Handler) revealSecrets(rec record, s target.Spec) (record, error) {
 	with, _ := h.read(s.Properties) // only the variables are needed
-	env, secrets := map[string]string{}, s.Secrets
+	env := map[string]string{}
+	secrets := s.Secrets
 	for name, written := range rec.References {
 		switch {
 		case s.References[envKey(name)] == written:
@@ -39,7 +41,8 @@ func (h *Handler) revealSecrets(rec record, s target.Spec) (record, error) {
 			if err != nil {
 				return rec, i18n.Errorf("set the variable %s: %w", name, err)
 			}
-			env[name], secrets = value, slices.Concat(secrets, found)
+			env[name] = value
+			secrets = slices.Concat(secrets, found)
 		}
 	}
 	secretenv.Mark(env, secrets)

@@ -158,11 +158,13 @@ func (h *Handler) start(f folder, rec record, last run, s target.Spec) error {
 		return err
 	}
 	cmd := exec.Command(rec.Agent[0], rec.Agent[1:]...) // no context: the agent outlives this process
-	cmd.Dir, cmd.Env = string(f), environment(f, rec)
+	cmd.Dir = string(f)
+	cmd.Env = environment(f, rec)
 	if last.Cuts > 0 {
 		cmd.Env = append(cmd.Env, fmt.Sprintf("ROBOCONF_AGENT_BOOT_ID=%s.%d", last.Boot, last.Cuts))
 	}
-	cmd.Stdout, cmd.Stderr = log, log
+	cmd.Stdout = log
+	cmd.Stderr = log
 	cmd.SysProcAttr = ownSession()
 	h.step("start the agent")
 	err = cmd.Start()

@@ -28,7 +28,8 @@ func (p *project) choose(ctx context.Context, s settings) (use choice, err error
 	if err != nil {
 		return use, err
 	}
-	if use.flavor, err = p.flavor(ctx, s.flavor); err != nil {
+	use.flavor, err = p.flavor(ctx, s.flavor)
+	if err != nil {
 		return use, err
 	}
 	if s.serverGroup != "" {
@@ -38,7 +39,8 @@ func (p *project) choose(ctx context.Context, s settings) (use choice, err error
 		}
 		g, err := named(all, keyServerGroup, s.serverGroup,
 			func(g servergroups.ServerGroup) (id, name string) { return g.ID, g.Name })
-		if use.serverGroup = g.ID; err != nil {
+		use.serverGroup = g.ID
+		if err != nil {
 			return use, err
 		}
 	}

@@ -84,7 +84,8 @@ func (p *project) usages(ctx context.Context, s settings) (all []target.Usage, e
 		p.computeUsages, p.storageUsages, p.addressUsages,
 	} {
 		more, failed := read(ctx, s)
-		all, err = append(all, more...), cmp.Or(err, failed)
+		all = append(all, more...)
+		err = cmp.Or(err, failed)
 	}
 	return all, err
 }
@@ -142,7 +143,8 @@ func (p *project) computeUsages(ctx context.Context, s settings) ([]target.Usage
 }
 
 func (p *project) storageUsages(ctx context.Context, s settings) ([]target.Usage, error) {
-	number, gb := len(s.volumes), s.bootVolume
+	number := len(s.volumes)
+	gb := s.bootVolume
 	for _, v := range s.volumes {
 		gb += v.size
 	}

@@ -35,7 +35,10 @@ func failure(op i18n.Text, scope string, err error) error {
 		e.Err = err
 		classify(e, err)
 	}
-	e.Op, e.Action, e.Target, e.Scope = cmp.Or(e.Op, i18n.Key(op)), cmp.Or(e.Action, op), Name, scope
+	e.Op = cmp.Or(e.Op, i18n.Key(op))
+	e.Action = cmp.Or(e.Action, op)
+	e.Target = Name
+	e.Scope = scope
 	return e
 }
 
@@ -49,14 +52,18 @@ func classify(e *target.Error, err error) {
 	case errors.As(err, &answer):
 		refused(e, err, answer)
 	case errors.As(err, &noEndpoint):
-		e.Class, e.Fix = target.NotFound, "see whether the cloud has this service, and correct "+keyRegion
+		e.Class = target.NotFound
+		e.Fix = "see whether the cloud has this service, and correct " + keyRegion
 	case errors.As(err, &unknownAuthority):
-		e.Class, e.Fix = target.Invalid, "name its authority with cacert in clouds.yaml, or with SSL_CERT_FILE"
+		e.Class = target.Invalid
+		e.Fix = "name its authority with cacert in clouds.yaml, or with SSL_CERT_FILE"
 	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, context.Canceled),
 		errors.As(err, &network) && network.Timeout():
-		e.Class, e.Retry = target.Timeout, true
+		e.Class = target.Timeout
+		e.Retry = true
 	case errors.As(err, &network), errors.Is(err, io.ErrUnexpectedEOF), errors.As(err, &noJSON):
-		e.Class, e.Retry = target.Unavailable, true
+		e.Class = target.Unavailable
+		e.Retry = true
 	}
 }
 
@@ -73,34 +80,46 @@ func refused(e *target.Error, err error, answer gophercloud.ErrUnexpectedRespons
 	}
 	switch answer.Actual {
 	case http.StatusUnauthorized:
-		e.Class, e.Fix = target.Credentials, "correct the account"
+		e.Class = target.Credentials
+		e.Fix = "correct the account"
 	case http.StatusForbidden:
-		e.Class, e.Fix = target.Credentials, "ask for the right to do it"
+		e.Class = target.Credentials
+		e.Fix = "ask for the right to do it"
 		if strings.Contains(text, "exceeded") {
-			e.Class, e.Fix = target.Quota, moreQuota
+			e.Class = target.Quota
+			e.Fix = moreQuota
 		}
 	case http.StatusNotFound:
 		e.Class = target.NotFound
 	case http.StatusRequestEntityTooLarge:
-		e.Class, e.Fix = target.Quota, moreQuota
+		e.Class = target.Quota
+		e.Fix = moreQuota
 	case http.StatusConflict, http.StatusPreconditionFailed:
-		e.Class, e.Retry = target.Conflict, true
+		e.Class = target.Conflict
+		e.Retry = true
 		if kind == "OverQuota" || kind == "IpAddressGenerationFailure" {
-			e.Class, e.Retry, e.Fix = target.Quota, false, moreQuota
+			e.Class = target.Quota
+			e.Retry = false
+			e.Fix = moreQuota
 		}
 	case http.StatusTooManyRequests:
-		e.Class, e.Retry = target.Throttled, true
+		e.Class = target.Throttled
+		e.Retry = true
 	case http.StatusRequestTimeout, http.StatusGatewayTimeout:
-		e.Class, e.Retry = target.Timeout, true
+		e.Class = target.Timeout
+		e.Retry = true
 	default:
 		e.Class = target.Invalid
 		if answer.Actual >= http.StatusInternalServerError {
-			e.Class, e.Retry = target.Unavailable, true
+			e.Class = target.Unavailable
+			e.Retry = true
 		}
 	}
 	for _, m := range mistakes {
 		if strings.Contains(text, m.text) {
-			e.Class, e.Retry, e.Fix = target.Invalid, false, m.advice
+			e.Class = target.Invalid
+			e.Retry = false
+			e.Fix = m.advice
 		}
 	}
 }

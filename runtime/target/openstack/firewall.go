@@ -200,7 +200,8 @@ func groupNames(s servers.Server) (names []string) {
 func (p *project) compareGroups(
 	ctx context.Context, s settings, k target.Key, server servers.Server,
 ) ([]target.Difference, error) {
-	has, want := groupNames(server), s.securityGroup
+	has := groupNames(server)
+	want := s.securityGroup
 	if s.ownsGroups() {
 		want = membersName(k)
 	} else if slices.Contains(has, want) {
@@ -220,7 +221,8 @@ func (p *project) compareGroups(
 	intact := false
 	for _, g := range p.own(groups, sharedKey(k)) {
 		if g.Name != want && slices.Contains(has, g.Name) {
-			open, intact = rulesOf(g), g.Name == outsideName(k, rulesOf(g))
+			open = rulesOf(g)
+			intact = g.Name == outsideName(k, rulesOf(g))
 		}
 	}
 	if intact {

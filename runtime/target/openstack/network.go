@@ -29,21 +29,25 @@ type layout struct {
 
 // layout chooses the networks for a target.
 func (p *project) layout(ctx context.Context, s settings) (l layout, err error) {
-	if l.networks, err = p.resources(ctx, ofNetworks); err != nil {
+	l.networks, err = p.resources(ctx, ofNetworks)
+	if err != nil {
 		return l, err
 	}
 	if s.pool != "" {
-		if l.pool, err = named(external(l.networks), keyPool, s.pool, resource.names); err != nil {
+		l.pool, err = named(external(l.networks), keyPool, s.pool, resource.names)
+		if err != nil {
 			return l, err
 		}
 	}
 	floats := s.ssh && (s.pool != "" || s.allocate)
 	if floats {
 		// A cloud with provider networks alone has no routers (Neutron, install guide, "Networking Option 1").
-		if l.routers, err = p.resources(ctx, ofRouters); gone(err) != nil {
+		l.routers, err = p.resources(ctx, ofRouters)
+		if gone(err) != nil {
 			return l, err
 		}
-		if floats = err == nil; !floats && s.pool != "" {
+		floats = err == nil
+		if !floats && s.pool != "" {
 			return l, invalid("the cloud has no routers and no floating addresses", "remove "+keyPool)
 		}
 	}
@@ -55,12 +59,14 @@ func (p *project) layout(ctx context.Context, s settings) (l layout, err error) 
 		}
 		l.network = l.networks[at]
 	case floats && len(external(l.networks)) > 0:
-		if l.own = true; s.pool == "" {
+		l.own = true
+		if s.pool == "" {
 			l.pool, err = defaultPool(external(l.networks))
 		}
 		return l, err
 	default:
-		if l.network, err = p.onlyNetwork(l.networks, s.ssh); err != nil {
+		l.network, err = p.onlyNetwork(l.networks, s.ssh)
+		if err != nil {
 			return l, err
 		}
 	}

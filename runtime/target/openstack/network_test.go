@@ -16,7 +16,9 @@ import (
 // sshSpec returns a machine without volumes to which the manager connects. Each further key is followed by its value.
 func sshSpec(c *openstacktest.Cloud, scope string, more ...string) target.Spec {
 	s := specOf(c, nil)
-	s.Key.Scope, s.Origin.Environment, s.Properties = scope, "staging", overSSH(c, map[string]string{keyVolumes: ""})
+	s.Key.Scope = scope
+	s.Origin.Environment = "staging"
+	s.Properties = overSSH(c, map[string]string{keyVolumes: ""})
 	for pair := range slices.Chunk(more, 2) {
 		s.Properties[pair[0]] = pair[1]
 	}
@@ -81,7 +83,8 @@ func TestConcurrentMachinesShareOneNetwork(t *testing.T) {
 // TG-120: after a kill at any step of a creation, each resource exists once.
 func TestNothingIsDoubledByAKill(t *testing.T) {
 	for n, died := 0, true; died; n++ {
-		c, h := openstacktest.Start(t), newHandler(t)
+		c := openstacktest.Start(t)
+		h := newHandler(t)
 		s := sshSpec(c, "/vm")
 		died = dies(t, n, targettest.OpCreate, s)
 		m, s := up(t, h, s)
@@ -93,7 +96,8 @@ func TestNothingIsDoubledByAKill(t *testing.T) {
 
 // A request of a killed process can arrive after another process has made the same.
 func TestLateTwinsAreDeleted(t *testing.T) {
-	c, h := openstacktest.Start(t), newHandler(t)
+	c := openstacktest.Start(t)
+	h := newHandler(t)
 	one, first := up(t, h, sshSpec(c, "/one"))
 	s, _ := h.read(first.Properties)
 	p, err := h.open(t.Context(), s.account)
@@ -115,7 +119,9 @@ func TestLateTwinsAreDeleted(t *testing.T) {
 }
 
 func TestSharedResourcesStayWhileTheyAreUsed(t *testing.T) {
-	c, h, ctx := openstacktest.Start(t), newHandler(t), t.Context()
+	c := openstacktest.Start(t)
+	h := newHandler(t)
+	ctx := t.Context()
 	s := sshSpec(c, "/vm")
 	s.Key.App = strings.Repeat("long", 60)
 	m, s := up(t, h, s)
@@ -128,7 +134,8 @@ func TestSharedResourcesStayWhileTheyAreUsed(t *testing.T) {
 		order = append(order, l.Kind+" of "+l.Key.Domain+l.Key.Scope+" "+l.Origin.Environment)
 	}
 	const want = "[router of d staging network of d staging security group of d staging security group of d staging]"
-	if wantEqual(t, "left", order, want); err != nil || t.Failed() {
+	wantEqual(t, "left", order, want)
+	if err != nil || t.Failed() {
 		t.Fatal(err)
 	}
 
@@ -151,11 +158,15 @@ func TestSharedResourcesStayWhileTheyAreUsed(t *testing.T) {
 }
 
 func TestSharedResourcesAreListedWhileTheLastServerIsDeleted(t *testing.T) {
-	c, h := openstacktest.Start(t), newHandler(t)
+	c := openstacktest.Start(t)
+	h := newHandler(t)
 	m, s := up(t, h, sshSpec(c, "/vm"))
 	wantEqual(t, "while it runs", fmt.Sprint(h.Leftovers(t.Context(), s.Properties, "d")), "[] <nil>")
 	for _, step := range []struct{ status, task string }{{"ACTIVE", "deleting"}, {"DELETED", ""}} {
-		c.Change(m.ID, func(s *openstacktest.Server) { s.Status, s.Task = step.status, step.task })
+		c.Change(m.ID, func(s *openstacktest.Server) {
+			s.Status = step.status
+			s.Task = step.task
+		})
 		left, err := h.Leftovers(t.Context(), s.Properties, "d")
 		if err != nil || len(left) != 4 || !target.MayRetry(h.Remove(t.Context(), s.Properties, left[0])) {
 			t.Errorf("left with %+v: %+v, %v", step, left, err)
@@ -178,8 +189,11 @@ func TestOwnSubnet(t *testing.T) {
 			want:  "10.213.0.0/22 [192.0.2.53]",
 		},
 	} {
-		c, h := openstacktest.Start(t), newHandler(t)
-		if one.pool.External, one.pool.Default = true, true; one.pool.Range != "" {
+		c := openstacktest.Start(t)
+		h := newHandler(t)
+		one.pool.External = true
+		one.pool.Default = true
+		if one.pool.Range != "" {
 			c.AddNetwork("campus", one.pool)
 		}
 		c.AddNetwork("other", one.other)
@@ -192,7 +206,8 @@ func TestOwnSubnet(t *testing.T) {
 
 func TestCloudWithOnlyAProviderNetwork(t *testing.T) {
 	for _, routing := range []bool{false, true} {
-		c, h := openstacktest.Start(t), newHandler(t)
+		c := openstacktest.Start(t)
+		h := newHandler(t)
 		c.RemoveNetworks(routing)
 		s := sshSpec(c, "/vm")
 		wantError(t, h.Probe(t.Context(), s.Properties), target.Invalid, "no network that machines can join")
@@ -203,7 +218,8 @@ func TestCloudWithOnlyAProviderNetwork(t *testing.T) {
 				"so the manager must reach 10.0.0.0/16 in the network provider] [] [] [] []}")
 		wantEqual(t, "parts", fmt.Sprint(h.ReadParts(t.Context(), s.Properties)), "[{machine small  0}] <nil>")
 		m, s := up(t, h, s)
-		if wantEqual(t, "created", kinds(c), "group group server"); !strings.HasPrefix(m.Address, "10.0.") {
+		wantEqual(t, "created", kinds(c), "group group server")
+		if !strings.HasPrefix(m.Address, "10.0.") {
 			t.Errorf("its address is %q", m.Address)
 		}
 		end(t, c, h, s)
@@ -211,7 +227,8 @@ func TestCloudWithOnlyAProviderNetwork(t *testing.T) {
 }
 
 func TestGivenNetworkGetsAddressesOfItsRouter(t *testing.T) {
-	c, h := openstacktest.Start(t), newHandler(t)
+	c := openstacktest.Start(t)
+	h := newHandler(t)
 	reserved := c.AddAddress()
 	m, s := up(t, h, sshSpec(c, "/vm", keyNetwork, openstacktest.Network, keySecurityGroup, "default"))
 	relabel(t, h, s)
@@ -223,7 +240,8 @@ func TestGivenNetworkGetsAddressesOfItsRouter(t *testing.T) {
 }
 
 func TestSeveralExternalNetworks(t *testing.T) {
-	c, h := openstacktest.Start(t), newHandler(t)
+	c := openstacktest.Start(t)
+	h := newHandler(t)
 	c.AddNetwork("campus", openstacktest.Net{External: true, Range: "198.51.100.0/24"})
 	wantError(t, h.Probe(t.Context(), sshSpec(c, "/vm").Properties), target.Invalid, "name one in "+keyPool)
 	_, s := up(t, h, sshSpec(c, "/vm", keyPool, "campus"))
@@ -234,7 +252,8 @@ func TestSeveralExternalNetworks(t *testing.T) {
 
 // Nova would refuse a target that names no network as soon as a deployment has made one.
 func TestJoiningMachinesIgnoreNetworksOfDeployments(t *testing.T) {
-	c, h := openstacktest.Start(t), newHandler(t)
+	c := openstacktest.Start(t)
+	h := newHandler(t)
 	_, staging := up(t, h, sshSpec(c, "/vm"))
 	old := specOf(c, map[string]string{keyNetwork: "", keyVolumes: ""})
 	old.Key.Domain = "old"
@@ -244,7 +263,9 @@ func TestJoiningMachinesIgnoreNetworksOfDeployments(t *testing.T) {
 }
 
 func TestJoiningMachinesNeedNoNewRights(t *testing.T) {
-	c, h, ctx := openstacktest.Start(t), newHandler(t), t.Context()
+	c := openstacktest.Start(t)
+	h := newHandler(t)
+	ctx := t.Context()
 	c.Refuse(func(r *http.Request) *openstacktest.Refusal {
 		for _, path := range []string{"/routers", "/networks", "/subnets", "/security-group", "/quotas", "keypairs"} {
 			if strings.Contains(r.URL.Path, path) {
@@ -270,7 +291,8 @@ func TestJoiningMachinesNeedNoNewRights(t *testing.T) {
 }
 
 func TestMembersAreAdmittedByTheirPublicAddresses(t *testing.T) {
-	c, h := openstacktest.Start(t), newHandler(t)
+	c := openstacktest.Start(t)
+	h := newHandler(t)
 	db, first := up(t, h, sshSpec(c, "/db", target.AddressKey, target.AddressPublic, target.AllowKey, "192.0.2.1"))
 	_, second := up(t, h, sshSpec(c, "/web"))
 	relabel(t, h, first)
@@ -281,12 +303,16 @@ func TestMembersAreAdmittedByTheirPublicAddresses(t *testing.T) {
 }
 
 func TestChangedFirewallIsADriftAndIsRepaired(t *testing.T) {
-	c, h := openstacktest.Start(t), newHandler(t)
+	c := openstacktest.Start(t)
+	h := newHandler(t)
 	m, s := up(t, h, sshSpec(c, "/vm", target.AllowKey, "192.0.2.1"))
 	wantEqual(t, "at first", fmt.Sprint(h.Compare(t.Context(), s)), "[] <nil>")
 	users := c.Permit("monitoring", openstacktest.Rule{Protocol: "tcp", First: 9100, Last: 9100})
 	var outer string
-	c.Change(m.ID, func(s *openstacktest.Server) { outer, s.Groups = s.Groups[1], append(s.Groups, users) })
+	c.Change(m.ID, func(s *openstacktest.Server) {
+		outer = s.Groups[1]
+		s.Groups = append(s.Groups, users)
+	})
 	c.Permit(outer, openstacktest.Rule{Protocol: "tcp", First: 3306, Last: 3306})
 	wantEqual(t, "changed", fmt.Sprint(h.Compare(t.Context(), s)),
 		"[{firewall 22/tcp from 192.0.2.1/32 22/tcp from 192.0.2.1/32, 3306/tcp from 0.0.0.0/0}] <nil>")

@@ -149,8 +149,11 @@ func (h *Handler) read(properties map[string]string) (settings, *target.Reader) 
 func keyOf(family, volume string) string { return strings.TrimSuffix(family, "<volume>") + volume }
 
 func readVolumes(r *target.Reader) []volume {
-	names, sizes, kinds := r.Family(keyVolumeName), r.Family(keyVolumeSize), r.Family(keyVolumeType)
-	devices, deleted := r.Family(keyVolumeDevice), r.Family(keyVolumeDelete)
+	names := r.Family(keyVolumeName)
+	sizes := r.Family(keyVolumeSize)
+	kinds := r.Family(keyVolumeType)
+	devices := r.Family(keyVolumeDevice)
+	deleted := r.Family(keyVolumeDelete)
 	always := r.Bool(keyVolumeDelete) // the default
 	var all []volume
 	for _, id := range r.List(keyVolumes) {
@@ -163,11 +166,13 @@ func readVolumes(r *target.Reader) []volume {
 			device: given(devices, keyVolumeDevice), deleted: always,
 		}
 		size, err := strconv.Atoi(given(sizes, keyVolumeSize))
-		if v.size = size; err != nil || size < 1 {
+		v.size = size
+		if err != nil || size < 1 {
 			reject(keyVolumeSize, fmt.Sprintf("must be an integer of at least 1, not %q", given(sizes, keyVolumeSize)))
 		}
 		if text := strings.TrimSpace(deleted[id]); text != "" {
-			if v.deleted, err = scalar.Bool(text); err != nil {
+			v.deleted, err = scalar.Bool(text)
+			if err != nil {
 				reject(keyVolumeDelete, fmt.Sprintf("must be true or false, not %q", text))
 			}
 		}

@@ -149,7 +149,8 @@ func TestFloatingAddresses(t *testing.T) {
 		t.Errorf("it has the address %s, %s was free", m.Address, free)
 	}
 	other := spec
-	other.ID, other.Key.Scope = "", "/other"
+	other.ID = ""
+	other.Key.Scope = "/other"
 	_, err := target.Converge(t.Context(), h, other, target.Up, fast)
 	wantError(t, err, target.Quota, keyAllocate)
 	down(t, h, other)
@@ -189,7 +190,10 @@ func TestStates(t *testing.T) {
 		}
 		up(t, h, spec)
 	}
-	c.Change(m.ID, func(s *openstacktest.Server) { s.Status, s.Fault = "ERROR", "No valid host was found." })
+	c.Change(m.ID, func(s *openstacktest.Server) {
+		s.Status = "ERROR"
+		s.Fault = "No valid host was found."
+	})
 	_, err := target.Converge(t.Context(), h, spec, target.Up, fast)
 	wantError(t, err, target.Other, "No valid host was found.")
 
@@ -258,7 +262,8 @@ func TestAccounts(t *testing.T) {
 
 // Each request of the life of a machine is refused once for its token, and repeated whole with a new one.
 func TestExpiredTokensAreReplaced(t *testing.T) {
-	c, h := openstacktest.Start(t), newHandler(t)
+	c := openstacktest.Start(t)
+	h := newHandler(t)
 	c.ExpireTokens(1)
 	var logins atomic.Int32
 	c.Refuse(func(r *http.Request) *openstacktest.Refusal {
@@ -317,7 +322,8 @@ func TestExpenses(t *testing.T) {
 	}
 	open := c.Permit("open")
 	c.Change(m.ID, func(s *openstacktest.Server) {
-		s.Flavor, s.Groups = "large", []string{open}
+		s.Flavor = "large"
+		s.Groups = []string{open}
 		delete(s.Metadata, target.LabelGen)
 	})
 	different, err := h.Compare(t.Context(), spec)

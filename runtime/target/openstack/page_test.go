@@ -38,7 +38,8 @@ func rightsAfter(t *testing.T, header string) (rights []string) {
 // live does everything that plans, a manager and "down" ask for a machine. meanwhile is called while it runs.
 func live(t *testing.T, c *openstacktest.Cloud, s target.Spec, meanwhile func(target.Spec)) {
 	t.Helper()
-	h, ctx := newHandler(t), t.Context()
+	h := newHandler(t)
+	ctx := t.Context()
 	wantEqual(t, "findings", h.Check(s.Properties), "[]")
 	var errs [7]error
 	errs[0] = h.Probe(ctx, s.Properties)
@@ -70,7 +71,9 @@ func live(t *testing.T, c *openstacktest.Cloud, s target.Spec, meanwhile func(ta
 func wantRights(t *testing.T, used, listed []string) {
 	t.Helper()
 	for _, right := range slices.Concat(used, listed) {
-		if in, on := slices.Contains(used, right), slices.Contains(listed, right); in != on {
+		in := slices.Contains(used, right)
+		on := slices.Contains(listed, right)
+		if in != on {
 			t.Errorf("%s: used %t, on the page %t", right, in, on)
 		}
 	}
@@ -78,7 +81,8 @@ func wantRights(t *testing.T, used, listed []string) {
 
 // The page shows the target that is proposed, and lists exactly the rights that the calls need.
 func TestPage(t *testing.T) {
-	c, h := openstacktest.Start(t), newHandler(t)
+	c := openstacktest.Start(t)
+	h := newHandler(t)
 	s := specOf(c, nil)
 	s.Properties = proposed(t, c, nil)
 	s.Properties["handler"] = Name

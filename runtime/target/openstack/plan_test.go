@@ -34,7 +34,8 @@ func wantLines(t *testing.T, lines []string, texts ...string) {
 }
 
 func TestReviewSaysWhatIsCreated(t *testing.T) {
-	c, h := openstacktest.Start(t), newHandler(t)
+	c := openstacktest.Start(t)
+	h := newHandler(t)
 	s := sshSpec(c, "/vm")
 	wantEqual(t, "review", review(t, h, s),
 		"{[a network (DNS 9.9.9.9 1.1.1.1) a router to public security groups] true true [] [] [] [] []}")
@@ -51,7 +52,8 @@ func TestReviewSaysWhatIsCreated(t *testing.T) {
 }
 
 func TestReviewPrintsTheMissingRules(t *testing.T) {
-	c, h := openstacktest.Start(t), newHandler(t)
+	c := openstacktest.Start(t)
+	h := newHandler(t)
 	id := c.Permit("web")
 	const create = "openstack security group rule create --protocol "
 	s := sshSpec(c, "/vm", keySecurityGroup, "web", target.PortsKey, "80:80", target.AllowKey, "192.0.2.0/25")
@@ -71,13 +73,15 @@ func TestReviewPrintsTheMissingRules(t *testing.T) {
 	wantLines(t, i18n.Strings(r.Refusals))
 	wantLines(t, i18n.Strings(r.Cautions), "does not open port 22", "does not open port 80")
 	c.Permit("web", openstacktest.Rule{Protocol: "6", First: 20, Last: 90, Prefix: "192.0.2.0/24"})
-	if r = review(t, h, s); r.OwnFirewall || r.Cautions != nil || r.Refusals != nil {
+	r = review(t, h, s)
+	if r.OwnFirewall || r.Cautions != nil || r.Refusals != nil {
 		t.Errorf("with all rules: %+v", r)
 	}
 }
 
 func TestReviewOfAGivenNetwork(t *testing.T) {
-	c, h := openstacktest.Start(t), newHandler(t)
+	c := openstacktest.Start(t)
+	h := newHandler(t)
 	closed := c.AddNetwork("closed", openstacktest.Net{Range: "10.9.0.0/24"})
 	r := review(t, h, specOf(c, map[string]string{keyNetwork: closed, keyPool: "", keyAllocate: ""}))
 	wantLines(t, i18n.Strings(r.Cautions), "no router leads out of the network closed")
@@ -99,7 +103,8 @@ func TestReviewOfAGivenNetwork(t *testing.T) {
 
 // Probe finds each mistake before a machine is paid for. If Nova refuses it, the advice is the same.
 func TestUsualMistakes(t *testing.T) {
-	c, h := openstacktest.Start(t), newHandler(t)
+	c := openstacktest.Start(t)
+	h := newHandler(t)
 	c.AddNetwork("second", openstacktest.Net{Range: "10.9.0.0/24"})
 	for _, one := range []struct {
 		changed map[string]string
@@ -147,7 +152,8 @@ func TestUsualMistakes(t *testing.T) {
 }
 
 func TestIDsAreNoDrift(t *testing.T) {
-	c, h := openstacktest.Start(t), newHandler(t)
+	c := openstacktest.Start(t)
+	h := newHandler(t)
 	for flavor, image := range map[string]string{
 		openstacktest.FlavorID: openstacktest.HiddenImage, openstacktest.UnlistedFlavor: openstacktest.CommunityImage,
 	} {
@@ -157,7 +163,10 @@ func TestIDsAreNoDrift(t *testing.T) {
 		}
 		m, s := up(t, h, s)
 		wantEqual(t, "drift", fmt.Sprint(h.Compare(t.Context(), s)), "[] <nil>")
-		c.Change(m.ID, func(s *openstacktest.Server) { s.Flavor, s.Image = "large", openstacktest.ImageID })
+		c.Change(m.ID, func(s *openstacktest.Server) {
+			s.Flavor = "large"
+			s.Image = openstacktest.ImageID
+		})
 		name := map[string]string{openstacktest.FlavorID: "small", openstacktest.UnlistedFlavor: "reserved"}[flavor]
 		wantEqual(t, "changed", fmt.Sprint(h.Compare(t.Context(), s)),
 			fmt.Sprintf("[{image %s %s} {size %s large}] <nil>", image, openstacktest.ImageID, name))
@@ -166,8 +175,11 @@ func TestIDsAreNoDrift(t *testing.T) {
 }
 
 func TestQuotaIsOnlyAdvice(t *testing.T) {
-	c, h, ctx := openstacktest.Start(t), newHandler(t), t.Context()
-	s, throttled := sshSpec(c, "/vm"), map[string]bool{}
+	c := openstacktest.Start(t)
+	h := newHandler(t)
+	ctx := t.Context()
+	s := sshSpec(c, "/vm")
+	throttled := map[string]bool{}
 	c.Refuse(func(r *http.Request) *openstacktest.Refusal {
 		switch path := r.URL.Path; {
 		case strings.HasSuffix(path, "/limits"):
@@ -186,13 +198,16 @@ func TestQuotaIsOnlyAdvice(t *testing.T) {
 		t.Errorf("with %v throttled: %v", throttled, err)
 	}
 	all, err := h.Usages(ctx, s.Properties)
-	if wantError(t, err, target.Credentials, "Policy"); len(all) != 1 || all[0].Name != "floating addresses" {
+	wantError(t, err, target.Credentials, "Policy")
+	if len(all) != 1 || all[0].Name != "floating addresses" {
 		t.Errorf("what could be read is %+v", all)
 	}
 }
 
 func TestConsole(t *testing.T) {
-	c, h, ctx := openstacktest.Start(t), newHandler(t), t.Context()
+	c := openstacktest.Start(t)
+	h := newHandler(t)
+	ctx := t.Context()
 	s := specOf(c, nil)
 	wantEqual(t, "without a machine", fmt.Sprint(h.Console(ctx, s)), "<nil>")
 	m, s := up(t, h, s)
@@ -206,7 +221,9 @@ func TestConsole(t *testing.T) {
 }
 
 func TestVolumesOfAModel(t *testing.T) {
-	c, h, ctx := openstacktest.Start(t), newHandler(t), t.Context()
+	c := openstacktest.Start(t)
+	h := newHandler(t)
+	ctx := t.Context()
 	s := specOf(c, map[string]string{"openstack.volume-size.logs": "7"})
 	for range 2 {
 		h.AddVolume(s.Properties, "logs", 1)

@@ -44,7 +44,9 @@ const useBootVolume = "set " + keyBootVolume + ", or choose another flavor"
 // checkSizes applies the rules of Nova for a flavor and an image (nova/compute/api.py, _validate_flavor_image_nopci).
 // Its default policy lets only administrators use a flavor without a disk.
 func (p *project) checkSizes(s settings, use choice) error {
-	f, i, need := use.flavor, use.image, leastDisk(use.image)
+	f := use.flavor
+	i := use.image
+	need := leastDisk(use.image)
 	switch {
 	case f.RAM < i.MinRAMMegabytes:
 		return invalid(i18n.Textf("the image %s needs %d MB of memory, the flavor %s has %d",

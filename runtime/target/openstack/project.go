@@ -37,10 +37,13 @@ func readAccount(r *target.Reader) account {
 		ApplicationCredentialSecret: r.Text(keyCredentialSecret),
 	}
 	if a.ApplicationCredentialID == "" {
-		a.TenantName, a.Username, a.Password, a.DomainName = r.Text(keyProject),
-			r.Text(keyUser), r.Text(keyPassword), r.Text(keyDomain)
+		a.TenantName = r.Text(keyProject)
+		a.Username = r.Text(keyUser)
+		a.Password = r.Text(keyPassword)
+		a.DomainName = r.Text(keyDomain)
 		if id := r.Text(keyProjectID); id != "" {
-			a.TenantName, a.Scope = "", &gophercloud.AuthScope{ProjectID: id}
+			a.TenantName = ""
+			a.Scope = &gophercloud.AuthScope{ProjectID: id}
 		}
 	}
 	return a
@@ -60,7 +63,9 @@ type project struct {
 
 // open returns the connection of an account. The token of an earlier call is used again.
 func (h *Handler) open(ctx context.Context, a account) (*project, error) {
-	options, endpoint, config := a.AuthOptions, gophercloud.EndpointOpts{}, (*tls.Config)(nil)
+	options := a.AuthOptions
+	endpoint := gophercloud.EndpointOpts{}
+	config := (*tls.Config)(nil)
 	if a.cloud != "" {
 		var err error
 		if options, endpoint, config, err = readCloud(a.cloud); err != nil {
@@ -90,7 +95,8 @@ func (h *Handler) open(ctx context.Context, a account) (*project, error) {
 func identify(options gophercloud.AuthOptions, endpoint gophercloud.EndpointOpts, config *tls.Config) string {
 	scope := gophercloud.AuthScope{}
 	if options.Scope != nil {
-		scope, options.Scope = *options.Scope, nil
+		scope = *options.Scope
+		options.Scope = nil
 	}
 	anyCertificate := config != nil && config.InsecureSkipVerify
 	return fmt.Sprintf("%x",

@@ -70,7 +70,8 @@ func (p *proposer) account(ctx context.Context) error {
 	name := cmp.Or(p.answers[target.TopicProfile], os.Getenv("OS_CLOUD"))
 	if name == "" && os.Getenv("OS_AUTH_URL") != "" {
 		var err error
-		if p.Settings, err = openrcSettings(); err != nil {
+		p.Settings, err = openrcSettings()
+		if err != nil {
 			return err
 		}
 		return p.open(ctx)
@@ -132,7 +133,8 @@ func (p *proposer) machine(ctx context.Context) error {
 			cmp.Compare(a.RAM, b.RAM), cmp.Compare(a.VCPUs, b.VCPUs),
 			order(!holds(a, usualImage(a)), !holds(b, usualImage(b))), cmp.Compare(a.Disk, b.Disk))
 	})
-	usual, choices := "", []target.Choice(nil)
+	usual := ""
+	choices := []target.Choice(nil)
 	for _, f := range sizes {
 		detail := fmt.Sprintf("%d vCPU, %.4g GiB, %d GB", f.VCPUs, float64(f.RAM)/1024, f.Disk)
 		choices = append(choices, target.Choice{Value: f.Name, Detail: detail})

@@ -55,9 +55,12 @@ func (r *reviewer) blocks(err error) error {
 }
 
 func (r *reviewer) review(ctx context.Context) (err error) {
-	p, s := r.project, r.settings
-	r.OwnFirewall, r.PublicMembers = s.ownsGroups(), true
-	if r.layout, err = p.layout(ctx, s); err != nil {
+	p := r.project
+	s := r.settings
+	r.OwnFirewall = s.ownsGroups()
+	r.PublicMembers = true
+	r.layout, err = p.layout(ctx, s)
+	if err != nil {
 		return r.blocks(err)
 	}
 	if r.layout.own {
@@ -104,7 +107,8 @@ func (r *reviewer) ownNetwork(ctx context.Context) error {
 
 // givenNetwork checks the way into a network and out of it.
 func (r *reviewer) givenNetwork(ctx context.Context) error {
-	p, l := r.project, r.layout
+	p := r.project
+	l := r.layout
 	all, err := p.subnets(ctx)
 	if err != nil {
 		return err
@@ -125,7 +129,8 @@ func (r *reviewer) givenNetwork(ctx context.Context) error {
 	if l.network.External || l.network.Shared || !p.owns(l.network) {
 		return nil // the project does not see how it is connected
 	}
-	if l.routers, err = p.resources(ctx, ofRouters); err != nil {
+	l.routers, err = p.resources(ctx, ofRouters)
+	if err != nil {
 		return gone(err)
 	}
 	gateways, hidden, err := p.gateways(ctx, l)
@@ -164,7 +169,8 @@ func (r *reviewer) unprotected() {
 
 // givenGroup checks the rules of a group of the user.
 func (r *reviewer) givenGroup(g resource) {
-	rules, f := rulesOf(g), r.settings.firewall
+	rules := rulesOf(g)
+	f := r.settings.firewall
 	add := func(options string, args ...any) string {
 		return "openstack security group rule create " + fmt.Sprintf(options, args...) + " " + shellword.Join(g.ID)
 	}
@@ -205,7 +211,8 @@ func (r *reviewer) givenGroup(g resource) {
 
 // room checks the quota for what the deployment has yet to create. Usages reports a quota that cannot be read.
 func (r *reviewer) room(ctx context.Context, groups []resource) error {
-	p, k := r.project, sharedKey(r.key)
+	p := r.project
+	k := sharedKey(r.key)
 	if len(r.Created) == 0 {
 		return nil
 	}

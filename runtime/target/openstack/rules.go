@@ -45,7 +45,8 @@ func (r rule) normal() rule {
 		r.Protocol = name
 	}
 	if r.First <= 1 && r.Last == 65535 {
-		r.First, r.Last = 0, 0
+		r.First = 0
+		r.Last = 0
 	}
 	if r.Prefix == "" && r.Group == "" && r.AddressGroup == "" && r.Family == ipv4 {
 		r.Prefix = anywhere

@@ -261,7 +261,8 @@ func (p *project) connect(
 	if err != nil && (s.ssh || !forbidden(err)) {
 		return "", nil, err
 	}
-	if network = l.network.ID; l.own {
+	network = l.network.ID
+	if l.own {
 		if network, err = p.makeNetwork(ctx, s, spec, l); err != nil {
 			return "", nil, err
 		}

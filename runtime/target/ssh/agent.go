@@ -82,7 +82,8 @@ func (h *Handler) launch(ctx context.Context, s settings, on host, st state, key
 			return err
 		}
 	}
-	pretend, args := strconv.FormatBool(s.pretend), shellword.Join(agent.args...)
+	pretend := strconv.FormatBool(s.pretend)
+	args := shellword.Join(agent.args...)
 	_, err = h.ask(ctx, s, on, nil, command, key.Token(), agent.digest, pretend, args, s.announced(on), s.published)
 	return err
 }

@@ -34,9 +34,12 @@ func startChild(folder, agent string, out io.Writer, program ...string) (*child,
 	cmd := exec.Command("/bin/sh", append([]string{"-c", watchdog, folder}, program...)...)
 	cmd.Env = append(os.Environ(), "SSH_AUTH_SOCK="+agent)
 	noprompt.Set(cmd) // also for the process group that the watchdog ends
-	cmd.Stdout, cmd.Stderr, cmd.ExtraFiles = out, &c.complaints, []*os.File{watched}
+	cmd.Stdout = out
+	cmd.Stderr = &c.complaints
+	cmd.ExtraFiles = []*os.File{watched}
 	cmd.WaitDelay = time.Second
-	if c.input, err = cmd.StdinPipe(); err == nil {
+	c.input, err = cmd.StdinPipe()
+	if err == nil {
 		err = cmd.Start()
 	}
 	if err != nil {

@@ -109,6 +109,8 @@ func (c *connection) checkPassword(ctx context.Context, password string) error {
 	} else if err != nil {
 		return err
 	}
-	p.password, p.refusal, p.at = password, err, time.Now()
+	p.password = password
+	p.refusal = err
+	p.at = time.Now()
 	return err
 }

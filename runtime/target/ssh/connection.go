@@ -93,7 +93,8 @@ func (c *connection) close() {
 func (p *pool) connect(ctx context.Context, s settings, to host) (*connection, error) {
 	key := fmt.Sprintf("%q", []string{cmp.Or(to.User, s.user), to.Address(), s.identity, s.pin(to), s.routes[to.ID()]})
 	p.mu.Lock()
-	c, account := p.conns[key], p.accounts[key]
+	c := p.conns[key]
+	account := p.accounts[key]
 	p.mu.Unlock()
 	if c != nil {
 		return c, nil
@@ -108,7 +109,8 @@ func (p *pool) connect(ctx context.Context, s settings, to host) (*connection, e
 		c.close()
 		return other, nil
 	}
-	p.conns[key], p.accounts[key] = c, c.account
+	p.conns[key] = c
+	p.accounts[key] = c.account
 	go func() {
 		<-c.lost
 		defer c.close()
@@ -157,7 +159,9 @@ func (c *connection) run(ctx context.Context, command string, in io.Reader) (str
 	defer session.Close()
 	defer context.AfterFunc(ctx, func() { _ = session.Close() })()
 	var out, complaints bytes.Buffer
-	session.Stdin, session.Stdout, session.Stderr = in, &out, &complaints
+	session.Stdin = in
+	session.Stdout = &out
+	session.Stderr = &complaints
 	err = session.Run(command)
 	if ctx.Err() != nil {
 		return "", ctx.Err()

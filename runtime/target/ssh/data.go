@@ -100,7 +100,8 @@ func (s settings) usableHosts(
 		return nil, i18n.Errorf("%w: %s", errNoData, w.data.missing)
 	}
 	list := slices.DeleteFunc(s.candidates(answers, key, planned), func(on host) bool {
-		id, st := on.ID(), byID[on.ID()].state
+		id := on.ID()
+		st := byID[on.ID()].state
 		if w.data.home != "" {
 			return id != w.data.home
 		}

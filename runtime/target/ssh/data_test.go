@@ -44,7 +44,8 @@ func usable(s settings, answers map[string]found, scope string, planned map[stri
 }
 
 func TestMachinesFollowTheirData(t *testing.T) {
-	old, last := volumeOn("three", database, 1), volumeOn("one", database, 2)
+	old := volumeOn("three", database, 1)
+	last := volumeOn("one", database, 2)
 	prod := volumeOn("two", Owner{"shop", "prod", "/db"}, 3)
 	for name, tt := range map[string]struct {
 		answers            map[string]found
@@ -119,8 +120,10 @@ func TestRefusalsNameTheWayToTakeOver(t *testing.T) {
 		"other": "clean --at staging --lost other",
 		"here":  "earlier deployment",
 	} {
-		f, answers := leasedTo(domain, "/db"), poolWith("")
-		f.state.volumes, f.state.Origin.Began = []Volume{volumeOn("one", database, 1)}, time.Unix(1, 0)
+		f := leasedTo(domain, "/db")
+		answers := poolWith("")
+		f.state.volumes = []Volume{volumeOn("one", database, 1)}
+		f.state.Origin.Began = time.Unix(1, 0)
 		p := Placement{Domain: "here", App: "shop", Machines: map[string]map[string]string{"/db": {}}}
 		p.origin.Environment = "staging"
 		for _, f.state.lost = range []bool{false, true} {
@@ -140,7 +143,8 @@ func TestFilesOfOthersAreNotDeleted(t *testing.T) {
 			t.Errorf("beside %s: %q", folder, why)
 		}
 	}
-	if v, _ = parseVolume("found {}"); (state{}).protects(v) == "" {
+	v, _ = parseVolume("found {}")
+	if (state{}).protects(v) == "" {
 		t.Error("files from before the volume may be deleted")
 	}
 }

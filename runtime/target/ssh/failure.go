@@ -27,32 +27,43 @@ func failure(op i18n.Text, s target.Spec, err error) error {
 	case errors.Is(err, errHostKey), errors.Is(err, errDenied):
 		e.Class = target.Credentials
 	case errors.Is(err, errPassword):
-		e.Class, e.Fix = target.Credentials, "if it is a secret, store the right one with roboconf secret set NAME"
+		e.Class = target.Credentials
+		e.Fix = "if it is a secret, store the right one with roboconf secret set NAME"
 	case errors.Is(err, ErrHidden):
-		e.Class, e.Fix = target.Credentials, "allow sudo again, or set "+PasswordKey
+		e.Class = target.Credentials
+		e.Fix = "allow sudo again, or set " + PasswordKey
 	case errors.Is(err, errNoHost):
-		e.Class, e.Retry, e.Fix = target.Quota, true, "add a host to "+keyHosts+", or undeploy what uses one"
+		e.Class = target.Quota
+		e.Retry = true
+		e.Fix = "add a host to " + keyHosts + ", or undeploy what uses one"
 	case errors.Is(err, errNoData):
-		e.Class, e.Fix = target.Conflict, "roboconf push asks whether it may start without them"
+		e.Class = target.Conflict
+		e.Fix = "roboconf push asks whether it may start without them"
 	case errors.Is(err, errBusy):
-		e.Class, e.Retry = target.Conflict, true
+		e.Class = target.Conflict
+		e.Retry = true
 	case errors.Is(err, target.ErrSuperseded):
 		e.Class = target.Conflict
 	case errors.Is(err, errNested):
-		e.Class, e.Fix = target.Invalid, "use another target for it"
+		e.Class = target.Invalid
+		e.Fix = "use another target for it"
 	case errors.Is(err, errNoProgram):
 		e.Class = target.NotFound
 	case strings.Contains(text, "No space left on device"):
-		e.Class, e.Fix = target.Quota, "free some disk space there"
+		e.Class = target.Quota
+		e.Fix = "free some disk space there"
 	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, context.Canceled):
-		e.Class, e.Retry = target.Timeout, true
+		e.Class = target.Timeout
+		e.Retry = true
 	case errors.As(err, new(*fs.PathError)): // of this host, such as a key; its number would pass for a net.Error
 		e.Class = target.Invalid
 	case errors.Is(err, errUnreachable), errors.Is(err, errNoSession):
-		e.Class, e.Retry = target.Unavailable, true
+		e.Class = target.Unavailable
+		e.Retry = true
 	case errors.Is(err, errLost), errors.Is(err, io.EOF), errors.As(err, &network):
 		// an SSH server with too many logins hangs up
-		e.Class, e.Retry = target.Unavailable, true
+		e.Class = target.Unavailable
+		e.Retry = true
 	}
 	return e
 }

@@ -39,7 +39,8 @@ func TestAForwardClosesWhileConnectionsWait(t *testing.T) {
 	servers := make(chan *ssh.ServerConn, 1)
 	go func() {
 		server, _, requests, err := ssh.NewServerConn(far, config)
-		if servers <- server; err == nil {
+		servers <- server
+		if err == nil {
 			for r := range requests {
 				_ = r.Reply(true, nil) // the client reports a lost answer
 			}
@@ -50,7 +51,8 @@ func TestAForwardClosesWhileConnectionsWait(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	client, server := ssh.NewClient(conn, channels, requests), <-servers
+	client := ssh.NewClient(conn, channels, requests)
+	server := <-servers
 	l, err := listenOn(client, "127.0.0.1:1")
 	if err != nil {
 		t.Fatal(err)

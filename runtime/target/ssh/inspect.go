@@ -54,7 +54,8 @@ func (f *facts) read(name, value string) {
 	case name == "clock":
 		f.clock = time.Unix(n, 0)
 	case name == "free":
-		f.free, f.hasFree = n>>10, true
+		f.free = n >> 10
+		f.hasFree = true
 	}
 }
 

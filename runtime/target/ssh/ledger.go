@@ -59,10 +59,12 @@ func (o Options) changeLedger(change func(*ledger)) error {
 	defer ledgerLock.Unlock()
 	before, _ := o.readLedger() // a copy that the change does not touch
 	l, err := o.readLedger()
-	if change(&l); err != nil || o.Ledger == "" || reflect.DeepEqual(before, l) {
+	change(&l)
+	if err != nil || o.Ledger == "" || reflect.DeepEqual(before, l) {
 		return err
 	}
-	if l.Version = ledgerVersion; len(l.Volumes)+len(l.Moves)+len(l.Lost) > 0 {
+	l.Version = ledgerVersion
+	if len(l.Volumes)+len(l.Moves)+len(l.Lost) > 0 {
 		return jsonfile.Write(o.Ledger, l)
 	}
 	if err := os.Remove(o.Ledger); err != nil && !errors.Is(err, fs.ErrNotExist) {

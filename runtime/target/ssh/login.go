@@ -52,8 +52,10 @@ func (p *pool) tryLogins(ctx context.Context, l login, accounts []string) (c *co
 		return nil, err
 	}
 	agents := p.agentSockets()
-	l.account, l.agent = accounts[0], agents[0]
-	if l.pinned, err = p.pinnedKey(ctx, l); err != nil {
+	l.account = accounts[0]
+	l.agent = agents[0]
+	l.pinned, err = p.pinnedKey(ctx, l)
+	if err != nil {
 		return nil, i18n.Errorf("connect to %s: %w", l.to.ID(), err)
 	}
 	for _, l.account = range accounts {

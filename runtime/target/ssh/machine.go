@@ -141,11 +141,13 @@ func (s settings) machine(k target.Key, on host, st state) target.Machine {
 	m := target.Machine{Key: k, ID: on.ID(), Address: cmp.Or(s.announced(on), st.address), Phase: target.Creating}
 	switch {
 	case st.agent == "running" && st.given != s.announced(on):
-		m.Phase, m.Reason = target.Stopped, "its address has changed to "+m.Address
+		m.Phase = target.Stopped
+		m.Reason = "its address has changed to " + m.Address
 	case st.agent == "running":
 		m.Phase = target.Running
 	case st.agent == "stopped":
-		m.Phase, m.Reason = target.Stopped, st.reason
+		m.Phase = target.Stopped
+		m.Reason = st.reason
 	}
 	return m
 }

@@ -35,11 +35,13 @@ var plainFolder = regexp.MustCompile(`^/[\w/.+-]{0,54}$`)
 
 // openSSH lets the program ssh log in.
 func (l login) openSSH(ctx context.Context) (c *connection, err error) {
-	m, parent := &master{}, os.TempDir()
+	m := &master{}
+	parent := os.TempDir()
 	if !plainFolder.MatchString(parent) {
 		parent = "/tmp"
 	}
-	if m.folder, err = os.MkdirTemp(parent, "rbc-"); err != nil {
+	m.folder, err = os.MkdirTemp(parent, "rbc-")
+	if err != nil {
 		return nil, err
 	}
 	log := &sshLog{entered: make(chan struct{})}
@@ -65,7 +67,8 @@ func (l login) openSSH(ctx context.Context) (c *connection, err error) {
 		return nil, i18n.Errorf("%w: %w", errLost, err)
 	}
 	c = newConnection(client, l.account)
-	c.stop, c.listen = func() { m.stop() }, m.listen
+	c.stop = func() { m.stop() }
+	c.listen = m.listen
 	c.hostKey = func(ctx context.Context) (ssh.PublicKey, error) {
 		ctx, cancel := context.WithTimeout(ctx, dialTimeout)
 		defer cancel()
@@ -86,7 +89,8 @@ func (l login) masterArguments(m *master) ([]string, error) {
 	}
 	keys := inMovedHome(defaultKeys...)
 	if l.identity != "" {
-		keys, options = []string{l.identity}, append(options, "IdentitiesOnly=yes")
+		keys = []string{l.identity}
+		options = append(options, "IdentitiesOnly=yes")
 	}
 	for _, file := range keys {
 		options = append(options, "IdentityFile="+configWords(strings.ReplaceAll(file, "%", "%%")))

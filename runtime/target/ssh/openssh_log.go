@@ -32,7 +32,8 @@ func (l *sshLog) Write(p []byte) (int, error) {
 		if !whole {
 			return len(p), nil
 		}
-		l.rest, line = rest, strings.TrimSpace(line)
+		l.rest = rest
+		line = strings.TrimSpace(line)
 		switch key := shownKey.FindStringSubmatch(line); {
 		case key != nil:
 			l.fingerprint = key[1]

@@ -69,7 +69,8 @@ func (h *Handler) Place(ctx context.Context, p Placement) (choices map[string]Ch
 	if err != nil {
 		return nil, []i18n.Text{i18n.FromError(err)}
 	}
-	p.origin, p.known = h.Origin, l.Volumes
+	p.origin = h.Origin
+	p.known = l.Volumes
 	var wishes []wish
 	answers := map[string]found{}
 	for _, scope := range slices.Sorted(maps.Keys(p.Machines)) {
@@ -77,7 +78,10 @@ func (h *Handler) Place(ctx context.Context, p Placement) (choices map[string]Ch
 		if r.Err("", "") != nil { // Inspect reports it
 			continue
 		}
-		if slices.ContainsFunc(s.hosts, func(on host) bool { _, asked := answers[on.ID()]; return !asked }) {
+		if slices.ContainsFunc(s.hosts, func(on host) bool {
+			_, asked := answers[on.ID()]
+			return !asked
+		}) {
 			for i, f := range h.all(ctx, s) {
 				answers[s.hosts[i].ID()] = f
 			}
@@ -160,7 +164,8 @@ func (p Placement) best(w wish, answers map[string]found, promised map[string]st
 			rank++
 		}
 		if rank < lowest && promised[id] == "" && (w.data.missing == "" || !f.silent()) {
-			best, lowest = id, rank
+			best = id
+			lowest = rank
 		}
 	}
 	return best
@@ -170,17 +175,21 @@ func (p Placement) best(w wish, answers map[string]found, promised map[string]st
 func (p Placement) choose(wishes []wish, answers map[string]found) (choices map[string]Choice, shortages []i18n.Text) {
 	for i := range wishes {
 		w := &wishes[i]
-		if w.data = findData(Owner{p.App, p.origin.Environment, w.scope}, *w, answers, p.known); w.data.home != "" {
+		w.data = findData(Owner{p.App, p.origin.Environment, w.scope}, *w, answers, p.known)
+		if w.data.home != "" {
 			w.hosts = []string{w.data.home}
 		}
 	}
 	slices.SortStableFunc(wishes, func(a, b wish) int {
 		return cmp.Or(len(a.hosts)-len(b.hosts), strings.Compare(b.data.home, a.data.home))
 	})
-	choices, promised := map[string]Choice{}, map[string]string{}
+	choices = map[string]Choice{}
+	promised := map[string]string{}
 	var without, wanted []string
 	for _, w := range wishes {
-		switch best, home := p.best(w, answers, promised), w.data.home; {
+		best := p.best(w, answers, promised)
+		home := w.data.home
+		switch {
 		case len(w.hosts) == 0:
 			shortages = append(shortages, i18n.Textf("no host for %s: %s", w.scope, w.need))
 		case best == "" && home != "":
@@ -188,7 +197,8 @@ func (p Placement) choose(wishes []wish, answers map[string]found) (choices map[
 				"another one with embedded.host.%s to start empty",
 				w.scope, home, p.holder(answers[home], promised[home]), w.scope))
 		case best == "":
-			without, wanted = append(without, w.scope), append(wanted, w.hosts...)
+			without = append(without, w.scope)
+			wanted = append(wanted, w.hosts...)
 		default:
 			f := answers[best]
 			choices[w.scope] = Choice{
@@ -215,7 +225,8 @@ func (p Placement) choose(wishes []wish, answers map[string]found) (choices map[
 func (p Placement) otherDeployments(answers map[string]found, short bool) (lines []i18n.Text) {
 	at := p.origin.Environment
 	for _, id := range slices.Sorted(maps.Keys(answers)) {
-		st, line := answers[id].state, i18n.Text("")
+		st := answers[id].state
+		line := i18n.Text("")
 		switch began := st.Origin.Began; {
 		case !st.leased || st.lost || st.expired || st.App != p.App || st.Origin.Environment != at:
 		case st.Domain != p.Domain && short:

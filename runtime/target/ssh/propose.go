@@ -17,7 +17,8 @@ var _ target.Proposer = (*Handler)(nil)
 
 // Propose implements target.Proposer. The choices are the aliases of ~/.ssh/config. It connects to no host.
 func (h *Handler) Propose(_ context.Context, answers target.Answers) (target.Proposal, error) {
-	list, user := strings.TrimSpace(answers[target.TopicHosts]), strings.TrimSpace(answers[target.TopicUser])
+	list := strings.TrimSpace(answers[target.TopicHosts])
+	user := strings.TrimSpace(answers[target.TopicUser])
 	p := target.Proposal{Questions: []target.Question{
 		{Topic: target.TopicHosts, Value: list, Choices: aliases(home(userConfig), 0)},
 	}}

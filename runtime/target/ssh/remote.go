@@ -273,7 +273,8 @@ var errNoProgram = i18n.Errorf("there is no agent for its processor")
 // program returns the agent for a processor, and its digest.
 func (h *Handler) program(ctx context.Context, s settings, processor string) (program, error) {
 	name := linuxbin.Processor(processor)
-	path, args := s.agents[name], s.args
+	path := s.agents[name]
+	args := s.args
 	if path == "" && name == ownProcessor {
 		path = s.agent
 	}
@@ -282,7 +283,8 @@ func (h *Handler) program(ctx context.Context, s settings, processor string) (pr
 		if err != nil {
 			return program{}, i18n.Errorf("%w: %w", errNoProgram, err)
 		}
-		path, args = command[0], command[1:]
+		path = command[0]
+		args = command[1:]
 	}
 	if path == "" {
 		return program{}, i18n.Errorf("%w, %s; set embedded.agent.%s", errNoProgram, processor, name)

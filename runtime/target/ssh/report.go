@@ -27,7 +27,8 @@ func (c *connection) report(ctx context.Context, s settings) (text string, err e
 	case <-ctx.Done():
 		return "", ctx.Err()
 	}
-	question, begun := "status; echo\n", r.session != nil
+	question := "status; echo\n"
+	begun := r.session != nil
 	if r.session == nil {
 		if c.scarce.Load() {
 			return "", nil
@@ -99,6 +100,8 @@ func (r *reporter) open(client *ssh.Client, command string) error {
 		_ = session.Close()
 		return err
 	}
-	r.session, r.in, r.out = session, in, bufio.NewReader(out)
+	r.session = session
+	r.in = in
+	r.out = bufio.NewReader(out)
 	return nil
 }

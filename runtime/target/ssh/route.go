@@ -61,7 +61,8 @@ func (r route) accounts(to host, named string) []string {
 func (s settings) route(ctx context.Context, to host) route {
 	r := route{asked: to}
 	if given, err := targetkeys.ParseHost(s.routes[to.ID()]); err == nil {
-		r.asked, r.given = given, true
+		r.asked = given
+		r.given = true
 	}
 	r.asked.User = cmp.Or(to.User, s.user, r.asked.User)
 	r.server = r.asked
@@ -71,7 +72,9 @@ func (s settings) route(ctx context.Context, to host) route {
 	}
 	var out, complaints bytes.Buffer
 	cmd := exec.CommandContext(ctx, "ssh", append([]string{"-G", "-T"}, r.destination(r.asked.User)...)...)
-	cmd.Stdout, cmd.Stderr, cmd.WaitDelay = &out, &complaints, time.Second
+	cmd.Stdout = &out
+	cmd.Stderr = &complaints
+	cmd.WaitDelay = time.Second
 	if cmd.Run() != nil {
 		r.refusal, _, _ = strings.Cut(strings.TrimSpace(complaints.String()), "\n")
 		return r
@@ -129,7 +132,8 @@ func (r route) proxyCommand(account string) []string {
 	args := slices.Concat([]string{"ssh", "-o", "BatchMode=yes", "-W", r.server.Address()}, configArguments())
 	last := r.option("proxyjump")
 	if at := strings.LastIndexByte(last, ','); at >= 0 {
-		args, last = append(args, "-J", last[:at]), last[at+1:]
+		args = append(args, "-J", last[:at])
+		last = last[at+1:]
 	}
 	if name, bracketed := strings.CutPrefix(last, "["); bracketed && strings.Count(name, ":") < 2 {
 		last = strings.Replace(name, "]", "", 1) // ssh -G prints IPv4 addresses so too
@@ -141,7 +145,10 @@ func (r route) proxyCommand(account string) []string {
 func (r route) open(ctx context.Context, account, agent string) (conn net.Conn, closed func() string, err error) {
 	if !r.proxied() {
 		conn, err = (&net.Dialer{}).DialContext(ctx, "tcp", r.server.Address())
-		return conn, func() string { _ = conn.Close(); return "" }, err
+		return conn, func() string {
+			_ = conn.Close()
+			return ""
+		}, err
 	}
 	near, far := net.Pipe()
 	proxy, err := startChild("", agent, far, r.proxyCommand(account)...)
@@ -156,7 +163,10 @@ func (r route) open(ctx context.Context, account, agent string) (conn net.Conn, 
 		<-proxy.done
 		_ = far.Close()
 	}()
-	return near, func() string { _ = near.Close(); return proxy.stop() }, nil
+	return near, func() string {
+		_ = near.Close()
+		return proxy.stop()
+	}, nil
 }
 
 // Routes returns properties with what the configuration of ssh says about the addresses and accounts of the hosts of a
@@ -168,7 +178,8 @@ func Routes(ctx context.Context, properties map[string]string) map[string]string
 	ctx, cancel := context.WithTimeout(ctx, dialTimeout)
 	defer cancel()
 	for i, r := range each(s.hosts, func(to host) route { return s.route(ctx, to) }) {
-		to, account := s.hosts[i], ""
+		to := s.hosts[i]
+		account := ""
 		if cmp.Or(to.User, s.user) == "" && r.server.User != "" {
 			account = r.server.User + "@"
 		}

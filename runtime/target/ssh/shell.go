@@ -49,7 +49,8 @@ func (h *Handler) Shell(ctx context.Context, spec target.Spec, t Terminal, comma
 	}
 	defer session.Close()
 	defer context.AfterFunc(ctx, func() { _ = session.Close() })()
-	session.Stdout, session.Stderr = t.Out, t.Err
+	session.Stdout = t.Out
+	session.Stderr = t.Err
 	input, err := session.StdinPipe()
 	if err != nil {
 		return 0, failure(op, spec, err)

@@ -60,7 +60,8 @@ func (v Volume) is(other Volume) bool {
 func latest(of Owner, list []Volume) (last Volume, has bool) {
 	for _, v := range list {
 		if v.Owner == of && (!has || v.Since.After(last.Since)) {
-			last, has = v, true
+			last = v
+			has = true
 		}
 	}
 	return last, has
@@ -197,7 +198,8 @@ func (h *Handler) RemoveVolume(ctx context.Context, properties map[string]string
 		return errVolumeUsed
 	}
 	token := ""
-	if s.foreign = true; st.leased {
+	s.foreign = true
+	if st.leased {
 		token = st.Token()
 	}
 	if st, err = h.ask(ctx, s, on, nil, "drop", token, digestOf([]byte(v.Folder)), v.Folder); err != nil {

@@ -56,7 +56,8 @@ func readsNothingElse(b *bench) {
 	if err != nil || len(files) == 0 {
 		b.Fatalf("no sources in %q: %v", b.Sources, err)
 	}
-	set, parsed := token.NewFileSet(), []*ast.File{}
+	set := token.NewFileSet()
+	parsed := []*ast.File{}
 	for _, file := range files {
 		if strings.HasSuffix(file, "_test.go") {
 			continue
@@ -71,7 +72,8 @@ func readsNothingElse(b *bench) {
 		}
 		parsed = append(parsed, f)
 	}
-	constants, read := texts(parsed), 0
+	constants := texts(parsed)
+	read := 0
 	for _, f := range parsed {
 		ast.Inspect(f, func(n ast.Node) bool {
 			switch n := n.(type) {

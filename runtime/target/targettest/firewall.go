@@ -40,7 +40,8 @@ func (b *bench) removeShared() {
 func (b *bench) publishing(scope, ports, allow string) target.Spec {
 	s := b.spec(scope, 1)
 	s.Properties = maps.Clone(s.Properties)
-	s.Properties[target.PortsKey], s.Properties[target.AllowKey] = ports, allow
+	s.Properties[target.PortsKey] = ports
+	s.Properties[target.AllowKey] = allow
 	return s
 }
 
@@ -56,8 +57,10 @@ func (b *bench) wantOpen(m target.Machine, want ...string) {
 }
 
 func firewalls(b *bench) {
-	web, db := b.publishing("/web", "80:80, 53:53/udp", "192.0.2.0/24"), b.publishing("/db", "", "192.0.2.0/24")
-	first, second := b.up(web), b.up(db)
+	web := b.publishing("/web", "80:80, 53:53/udp", "192.0.2.0/24")
+	db := b.publishing("/db", "", "192.0.2.0/24")
+	first := b.up(web)
+	second := b.up(db)
 	b.wantOpen(first, "22 from 192.0.2.0/24", "53/udp from 192.0.2.0/24", "80 from 192.0.2.0/24")
 	b.wantOpen(second, "22 from 192.0.2.0/24")
 	b.down(db)

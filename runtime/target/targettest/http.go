@@ -57,7 +57,8 @@ func DoUntilRequest(
 	m.left.Store(int32(n))
 	client.Transport = m
 	err := Do(t.Context(), h, op, s)
-	if died = m.left.Load() < 0; !died && err != nil {
+	died = m.left.Load() < 0
+	if !died && err != nil {
 		t.Errorf("%s: %v", op, err)
 	}
 	return died

@@ -15,7 +15,8 @@ func (b *bench) in(environment string, properties map[string]string) target.Spec
 	if b.AtOnce > 0 { // volumes belong to the environment
 		environment = s.Key.Domain
 	}
-	s.Origin.Environment, s.Properties = environment, properties
+	s.Origin.Environment = environment
+	s.Properties = properties
 	return s
 }
 
@@ -27,7 +28,8 @@ func (b *bench) dropFilters() {
 
 // sparesMachines checks that neither a list without its filter nor a wrong id makes a handler remove another machine.
 func sparesMachines(b *bench) {
-	production, staging := b.in("production", b.Properties), b.in("staging", b.Properties)
+	production := b.in("production", b.Properties)
+	staging := b.in("staging", b.Properties)
 	production.ID = b.up(production).ID
 	b.dropFilters()
 	staging.ID = b.up(staging).ID
@@ -119,7 +121,8 @@ func keepsVolumes(b *bench) {
 	b.down(first)
 	kept := b.keptVolumes(first, 1)[0]
 
-	moved, otherInstance := first, first
+	moved := first
+	otherInstance := first
 	moved.Key.Domain += "-moved"
 	otherInstance.Key.Scope = "/other"
 	for _, s := range []target.Spec{b.in("staging", b.KeptVolume), otherInstance} {

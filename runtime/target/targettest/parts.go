@@ -14,9 +14,13 @@ import (
 
 func comesUp(b *bench) {
 	s := b.spec("/vm", 1)
-	told, kept := 0, ""
+	told := 0
+	kept := ""
 	o := b.Options
-	o.Created = func(m target.Machine) error { kept = m.ID; return nil }
+	o.Created = func(m target.Machine) error {
+		kept = m.ID
+		return nil
+	}
 	o.Tell = func(target.Progress) { told++ }
 	m, err := target.Converge(b.ctx(), b.New(b.T), s, target.Up, o)
 	if err != nil || m.Phase != target.Running {
@@ -34,7 +38,8 @@ func comesUp(b *bench) {
 }
 
 func createdTwice(b *bench) {
-	s, ctx := b.spec("/vm", 1), b.ctx()
+	s := b.spec("/vm", 1)
+	ctx := b.ctx()
 	first, err := b.New(b.T).Create(ctx, s)
 	if err != nil {
 		b.Fatalf("create: %v", err)
@@ -60,9 +65,11 @@ func createdTwice(b *bench) {
 
 func createdAtOnce(b *bench) {
 	const callers = 8
-	s, ctx := b.spec("/vm", 1), b.ctx()
+	s := b.spec("/vm", 1)
+	ctx := b.ctx()
 	handlers := []target.Handler{b.New(b.T), b.New(b.T)}
-	ids, errs := make([]string, callers), make([]error, callers)
+	ids := make([]string, callers)
+	errs := make([]error, callers)
 	var all sync.WaitGroup
 	for i := range callers {
 		all.Go(func() {
@@ -85,7 +92,8 @@ func createdAtOnce(b *bench) {
 }
 
 func destroyedTwice(b *bench) {
-	s, ctx := b.spec("/vm", 1), b.ctx()
+	s := b.spec("/vm", 1)
+	ctx := b.ctx()
 	if err := b.New(b.T).Destroy(ctx, s); err != nil {
 		b.Errorf("destroy what never was: %v", err)
 	}
@@ -131,7 +139,8 @@ func destroyedWhileCreated(b *bench) {
 }
 
 func generations(b *bench) {
-	one, two := b.spec("/vm", 1), b.spec("/vm", 2)
+	one := b.spec("/vm", 1)
+	two := b.spec("/vm", 2)
 	first := b.up(one)
 	second := b.up(two)
 	if first.ID == second.ID {
@@ -148,7 +157,8 @@ func generations(b *bench) {
 }
 
 func nested(b *bench) {
-	outer, inner := b.spec("/vm", 1), b.spec("/vm/docker", 1)
+	outer := b.spec("/vm", 1)
+	inner := b.spec("/vm/docker", 1)
 	h := b.New(b.T)
 	if !h.Describe().Nested {
 		_, err := h.Create(b.ctx(), inner)
@@ -156,7 +166,9 @@ func nested(b *bench) {
 		b.nothingLeft()
 		return
 	}
-	if a, c := b.up(outer), b.up(inner); a.ID == c.ID {
+	a := b.up(outer)
+	c := b.up(inner)
+	if a.ID == c.ID {
 		b.Errorf("a machine on a machine is the same machine, %s", a.ID)
 	}
 	b.down(inner)

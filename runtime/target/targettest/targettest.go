@@ -161,7 +161,10 @@ func Run(t *testing.T, fresh func(t *testing.T) Fixture) {
 			run()
 		} else {
 			slots <- struct{}{}
-			parts.Go(func() { run(); <-slots })
+			parts.Go(func() {
+				run()
+				<-slots
+			})
 		}
 	}
 }
@@ -223,7 +226,8 @@ func (b *bench) down(s target.Spec) {
 // list returns the machines. It waits until there are as many as expected, because lists may be updated late.
 func (b *bench) list(want int) []target.Machine {
 	b.Helper()
-	h, ctx := b.New(b.T), b.ctx()
+	h := b.New(b.T)
+	ctx := b.ctx()
 	var all []target.Machine
 	b.until(fmt.Sprintf("a list of %d machines", want), func() (err error) {
 		if all, err = h.List(ctx, b.Properties, b.domain()); err != nil {

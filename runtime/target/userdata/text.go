@@ -178,7 +178,9 @@ func (p *parsed) data() Data {
 	} else if d.Scope[0] != '/' || strings.HasSuffix(d.Scope, "/") || strings.Contains(d.Scope, "//") {
 		p.reject(keyScope, "is not the path of an instance, such as /vm")
 	}
-	d.Broker.Addresses, d.Packages, d.Folders = p.list(keyServer), p.list(keyPackages), p.list(keyFolders)
+	d.Broker.Addresses = p.list(keyServer)
+	d.Packages = p.list(keyPackages)
+	d.Folders = p.list(keyFolders)
 	p.stores(&d.Broker)
 	for _, key := range slices.Sorted(maps.Keys(p.keys)) {
 		if name, ours := strings.CutPrefix(key, agentPrefix); ours && name != "" {
@@ -194,7 +196,8 @@ func (p *parsed) data() Data {
 // list returns the items of a value with commas.
 func (p *parsed) list(key string) (items []string) {
 	for item := range strings.SplitSeq(p.keys[key], ",") {
-		if item = strings.TrimSpace(item); item != "" {
+		item = strings.TrimSpace(item)
+		if item != "" {
 			items = append(items, item)
 		}
 	}

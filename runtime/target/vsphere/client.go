@@ -72,7 +72,8 @@ func login(ctx context.Context, a account, dial cloud.Dial) (*client, error) {
 	transport.TLSClientConfig = &tls.Config{InsecureSkipVerify: a.anyCertificate}
 	transport.ForceAttemptHTTP2 = false // as in the vendor's SDK
 	var err error
-	if c.content, err = c.call(ctx, ref{"ServiceInstance", "ServiceInstance"}, "RetrieveServiceContent"); err == nil {
+	c.content, err = c.call(ctx, ref{"ServiceInstance", "ServiceInstance"}, "RetrieveServiceContent")
+	if err == nil {
 		_, err = c.call(ctx, c.manager("sessionManager"), "Login",
 			text("userName", a.user), text("password", a.password), text("locale", "en_US"))
 	}

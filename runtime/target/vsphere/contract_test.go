@@ -16,7 +16,8 @@ import (
 // quick are the options of a convergence with the simulator, which takes milliseconds where a cluster takes seconds.
 func quick() target.Options {
 	limits := target.DefaultLimits()
-	limits.First, limits.Longest = 2*time.Millisecond, 20*time.Millisecond
+	limits.First = 2 * time.Millisecond
+	limits.Longest = 20 * time.Millisecond
 	return target.Options{Limits: limits}
 }
 

@@ -28,26 +28,34 @@ func failure(op i18n.Text, s target.Spec, err error) error {
 		e.Code = answered.kind
 		e.Class, e.Retry, e.Fix = classOf(answered)
 	case errors.As(err, &missing):
-		e.Class, e.Fix = target.NotFound, "names are those of the inventory, with their folders: FOLDER/NAME"
+		e.Class = target.NotFound
+		e.Fix = "names are those of the inventory, with their folders: FOLDER/NAME"
 	case errors.Is(err, errNested), errors.Is(err, errUserData):
 		e.Class = target.Invalid
 	case errors.Is(err, errSingleHost):
-		e.Class, e.Fix = target.Invalid, "give the address of its vCenter"
+		e.Class = target.Invalid
+		e.Fix = "give the address of its vCenter"
 	case errors.Is(err, errNoTemplate):
-		e.Class, e.Fix = target.NotFound, "make one with Debian 13, cloud-init and open-vm-tools"
+		e.Class = target.NotFound
+		e.Fix = "make one with Debian 13, cloud-init and open-vm-tools"
 	case errors.Is(err, errOtherLabels):
-		e.Class, e.Fix = target.Conflict, "remove it yourself if it is not needed"
+		e.Class = target.Conflict
+		e.Fix = "remove it yourself if it is not needed"
 	case errors.As(err, &untrusted):
-		e.Class, e.Fix = target.Credentials,
-			"install the certificate of its authority on this host, or set "+keyIgnoreCert+" = true"
+		e.Class = target.Credentials
+		e.Fix = "install the certificate of its authority on this host, or set " + keyIgnoreCert + " = true"
 	case errors.As(err, &status) && status.status < http.StatusInternalServerError:
-		e.Class, e.Fix = target.Invalid, "check "+keyURL
+		e.Class = target.Invalid
+		e.Fix = "check " + keyURL
 	case errors.As(err, &status):
-		e.Class, e.Retry = target.Unavailable, true
+		e.Class = target.Unavailable
+		e.Retry = true
 	case errors.Is(err, context.Canceled), errors.As(err, &network) && network.Timeout():
-		e.Class, e.Retry = target.Timeout, true
+		e.Class = target.Timeout
+		e.Retry = true
 	case errors.As(err, &network):
-		e.Class, e.Retry = target.Unavailable, true
+		e.Class = target.Unavailable
+		e.Retry = true
 	}
 	return e
 }

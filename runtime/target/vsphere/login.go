@@ -33,7 +33,8 @@ func readGovc(endpoint string) (g govc, err error) {
 	g.url = own.String()
 	insecure := os.Getenv("GOVC_INSECURE")
 	g.anyCertificate = insecure == "1" || strings.EqualFold(insecure, "true")
-	g.datacenter, g.cluster = os.Getenv("GOVC_DATACENTER"), os.Getenv("GOVC_CLUSTER")
+	g.datacenter = os.Getenv("GOVC_DATACENTER")
+	g.cluster = os.Getenv("GOVC_CLUSTER")
 	g.datastore = os.Getenv("GOVC_DATASTORE")
 	return g, nil
 }
@@ -82,6 +83,7 @@ func accountOf(answers target.Answers) (govc, error) {
 		}
 		g.user = user
 	}
-	g.url, g.password = cmp.Or(given.String(), g.url), cmp.Or(answers[target.TopicPassword], g.password)
+	g.url = cmp.Or(given.String(), g.url)
+	g.password = cmp.Or(answers[target.TopicPassword], g.password)
 	return g, err
 }

@@ -39,17 +39,20 @@ func machine(k target.Key, o object) target.Machine {
 	m := target.Machine{Key: k, ID: instanceID(k)}
 	switch c := o.text(propConnection); c {
 	case "disconnected", "inaccessible":
-		m.Phase, m.Reason = target.Unknown, "its host or its files cannot be reached"
+		m.Phase = target.Unknown
+		m.Reason = "its host or its files cannot be reached"
 		return m
 	case "orphaned", "invalid":
-		m.Phase, m.Reason = target.Failing, "vSphere calls it "+c
+		m.Phase = target.Failing
+		m.Reason = "vSphere calls it " + c
 		return m
 	}
 	switch {
 	case o.text(propID) == "": // there is no configuration while it is cloned
 		m.Phase = target.Creating
 	case o.text(propState) == poweredOn:
-		m.Phase, m.Address = target.Running, usableAddress(o.text(propAddress))
+		m.Phase = target.Running
+		m.Address = usableAddress(o.text(propAddress))
 		if m.Address == "" {
 			m.Waiting = awaitingAddress
 		}

@@ -43,14 +43,16 @@ func (c *client) place(ctx context.Context, s settings) (p place, err error) {
 		if w.path == "" {
 			continue
 		}
-		if *w.ref, err = c.find(ctx, w.path); err != nil {
+		*w.ref, err = c.find(ctx, w.path)
+		if err != nil {
 			return p, err
 		}
 		if !slices.Contains(strings.Fields(w.kinds), w.ref.kind) {
 			return p, notFound{w.key, w.path}
 		}
 	}
-	if p.pool = cluster; cluster.kind != "ResourcePool" {
+	p.pool = cluster
+	if cluster.kind != "ResourcePool" {
 		o, err := c.get(ctx, cluster, "resourcePool")
 		if err != nil {
 			return p, err
@@ -62,7 +64,8 @@ func (c *client) place(ctx context.Context, s settings) (p place, err error) {
 
 // source finds the template, and the snapshot for a linked clone.
 func (c *client) source(ctx context.Context, s settings, p *place) (err error) {
-	if p.template, err = c.template(ctx, s); err != nil {
+	p.template, err = c.template(ctx, s)
+	if err != nil {
 		return err
 	}
 	if p.template == (ref{}) {
@@ -72,7 +75,8 @@ func (c *client) source(ctx context.Context, s settings, p *place) (err error) {
 		return nil
 	}
 	o, err := c.get(ctx, p.template, "snapshot.currentSnapshot")
-	if p.snapshot = o.values["snapshot.currentSnapshot"].asRef(); err == nil && p.snapshot.id == "" {
+	p.snapshot = o.values["snapshot.currentSnapshot"].asRef()
+	if err == nil && p.snapshot.id == "" {
 		err = notFound{keyLinked, "snapshot of " + s.template}
 	}
 	return err

@@ -71,7 +71,8 @@ func listed(t *testing.T) (all, usual []string) {
 	}
 	rows := regexp.MustCompile("(?m)^\\| `([A-Z][A-Za-z.]+)` \\|.*")
 	for _, row := range rows.FindAllStringSubmatch(string(text), -1) {
-		if all = append(all, row[1]); !strings.Contains(row[0], "| only ") {
+		all = append(all, row[1])
+		if !strings.Contains(row[0], "| only ") {
 			usual = append(usual, row[1])
 		}
 	}
@@ -92,7 +93,9 @@ func TestPageListsThePrivilegesOfAllCalls(t *testing.T) {
 	all, usual := listed(t)
 	live := func(properties map[string]string, want []string) {
 		t.Helper()
-		ctx, h, s := t.Context(), v.handler(t), spec(properties)
+		ctx := t.Context()
+		h := v.handler(t)
+		s := spec(properties)
 		must(0, h.Probe(ctx, properties))
 		must(h.Review(ctx, s))
 		must(h.Usages(ctx, properties))

@@ -55,7 +55,8 @@ func (h *Handler) Propose(ctx context.Context, answers target.Answers) (target.P
 	if _, answered := errors.AsType[*fault](err); err != nil && !answered && rest.Questions == nil {
 		p.Questions = p.Questions[:1] // the address is at fault, not the account
 	}
-	p.Questions, p.Settings = append(p.Questions, rest.Questions...), append(p.Settings, rest.Settings...)
+	p.Questions = append(p.Questions, rest.Questions...)
+	p.Settings = append(p.Settings, rest.Settings...)
 	return p, forProposal(failure(op, target.Spec{}, err))
 }
 
@@ -192,7 +193,9 @@ func (p *proposer) askTemplate(ctx context.Context, datacenter string) error {
 		return err
 	}
 	o, err := p.get(ctx, chosen.template, propMemory)
-	if memory, least := o.values[propMemory].asInt(), p.answers.Memory(); err == nil && memory < least {
+	memory := o.values[propMemory].asInt()
+	least := p.answers.Memory()
+	if err == nil && memory < least {
 		p.Settings = append(p.Settings, target.Setting{
 			Key: keyMemory, Value: strconv.Itoa(least), Comment: fmt.Sprintf("the template has %d MB", memory),
 		})

@@ -136,7 +136,8 @@ func TestProposalWithoutAUsableLogin(t *testing.T) {
 
 // addInventory adds a data center and a cluster, both in folders, two templates and a machine of ours.
 func (v *vcenter) addInventory(t *testing.T) {
-	ctx, finder := t.Context(), find.NewFinder(v.admin)
+	ctx := t.Context()
+	finder := find.NewFinder(v.admin)
 	must(must(sdk.NewRootFolder(v.admin).CreateFolder(ctx, "Europe")).CreateDatacenter(ctx, "Paris"))
 	labs := must(must(finder.Folder(ctx, "/DC0/host")).CreateFolder(ctx, "labs"))
 	must(labs.CreateCluster(ctx, "Test", types.ClusterConfigSpecEx{}))

@@ -55,7 +55,8 @@ func (h *Handler) Usages(ctx context.Context, properties map[string]string) ([]t
 			Limit: memory.get("maxUsage").asInt() >> 20, Used: memory.get("overallUsage").asInt() >> 20, Each: each,
 		}}
 		store, err := c.get(ctx, disks, "summary.capacity", "summary.freeSpace")
-		size, free := store.values["summary.capacity"].asInt(), store.values["summary.freeSpace"].asInt()
+		size := store.values["summary.capacity"].asInt()
+		free := store.values["summary.freeSpace"].asInt()
 		space := target.Usage{
 			Account: s.url + " " + disks.id,
 			Name:    i18n.Key("disk in GB"),
@@ -121,7 +122,8 @@ func (h *Handler) Relabel(ctx context.Context, m target.Spec) error {
 		if err != nil || o == nil {
 			return err
 		}
-		config, want := el("spec"), m.Labels()
+		config := el("spec")
+		want := m.Labels()
 		for key, has := range labelsOf(*o) {
 			if has != want[key] { // an option without a value is removed (API reference, ConfigSpec.extraConfig)
 				config.children = append(config.children, option("extraConfig", key, want[key]))

@@ -60,7 +60,8 @@ func start(t *testing.T, secure bool) *vcenter {
 		keyDatacenter: vspheretest.Datacenter, keyCluster: vspheretest.Cluster, keyTemplate: vspheretest.Template,
 	}
 	var err error
-	if v.admin, err = vim25.NewClient(t.Context(), v.Service); err != nil {
+	v.admin, err = vim25.NewClient(t.Context(), v.Service)
+	if err != nil {
 		t.Fatal(err)
 	}
 	return v
@@ -215,7 +216,9 @@ func (v *vcenter) sameAsSDK(t *testing.T, next http.Handler) http.Handler {
 			}); err != nil {
 				t.Error(err)
 			}
-			if got, want := body(sent).get("Body", method.Name), body(again.Bytes()); !reflect.DeepEqual(got, want) {
+			got := body(sent).get("Body", method.Name)
+			want := body(again.Bytes())
+			if !reflect.DeepEqual(got, want) {
 				t.Errorf("the request is\n%+v, that of the SDK\n%+v", got, want)
 			}
 		}

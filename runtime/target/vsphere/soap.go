@@ -55,7 +55,10 @@ func (r ref) as(name string) node {
 }
 
 // of sets the type.
-func (n node) of(xsi string) node { n.xsi = xsi; return n }
+func (n node) of(xsi string) node {
+	n.xsi = xsi
+	return n
+}
 
 func (n node) write(b *bytes.Buffer) {
 	if n.name == "" {
@@ -202,7 +205,8 @@ func (c *client) request(ctx context.Context, on ref, method string, arguments .
 	if f := body.get("Fault"); f.name != "" {
 		found := &fault{text: f.get("faultstring").text}
 		for _, d := range f.get("detail").children {
-			found.kind, found.detail = d.xsi, d
+			found.kind = d.xsi
+			found.detail = d
 		}
 		return node{}, found
 	}

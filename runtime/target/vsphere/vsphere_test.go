@@ -86,7 +86,8 @@ func keysApply(t *testing.T, v *vcenter) {
 	}
 	p := v.with(keyFolder, "apps", keyDatastore, "LocalDS_0", keyCPUs, "3",
 		keyMemory, "512", keyLinked, "true", keyCluster, "DC0_C0/Resources")
-	h, s := v.handler(t), spec(p)
+	h := v.handler(t)
+	s := spec(p)
 	s.UserData = strings.Repeat("long = yes\n", 10_000) // it has to be compressed
 	if _, err := h.Create(t.Context(), s); target.ClassOf(err) != target.NotFound ||
 		!strings.Contains(err.Error(), "snapshot of") {
@@ -114,7 +115,8 @@ func keysApply(t *testing.T, v *vcenter) {
 }
 
 func sessionEnds(t *testing.T, v *vcenter) {
-	h, s := v.handler(t), spec(v.properties)
+	h := v.handler(t)
+	s := spec(v.properties)
 	id := up(t, h, s).ID
 	for _, open := range h.sessions {
 		if _, err := open.client.call(t.Context(), open.client.manager("sessionManager"), "Logout"); err != nil {
@@ -127,7 +129,8 @@ func sessionEnds(t *testing.T, v *vcenter) {
 }
 
 func otherLabels(t *testing.T, v *vcenter) {
-	h, s := v.handler(t), spec(v.properties)
+	h := v.handler(t)
+	s := spec(v.properties)
 	m := up(t, h, s)
 	other := s
 	other.Key.Domain = "production"
@@ -151,7 +154,8 @@ func missing(t *testing.T, v *vcenter) {
 }
 
 func awaitsAddress(t *testing.T, v *vcenter) {
-	h, s := v.handler(t), spec(v.with(target.ConnectKey, target.ConnectSSH))
+	h := v.handler(t)
+	s := spec(v.with(target.ConnectKey, target.ConnectSSH))
 	if m := up(t, h, s); m.Address != "192.0.2.10" || m.Waiting != "" {
 		t.Errorf("with DHCP: %+v", m)
 	}
@@ -218,9 +222,14 @@ func reviews(t *testing.T, v *vcenter) {
 		t.Error(warnings)
 	}
 	template := v.Original()
-	tools, cards := template.Guest.ToolsVersionStatus2, template.Summary.Config.NumEthernetCards
-	defer func() { template.Guest.ToolsVersionStatus2, template.Summary.Config.NumEthernetCards = tools, cards }()
-	template.Guest.ToolsVersionStatus2, template.Summary.Config.NumEthernetCards = "guestToolsNotInstalled", 0
+	tools := template.Guest.ToolsVersionStatus2
+	cards := template.Summary.Config.NumEthernetCards
+	defer func() {
+		template.Guest.ToolsVersionStatus2 = tools
+		template.Summary.Config.NumEthernetCards = cards
+	}()
+	template.Guest.ToolsVersionStatus2 = "guestToolsNotInstalled"
+	template.Summary.Config.NumEthernetCards = 0
 	warnings, blockers := review()
 	if !strings.Contains(warnings, "open-vm-tools") || !strings.Contains(blockers, "card") {
 		t.Errorf("%q, %q", warnings, blockers)
@@ -228,7 +237,8 @@ func reviews(t *testing.T, v *vcenter) {
 }
 
 func copies(t *testing.T, v *vcenter) {
-	h, s := v.handler(t), spec(v.properties)
+	h := v.handler(t)
+	s := spec(v.properties)
 	m := up(t, h, s)
 	clone := *v.cloned.Load()
 	clone.This, clone.Name, clone.Spec.Config = v.find(t, m.ID), "copy", &types.VirtualMachineConfigSpec{
@@ -255,7 +265,8 @@ func (g *guestFiles) InitiateFileTransferToGuest(
 	_ *simulator.Context, r *types.InitiateFileTransferToGuest,
 ) soap.HasFault {
 	body := new(methods.InitiateFileTransferToGuestBody)
-	if g.asked = append(g.asked, r); len(g.asked) == 1 {
+	g.asked = append(g.asked, r)
+	if len(g.asked) == 1 {
 		body.Fault_ = simulator.Fault("the tools do not run", new(types.GuestOperationsUnavailable))
 		return body
 	}
@@ -329,7 +340,8 @@ func reasons(t *testing.T, v *vcenter) {
 				FaultType: simulator.FaultTypeCustom, Fault: c.fault, Message: "the server says so",
 			})
 		}
-		h, s := v.handler(t), spec(c.properties)
+		h := v.handler(t)
+		s := spec(c.properties)
 		_, err := h.Create(t.Context(), s)
 		if err == nil {
 			_, _, err = h.Advance(t.Context(), s, target.Machine{Phase: target.Stopped})
@@ -347,7 +359,8 @@ func reasons(t *testing.T, v *vcenter) {
 }
 
 func resources(t *testing.T, v *vcenter) {
-	h, s := v.handler(t), spec(v.with(keyMemory, "256", keyCPUs, "2"))
+	h := v.handler(t)
+	s := spec(v.with(keyMemory, "256", keyCPUs, "2"))
 	all, err := h.Usages(t.Context(), s.Properties)
 	if err != nil || len(all) != 2 || all[0].Each != 256 || all[0].Limit <= 0 || all[1].Limit <= 0 {
 		t.Errorf("%+v, %v", all, err)

@@ -112,7 +112,8 @@ func (p *Pane) writing() i18n.Text {
 }
 
 func (p *Pane) textActions() []pane.Action {
-	off, none := p.writing(), when(p.tab() == nil, noFile)
+	off := p.writing()
+	none := when(p.tab() == nil, noFile)
 	fix := off
 	if fix == "" && p.fixTitles() == nil {
 		fix = "there is no quick fix for this line"

@@ -33,10 +33,12 @@ func (a *acts) stand(b *text.Buffer) {
 
 // holds reports whether a revision includes an act.
 func (a *acts) holds(b *text.Buffer, revision, act int) bool {
-	latest, on := -1, false
+	latest := -1
+	on := false
 	for r, n := range a.made {
 		if (n == act || n == -act) && r > latest && b.Descends(revision, r) {
-			latest, on = r, n == act
+			latest = r
+			on = n == act
 		}
 	}
 	return on
@@ -44,7 +46,8 @@ func (a *acts) holds(b *text.Buffer, revision, act int) bool {
 
 // crossed returns an intent for each act that undo or redo has undone or redone since the last call.
 func (a *acts) crossed(b *text.Buffer) []pane.Intent {
-	from, to := a.at, b.Revision()
+	from := a.at
+	to := b.Revision()
 	fresh := to > a.last // created by an edit, not reached by undo or redo
 	a.stand(b)
 	if from == to || fresh || a.made == nil {
@@ -78,7 +81,8 @@ func (p *Pane) Turn(s Turn) (now string, then []pane.Intent, done bool) {
 		t = &tab{file: s.File, buf: text.NewBuffer(s.Now)}
 		p.closed[s.File] = t
 	}
-	b, a := t.buf, &t.acts
+	b := t.buf
+	a := &t.acts
 	if a.holds(b, b.Revision(), s.Act) != s.On && !t.step(s) {
 		merged, ok := text.MergeWords(s.From, b.String(), s.To)
 		if !ok {
@@ -99,7 +103,8 @@ func (p *Pane) Turn(s Turn) (now string, then []pane.Intent, done bool) {
 // step tries to undo or redo one step of the buffer. It reverts this and returns false if the result is not that of
 // the act.
 func (t *tab) step(s Turn) bool {
-	step, back := t.buf.Undo, t.buf.Redo
+	step := t.buf.Undo
+	back := t.buf.Redo
 	if s.On {
 		step, back = back, step
 	}

@@ -142,7 +142,8 @@ func (p *Pane) tokens(t *tab) []langquery.Token {
 	}
 	snapshot := p.snap.QuerySnapshot(p.options.Language)
 	if text, ok := snapshot.Text(t.file); ok && text == t.buf.String() {
-		t.look.tokens, t.look.version = assist.Of(t.file).Colors(snapshot, t.file), version
+		t.look.tokens = assist.Of(t.file).Colors(snapshot, t.file)
+		t.look.version = version
 	}
 	return t.look.tokens
 }

@@ -98,7 +98,8 @@ func (c *completer) erased(before completer) {
 
 // offer builds the list for the cursor if the snapshot has the current text.
 func (p *Pane) offer() {
-	t, c := p.tab(), &p.complete
+	t := p.tab()
+	c := &p.complete
 	if !c.wanted {
 		return
 	}
@@ -200,8 +201,10 @@ func (p *Pane) accept(it langquery.Item) []pane.Intent {
 		}
 		line := t.buf.Text().Line(t.buf.Text().LineOf(it.Replace.Start))
 		s = s.indented(syntax.LineEnd(t.buf.String()), indentation(line))
-		start, place := it.Replace.Start, source.Span{Start: it.Replace.Start, End: max(it.Replace.End, at)}
-		edits, many := everywhere(t.buf, place, s.text), p.several()
+		start := it.Replace.Start
+		place := source.Span{Start: it.Replace.Start, End: max(it.Replace.End, at)}
+		edits := everywhere(t.buf, place, s.text)
+		many := p.several()
 		for _, e := range it.Also {
 			edits = append(edits, e)
 			if e.Place.Span.End <= it.Replace.Start {

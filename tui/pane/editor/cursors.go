@@ -43,7 +43,10 @@ func (p *Pane) cursorActions() []pane.Action {
 			Key:   "esc",
 			Title: "Single cursor",
 			Do: func() []pane.Intent {
-				return append(p.cursors(func(b *text.Buffer) i18n.Text { b.Single(); return "" }), pane.Taken{})
+				return append(p.cursors(func(b *text.Buffer) i18n.Text {
+					b.Single()
+					return ""
+				}), pane.Taken{})
 			},
 		})
 	}
@@ -66,7 +69,8 @@ func (p *Pane) cursors(do func(*text.Buffer) i18n.Text) []pane.Intent {
 // everywhere repeats an edit of the first cursor at the other cursors. Cursors with a different text around them are
 // left out.
 func everywhere(b *text.Buffer, replaced source.Span, with string) []source.Edit {
-	cursors, s := b.Cursors(), b.Text()
+	cursors := b.Cursors()
+	s := b.Text()
 	head := cursors[0].Head
 	edits := []source.Edit{{Place: source.Place{Span: replaced}, With: with}}
 	for _, c := range cursors[1:] {

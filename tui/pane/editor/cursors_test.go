@@ -18,7 +18,8 @@ func TestSeveralCursors(t *testing.T) {
 	d.typed("1")
 	d.want("1 two\ntwo 1\n1\n")
 	d.keys("esc")
-	if last[pane.Taken](d); d.p.several() {
+	last[pane.Taken](d)
+	if d.p.several() {
 		t.Error("Esc leaves several cursors")
 	}
 	d.typed("x")

@@ -25,7 +25,8 @@ func (p *Pane) disk(c workspace.Change) []pane.Intent {
 		}
 		return nil
 	}
-	mine, name := t.buf.String(), path.Base(c.File)
+	mine := t.buf.String()
+	name := path.Base(c.File)
 	t.versions.arrive(c)
 	switch {
 	case c.Removed && !c.Dirty:
@@ -128,7 +129,8 @@ func (p *Pane) mergeMarked() []pane.Intent {
 
 // compare previews the result of each answer to the question.
 func (p *Pane) compare() []pane.Intent {
-	t, c := p.tab(), p.pending()
+	t := p.tab()
+	c := p.pending()
 	if c == nil || c.Removed {
 		return nil
 	}

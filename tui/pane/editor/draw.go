@@ -97,7 +97,8 @@ func (p *Pane) drawEmpty(f *frame) {
 func (p *Pane) drawTabs(f *frame) {
 	w, _ := f.g.Size()
 	more := f.Theme.Glyphs().Ellipsis
-	x, first := 0, p.firstTab(f, w)
+	x := 0
+	first := p.firstTab(f, w)
 	if first > 0 {
 		x = f.g.Put(0, 0, more, f.style(theme.Muted))
 	}
@@ -137,7 +138,8 @@ func (p *Pane) tabName(f *frame, i int) string {
 // folder of their component. It returns "" if the file name is unique.
 func (p *Pane) folderOf(tab int) string {
 	folders := func(file string) []string { return strings.Split(path.Dir(file), "/") }
-	own, best := folders(p.tabs[tab].file), ""
+	own := folders(p.tabs[tab].file)
+	best := ""
 	for i, other := range p.tabs {
 		if i == tab || path.Base(other.file) != path.Base(p.tabs[tab].file) {
 			continue
@@ -156,9 +158,11 @@ func (p *Pane) folderOf(tab int) string {
 // firstTab returns the first tab to draw so that the current one is visible.
 func (p *Pane) firstTab(f *frame, width int) int {
 	mark := cell.Width(f.Theme.Glyphs().Ellipsis) // on each side where tabs are left out
-	first, total := p.at, min(len(p.tabs)-1-p.at, 1)*mark
+	first := p.at
+	total := min(len(p.tabs)-1-p.at, 1) * mark
 	for ; first >= 0; first-- {
-		if total += cell.Width(p.tabName(f, first)) + 1; total+min(first, 1)*mark > width {
+		total += cell.Width(p.tabName(f, first)) + 1
+		if total+min(first, 1)*mark > width {
 			break
 		}
 	}
@@ -169,10 +173,12 @@ func (p *Pane) firstTab(f *frame, width int) int {
 func (p *Pane) reveal(t *tab) {
 	head := t.buf.Cursor().Head
 	if t.seek.Len() > 0 {
-		head, t.seek = t.seek.End, source.Span{}
+		head = t.seek.End
+		t.seek = source.Span{}
 	}
 	s := t.buf.Text()
-	line, rows := s.LineOf(head), p.shape.rows
+	line := s.LineOf(head)
+	rows := p.shape.rows
 	if p.wrap {
 		p.revealWrapped(t, line, columnAt(s.Line(line), head-s.LineStart(line)))
 		return
@@ -187,7 +193,8 @@ func (p *Pane) reveal(t *tab) {
 	}
 	const margin = 4
 	before := s.Slice(source.Span{Start: s.LineStart(line), End: head})
-	column, width := columnAt(before, len(before)), p.shape.text.W
+	column := columnAt(before, len(before))
+	width := p.shape.text.W
 	if column < t.left {
 		t.left = max(0, column-margin)
 	}
@@ -354,14 +361,16 @@ func (f *finder) draw(p *Pane, fr *frame, y int) {
 
 // drawField draws a text field, scrolled so that its cursor is visible, and returns the column after it.
 func (f *finder) drawField(fr *frame, field *text.Buffer, focused bool, x, y, width int) int {
-	s, c := field.String(), field.Cursor()
+	s := field.String()
+	c := field.Cursor()
 	style := fr.Theme.On(fr.style(theme.Text), theme.SelectionFaint)
 	area := fr.g.Sub(cell.Rect{X: x, Y: y, W: width, H: 1})
 	area.Fill(area.Bounds(), " ", style)
 	left := max(0, cell.Width(s[:c.Head])-width+1)
 	area.Put(-left, 0, s, style)
 	if focused && !c.Empty() {
-		from, to := cell.Width(s[:c.Span().Start])-left, cell.Width(s[:c.Span().End])-left
+		from := cell.Width(s[:c.Span().Start]) - left
+		to := cell.Width(s[:c.Span().End]) - left
 		area.Restyle(cell.Rect{X: from, Y: 0, W: to - from, H: 1}, func(o cell.Style) cell.Style {
 			return fr.Theme.On(o, theme.Selection)
 		})

@@ -38,7 +38,8 @@ func drive(t testing.TB, w, h int) *driver {
 }
 
 func (d *driver) open(file, text string) {
-	d.texts[file], d.saved[file] = text, text
+	d.texts[file] = text
+	d.saved[file] = text
 	d.snapshot()
 	d.send(pane.Show{File: file, Text: text})
 }

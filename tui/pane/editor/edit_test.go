@@ -363,7 +363,11 @@ func TestActionsAreData(t *testing.T) {
 	}
 	setups := []func(d *driver){
 		func(d *driver) { d.open(graph, lamp) },
-		func(d *driver) { d.open(graph, lamp); d.open("b.graph", "B {\n"); d.typed("x") },
+		func(d *driver) {
+			d.open(graph, lamp)
+			d.open("b.graph", "B {\n")
+			d.typed("x")
+		},
 		func(d *driver) {
 			d.open(graph, lamp)
 			d.typed("x")
@@ -373,7 +377,8 @@ func TestActionsAreData(t *testing.T) {
 	for _, setup := range setups {
 		d := drive(t, 60, 8)
 		setup(d)
-		ids, keys := map[string]bool{}, map[string]bool{}
+		ids := map[string]bool{}
+		keys := map[string]bool{}
 		for i, a := range d.p.Actions() {
 			if a.ID == "" || a.Title == "" || a.Do == nil || ids[a.ID] || a.Key != "" && keys[a.Key] {
 				t.Errorf("action %+v", a)
@@ -381,7 +386,8 @@ func TestActionsAreData(t *testing.T) {
 			if strings.Contains(a.Key, "alt") || a.Key == "f10" || a.Key == "f11" {
 				t.Errorf("%s has a key that not every terminal sends: %s", a.ID, a.Key)
 			}
-			ids[a.ID], keys[a.Key] = true, true
+			ids[a.ID] = true
+			keys[a.Key] = true
 			other := drive(t, 60, 8)
 			setup(other)
 			if a := other.p.Actions()[i]; a.Off == "" {

@@ -153,7 +153,8 @@ func (p *Pane) dirty(file string) bool { return p.snap != nil && p.snap.Dirty[fi
 
 // Update handles keys, the mouse and notices.
 func (p *Pane) Update(msg tea.Msg) []pane.Intent {
-	before, finding := p.moment(), p.find.open
+	before := p.moment()
+	finding := p.find.open
 	intents := p.update(msg)
 	p.watched(before, finding)
 	p.expire()
@@ -208,7 +209,9 @@ func (p *Pane) notice(msg tea.Msg) []pane.Intent {
 func (p *Pane) behave(m pane.Manner) {
 	if m.Wrap != p.wrap {
 		for _, t := range p.tabs {
-			t.skip, t.left, t.reveal = 0, 0, true
+			t.skip = 0
+			t.left = 0
+			t.reveal = true
 		}
 	}
 	p.wrap = m.Wrap

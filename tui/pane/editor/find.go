@@ -45,14 +45,18 @@ func (f *finder) start(p *Pane, replacing bool) []pane.Intent {
 		return nil
 	}
 	if f.what == nil {
-		f.what, f.with = text.NewBuffer(""), text.NewBuffer("")
+		f.what = text.NewBuffer("")
+		f.with = text.NewBuffer("")
 	}
 	selected := t.buf.Text().Slice(t.buf.Cursor().Span())
 	if selected != "" && !strings.Contains(selected, "\n") {
 		f.what = text.NewBuffer(selected)
 	}
 	f.what.SelectAll()
-	f.open, f.replacing, f.second, f.brief = true, replacing, false, false
+	f.open = true
+	f.replacing = replacing
+	f.second = false
+	f.brief = false
 	f.from = t.buf.Cursor().Span().Start
 	return nil
 }
@@ -95,7 +99,8 @@ func (f *finder) key(p *Pane, key, typed string) (intents []pane.Intent, done bo
 		if f.replacing {
 			return f.replaceAll(p), true
 		}
-		f.replacing, f.second = true, true
+		f.replacing = true
+		f.second = true
 	default:
 		return f.edit(p, key, typed)
 	}
@@ -189,7 +194,8 @@ const matchLimit = 10_000
 func (f *finder) all(t *tab) []source.Span {
 	key := matchKey{t, t.buf.Version(), f.query()}
 	if f.of != key {
-		f.of, f.matches = key, key.query.All(t.buf.String(), matchLimit)
+		f.matches = key.query.All(t.buf.String(), matchLimit)
+		f.of = key
 	}
 	return f.matches
 }
@@ -203,7 +209,8 @@ func (f *finder) count(t *tab) i18n.Text {
 	case len(all) == 0:
 		return "no matches"
 	}
-	now, total := "?", fmt.Sprint(len(all))
+	now := "?"
+	total := fmt.Sprint(len(all))
 	if len(all) == matchLimit {
 		total += "+"
 	}

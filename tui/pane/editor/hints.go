@@ -16,7 +16,8 @@ func (p *Pane) hints(t *tab, window source.Span) map[int][]string {
 	if !p.hinting || p.snap == nil || p.snap.Result.App == nil {
 		return nil
 	}
-	language, snapshot := assist.Of(t.file), p.snap.QuerySnapshot(p.options.Language)
+	language := assist.Of(t.file)
+	snapshot := p.snap.QuerySnapshot(p.options.Language)
 	if text, ok := snapshot.Text(t.file); language == nil || !ok || text != t.buf.String() {
 		return nil
 	}

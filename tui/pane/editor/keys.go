@@ -130,9 +130,11 @@ func (p *Pane) move(key string) ([]pane.Intent, bool) {
 	extend := false
 	plain := key
 	if i := len("shift+"); len(key) > i && key[:i] == "shift+" {
-		extend, plain = true, key[i:]
+		extend = true
+		plain = key[i:]
 	} else if i := len("ctrl+shift+"); len(key) > i && key[:i] == "ctrl+shift+" {
-		extend, plain = true, "ctrl+"+key[i:]
+		extend = true
+		plain = "ctrl+" + key[i:]
 	}
 	if m, ok := motions[plain]; ok {
 		return p.act(func(t *tab) {
@@ -164,11 +166,14 @@ func (p *Pane) move(key string) ([]pane.Intent, bool) {
 func (p *Pane) page(n int, extend bool) []pane.Intent {
 	return p.act(func(t *tab) {
 		top := spot{t.top, t.skip}
-		to, end := p.walk(t, top, n), p.lastTop(t)
+		to := p.walk(t, top, n)
+		end := p.lastTop(t)
 		if n < 0 || to.before(end) {
-			t.top, t.skip = to.line, to.k
+			t.top = to.line
+			t.skip = to.k
 		} else if top.before(end) {
-			t.top, t.skip = end.line, end.k
+			t.top = end.line
+			t.skip = end.k
 		}
 		if p.wrap {
 			p.moveRows(t, n, extend)
@@ -182,7 +187,8 @@ func (p *Pane) page(n int, extend bool) []pane.Intent {
 func (p *Pane) scroll(n int) []pane.Intent {
 	if t := p.tab(); t != nil {
 		to := p.walk(t, spot{t.top, t.skip}, n)
-		t.top, t.skip = to.line, to.k
+		t.top = to.line
+		t.skip = to.k
 	}
 	return nil
 }

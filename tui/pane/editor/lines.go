@@ -92,7 +92,9 @@ func simple(s string) bool {
 
 // drawText draws the visible lines.
 func (p *Pane) drawText(f *frame) {
-	s, r, rows := f.t.buf.Text(), p.shape.text, p.shape.lines
+	s := f.t.buf.Text()
+	r := p.shape.text
+	rows := p.shape.lines
 	if len(rows) == 0 {
 		return
 	}
@@ -100,7 +102,8 @@ func (p *Pane) drawText(f *frame) {
 	painter := &painter{f: f, area: f.g.Sub(r), tints: p.colour(f.t, window), now: s.LineOf(f.t.buf.Cursor().Head)}
 	painter.gather(p, window)
 	hints := p.hints(f.t, window)
-	at, full := window.Start, ""
+	at := window.Start
+	full := ""
 	for y, row := range rows {
 		if row.first || y == 0 {
 			at += len(full)
@@ -188,20 +191,26 @@ func (pt *painter) gather(p *Pane, window source.Span) {
 
 // row draws the part of a line that a row shows. The line starts at offset at of the text.
 func (pt *painter) row(y int, r row, at int, line string) {
-	now, width := r.line == pt.now, pt.area.Bounds().W
+	now := r.line == pt.now
+	width := pt.area.Bounds().W
 	if now && pt.f.Focused {
 		pt.area.Fill(cell.Rect{X: 0, Y: y, W: width, H: 1}, " ",
 			pt.f.Theme.On(pt.f.style(theme.Text), theme.CursorLine))
 	}
 	pt.left = r.from
-	first, column, end := r.start, r.from, r.end
+	first := r.start
+	column := r.from
+	end := r.end
 	if r.cut {
 		first = skip(line, r.from)
-		column, end = first, offsetAt(line, r.to)
+		end = offsetAt(line, r.to)
+		column = first
 	}
 	end = min(end, len(line))
 	inks := pt.mix(at+first, end-first+1, end == len(line))
-	start, from := first, column // offset and column where the current run starts
+	// offset and column where the current run starts
+	start := first
+	from := column
 	flush := func(end int) {
 		if end > start && column > r.from {
 			pt.put(y, from, line[start:end], inks[start-first], now)
@@ -210,7 +219,8 @@ func (pt *painter) row(y int, r row, at int, line string) {
 	spread(line[:end], first, column, func(offset int, g string, at, width int) bool {
 		if offset > start && (inks[offset-first] != inks[start-first] || g == "\t" || line[start] == '\t') {
 			flush(offset)
-			start, from = offset, at
+			start = offset
+			from = at
 		}
 		column = at + width
 		return true

@@ -41,7 +41,8 @@ func (p *Pane) modal(key, typed string) (intents []pane.Intent, done bool) {
 		return nil, key == "tab" && p.vim.Mode() == vim.Normal // Tab must not be typed in normal mode
 	}
 	wish := vim.Nothing
-	p.vim.Locked, p.vim.Clip = t.readOnly != "", p.clip
+	p.vim.Locked = t.readOnly != ""
+	p.vim.Clip = p.clip
 	intents = p.act(func(t *tab) { wish = p.vim.Type(t.buf, typed) })
 	p.clip = p.vim.Clip
 	return append(intents, p.wished(wish)...), true
@@ -67,7 +68,9 @@ func (p *Pane) wished(w vim.Wish) []pane.Intent {
 	case vim.Word:
 		t := p.tab()
 		if word := t.buf.Text().Slice(t.buf.Text().WordAt(t.buf.Cursor().Head)); word != "" {
-			p.find.what, p.find.with, p.find.cases = text.NewBuffer(word), text.NewBuffer(""), true
+			p.find.what = text.NewBuffer(word)
+			p.find.with = text.NewBuffer("")
+			p.find.cases = true
 			return p.find.next(p)
 		}
 	case vim.Leave:

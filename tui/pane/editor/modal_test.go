@@ -108,7 +108,8 @@ func TestVimCommandLine(t *testing.T) {
 	ask := func(line string) {
 		t.Helper()
 		d.typed(":")
-		d.all, d.told = d.all[:len(d.all):len(d.all)], nil
+		d.all = d.all[:len(d.all):len(d.all)]
+		d.told = nil
 		d.take(last[pane.Ask](d).Then(line))
 		d.draw()
 	}
@@ -182,7 +183,8 @@ func hammer(t *testing.T, deeds []byte) {
 		case n < 220:
 			d.send(tea.MouseMotionMsg{X: n % 30, Y: n % 11, Button: tea.MouseLeft}, tea.MouseReleaseMsg{})
 		case n < 230:
-			d.w, d.h = 12+n%10*4, 3+n%7
+			d.w = 12 + n%10*4
+			d.h = 3 + n%7
 		default:
 			d.send(pane.Manner{Wrap: n&1 != 0, Vim: n&2 != 0})
 		}

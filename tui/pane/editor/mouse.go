@@ -70,7 +70,8 @@ func (p *Pane) wheel(m tea.Mouse) []pane.Intent {
 func (p *Pane) press(m tea.Mouse) []pane.Intent {
 	for _, s := range p.shape.tabs {
 		if m.Y == 0 && p.shape.strip && m.X >= s.from && m.X < s.to {
-			p.at, p.choose = s.tab, false
+			p.at = s.tab
+			p.choose = false
 			if m.Button == tea.MouseMiddle {
 				return p.close()
 			}
@@ -90,7 +91,10 @@ func (p *Pane) press(m tea.Mouse) []pane.Intent {
 	if p.shape.gutter.Contains(m.X, m.Y) {
 		p.click.times = 3
 	}
-	p.click.x, p.click.y, p.click.when, p.click.down = m.X, m.Y, now, true
+	p.click.x = m.X
+	p.click.y = m.Y
+	p.click.when = now
+	p.click.down = true
 	return p.act(func(t *tab) {
 		at := p.offset(t, m.X, m.Y)
 		if m.Mod.Contains(tea.ModShift) {
@@ -118,7 +122,8 @@ func (p *Pane) unit(t *tab, at int) source.Span {
 // drag extends the selection, and scrolls beyond the upper or lower edge.
 func (p *Pane) drag(m tea.Mouse) []pane.Intent {
 	return p.act(func(t *tab) {
-		at, first := p.offset(t, m.X, m.Y), p.click.first
+		at := p.offset(t, m.X, m.Y)
+		first := p.click.first
 		to := p.unit(t, at)
 		if at < first.Start {
 			t.buf.SetCursors(text.Cursor{Anchor: first.End, Head: to.Start})
@@ -131,8 +136,10 @@ func (p *Pane) drag(m tea.Mouse) []pane.Intent {
 // offset returns the offset of the text at a cell. Cells above and below the window are in the text outside of the
 // window.
 func (p *Pane) offset(t *tab, x, y int) int {
-	s, rows := t.buf.Text(), p.shape.lines
-	x, y = x-p.shape.text.X, y-p.shape.text.Y
+	s := t.buf.Text()
+	rows := p.shape.lines
+	x -= p.shape.text.X
+	y -= p.shape.text.Y
 	top := spot{t.top, t.skip}
 	at := p.walk(t, top, y)
 	switch {

@@ -31,6 +31,7 @@ func (p *Pane) Return(o Opened) []pane.Intent {
 		return nil
 	}
 	t.buf.SetCursors(text.Cursor{Anchor: o.Anchor, Head: o.Head})
-	t.top, t.reveal = max(0, min(o.Top, t.buf.Text().Lines()-1)), true
+	t.top = max(0, min(o.Top, t.buf.Text().Lines()-1))
+	t.reveal = true
 	return p.selected(t)
 }

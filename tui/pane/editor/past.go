@@ -17,7 +17,8 @@ func (p *Pane) past() []pane.Intent {
 	if t == nil {
 		return []pane.Intent{pane.Tell{Text: noFile}}
 	}
-	name, now := path.Base(t.file), t.buf.Text().String()
+	name := path.Base(t.file)
+	now := t.buf.Text().String()
 	list := pane.Preview{Title: i18n.Textf("Earlier versions of %s", name), Hint: "You can undo this choice."}
 	for _, r := range slices.Backward(t.buf.Revisions()) {
 		if r.ID == t.buf.Revision() {

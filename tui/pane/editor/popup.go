@@ -54,7 +54,8 @@ func widthOf(items []langquery.Item) int {
 // the selected item beside it. The line itself stays visible.
 func (p *Pane) drawCompletion(f *frame) {
 	c := &p.complete
-	c.box, c.doc = cell.Rect{}, cell.Rect{}
+	c.box = cell.Rect{}
+	c.doc = cell.Rect{}
 	w, h := f.g.Size()
 	area := cell.Rect{X: p.shape.text.X, Y: p.shape.text.Y, W: w - p.shape.text.X, H: h - p.shape.text.Y}
 	if !c.open() || area.W < 16 || area.H < 3 {
@@ -66,8 +67,10 @@ func (p *Pane) drawCompletion(f *frame) {
 	}
 	x, _, _ := p.cellOf(f.t, c.shown[c.list.At].Replace.Start)
 	x = max(area.X, x)
-	below, above := area.Y+area.H-y-1, y-area.Y
-	width, rows := min(c.width, area.W), min(len(c.shown), listRows)
+	below := area.Y + area.H - y - 1
+	above := y - area.Y
+	width := min(c.width, area.W)
+	rows := min(len(c.shown), listRows)
 	c.box = cell.Rect{X: max(area.X, min(x-1, area.X+area.W-width)), Y: y + 1, W: width, H: min(rows, below)}
 	if rows > below && above > below {
 		c.box.H = min(rows, above)
@@ -79,14 +82,16 @@ func (p *Pane) drawCompletion(f *frame) {
 
 func (p *Pane) drawItems(f *frame) {
 	c := &p.complete
-	g, box := f.g.Sub(c.box), c.box
+	g := f.g.Sub(c.box)
+	box := c.box
 	base := f.Theme.On(f.style(theme.Text), theme.CursorLine)
 	g.Fill(g.Bounds(), " ", base)
 	from, to := c.list.Fit(box.H)
 	for i := from; i < to; i++ {
 		on := theme.CursorLine
 		if i == c.list.At {
-			if on = theme.Selection; !c.chosen {
+			on = theme.Selection
+			if !c.chosen {
 				on = theme.SelectionFaint // Tab accepts it, Enter does not
 			}
 			g.Fill(cell.Rect{X: 0, Y: i - from, W: box.W, H: 1}, " ", f.Theme.On(f.style(theme.Text), on))
@@ -120,8 +125,10 @@ func (p *Pane) drawDoc(f *frame, area cell.Rect, line int) {
 	if doc == "" {
 		return
 	}
-	box, above := c.box, c.box.Y < line
-	right, left := area.X+area.W-box.X-box.W, box.X-area.X
+	box := c.box
+	above := c.box.Y < line
+	right := area.X + area.W - box.X - box.W
+	left := box.X - area.X
 	r := cell.Rect{X: box.X + box.W, Y: box.Y, W: min(mostDoc, right)}
 	rows := area.Y + area.H - r.Y
 	if above {

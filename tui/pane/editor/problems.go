@@ -27,7 +27,8 @@ func (p *Pane) problems(t *tab) []diag.Problem {
 	if t.flaws.snap != p.snap {
 		t.flaws = flaws{snap: p.snap}
 		for _, d := range p.snap.Problems {
-			if d.Place, d.Range = d.Spot(); d.Place.File == t.file {
+			d.Place, d.Range = d.Spot()
+			if d.Place.File == t.file {
 				t.flaws.list = append(t.flaws.list, d)
 			}
 		}
@@ -40,7 +41,8 @@ func (p *Pane) problems(t *tab) []diag.Problem {
 
 // inLine returns the problems that start in a line. Those after the end of the text belong to the last line.
 func (p *Pane) inLine(t *tab, line int) []diag.Problem {
-	all, s := p.problems(t), t.buf.Text()
+	all := p.problems(t)
+	s := t.buf.Text()
 	from := func(offset int) int {
 		return sort.Search(len(all), func(i int) bool { return all[i].Place.Span.Start >= offset })
 	}
@@ -58,14 +60,16 @@ func (p *Pane) current() (diag.Problem, bool) {
 		return diag.Problem{}, false
 	}
 	at := t.buf.Cursor().Head
-	best, rank := diag.Problem{}, -1
+	best := diag.Problem{}
+	rank := -1
 	for _, d := range p.inLine(t, t.buf.Text().LineOf(at)) {
 		r := int(diag.Hint - d.Level())
 		if d.Place.Span.Contains(at) {
 			r += 10
 		}
 		if r > rank {
-			best, rank = d, r
+			best = d
+			rank = r
 		}
 	}
 	return best, rank >= 0

@@ -16,7 +16,8 @@ type scheme interface {
 // lines returns the tints of a window. The whole text is highlighted once for each version.
 func (t *tab) lines(window source.Span, s scheme) []tint {
 	if version := t.buf.Version() + 1; t.look.version != version {
-		t.look.all, t.look.version = painted(t.look.all[:0], t.buf.String(), s), version
+		t.look.all = painted(t.look.all[:0], t.buf.String(), s)
+		t.look.version = version
 	}
 	all := t.look.all
 	first, _ := slices.BinarySearchFunc(all, window.Start, func(a tint, at int) int { return a.span.End - at })
@@ -91,7 +92,8 @@ func expanded(tints []tint, l string, at, from, to int, role theme.Role) []tint 
 			continue
 		}
 		tints = mark(mark(tints, at, from, j, role), at, j, end, theme.SynVariable)
-		from, j = end, end-1
+		from = end
+		j = end - 1
 	}
 	return mark(tints, at, from, to, role)
 }
@@ -153,7 +155,8 @@ func (s *script) line(tints []tint, l string, at int) []tint {
 		tints, i = s.text(tints, l, at, 0, 0)
 	}
 	for i < len(l) {
-		c, end := l[i], i+1
+		c := l[i]
+		end := i + 1
 		switch {
 		case c == '#' && (i == 0 || strings.IndexByte(" \t;(&|", l[i-1]) >= 0):
 			return mark(tints, at, i, len(l), theme.SynComment)
@@ -182,12 +185,14 @@ func (s *script) line(tints []tint, l string, at int) []tint {
 // text highlights a string from an offset on; its contents start at the offset letters. It returns the end of the
 // string, or that of the line if the string continues.
 func (s *script) text(tints []tint, l string, at, from, letters int) ([]tint, int) {
-	end, quote := len(l), s.quote
+	end := len(l)
+	quote := s.quote
 	for j := letters; j < len(l); j++ {
 		if l[j] == '\\' && quote == '"' {
 			j++
 		} else if l[j] == quote {
-			end, s.quote = j+1, 0
+			end = j + 1
+			s.quote = 0
 			break
 		}
 	}
@@ -205,7 +210,8 @@ func (s *script) announced(l string, i int) int {
 	}
 	d := heredoc{}
 	j := i + 2
-	if d.tabs = j < len(l) && l[j] == '-'; d.tabs {
+	d.tabs = j < len(l) && l[j] == '-'
+	if d.tabs {
 		j++
 	}
 	for j < len(l) && l[j] == ' ' {
@@ -216,7 +222,8 @@ func (s *script) announced(l string, i int) int {
 		j++
 	}
 	end := wordEnd(l, j)
-	if d.end = l[j:end]; d.end == "" || d.end[0] <= '9' || strings.Contains(l[:i], "((") {
+	d.end = l[j:end]
+	if d.end == "" || d.end[0] <= '9' || strings.Contains(l[:i], "((") {
 		return i + 2
 	}
 	if end < len(l) && strings.IndexByte(`'"`, l[end]) >= 0 {

@@ -21,7 +21,8 @@ type fold struct{ column, offset int }
 
 // layRows computes the contents of each visible row.
 func (p *Pane) layRows(t *tab) {
-	s, r := t.buf.Text(), p.shape.text
+	s := t.buf.Text()
+	r := p.shape.text
 	p.shape.lines = p.shape.lines[:0]
 	if t.skip > 0 { // the line may have become shorter, or the pane wider
 		t.skip = min(t.skip, len(p.folds(t, t.top))-1)
@@ -50,7 +51,8 @@ func (p *Pane) layRows(t *tab) {
 				end:   math.MaxInt,
 			}
 			if !shown.last {
-				shown.to, shown.end = folds[k+1].column, folds[k+1].offset
+				shown.to = folds[k+1].column
+				shown.end = folds[k+1].offset
 			}
 			if (n > t.top || k >= t.skip) && len(p.shape.lines) < r.H {
 				p.shape.lines = append(p.shape.lines, shown)
@@ -87,10 +89,13 @@ func wrapped(line string, width int) []fold {
 	if len(line)+(text.TabWidth-1)*strings.Count(line, "\t") <= width {
 		return folds
 	}
-	start, blank := fold{}, fold{} // blank is the position after the last blank in this row
+	// blank is the position after the last blank in this row
+	start := fold{}
+	blank := fold{}
 	step := func(offset int, g string, column, w int) bool {
 		if column+w > start.column+width && g != " " {
-			if start = (fold{column, offset}); blank.column > folds[len(folds)-1].column {
+			start = (fold{column, offset})
+			if blank.column > folds[len(folds)-1].column {
 				start = blank
 			}
 			folds = append(folds, start)
@@ -182,7 +187,9 @@ func (p *Pane) revealWrapped(t *tab, line, column int) {
 			top = first
 		}
 	}
-	t.top, t.skip, t.left = top.line, top.k, 0
+	t.top = top.line
+	t.skip = top.k
+	t.left = 0
 }
 
 // aim contains the column of each cursor that vertical movements try to keep.
@@ -194,7 +201,8 @@ type aim struct {
 // moveRows moves each cursor n rows down in wrapped lines, or up if n is negative. It moves up from the first row to
 // its start, and down from the last row to its end.
 func (p *Pane) moveRows(t *tab, n int, extend bool) {
-	s, cursors := t.buf.Text(), t.buf.Cursors()
+	s := t.buf.Text()
+	cursors := t.buf.Cursors()
 	from := make([]spot, len(cursors))
 	columns := make([]int, len(cursors))
 	for i, c := range cursors {
@@ -212,7 +220,8 @@ func (p *Pane) moveRows(t *tab, n int, extend bool) {
 		case to == from[i]:
 			head = s.Len()
 		}
-		if cursors[i] = text.At(head); extend {
+		cursors[i] = text.At(head)
+		if extend {
 			cursors[i] = text.Cursor{Anchor: c.Anchor, Head: head}
 		}
 	}
@@ -232,7 +241,8 @@ func (p *Pane) spotOf(t *tab, offset int) (at spot, column int) {
 
 // inRow returns the offset nearest to a column of a row.
 func (p *Pane) inRow(t *tab, at spot, column int) int {
-	s, folds := t.buf.Text(), p.folds(t, at.line)
+	s := t.buf.Text()
+	folds := p.folds(t, at.line)
 	column = max(0, column) + folds[at.k].column
 	if at.k < len(folds)-1 {
 		column = min(column, folds[at.k+1].column-1)

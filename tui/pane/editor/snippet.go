@@ -170,7 +170,8 @@ func (s *stops) past(b *text.Buffer, typed string) int {
 	if s.places == nil || s.at+1 >= len(s.places) || !b.Cursor().Empty() {
 		return 0
 	}
-	from, to := s.places[s.at].End, s.places[s.at+1].Start
+	from := s.places[s.at].End
+	to := s.places[s.at+1].Start
 	if b.Cursor().Head != from || to < from || typed == "" ||
 		b.Text().Slice(source.Span{Start: from, End: to}) != typed {
 		return 0
@@ -180,7 +181,8 @@ func (s *stops) past(b *text.Buffer, typed string) int {
 
 // splits reports whether a new line would delete the current placeholder, or separate it from the rest of its line.
 func (s *stops) splits(b *text.Buffer) bool {
-	place, cursor := s.places[s.at], b.Cursor().Span()
+	place := s.places[s.at]
+	cursor := b.Cursor().Span()
 	if cursor == place && place.Len() > 0 {
 		return true
 	}

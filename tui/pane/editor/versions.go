@@ -44,7 +44,8 @@ func (v *versions) last() int { return len(v.all) - 1 }
 
 // take marks the newest version as included in the current text.
 func (v *versions) take(b *text.Buffer) {
-	v.rev, v.at = b.Revision(), v.last()
+	v.rev = b.Revision()
+	v.at = v.last()
 	v.held[v.rev] = v.at
 }
 
@@ -86,7 +87,8 @@ func (p *Pane) edited(t *tab) []pane.Intent {
 	}
 	was := v.at
 	if r := t.buf.Revision(); r != v.rev {
-		v.rev, v.at = r, v.of(t.buf, r)
+		v.rev = r
+		v.at = v.of(t.buf, r)
 	}
 	if newest := v.all[v.last()]; v.at != v.last() && !newest.gone && now == newest.text {
 		v.take(t.buf)

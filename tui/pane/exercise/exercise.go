@@ -81,7 +81,8 @@ func (p *Pane) Solved() bool { return p.solved }
 func (p *Pane) Update(msg tea.Msg) []pane.Intent {
 	switch msg := msg.(type) {
 	case pane.Snapshot:
-		if p.take(msg.Now); !p.real() {
+		p.take(msg.Now)
+		if !p.real() {
 			return p.look()
 		}
 	case Observed:
@@ -103,11 +104,14 @@ func (p *Pane) Update(msg tea.Msg) []pane.Intent {
 }
 
 func (p *Pane) take(snap *workspace.Snapshot) {
-	p.now.Model, p.now.Problems, p.now.Weak = snap.Result, snap.Problems, nil
+	p.now.Model = snap.Result
+	p.now.Problems = snap.Problems
+	p.now.Weak = nil
 }
 
 func (p *Pane) follow(v *live.View) {
-	p.view, p.now.Run = v, nil
+	p.view = v
+	p.now.Run = nil
 	if v != nil {
 		p.now.Run = &course.Run{Statuses: v.Statuses, Rollout: v.Rollout, Trace: v.Trace, Len: v.Len, Behind: v.Behind}
 		p.now.Run.Rules = v.Automation.Rules
@@ -132,7 +136,8 @@ func (p *Pane) look() []pane.Intent {
 	if !all || p.fresh {
 		return nil
 	}
-	p.solved, p.fresh = true, true
+	p.solved = true
+	p.fresh = true
 	p.seek = p.hints + 1
 	p.o.Success()
 	if p.o.Number == p.o.Of {
@@ -191,7 +196,9 @@ func (p *Pane) Draw(g *cell.Grid, f pane.Frame) {
 	page := p.pageRows(w, h, f.Theme)
 	todo, whole := p.todo(w, (h-len(page))/2-1-min(len(page), 3))
 	above := h - len(todo) - 1
-	p.reveal, p.focused = p.reveal || p.focused && !f.Focused, f.Focused // the user leaves to do the step
+	// the user leaves to do the step
+	p.reveal = p.reveal || p.focused && !f.Focused
+	p.focused = f.Focused
 	text := p.drawPage(g.Sub(cell.Rect{W: w, H: above}), page, f.Theme)
 	p.drawText(g.Sub(cell.Rect{W: w, H: text}), f.Theme, !whole)
 	widget.Head(g.Sub(cell.Rect{Y: above, W: w, H: 1}), f.Theme, []widget.Tab{{Title: "To do"}}, p.done(), false)
@@ -223,7 +230,8 @@ func (p *Pane) drawText(g *cell.Grid, t *theme.Theme, withGoals bool) {
 		rows = append(rows, row{}, row{runs: []run{{t.Say("To do"), theme.Strong}}})
 		rows = append(rows, slices.Concat(p.goals(w-1)...)...)
 	}
-	p.rows, p.room = len(rows), h
+	p.rows = len(rows)
+	p.room = h
 	from, to := p.markSteps(rows[:task], t)
 	switch hintShown := len(parts) > 1 && p.top+h > parts[1]; {
 	case p.seek > 0:
@@ -231,7 +239,8 @@ func (p *Pane) drawText(g *cell.Grid, t *theme.Theme, withGoals bool) {
 	case p.reveal && to > 0 && !hintShown && p.seen.NoEngine == "": // a hint that the user reads stays
 		p.top = min(max(p.top, to-h), from)
 	}
-	p.seek, p.reveal = 0, false
+	p.seek = 0
+	p.reveal = false
 	p.top = max(0, min(p.top, p.rows-p.room))
 	for i, r := range rows[p.top:min(p.top+h, len(rows))] {
 		r.draw(g, i, t)

@@ -29,11 +29,14 @@ func (p *Pane) observe(o Observed) []pane.Intent {
 	if !p.real() && o.Weak == p.now.Weak {
 		return nil
 	}
-	if p.now.Weak = o.Weak; !p.real() {
+	p.now.Weak = o.Weak
+	if !p.real() {
 		return p.look()
 	}
 	p.reveal = p.reveal || (o.View == nil) != (p.seen.View == nil) // the page takes rows of the text
-	if p.seen, p.now.Run = o, nil; o.Real != nil && !o.View.Silent {
+	p.seen = o
+	p.now.Run = nil
+	if o.Real != nil && !o.View.Silent {
 		p.follow(o.View)
 		p.now.Run.Real = o.Real
 	}

@@ -13,7 +13,8 @@ func (p *Pane) StepsDone() int { return p.steps }
 // Progress returns how far the user is in the open exercise.
 func (p *Pane) Progress() course.Progress {
 	now := p.o.Exercise.ProgressAfter(p.steps)
-	now.Hints, now.Solved = p.hints, p.solved
+	now.Hints = p.hints
+	now.Solved = p.solved
 	return now
 }
 
@@ -27,7 +28,9 @@ func (p *Pane) advance() {
 // markSteps replaces the bullets of the task: those of the items to do now, and of the finished ones. It returns the
 // rows of the former, or the rows after the list if all items are done.
 func (p *Pane) markSteps(task []row, t *theme.Theme) (from, to int) {
-	steps, done, last := p.o.Exercise.Steps, 0, len(task)
+	steps := p.o.Exercise.Steps
+	done := 0
+	last := len(task)
 	if len(steps) == 0 {
 		return 0, 0
 	}
@@ -39,13 +42,15 @@ func (p *Pane) markSteps(task []row, t *theme.Theme) (from, to int) {
 	} else if p.steps < len(steps) {
 		last = steps[p.steps].Item
 	}
-	from, to = -1, len(task)
+	from = -1
+	to = len(task)
 	item := 0
 	for y, r := range task {
 		if !r.item {
 			continue
 		}
-		switch item++; {
+		item++
+		switch {
 		case item <= done: // the plain mode has no glyphs
 			r.runs[0] = run{cmp.Or(t.Glyphs().Started, "●") + " ", theme.Good}
 		case item <= last:

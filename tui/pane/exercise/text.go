@@ -53,9 +53,11 @@ func (p *Pane) text(width int, t *theme.Theme) (rows []row, parts []int) {
 // goals returns the rows of each check, with its result.
 func (p *Pane) goals(width int) (all [][]row) {
 	for i, c := range p.o.Exercise.Checks {
-		mark, text := run{"○ ", theme.Warning}, run{c.In(p.o.Language), theme.Text}
+		mark := run{"○ ", theme.Warning}
+		text := run{c.In(p.o.Language), theme.Text}
 		if p.holds[i] {
-			mark, text.role = run{"● ", theme.Good}, theme.Muted
+			mark = run{"● ", theme.Good}
+			text.role = theme.Muted
 		}
 		lines := wrap([]run{text}, 2, width-3)
 		lines[0] = row{runs: append([]run{mark}, lines[0].runs...)}
@@ -66,7 +68,8 @@ func (p *Pane) goals(width int) (all [][]row) {
 
 // todo returns the checks that fit into most rows, and whether those are all. Open ones go first, and none is cut.
 func (p *Pane) todo(width, most int) (rows []row, whole bool) {
-	goals, whole := p.goals(width), true
+	goals := p.goals(width)
+	whole = true
 	for _, met := range []bool{false, true} {
 		for i, lines := range goals {
 			switch {
@@ -74,7 +77,8 @@ func (p *Pane) todo(width, most int) (rows []row, whole bool) {
 			case whole && len(lines) <= most:
 				most -= len(lines)
 			default:
-				goals[i], whole = nil, false
+				goals[i] = nil
+				whole = false
 			}
 		}
 	}
@@ -87,15 +91,18 @@ func layout(markdown string, width int) (rows []row) {
 	var paragraph []string
 	flush := func() {
 		if len(paragraph) > 0 {
-			text, indent := strings.Join(paragraph, " "), 0
+			text := strings.Join(paragraph, " ")
+			indent := 0
 			if item, ok := strings.CutPrefix(text, "* "); ok {
-				text, indent = item, 2
+				text = item
+				indent = 2
 			}
 			lines := wrap(spans(text), indent, width-indent)
 			if indent > 0 {
 				lines[0] = row{runs: append([]run{{"• ", theme.Muted}}, lines[0].runs...), item: true}
 			}
-			rows, paragraph = append(rows, lines...), nil
+			rows = append(rows, lines...)
+			paragraph = nil
 		}
 	}
 	for _, line := range strings.Split(markdown, "\n") {
@@ -148,9 +155,11 @@ func wrap(runs []run, indent, width int) (rows []row) {
 		for i := range len(line) {
 			last := len(next.runs) - 1
 			if line[i] != ' ' && (last < 0 || next.runs[last].role != roles[0]) {
-				next.runs, last = append(next.runs, run{role: roles[0]}), last+1
+				next.runs = append(next.runs, run{role: roles[0]})
+				last++
 			}
-			if next.runs[last].text += line[i : i+1]; line[i] != ' ' {
+			next.runs[last].text += line[i : i+1]
+			if line[i] != ' ' {
 				roles = roles[1:]
 			}
 		}

@@ -109,7 +109,8 @@ func (p *Pane) component(typed string) (name string, known bool) {
 	}
 	for _, c := range p.snap.Result.App.Graph.Components() {
 		if c.Name == typed || !known && strings.EqualFold(c.Name, typed) {
-			name, known = c.Name, true
+			name = c.Name
+			known = true
 		}
 	}
 	return name, known

@@ -57,7 +57,8 @@ func (p *Pane) Update(msg tea.Msg) []pane.Intent {
 		}
 		old := p.snap
 		p.foldPackages(msg.Now)
-		p.snap, p.counts = msg.Now, counts(msg.Now.Problems)
+		p.snap = msg.Now
+		p.counts = counts(msg.Now.Problems)
 		if old == nil || !slices.Equal(old.All, p.snap.All) || !slices.Equal(old.Settings, p.snap.Settings) {
 			p.refresh()
 		}
@@ -89,7 +90,8 @@ func (p *Pane) Update(msg tea.Msg) []pane.Intent {
 func counts(found []diag.Problem) map[string]count {
 	all := map[string]count{}
 	for i := 0; i < len(found); {
-		file, n := found[i].Place.File, count{}
+		file := found[i].Place.File
+		n := count{}
 		for ; i < len(found) && found[i].Place.File == file; i++ {
 			n[found[i].Level()]++
 		}
@@ -278,9 +280,11 @@ func (p *Pane) drawRow(g *cell.Grid, y int, r row, t *theme.Theme) {
 	w, _ := g.Size()
 	marks, role := p.marks(r, t)
 	room := w - 1 - cell.Width(marks) - 1
-	style, sign := t.Style(theme.Text), " "
+	style := t.Style(theme.Text)
+	sign := " "
 	if r.dir {
-		style, sign = t.Style(theme.Strong), t.Glyphs().Open
+		style = t.Style(theme.Strong)
+		sign = t.Glyphs().Open
 		if p.folded[r.path] {
 			sign = t.Glyphs().Closed
 		}
@@ -296,7 +300,8 @@ func (p *Pane) marks(r row, t *theme.Theme) (string, theme.Role) {
 	if r.dir && !p.folded[r.path] {
 		return "", theme.Muted
 	}
-	text, role := "", theme.Muted
+	text := ""
+	role := theme.Muted
 	for level, n := range p.counts[r.path] {
 		if n > 0 {
 			role, text = problemMark(t, diag.Level(level), n)

@@ -176,7 +176,8 @@ func (p *Pane) imports(s manager.Status) {
 		})
 	}
 	for _, n := range present.MissingImports(needs, s) {
-		text, role := present.MissingImport(n), theme.StateUnresolved
+		text := present.MissingImport(n)
+		role := theme.StateUnresolved
 		if n.Optional {
 			role = theme.Muted
 		}
@@ -200,9 +201,11 @@ func (p *Pane) exports(title i18n.Text, list []model.Variable) {
 	}
 	p.head(title)
 	for _, v := range list {
-		text, role := i18n.Raw(v.Value.Text), theme.SynValue
+		text := i18n.Raw(v.Value.Text)
+		role := theme.SynValue
 		if text == "" {
-			text, role = "not known yet", theme.Muted
+			text = "not known yet"
+			role = theme.Muted
 		}
 		p.facts = append(p.facts, fact{label: i18n.Raw(v.Name), value: text, role: role, copy: v.Value.Text})
 	}

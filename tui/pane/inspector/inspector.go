@@ -66,7 +66,8 @@ func (p *Pane) Title() i18n.Text { return "Inspector" }
 func (p *Pane) Update(msg tea.Msg) []pane.Intent {
 	switch msg := msg.(type) {
 	case pane.Snapshot:
-		p.app, p.snap = msg.Now.Result.App, msg.Now
+		p.app = msg.Now.Result.App
+		p.snap = msg.Now
 		p.rebuild()
 	case pane.Running:
 		if p.view != msg.View {
@@ -75,7 +76,8 @@ func (p *Pane) Update(msg tea.Msg) []pane.Intent {
 		}
 	case pane.Selected:
 		if msg.Instance != "" && msg.Instance != p.path {
-			p.path, p.list = msg.Instance, widget.List{}
+			p.path = msg.Instance
+			p.list = widget.List{}
 			p.rebuild()
 		}
 	case tea.KeyPressMsg:
@@ -159,7 +161,9 @@ func (p *Pane) Draw(g *cell.Grid, f pane.Frame) {
 // lay distributes the facts over rows.
 func (p *Pane) lay(width int) {
 	const widest = 18 // longer names are shortened
-	p.width, p.column, p.rows = width, 0, p.rows[:0]
+	p.width = width
+	p.column = 0
+	p.rows = p.rows[:0]
 	facts := make([]row, len(p.facts))
 	for i, f := range p.facts {
 		facts[i] = p.said(f)
@@ -176,7 +180,8 @@ func (p *Pane) lay(width int) {
 		}
 		for i, part := range cell.Wrap(f.text, max(width-1-p.column, 12)) {
 			r := f
-			if r.text = part; i > 0 {
+			r.text = part
+			if i > 0 {
 				r.name = ""
 			}
 			p.rows = append(p.rows, r)

@@ -56,7 +56,8 @@ func run(snap *workspace.Snapshot) *live.View {
 				{Name: "GuestBook.port", Value: model.Text("8080")},
 			}}}
 		case "/back/mysql":
-			s.State, s.Failure = lifecycle.DeployedStopped, &lifecycle.Failure{
+			s.State = lifecycle.DeployedStopped
+			s.Failure = &lifecycle.Failure{
 				Operation: "start",
 				Message:   "exit 1: the port is taken by another program of this machine",
 			}
@@ -124,7 +125,8 @@ func TestLinesLeadOn(t *testing.T) {
 }
 
 func BenchmarkDraw(b *testing.B) {
-	p, g := with(b, "/front/haproxy", true), cell.New(60, 20)
+	p := with(b, "/front/haproxy", true)
+	g := cell.New(60, 20)
 	for b.Loop() {
 		p.Draw(g, pane.Frame{Theme: theme.Plain()})
 	}

@@ -33,10 +33,12 @@ func (p *Pane) usage(s manager.Status) {
 
 func (p *Pane) figures(of map[string]bool) {
 	var sum api.Figures
-	restarts, supervised := 0, false
+	restarts := 0
+	supervised := false
 	for _, s := range p.view.Statuses {
 		if of[s.Path] {
-			sum, supervised = sum.Plus(p.view.Usage[s.Path]), supervised || s.Service
+			sum = sum.Plus(p.view.Usage[s.Path])
+			supervised = supervised || s.Service
 			restarts += s.Crashes
 		}
 	}

@@ -62,7 +62,11 @@ func (p *Pane) Actions() []pane.Action {
 
 func (p *Pane) groupingAction() pane.Action {
 	a := pane.Action{ID: "instances.grouping", Key: "i", Title: "List by machine, or by service"}
-	if a.Do = func() []pane.Intent { p.ShowMachines(!p.byMachine); return nil }; p.view == nil {
+	a.Do = func() []pane.Intent {
+		p.ShowMachines(!p.byMachine)
+		return nil
+	}
+	if p.view == nil {
 		a.Off = pane.NothingRuns
 	}
 	return a
@@ -117,7 +121,8 @@ func (p *Pane) ask(r row) []pane.Intent {
 
 // Free returns a name similar to that of an instance, with a number that no sibling uses.
 func (p *Pane) Free(path string) string {
-	parent, name := path[:strings.LastIndexByte(path, '/')+1], last(path)
+	parent := path[:strings.LastIndexByte(path, '/')+1]
+	name := last(path)
 	taken := map[string]bool{}
 	for _, r := range p.all {
 		taken[r.path] = true

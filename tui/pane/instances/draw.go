@@ -22,7 +22,8 @@ func (p *Pane) Draw(g *cell.Grid, f pane.Frame) {
 		return
 	}
 	g = p.drawFailure(p.drawRollout(g, f.Theme), f.Theme)
-	if p.header = 0; p.byService() {
+	p.header = 0
+	if p.byService() {
 		p.drawTable(g, f)
 		return
 	}
@@ -140,7 +141,8 @@ func (p *Pane) drawRow(g *cell.Grid, y int, r row, column int, t *theme.Theme) {
 	} else {
 		x = g.Put(at, y, cell.Cut(r.component, w-at, t.Glyphs().Ellipsis), t.Style(theme.SynType))
 	}
-	if x = max(x+2, column+wordRoom); w-x >= reasonRoom && p.view != nil && !r.missing {
+	x = max(x+2, column+wordRoom)
+	if w-x >= reasonRoom && p.view != nil && !r.missing {
 		g.Put(x, y, cell.Cut(pane.Reason(t, p.present, r.status), w-x, t.Glyphs().Ellipsis), t.Style(theme.Muted))
 	}
 }

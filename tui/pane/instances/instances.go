@@ -69,7 +69,9 @@ func (p *Pane) Update(msg tea.Msg) []pane.Intent {
 	switch msg := msg.(type) {
 	case pane.Snapshot:
 		old := p.app
-		if p.app, p.snap = msg.Now.Result.App, msg.Now; !p.app.Alike(old) {
+		p.app = msg.Now.Result.App
+		p.snap = msg.Now
+		if !p.app.Alike(old) {
 			return p.rebuild()
 		}
 	case pane.Running:
@@ -102,7 +104,8 @@ func (p *Pane) key(key string) []pane.Intent {
 // shareSelection makes the selected instance the common selection.
 func (p *Pane) shareSelection() []pane.Intent {
 	if r, ok := p.Chosen(); ok {
-		p.sel, p.follows = r, true
+		p.sel = r
+		p.follows = true
 		return []pane.Intent{pane.Select{Instance: r}}
 	}
 	return nil
@@ -168,7 +171,8 @@ func (p *Pane) followService(before row) []pane.Intent {
 // refresh computes the visible rows and keeps the selection.
 func (p *Pane) refresh() {
 	chosen, _ := p.target()
-	if p.rows = p.rows[:0]; p.byService() {
+	p.rows = p.rows[:0]
+	if p.byService() {
 		p.listServices()
 	} else {
 		p.listMachines()
@@ -208,14 +212,16 @@ func (p *Pane) reveal(path string) {
 	if r, _ := p.target(); path == p.sel && (r.path == path || r.head && r.group.has(path)) {
 		return
 	}
-	p.sel, p.follows = path, false
+	p.sel = path
+	p.follows = false
 	hidden := false
 	if g := p.groupOf(path); g != nil && !p.unfolded[g.Name] {
 		if len(g.members) == 2 && g.members[1].path == path { // the service is this instance
 			p.ChooseService(path)
 			return
 		}
-		p.unfolded[g.Name], hidden = true, true
+		p.unfolded[g.Name] = true
+		hidden = true
 	}
 	for at := strings.LastIndexByte(path, '/'); at > 0; at = strings.LastIndexByte(path[:at], '/') {
 		hidden = hidden || p.folded[path[:at]]

@@ -234,12 +234,14 @@ func TestChoiceStays(t *testing.T) {
 
 func TestActionsAreWhole(t *testing.T) {
 	for _, p := range []*Pane{New(), with(t, nil), with(t, run())} {
-		ids, taken := map[string]bool{}, map[string]bool{}
+		ids := map[string]bool{}
+		taken := map[string]bool{}
 		for _, a := range p.Actions() {
 			if a.ID == "" || a.Title == "" || a.Key == "" || a.Do == nil || ids[a.ID] || taken[a.Key] {
 				t.Errorf("%q %q %q", a.ID, a.Key, a.Title)
 			}
-			ids[a.ID], taken[a.Key] = true, true
+			ids[a.ID] = true
+			taken[a.Key] = true
 		}
 	}
 }

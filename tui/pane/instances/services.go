@@ -32,12 +32,16 @@ func (p *Pane) ShowMachines(on bool) {
 
 // regroup assigns the instances to services, and returns the others. What is not applied yet is folded as in the files.
 func (p *Pane) regroup() (others []*row) {
-	running, byName, machines := p.running.OfRun(p.view), map[string]*group{}, map[string]*row{}
-	grouped, lastMachine := map[*row]bool{}, map[*group]*row{}
+	running := p.running.OfRun(p.view)
+	byName := map[string]*group{}
+	machines := map[string]*row{}
+	grouped := map[*row]bool{}
+	lastMachine := map[*group]*row{}
 	p.groups = nil
 	for k := range p.all {
 		r := &p.all[k]
-		if machines[r.path] = machines[model.Parent(r.path)]; r.machine {
+		machines[r.path] = machines[model.Parent(r.path)]
+		if r.machine {
 			machines[r.path] = r
 			continue
 		}
@@ -51,12 +55,16 @@ func (p *Pane) regroup() (others []*row) {
 		g := byName[s.Name]
 		if g == nil {
 			g = &group{Service: s}
-			byName[s.Name], p.groups = g, append(p.groups, g)
+			byName[s.Name] = g
+			p.groups = append(p.groups, g)
 		}
 		if m := machines[r.path]; m != nil && lastMachine[g] != m {
-			g.members, grouped[m], lastMachine[g] = append(g.members, m), true, m
+			g.members = append(g.members, m)
+			grouped[m] = true
+			lastMachine[g] = m
 		}
-		g.members, grouped[r] = append(g.members, r), true
+		g.members = append(g.members, r)
+		grouped[r] = true
 	}
 	for k := range p.all {
 		if !grouped[&p.all[k]] {
@@ -71,19 +79,29 @@ func (p *Pane) listServices() {
 	others := p.regroup()
 	for _, g := range p.groups {
 		head := *slices.MaxFunc(g.members, func(a, b *row) int { return urgency(a) - urgency(b) })
-		head.name, head.group, head.head, head.depth, head.children, head.machine = g.Name, g, true, 0, true, false
-		if p.rows = append(p.rows, head); !p.unfolded[g.Name] {
+		head.name = g.Name
+		head.group = g
+		head.head = true
+		head.depth = 0
+		head.children = true
+		head.machine = false
+		p.rows = append(p.rows, head)
+		if !p.unfolded[g.Name] {
 			continue
 		}
 		for _, m := range g.members {
 			r := *m
-			r.group, r.depth, r.children = g, r.depth+1, false
+			r.group = g
+			r.depth++
+			r.children = false
 			p.rows = append(p.rows, r)
 		}
 	}
 	for _, m := range others {
 		r := *m
-		r.name, r.depth, r.children = strings.TrimPrefix(r.path, "/"), 0, false
+		r.name = strings.TrimPrefix(r.path, "/")
+		r.depth = 0
+		r.children = false
 		p.rows = append(p.rows, r)
 	}
 }
@@ -114,13 +132,18 @@ func (r *row) software() []*row {
 
 // copies returns how many copies of a service work with all on them, and how many there are.
 func (g *group) copies() (working, all int) {
-	top, works := "", false
+	top := ""
+	works := false
 	for _, m := range g.members {
 		if !m.machine && (top == "" || !strings.HasPrefix(m.path, top+"/")) {
-			top, works, working, all = m.path, true, working+1, all+1
+			top = m.path
+			works = true
+			working++
+			all++
 		}
 		if !m.machine && works && !pane.Works(m.status) {
-			works, working = false, working-1
+			works = false
+			working--
 		}
 	}
 	return working, all
@@ -141,7 +164,8 @@ func (p *Pane) groupOf(path string) *group {
 // ChooseService selects the row of the service of an instance that is about to be selected, unless it is unfolded.
 func (p *Pane) ChooseService(path string) {
 	if g := p.groupOf(path); g != nil && !p.unfolded[g.Name] {
-		p.sel, p.follows = path, p.follows && p.sel == path
+		p.follows = p.follows && p.sel == path
+		p.sel = path
 		p.chooseRow(row{group: g, head: true})
 	}
 }

@@ -17,13 +17,16 @@ func measured() *live.View {
 	v := run()
 	for k := range v.Statuses {
 		s := &v.Statuses[k]
-		s.State, s.Failure, s.Service = lifecycle.DeployedStarted, nil, strings.Count(s.Path, "/") == 2
+		s.State = lifecycle.DeployedStarted
+		s.Failure = nil
+		s.Service = strings.Count(s.Path, "/") == 2
 	}
 	web := api.Figures{
 		Load:    &api.Load{MilliCPU: 120, Memory: 600 << 20},
 		Traffic: &api.Traffic{Requests: 900, Errors: 2},
 	}
-	v.Real, v.Log = true, &live.Log{}
+	v.Real = true
+	v.Log = &live.Log{}
 	v.Usage = api.Usage{"/app1/tomcat": web, "/app2/tomcat": web, "/back/mysql": {Load: &api.Load{Memory: 9 << 20}}}
 	v.Log.Add(live.Line{Path: "/app2/tomcat", Text: "SEVERE: no"})
 	return v
@@ -82,7 +85,8 @@ func TestRestartsLeaveRoomForRequests(t *testing.T) {
 
 func TestNoKeyIsAdvisedDuringTheFirstBuild(t *testing.T) {
 	v := measured()
-	v.Statuses, v.Building = nil, true
+	v.Statuses = nil
+	v.Building = true
 	if text := screen(table(t, v), 60, 5); strings.Contains(text, "F5") || !strings.Contains(text, "for the build") {
 		t.Error(text)
 	}

@@ -65,7 +65,8 @@ func (p *Pane) drawTable(g *cell.Grid, f pane.Frame) {
 	}
 	body := g.Sub(cell.Rect{Y: p.header, W: w, H: h - p.header})
 	from, to := p.list.Fit(h - p.header)
-	rows, stateAt := make([]tableRow, to-from), 0
+	rows := make([]tableRow, to-from)
+	stateAt := 0
 	for k := range rows {
 		rows[k] = p.tableRow(&p.rows[from+k], f.Theme)
 		stateAt = max(stateAt, min(widthOf(rows[k].name)+1, w*2/3))
@@ -84,7 +85,8 @@ func (p *Pane) drawTable(g *cell.Grid, f pane.Frame) {
 		header.draw(g, 0, stateAt, widths, f.Theme)
 	}
 	for y, r := range rows {
-		if r.draw(body, y, stateAt, widths, f.Theme); from+y == p.list.At {
+		r.draw(body, y, stateAt, widths, f.Theme)
+		if from+y == p.list.At {
 			widget.Row(body, y, f.Theme, f.Focused)
 		}
 	}
@@ -99,14 +101,16 @@ func fitColumns(rows []tableRow, room int, t *theme.Theme) (widths [figureColumn
 		least := max(cell.Width(t.Say(heading)), figureRoom)
 		for _, r := range rows {
 			if f := r.figures[c]; f.text != "" {
-				needed[c], warns[c] = max(needed[c], 1+least, 1+cell.Width(f.text)), warns[c] || f.role == theme.Warning
+				needed[c] = max(needed[c], 1+least, 1+cell.Width(f.text))
+				warns[c] = warns[c] || f.role == theme.Warning
 			}
 		}
 	}
 	for _, first := range []bool{true, false} {
 		for _, c := range []int{requestColumn, cpuColumn, memoryColumn, errorColumn, restartColumn, buildColumn} {
 			if warns[c] == first && needed[c] <= room {
-				widths[c], room = needed[c], room-needed[c]
+				room -= needed[c]
+				widths[c] = needed[c]
 			}
 		}
 	}
@@ -137,7 +141,8 @@ func (r tableRow) draw(g *cell.Grid, y, stateAt int, widths [figureColumns]int, 
 
 func (p *Pane) tableRow(r *row, t *theme.Theme) (out tableRow) {
 	look := pane.LookAt(t, r.status)
-	out.name, out.urgent = p.nameOf(r, look, t), look.Role != theme.StateStarted || r.status.Job
+	out.name = p.nameOf(r, look, t)
+	out.urgent = look.Role != theme.StateStarted || r.status.Job
 	out.state = []span{{look.Word, look.Role}}
 	if r.missing {
 		out.state[0].text = t.Say(p.missingWord())
@@ -154,7 +159,8 @@ func (p *Pane) tableRow(r *row, t *theme.Theme) (out tableRow) {
 	case p.view.Builds[software[0].component] == live.NoBuild:
 		out.figures[buildColumn] = span{t.Say(build), role}
 	case r.missing || look.Role == theme.StateStarted:
-		out.state, out.urgent = []span{{t.Say(build), role}}, true
+		out.state = []span{{t.Say(build), role}}
+		out.urgent = true
 	default:
 		out.state = append([]span{{t.Say(build) + "  ", role}}, out.state...)
 	}
@@ -163,22 +169,27 @@ func (p *Pane) tableRow(r *row, t *theme.Theme) (out tableRow) {
 
 // nameOf returns the signs and the name of a row, its copies or its part in a rollout, and its unread errors.
 func (p *Pane) nameOf(r *row, look pane.Look, t *theme.Theme) []span {
-	fold, role := strings.Repeat(" ", r.depth+1), theme.Text
+	fold := strings.Repeat(" ", r.depth+1)
+	role := theme.Text
 	tag, tagRole := pane.RolloutTag(t, r.status)
 	if r.machine {
 		role = theme.Muted
 	}
 	if r.head {
-		if fold, role = t.Glyphs().Closed, theme.Strong; p.unfolded[r.group.Name] {
+		fold = t.Glyphs().Closed
+		role = theme.Strong
+		if p.unfolded[r.group.Name] {
 			fold = t.Glyphs().Open
 		}
 		if working, all := r.group.copies(); all > 1 {
-			tag, tagRole = fmt.Sprintf("%d/%d", working, all), theme.Muted
+			tag = fmt.Sprintf("%d/%d", working, all)
+			tagRole = theme.Muted
 		}
 	}
 	const longestName = 20
 	name := cell.Cut(r.name, longestName, t.Glyphs().Ellipsis)
-	spans, unread := []span{{fold, theme.Muted}, {look.Glyph + " ", look.Role}, {name, role}}, 0
+	spans := []span{{fold, theme.Muted}, {look.Glyph + " ", look.Role}, {name, role}}
+	unread := 0
 	if tag != "" {
 		spans = append(spans, span{" " + tag, tagRole})
 	}
@@ -194,10 +205,15 @@ func (p *Pane) nameOf(r *row, look pane.Look, t *theme.Theme) []span {
 // figuresOf adds up the figures of some instances. The load is unknown if that of a running process is.
 func (p *Pane) figuresOf(instances []*row) (cells [figureColumns]span) {
 	var sum api.Figures
-	restarts, supervised, partial := 0, false, false
+	restarts := 0
+	supervised := false
+	partial := false
 	for _, m := range instances {
-		f, s := p.view.Usage[m.path], &m.status
-		sum, restarts, supervised = sum.Plus(f), restarts+s.Crashes, supervised || s.Service
+		f := p.view.Usage[m.path]
+		s := &m.status
+		sum = sum.Plus(f)
+		restarts += s.Crashes
+		supervised = supervised || s.Service
 		partial = partial || f.Load == nil && s.Service && !s.Job && (pane.Works(*s) || s.Unreachable != nil)
 	}
 	if partial {
@@ -210,12 +226,14 @@ func (p *Pane) figuresOf(instances []*row) (cells [figureColumns]span) {
 		return span{text, theme.Warning}
 	}
 	texts := present.Figures(sum)
-	cells[cpuColumn], cells[memoryColumn] = span{texts.CPU, theme.Text}, span{texts.Memory, theme.Text}
+	cells[cpuColumn] = span{texts.CPU, theme.Text}
+	cells[memoryColumn] = span{texts.Memory, theme.Text}
 	if supervised {
 		cells[restartColumn] = count(strconv.Itoa(restarts))
 	}
 	if sum.Traffic != nil {
-		cells[requestColumn], cells[errorColumn] = span{texts.Requests, theme.Text}, count(texts.Errors)
+		cells[requestColumn] = span{texts.Requests, theme.Text}
+		cells[errorColumn] = count(texts.Errors)
 	}
 	return cells
 }

@@ -22,7 +22,10 @@ func (p *Pane) Actions() []pane.Action {
 				ID:    "logs.keep-filter",
 				Key:   "enter",
 				Title: "Keep the filter",
-				Do:    func() []pane.Intent { p.typing = false; return nil },
+				Do: func() []pane.Intent {
+					p.typing = false
+					return nil
+				},
 			},
 			{ID: "logs.drop-filter", Key: "esc", Title: "Clear the filter", Do: p.drop},
 		}
@@ -51,7 +54,9 @@ func (p *Pane) Actions() []pane.Action {
 	}}
 	enter := pane.Action{ID: "logs.read", Key: "enter", Title: "Open the line", Off: line, Do: full.Do}
 	if cause := p.cause(l); cause != nil {
-		enter.Title, enter.Main, enter.Do = pane.CauseTitle, true, func() []pane.Intent { return []pane.Intent{cause} }
+		enter.Title = pane.CauseTitle
+		enter.Main = true
+		enter.Do = func() []pane.Intent { return []pane.Intent{cause} }
 		if at, own := cause.(pane.OpenSource); own {
 			enter.Title = i18n.Textf("Open %s:%d", path.Base(at.File), at.Line)
 		}
@@ -64,7 +69,8 @@ func (p *Pane) Actions() []pane.Action {
 			Title: "Filter by regular expression, ! to exclude",
 			Off:   none,
 			Do: func() []pane.Intent {
-				p.typing, p.anchor = true, p.line()
+				p.typing = true
+				p.anchor = p.line()
 				p.input.Set(p.filter.Text)
 				return nil
 			},
@@ -74,14 +80,22 @@ func (p *Pane) Actions() []pane.Action {
 			Key:   "o",
 			Title: only,
 			Off:   one,
-			Do:    func() []pane.Intent { p.only = !p.only; p.again(); return nil },
+			Do: func() []pane.Intent {
+				p.only = !p.only
+				p.again()
+				return nil
+			},
 		},
 		{
 			ID:    "logs.follow",
 			Key:   "f",
 			Title: "Follow new lines",
 			Off:   none,
-			Do:    func() []pane.Intent { p.follow = true; p.take(p.view); return nil },
+			Do: func() []pane.Intent {
+				p.follow = true
+				p.take(p.view)
+				return nil
+			},
 		},
 		{
 			ID:    "logs.select",
@@ -109,14 +123,20 @@ func (p *Pane) Actions() []pane.Action {
 
 // readingActions returns those for long lines and for errors. off is why no line is selected.
 func (p *Pane) readingActions(off i18n.Text) []pane.Action {
-	do := func(f func()) func() []pane.Intent { return func() []pane.Intent { f(); return nil } }
+	do := func(f func()) func() []pane.Intent {
+		return func() []pane.Intent {
+			f()
+			return nil
+		}
+	}
 	jump := func(step int) func() []pane.Intent { return func() []pane.Intent { return p.nextError(step) } }
 	edit := pane.EditAction("logs", off)
 	if p.Source().File != "" {
 		edit.Brief = "[[key]]editor"
 	}
 	browse := pane.Action{ID: "logs.browse", Key: "b", Title: "Open in the browser", Brief: "[[key]]browser"}
-	if browse.Do = func() []pane.Intent { return []pane.Intent{pane.Browse{}} }; p.view.Address() == "" {
+	browse.Do = func() []pane.Intent { return []pane.Intent{pane.Browse{}} }
+	if p.view.Address() == "" {
 		browse.Off = pane.NoAddress
 	}
 	return []pane.Action{
@@ -179,7 +199,9 @@ func (p *Pane) cause(l live.Line) pane.Intent {
 }
 
 func (p *Pane) drop() []pane.Intent {
-	p.typing, p.only, p.filter = false, false, present.LogFilter{}
+	p.typing = false
+	p.only = false
+	p.filter = present.LogFilter{}
 	p.again()
 	return []pane.Intent{pane.Taken{}}
 }

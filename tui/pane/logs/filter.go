@@ -44,13 +44,17 @@ func (p *Pane) MarkRead() (first int, found bool) {
 	if p.log == nil {
 		return 0, false
 	}
-	first = p.log.MarkRead(func(n int) bool { _, listed := slices.BinarySearch(p.rows, n); return listed })
+	first = p.log.MarkRead(func(n int) bool {
+		_, listed := slices.BinarySearch(p.rows, n)
+		return listed
+	})
 	return first, first < p.log.End()
 }
 
 // seek shows the unread error that was asked for, once it is listed.
 func (p *Pane) seek() {
-	if p.seeking = p.seeking && p.follow; !p.seeking {
+	p.seeking = p.seeking && p.follow
+	if !p.seeking {
 		return
 	}
 	if n, found := p.MarkRead(); found {
@@ -64,9 +68,11 @@ func (p *Pane) followError(from int) {
 	if p.follow || p.read == from || p.placed < 0 || p.line() != p.placed {
 		return
 	}
-	first, last := p.placed, p.placed
+	first := p.placed
+	last := p.placed
 	for n := range p.log.ErrorAt(p.placed) {
-		first, last = min(first, n), n
+		first = min(first, n)
+		last = n
 	}
 	if last >= from {
 		p.showError(first)
@@ -79,7 +85,9 @@ func (p *Pane) showError(n int) {
 	row, _ := slices.BinarySearch(p.rows, frame)
 	p.list.Select(row)
 	p.list.Top, _ = slices.BinarySearch(p.rows, n)
-	p.follow, p.below, p.placed = false, 0, p.line()
+	p.follow = false
+	p.below = 0
+	p.placed = p.line()
 	if f, named := traceback.Find(p.log.At(frame).Text); named && f.InnermostLast() { // its message follows
 		for last := range p.log.ErrorAt(n) {
 			p.below, _ = slices.BinarySearch(p.rows, last)

@@ -103,8 +103,12 @@ func (p *Pane) Update(msg tea.Msg) []pane.Intent {
 			p.again()
 		}
 	case pane.ReadLog:
-		p.selected, p.whole, p.only, p.follow = msg.Path, msg.Service, true, true
-		p.filter, p.offset = present.LogFilter{}, 0
+		p.selected = msg.Path
+		p.whole = msg.Service
+		p.only = true
+		p.follow = true
+		p.filter = present.LogFilter{}
+		p.offset = 0
 		p.again()
 		p.seeking = p.log.UnreadOf(p.inScope()) > 0
 		p.seek()
@@ -154,8 +158,13 @@ func (p *Pane) take(v *live.View) {
 		log = v.Log
 	}
 	if log != p.log {
-		p.log, p.read, p.rows, p.longest, p.follow = log, 0, nil, 0, true
-		p.seeking, p.placed = false, -1
+		p.log = log
+		p.read = 0
+		p.rows = nil
+		p.longest = 0
+		p.follow = true
+		p.seeking = false
+		p.placed = -1
 		clear(p.labels)
 	}
 	if log == nil {
@@ -166,7 +175,8 @@ func (p *Pane) take(v *live.View) {
 	p.rows = p.rows[forgotten:]
 	p.list.Move(-forgotten)
 	p.list.Top = max(p.list.Top-forgotten, 0)
-	scope, labelled := p.inScope(), len(p.labels)
+	scope := p.inScope()
+	labelled := len(p.labels)
 	for p.read = max(p.read, log.First()); p.read < v.Printed; p.read++ {
 		if l := log.At(p.read); p.passes(l, scope) {
 			if _, known := p.labels[l.Path]; !known {
@@ -191,7 +201,8 @@ func (p *Pane) again() {
 	if !p.typing {
 		at = p.line()
 	}
-	p.rows, p.read = nil, 0
+	p.rows = nil
+	p.read = 0
 	clear(p.labels)
 	p.take(p.view)
 	if !p.follow {

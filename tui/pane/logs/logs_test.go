@@ -187,7 +187,8 @@ func full() *live.Log {
 }
 
 func BenchmarkDraw(b *testing.B) {
-	p, g := with(full()), cell.New(160, 20)
+	p := with(full())
+	g := cell.New(160, 20)
 	for b.Loop() {
 		p.Draw(g, pane.Frame{Theme: theme.Plain()})
 	}

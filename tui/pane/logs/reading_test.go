@@ -20,7 +20,9 @@ func raised(t *testing.T) *Pane {
 	if err != nil {
 		t.Fatal(err)
 	}
-	snap, l, p := ws.Snapshot(), &live.Log{}, New()
+	snap := ws.Snapshot()
+	l := &live.Log{}
+	p := New()
 	snap.Result.Images = map[string]*image.Spec{"Tomcat": {Values: map[string]string{image.KeyBuild: "."}}}
 	l.Add(live.Line{Path: "/back/mysql", Text: "ERROR: no table"})
 	for _, text := range []string{
@@ -32,7 +34,8 @@ func raised(t *testing.T) *Pane {
 		l.Add(live.Line{Path: "/app1/tomcat", Text: "GET / 200", Bad: true})
 	}
 	v := view(l)
-	v.View.App, v.View.Statuses = snap.Result.App, []manager.Status{{Path: "/app2/tomcat", Component: "Tomcat"}}
+	v.View.App = snap.Result.App
+	v.View.Statuses = []manager.Status{{Path: "/app2/tomcat", Component: "Tomcat"}}
 	p.Update(pane.Snapshot{Now: snap})
 	p.Update(pane.Project{Files: traceback.NewIndex([]string{"app.py"}), Model: workspace.ModelFolder})
 	p.Update(v)
@@ -69,7 +72,8 @@ func TestLogsOfAServiceBeginAtItsError(t *testing.T) {
 
 func TestMatchIsHighlightedAsPrintedOrAsShown(t *testing.T) {
 	for _, filter := range []string{"site-packages", "app.py:17"} {
-		g, look := cell.New(80, 4), theme.Dark()
+		g := cell.New(80, 4)
+		look := theme.Dark()
 		filtered(raised(t), filter).Draw(g, pane.Frame{Theme: look})
 		if _, style := g.At(strings.Index(g.Plain(), filter), 0); style != look.Style(theme.Match) {
 			t.Errorf("%s:\n%s", filter, g.Plain())
@@ -97,7 +101,8 @@ func TestErrorThatIsStillArriving(t *testing.T) {
 	for k, text := range []string{
 		"Traceback (most recent call last):", `  File "/srv/app.py", line 8, in a`, "KeyError: 2",
 	} {
-		if p.log.Add(live.Line{Path: "/app2/tomcat", Text: text}); k == 0 {
+		p.log.Add(live.Line{Path: "/app2/tomcat", Text: text})
+		if k == 0 {
 			p.Update(pane.ReadLog{Path: "/app2/tomcat"})
 		}
 		v := *p.view

@@ -72,7 +72,8 @@ func (p *Pane) columnsFor(w int) (c columns) {
 	if w >= roomForTime {
 		c.label = len("15:04:05 ")
 	}
-	c.text, c.full = c.label, w >= roomForPaths
+	c.text = c.label
+	c.full = w >= roomForPaths
 	if c.full {
 		c.text += min(p.longest, w/3) + 1
 	} else if len(p.labels) > 1 || !p.only {
@@ -94,7 +95,8 @@ func (p *Pane) relabel() {
 	for at := range p.labels {
 		root, _, _ := strings.Cut(strings.TrimPrefix(at, "/"), "/")
 		s := all.At(at)
-		if p.labels[at] = path.Base(at); uses[path.Base(at)] > 1 || s != nil && strings.HasPrefix(root, s.Name) {
+		p.labels[at] = path.Base(at)
+		if uses[path.Base(at)] > 1 || s != nil && strings.HasPrefix(root, s.Name) {
 			p.labels[at] = root
 		}
 	}
@@ -103,12 +105,18 @@ func (p *Pane) relabel() {
 func (p *Pane) wraps() bool { return !p.cut && p.offset == 0 }
 
 // ToggleWrap wraps long lines, or cuts them.
-func (p *Pane) ToggleWrap() { p.cut, p.offset = p.wraps(), 0 }
+func (p *Pane) ToggleWrap() {
+	p.cut = p.wraps()
+	p.offset = 0
+}
 
 // parts returns the bytes of a text for each row that it takes. A row ends after a blank in its second half.
 func (p *Pane) parts(text string, width int) (rows [][2]int) {
-	start, blank := 0, 0
-	x, startX, blankX := 0, 0, 0
+	start := 0
+	blank := 0
+	x := 0
+	startX := 0
+	blankX := 0
 	cell.Graphemes(text, func(at int, grapheme string, w int) bool {
 		switch {
 		case x < p.offset:
@@ -117,12 +125,17 @@ func (p *Pane) parts(text string, width int) (rows [][2]int) {
 			start = at
 		case p.wraps() && x+w-startX > width:
 			if blankX-startX <= width/2 {
-				blank, blankX = at, x
+				blank = at
+				blankX = x
 			}
-			rows, start, startX = append(rows, [2]int{start, blank}), blank, blankX
+			rows = append(rows, [2]int{start, blank})
+			start = blank
+			startX = blankX
 		}
-		if x += w; grapheme == " " {
-			blank, blankX = at+1, x
+		x += w
+		if grapheme == " " {
+			blank = at + 1
+			blankX = x
 		}
 		return true
 	})
@@ -132,7 +145,8 @@ func (p *Pane) parts(text string, width int) (rows [][2]int) {
 // topFor returns the first row of a screen that ends with a row.
 func (p *Pane) topFor(last, h int, c columns) int {
 	for row := last; row >= 0; row-- {
-		if h -= len(p.parts(p.shownOf(p.log.At(p.rows[row]), c).text, c.width)); h < 0 {
+		h -= len(p.parts(p.shownOf(p.log.At(p.rows[row]), c).text, c.width))
+		if h < 0 {
 			return min(row+1, last)
 		}
 	}
@@ -141,16 +155,20 @@ func (p *Pane) topFor(last, h int, c columns) int {
 
 func (p *Pane) drawRows(g *cell.Grid, f pane.Frame) {
 	w, h := g.Size()
-	c, last := p.columnsFor(w), len(p.rows)-1
+	c := p.columnsFor(w)
+	last := len(p.rows) - 1
 	c.language = f.Theme.Language()
 	top := max(p.list.Top, p.topFor(min(max(p.list.At, p.below), last), h, c))
 	top = min(top, p.list.At, p.topFor(last, h, c))
-	p.below, p.drawn, p.hidden = 0, p.drawn[:0], false
+	p.below = 0
+	p.drawn = p.drawn[:0]
+	p.hidden = false
 	whole := 0
 	for row := top; row <= last && len(p.drawn) < h; row++ {
 		y := len(p.drawn)
 		for k := range p.drawLine(g, y, p.log.At(p.rows[row]), c, f.Theme) {
-			if p.drawn = append(p.drawn, row); row == p.list.At && (f.Focused || !p.follow) {
+			p.drawn = append(p.drawn, row)
+			if row == p.list.At && (f.Focused || !p.follow) {
 				widget.Row(g, y+k, f.Theme, f.Focused)
 			}
 		}
@@ -165,7 +183,8 @@ func (p *Pane) drawRows(g *cell.Grid, f pane.Frame) {
 
 // drawLine returns how many rows the line takes.
 func (p *Pane) drawLine(g *cell.Grid, y int, l live.Line, c columns, t *theme.Theme) int {
-	more, label := t.Glyphs().Ellipsis, p.labels[l.Path]
+	more := t.Glyphs().Ellipsis
+	label := p.labels[l.Path]
 	if c.label > 0 {
 		g.Put(0, y, l.Time.Format("15:04:05"), t.Style(theme.Muted))
 	}
@@ -176,14 +195,17 @@ func (p *Pane) drawLine(g *cell.Grid, y int, l live.Line, c columns, t *theme.Th
 		g.Put(c.label, y, cell.CutStart(label, c.text-c.label-1, more), t.Style(theme.SynName))
 	}
 	s := p.shownOf(l, c)
-	parts, matches := p.parts(s.text, c.width), p.filter.Matches(s.text)
+	parts := p.parts(s.text, c.width)
+	matches := p.filter.Matches(s.text)
 	_, h := g.Size()
 	for k, part := range parts[:min(len(parts), h-y)] {
 		text := s.text[part[0]:part[1]]
 		p.hidden = p.hidden || k > 0 || cell.Width(text) > c.width
 		g.Put(c.text, y+k, cell.Cut(text, c.width, more), t.Style(roleOf(l)))
 		mark := func(from, to int, role theme.Role) {
-			if from, to = max(from, part[0]), min(to, part[1]); from < to {
+			from = max(from, part[0])
+			to = min(to, part[1])
+			if from < to {
 				x := cell.Width(s.text[part[0]:from])
 				area := cell.Rect{X: c.text + x, Y: y + k, W: min(cell.Width(s.text[from:to]), c.width-x), H: 1}
 				g.Restyle(area, func(cell.Style) cell.Style { return t.Style(role) })

@@ -136,7 +136,8 @@ func (p *Pane) Actions() []pane.Action {
 	if !some {
 		none = "there is no problem"
 	}
-	place, fix := none, none
+	place := none
+	fix := none
 	if some && chosen.Place.IsZero() {
 		place = "this problem has no location in a file"
 	}
@@ -220,7 +221,8 @@ func (p *Pane) help(w int, t *theme.Theme) []line {
 	message := strings.Join(cell.Words(p.sentence(chosen)), " ")
 	lines := []line{{x, cell.Wrap(message, max(room, 10))[0], theme.Text}}
 	if x > w/4 {
-		x, room = 3, w-5
+		x = 3
+		room = w - 5
 	}
 	if rest := strings.TrimSpace(strings.TrimPrefix(message, lines[0].text)); rest != "" {
 		for _, part := range cell.Wrap(rest, max(room, 10)) {

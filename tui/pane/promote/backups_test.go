@@ -14,7 +14,9 @@ import (
 )
 
 func TestBackupsOfTheOpenEnvironment(t *testing.T) {
-	p, g, last := New(), cell.New(80, 20), time.Unix(1, 0)
+	p := New()
+	g := cell.New(80, 20)
+	last := time.Unix(1, 0)
 	b := &api.BackupStatus{Place: "/vault", Last: last, KeyPending: true, Alarms: []i18n.Text{i18n.Raw("too late")}}
 	p.Update(Opened{Destination: live.Destination{Environment: "prod"}})
 	p.Update(Backups{b, last.Add(30 * time.Hour)})
@@ -27,7 +29,8 @@ func TestBackupsOfTheOpenEnvironment(t *testing.T) {
 	if got, _ := pane.Press(p.Actions(), "K"); len(got) != 1 || got[0] != (ShowBackupKey{}) {
 		t.Errorf("K: %v", got)
 	}
-	if p.Update(Closed{}); p.backupKeyAction().Off == "" {
+	p.Update(Closed{})
+	if p.backupKeyAction().Off == "" {
 		t.Error("a closed environment offers its key")
 	}
 }

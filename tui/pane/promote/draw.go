@@ -229,9 +229,11 @@ func (p *Pane) drawSteps(g *cell.Grid, t *theme.Theme) {
 	}
 	g = p.drawOutlook(g, t)
 	w, h := g.Size()
-	steps, lines := p.steps(), p.wrapped(t, w-2)
+	steps := p.steps()
+	lines := p.wrapped(t, w-2)
 	table := p.timeline(t, w-2)
-	p.room, p.rows = max(h-2, 0), len(lines)+len(table)
+	p.room = max(h-2, 0)
+	p.rows = len(lines) + len(table)
 	x := g.Put(1, 0, t.Say(p.heading()), t.Style(theme.Strong)) + 2
 	if p.executing() && p.view != nil {
 		p.drawBar(g, t, x)
@@ -360,10 +362,12 @@ func wrapLine(line string, isStep bool, w int) (rows []string) {
 	}
 	margin := strings.TrimSuffix(line, why)
 	if !isStep {
-		rows, margin = cell.Wrap(what, w), indent
+		rows = cell.Wrap(what, w)
+		margin = indent
 	}
 	for _, part := range cell.Wrap(why, max(w-cell.Width(margin), 10)) {
-		rows, margin = append(rows, margin+part), strings.Repeat(" ", cell.Width(margin))
+		rows = append(rows, margin+part)
+		margin = strings.Repeat(" ", cell.Width(margin))
 	}
 	return rows
 }
@@ -481,7 +485,8 @@ func (p *Pane) drawStep(g *cell.Grid, t *theme.Theme, y int, row stepRow) {
 	}
 	what, why := columns(row.text)
 	if p.hasPhases() { // they have no column of reasons
-		what, why = row.text, ""
+		what = row.text
+		why = ""
 	}
 	x = g.Put(x, y, cell.Cut(what, w-x-1, t.Glyphs().Ellipsis), t.Style(theme.Text)) + 2
 	if w-x > 8 {

@@ -82,11 +82,14 @@ func (p *Pane) resolve(d live.Drift) []pane.Intent {
 		a := pane.Action{ID: "drift." + choice, Do: func() []pane.Intent { return do(choice) }}
 		switch choice {
 		case live.Repair:
-			a.Key, a.Title = "r", "Repair the machine"
+			a.Key = "r"
+			a.Title = "Repair the machine"
 		case live.Accept:
-			a.Key, a.Title = "a", "Accept it: do not show it any more"
+			a.Key = "a"
+			a.Title = "Accept it: do not show it any more"
 		case live.Replace:
-			a.Key, a.Title = "n", "Replace the machine by a new one"
+			a.Key = "n"
+			a.Title = "Replace the machine by a new one"
 			a.Do = func() []pane.Intent {
 				return []pane.Intent{pane.Confirm{
 					Title: i18n.Textf("Replace the machine %s?", d.Path),

@@ -46,7 +46,8 @@ func (p *Pane) atAdd() bool { return p.setup && p.list.Len > 0 && p.list.At == l
 func (p *Pane) added(name string) {
 	d := live.Destination{Lab: name, Environment: name, Title: i18n.Raw(name), Unplanned: true}
 	p.found = Looked{Preflight: p.found.Preflight}
-	p.found.Destinations, p.looked = append(slices.Clip(p.found.Destinations), d), true
+	p.found.Destinations = append(slices.Clip(p.found.Destinations), d)
+	p.looked = true
 	p.merge()
 	p.choose(placeOf(d))
 	p.chosen = true
@@ -67,7 +68,8 @@ func (p *Pane) environmentActions() []pane.Action {
 		deployed = "destroy its deployment first"
 	}
 	other = cmp.Or(off, other)
-	kept, deployed := cmp.Or(off, deployed), cmp.Or(other, deployed)
+	kept := cmp.Or(off, deployed)
+	deployed = cmp.Or(other, deployed)
 	if at.Lab == "" {
 		kept = other
 	}

@@ -113,7 +113,8 @@ func TestRecipesThatEndedAreNotAwaited(t *testing.T) {
 
 func TestClosedDestinationKeepsTheEndOfItsRollout(t *testing.T) {
 	r := manager.RolloutStatus{ID: 2, State: manager.RolloutRunning, Steps: 4}.Completed()
-	p, at := New(), live.Destination{Environment: "staging", Deployed: "all started", Rollout: r}
+	p := New()
+	at := live.Destination{Environment: "staging", Deployed: "all started", Rollout: r}
 	p.Update(Looked{Preflight: live.Preflight{Destinations: []live.Destination{at}}})
 	before := shown(p, theme.Plain())
 	p.Update(Opened{Destination: at})

@@ -122,12 +122,16 @@ func (p *Pane) Title() i18n.Text { return "Promote" }
 func (p *Pane) Update(msg tea.Msg) []pane.Intent {
 	switch msg := msg.(type) {
 	case Look:
-		p.looking, p.found.Err, p.history.shown = true, nil, false
+		p.looking = true
+		p.found.Err = nil
+		p.history.shown = false
 		if _, ongoing := p.result(); !ongoing {
 			p.doing = nil
 		}
 	case Looked:
-		p.found, p.looking, p.looked = msg, false, true
+		p.found = msg
+		p.looking = false
+		p.looked = true
 		p.keepRollout()
 		p.merge()
 		p.chooseDeployed()
@@ -138,12 +142,19 @@ func (p *Pane) Update(msg tea.Msg) []pane.Intent {
 	case Opened:
 		first := p.open == nil
 		p.open = &msg
-		if p.merge(); first {
+		p.merge()
+		if first {
 			p.choose(placeOf(msg.Destination))
 		}
 	case Closed:
-		p.open, p.doing, p.drifted, p.requested = nil, nil, Drifted{}, false
-		p.releases, p.backups, p.history, p.chosen = nil, Backups{}, history{}, true
+		p.open = nil
+		p.doing = nil
+		p.drifted = Drifted{}
+		p.requested = false
+		p.releases = nil
+		p.backups = Backups{}
+		p.history = history{}
+		p.chosen = true
 		p.merge()
 	case Destroyed:
 		p.destroyed(Place(msg))
@@ -158,16 +169,22 @@ func (p *Pane) Update(msg tea.Msg) []pane.Intent {
 	case Phased:
 		p.phased = bool(msg)
 	case Doing:
-		p.doing, p.top, p.applied, p.history.shown = msg, 0, nil, false
+		p.doing = msg
+		p.top = 0
+		p.applied = nil
+		p.history.shown = false
 		p.rollout = cmp.Or(p.view, &live.View{}).Rollout.ID
 	case Applied:
 		p.applied = &msg
 	case Requested:
 		p.requested = bool(msg)
 	case Busy:
-		p.busy, p.activity, p.requested = msg.Reason, msg.Progress, false
+		p.busy = msg.Reason
+		p.activity = msg.Progress
+		p.requested = false
 	case pane.Snapshot:
-		p.invalid, p.unsaved = check.Blocked(msg.Now.Problems), len(msg.Now.Dirty) > 0
+		p.invalid = check.Blocked(msg.Now.Problems)
+		p.unsaved = len(msg.Now.Dirty) > 0
 	case pane.Running:
 		p.view = msg.View
 		p.keepRollout()
@@ -191,7 +208,10 @@ func (p *Pane) input(msg tea.Msg) []pane.Intent {
 	}
 	click, isClick := msg.(tea.MouseClickMsg)
 	if isKey && p.list.Key(key.String()) || isClick && p.list.Click(click.Y-firstPlace) {
-		p.top, p.drawn, p.requested, p.chosen = 0, false, true, true
+		p.top = 0
+		p.drawn = false
+		p.requested = true
+		p.chosen = true
 	}
 	return nil
 }
@@ -218,7 +238,8 @@ func (p *Pane) keepRollout() {
 
 func (p *Pane) destroyed(at Place) {
 	if i := p.index(at); i >= 0 {
-		p.all[i].Deployed, p.all[i].Rollout = "", status.RolloutStatus{}
+		p.all[i].Deployed = ""
+		p.all[i].Rollout = status.RolloutStatus{}
 	}
 }
 
@@ -249,7 +270,9 @@ func (p *Pane) changed() []pane.Intent {
 func (p *Pane) merge() {
 	chosen, some := p.place()
 	adding := p.atAdd() && len(p.all) > 0 // as the only row, it was no choice
-	if p.all, p.drawn = slices.Clone(p.found.Destinations), false; !p.history.shown {
+	p.all = slices.Clone(p.found.Destinations)
+	p.drawn = false
+	if !p.history.shown {
 		p.top = 0
 	}
 	if p.open != nil {
@@ -265,7 +288,8 @@ func (p *Pane) merge() {
 	if p.setup {
 		rows++
 	}
-	if p.list.Resize(rows); some {
+	p.list.Resize(rows)
+	if some {
 		p.choose(placeOf(chosen))
 	} else if adding {
 		p.list.Select(len(p.all))
@@ -337,7 +361,8 @@ func (p *Pane) faultsAction() pane.Action {
 		off = "no plan of an environment is shown"
 	}
 	return pane.Action{ID: "promote.faults", Key: "f", Title: "Faults", Off: off, Do: func() []pane.Intent {
-		p.faults, p.top = !p.faults, 0
+		p.faults = !p.faults
+		p.top = 0
 		return nil
 	}}
 }
@@ -359,7 +384,8 @@ func (p *Pane) Actions() []pane.Action {
 	if !p.drawn || !p.requested || p.executing() {
 		seen = nil
 	}
-	closed, absent = cmp.Or(p.busy, closed), cmp.Or(p.busy, absent)
+	closed = cmp.Or(p.busy, closed)
+	absent = cmp.Or(p.busy, absent)
 	deploy := do(Go{placeOf(at), seen, !p.requested})
 	refresh := func() []pane.Intent {
 		p.requested = true
@@ -373,9 +399,13 @@ func (p *Pane) Actions() []pane.Action {
 	case p.history.shown:
 		enter.Off = "Esc shows the plan"
 	case p.atAdd():
-		enter.Title, enter.Off, enter.Do = addTitle, p.busy, do(pane.Act{ID: AddID})
+		enter.Title = addTitle
+		enter.Off = p.busy
+		enter.Do = do(pane.Act{ID: AddID})
 	case !p.atOpen() && mayExist(at) && (at.Off == "" || at.Environment == ""):
-		enter.Title, enter.Off, enter.Do = "Open", p.busy, do(Open{placeOf(at)})
+		enter.Title = "Open"
+		enter.Off = p.busy
+		enter.Do = do(Open{placeOf(at)})
 	}
 	return append([]pane.Action{
 		enter,

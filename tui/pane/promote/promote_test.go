@@ -156,7 +156,8 @@ func TestVolumesCanBeRemovedRightAfterDestroy(t *testing.T) {
 func TestNewDestinationIsOpenedDuringTheCheck(t *testing.T) {
 	p := New()
 	p.Update(Added("staging"))
-	if p.Update(Look{}); p.deployOff() != "" {
+	p.Update(Look{})
+	if p.deployOff() != "" {
 		t.Error(p.deployOff())
 	}
 }

@@ -64,14 +64,18 @@ func (p *Pane) released(list Released) []pane.Intent {
 		p.history.list.Select(len(list) - at)
 		return nil
 	}
-	if p.history.list.Select(0); !p.history.shown {
+	p.history.list.Select(0)
+	if !p.history.shown {
 		return nil
 	}
 	return p.compare()
 }
 
 func (p *Pane) compare() []pane.Intent {
-	p.history.title, p.history.lines, p.history.rows, p.top = "Comparing...", nil, nil, 0
+	p.history.title = "Comparing..."
+	p.history.lines = nil
+	p.history.rows = nil
+	p.top = 0
 	return []pane.Intent{Compare(p.selected().Number)}
 }
 
@@ -82,7 +86,8 @@ func (p *Pane) compared(c Compared) {
 	}
 	h.title, h.lines, h.rows = present.DiffTitle(c.Diff), present.Diff(c.Diff), nil
 	if c.Err != "" {
-		h.title, h.lines = "The changes are not known", []present.DiffLine{{Kind: present.DiffMissing, Text: c.Err}}
+		h.title = "The changes are not known"
+		h.lines = []present.DiffLine{{Kind: present.DiffMissing, Text: c.Err}}
 	}
 	if why := p.selected().Reason; why != "" {
 		h.lines = slices.Insert(h.lines, 0, present.DiffLine{Kind: present.DiffMissing, Text: why})
@@ -92,10 +97,13 @@ func (p *Pane) compared(c Compared) {
 // historyAction shows or hides the history. It begins with the saved files if those have a plan.
 func (p *Pane) historyAction() pane.Action {
 	a := pane.Action{ID: "promote.history", Key: "h", Title: "Releases and changes", Do: func() []pane.Intent {
-		if p.history.shown, p.top = !p.history.shown, 0; !p.history.shown {
+		p.history.shown = !p.history.shown
+		p.top = 0
+		if !p.history.shown {
 			return []pane.Intent{pane.Tell{}}
 		}
-		if p.history.list.Select(1); len(p.open.Steps) > 0 && !p.executing() {
+		p.history.list.Select(1)
+		if len(p.open.Steps) > 0 && !p.executing() {
 			p.history.list.Select(0)
 		}
 		return p.compare()
@@ -137,7 +145,8 @@ func (p *Pane) browse(msg tea.Msg) []pane.Intent {
 }
 
 func (p *Pane) drawHistory(g *cell.Grid, f pane.Frame) {
-	t, h := f.Theme, &p.history
+	t := f.Theme
+	h := &p.history
 	w, height := g.Size()
 	h.area = cell.Rect{W: w, H: min(h.list.Len, max(height/4, 2))}
 	list := g.Sub(h.area)
@@ -156,9 +165,11 @@ func (p *Pane) drawHistory(g *cell.Grid, f pane.Frame) {
 	body := g.Sub(cell.Rect{Y: h.area.H, W: w, H: height - h.area.H})
 	widget.Head(body, t, []widget.Tab{{Title: h.title, Active: true}}, "", false)
 	if h.rows == nil || h.width != w {
-		h.rows, h.width = diffRows(t, h.lines, max(w-2, 10)), w
+		h.rows = diffRows(t, h.lines, max(w-2, 10))
+		h.width = w
 	}
-	p.room, p.rows = max(height-h.area.H-2, 0), len(h.rows)
+	p.room = max(height-h.area.H-2, 0)
+	p.rows = len(h.rows)
 	p.scroll(0)
 	for y, row := range h.rows[p.top:min(p.rows, p.top+p.room)] {
 		body.Put(1, y+1, row.text, t.Style(row.role))
@@ -179,18 +190,24 @@ var diffRoles = map[present.DiffKind]theme.Role{
 func diffRows(t *theme.Theme, lines []present.DiffLine, w int) (rows []diffRow) {
 	expand := func(s string) string { return strings.ReplaceAll(s, "\t", "    ") }
 	for _, l := range lines {
-		text, role := t.SayPlain(l.Text.MapRaw(expand)), diffRoles[l.Kind]
+		text := t.SayPlain(l.Text.MapRaw(expand))
+		role := diffRoles[l.Kind]
 		if l.Kind == present.DiffMissing {
 			for _, part := range cell.Wrap(text, w) {
 				rows = append(rows, diffRow{part, role})
 			}
 			continue
 		}
-		start, used, margin := 0, 0, ""
+		start := 0
+		used := 0
+		margin := ""
 		for at, r := range text {
-			if used += cell.Width(string(r)); used > w {
+			used += cell.Width(string(r))
+			if used > w {
 				rows = append(rows, diffRow{margin + text[start:at], role})
-				start, used, margin = at, 2+cell.Width(string(r)), t.Glyphs().V+" "
+				start = at
+				used = 2 + cell.Width(string(r))
+				margin = t.Glyphs().V + " "
 			}
 		}
 		rows = append(rows, diffRow{margin + text[start:], role})
@@ -223,7 +240,8 @@ func (p *Pane) drawRelease(g *cell.Grid, t *theme.Theme, y int, r api.Release) {
 		widest = max(widest, cell.Width(t.Say(stateOf(other))))
 	}
 	x += widest + 2
-	end, applied := w-2, r.Applied.Local()
+	end := w - 2
+	applied := r.Applied.Local()
 	long := t.SayPlain(i18n.Raw(r.By + "  " + applied.Format("2006-01-02 15:04")))
 	for _, facts := range []string{long, applied.Format("01-02 15:04")} {
 		if at := end - cell.Width(facts); at-x >= roomForSummary+cell.Width(facts)/2 {

@@ -41,7 +41,8 @@ func (p *Pane) Draw(g *cell.Grid, f pane.Frame) {
 	rows := p.rows(t, min(w/8, 15))
 	var c columns
 	for _, r := range rows {
-		c.name, c.what = max(c.name, min(cell.Width(r.name), w/4)), max(c.what, min(cell.Width(r.what), w/3))
+		c.name = max(c.name, min(cell.Width(r.name), w/4))
+		c.what = max(c.what, min(cell.Width(r.what), w/3))
 	}
 	selected := rows[p.list.At]
 	var whole []string
@@ -51,7 +52,8 @@ func (p *Pane) Draw(g *cell.Grid, f pane.Frame) {
 	from, to := p.list.Fit(h - min(len(whole), h/2))
 	p.listed = to - from
 	for i := from; i < to; i++ {
-		if c.draw(g, t, i-from, rows[i]); i == p.list.At {
+		c.draw(g, t, i-from, rows[i])
+		if i == p.list.At {
 			widget.Row(g, i-from, t, f.Focused)
 		}
 	}
@@ -101,7 +103,8 @@ func (c columns) note(r row) int {
 
 func (c columns) draw(g *cell.Grid, t *theme.Theme, y int, r row) {
 	w, _ := g.Size()
-	dots, role := t.Glyphs().Ellipsis, theme.Muted
+	dots := t.Glyphs().Ellipsis
+	role := theme.Muted
 	if r.name == "" {
 		role = r.role
 	}
@@ -141,16 +144,21 @@ func (p *Pane) ruleRow(t *theme.Theme, r manager.RuleStatus) row {
 	out.what = t.Say("%s %s %s", r.WhenWords(), glyphs.ArrowR, strings.Join(r.Commands, ", "))
 	switch {
 	case len(r.Asks) > 0, r.Result.Ending == manager.CommandFailed:
-		out.sign, out.role = glyphs.Problem, theme.Severe
+		out.sign = glyphs.Problem
+		out.role = theme.Severe
 	case p.view.Automation.Frozen:
-		out.sign, out.role = glyphs.Stopped, theme.Muted
+		out.sign = glyphs.Stopped
+		out.role = theme.Muted
 	case !r.Accepted:
-		out.sign, out.role = glyphs.NotDeployed, theme.Muted
+		out.sign = glyphs.NotDeployed
+		out.role = theme.Muted
 	case r.Scale != nil && r.Scale.Serving < r.Scale.Wanted:
-		out.sign, out.role = glyphs.Moving, theme.Warning
+		out.sign = glyphs.Moving
+		out.role = theme.Warning
 	}
 	var notes []i18n.Text
-	first, second := p.lastRun(r.Last, r.Result), r.NextWords(p.now(), p.moment)
+	first := p.lastRun(r.Last, r.Result)
+	second := r.NextWords(p.now(), p.moment)
 	if r.Observed {
 		first = []i18n.Text{i18n.Textf("dry run at %s", p.moment(r.Last))}
 	}
@@ -172,7 +180,9 @@ func (p *Pane) jobRow(t *theme.Theme, j manager.JobStatus) row {
 	}
 	next := i18n.Textf("next at %s", p.moment(j.Next))
 	if j.Next.IsZero() {
-		out.sign, out.role, next = t.Glyphs().Stopped, theme.Muted, "never runs again"
+		out.sign = t.Glyphs().Stopped
+		out.role = theme.Muted
+		next = "never runs again"
 	}
 	if j.Suspended {
 		next = "the job is suspended"
@@ -180,7 +190,8 @@ func (p *Pane) jobRow(t *theme.Theme, j manager.JobStatus) row {
 		next = "waits for the manager"
 	}
 	if j.Result.Ending == manager.CommandFailed {
-		out.sign, out.role = t.Glyphs().Problem, theme.Severe
+		out.sign = t.Glyphs().Problem
+		out.role = theme.Severe
 	}
 	out.note = sayAll(t, append(p.lastRun(j.Last, j.Result), next))
 	return out

@@ -68,7 +68,8 @@ func TestDrawValuesAndAlarms(t *testing.T) {
 		{78, 5, theme.ASCII()},
 		{6, 1, theme.Plain()},
 	} {
-		p, g := New(), cell.New(c.w, c.h)
+		p := New()
+		g := cell.New(c.w, c.h)
 		p.Update(pane.Running{View: troubled()})
 		p.Draw(g, pane.Frame{Theme: c.theme})
 		fmt.Fprintf(&screens, "-- %dx%d --\n%s\n", c.w, c.h, g.Plain())
@@ -78,7 +79,8 @@ func TestDrawValuesAndAlarms(t *testing.T) {
 
 // Enter acts on the same rule after an alarm has come or gone.
 func TestSelectionFollowsTheRule(t *testing.T) {
-	p, calm := New(), troubled()
+	p := New()
+	calm := troubled()
 	calm.Automation.Alarms = nil
 	for _, view := range []*live.View{calm, troubled(), calm} {
 		p.Update(pane.Running{View: view})
@@ -92,9 +94,11 @@ func TestDrawRecordedRun(t *testing.T) {
 	for want, th := range map[string]*theme.Theme{
 		"state of rules": theme.Plain(), "état des règles": theme.Plain().Speaking(diag.French),
 	} {
-		p, g := New(), cell.New(80, 8)
+		p := New()
+		g := cell.New(80, 8)
 		p.Update(pane.Running{View: &live.View{Record: "recovery"}})
-		if p.Draw(g, pane.Frame{Theme: th}); !strings.Contains(g.Plain(), want) {
+		p.Draw(g, pane.Frame{Theme: th})
+		if !strings.Contains(g.Plain(), want) {
 			t.Error(g.Plain())
 		}
 	}

@@ -29,15 +29,18 @@ func (p *Pane) probeRow(t *theme.Theme, s *manager.ProbeStatus, chartWidth int) 
 	}
 	switch {
 	case s.Failing > 0:
-		out.sign, out.role = glyphs.Problem, theme.Severe
+		out.sign = glyphs.Problem
+		out.role = theme.Severe
 	case s.Holding > 0:
-		out.sign, out.role = glyphs.ArrowU, theme.Warning
+		out.sign = glyphs.ArrowU
+		out.role = theme.Warning
 	case s.Instances == 0:
 		out.sign = glyphs.NotDeployed
 	}
 	notes := s.NotesWords()
 	if n := s.Numbers; n != nil && n.Count > 1 && !s.Code() {
-		least, most := status.Figure(n.Min), status.Figure(n.Max)
+		least := status.Figure(n.Min)
+		most := status.Figure(n.Max)
 		notes = append(notes, i18n.Textf("mean of %d, min %s, max %s", n.Count, least, most))
 	}
 	if s.Instances > 0 {

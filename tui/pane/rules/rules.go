@@ -113,7 +113,8 @@ func (p *Pane) Actions() []pane.Action {
 		idle = "this is a recorded run"
 	}
 	rule, some := p.rule()
-	none, calm := idle, idle
+	none := idle
+	calm := idle
 	if !some {
 		none = pane.First(idle, "select a rule first")
 	}
@@ -129,14 +130,18 @@ func (p *Pane) Actions() []pane.Action {
 	if !runs {
 		ended = pane.First(idle, "select a running command first")
 	}
-	accept, control := i18n.Text("Accept the rule"), manager.Accept
+	accept := i18n.Text("Accept the rule")
+	control := manager.Accept
 	if rule.Accepted {
-		accept, control = "Let the rule only observe", manager.Observe
+		accept = "Let the rule only observe"
+		control = manager.Observe
 	}
 	unmeasured := pane.First(idle, p.unmeasured())
-	freeze, frost := i18n.Text("Freeze all rules"), manager.Freeze
+	freeze := i18n.Text("Freeze all rules")
+	frost := manager.Freeze
 	if p.automation().Frozen {
-		freeze, frost = "Let rules run again", manager.Thaw
+		freeze = "Let rules run again"
+		frost = manager.Thaw
 	}
 	return []pane.Action{
 		{ID: "rules.accept", Key: "enter", Title: accept, Off: none, Main: true, Do: func() []pane.Intent {

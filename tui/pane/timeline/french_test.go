@@ -62,7 +62,8 @@ func TestRunInFrench(t *testing.T) {
 
 // In a narrow pane the path is cut, not the event. A reason that repeats the state is left out.
 func TestEventsBeforePaths(t *testing.T) {
-	events, long := &trace.Trace{}, "/worker1/tomcat/guestbook"
+	events := &trace.Trace{}
+	long := "/worker1/tomcat/guestbook"
 	events.Add(trace.Entry{At: 9 * time.Second, Kind: trace.Recipe, Path: long, From: "start", To: trace.Began})
 	events.Add(trace.Entry{At: 16 * time.Second, Kind: trace.State, Path: "/app2", Words: "removed"})
 	g := cell.New(47, 2)

@@ -121,7 +121,11 @@ func (p *Pane) take(v *live.View) {
 	before := p.view
 	p.view = v
 	if v == nil || v.Trace != p.trace {
-		p.trace, p.read, p.rows, p.longest, p.follow = nil, 0, nil, 0, true
+		p.trace = nil
+		p.read = 0
+		p.rows = nil
+		p.longest = 0
+		p.follow = true
 	}
 	if before != nil && (v == nil || v.Trace != before.Trace) {
 		p.mark = -1
@@ -153,9 +157,11 @@ func (p *Pane) settle() {
 func (p *Pane) refilter(text string) {
 	chosen, some := p.Chosen()
 	follow := p.follow
-	p.filter, p.trace = text, nil
+	p.filter = text
+	p.trace = nil
 	p.take(p.view)
-	if p.follow = follow; !follow && some {
+	p.follow = follow
+	if !follow && some {
 		p.list.Select(p.after(chosen.Seq))
 	}
 }
@@ -226,7 +232,10 @@ func (p *Pane) Actions() []pane.Action {
 				ID:    "timeline.keep-filter",
 				Key:   "enter",
 				Title: "Keep the filter",
-				Do:    func() []pane.Intent { p.typing = false; return nil },
+				Do: func() []pane.Intent {
+					p.typing = false
+					return nil
+				},
 			},
 			{ID: "timeline.drop-filter", Key: "esc", Title: "Clear the filter", Do: p.drop},
 		}
@@ -243,9 +252,11 @@ func (p *Pane) Actions() []pane.Action {
 	if !some || e.Path == "" {
 		path = pane.First(none, "this entry is not about an instance")
 	}
-	to, compare := -1, i18n.Text("Compare this moment with now")
+	to := -1
+	compare := i18n.Text("Compare this moment with now")
 	if p.mark >= 0 {
-		to, compare = p.mark, "Compare with the marked moment"
+		to = p.mark
+		compare = "Compare with the marked moment"
 	}
 	actions := []pane.Action{
 		{ID: "timeline.travel", Key: "enter", Title: "Go to this moment", Off: entry, Main: true, Do: p.goes},
@@ -275,7 +286,11 @@ func (p *Pane) Actions() []pane.Action {
 			Key:   "/",
 			Title: "Filter",
 			Off:   none,
-			Do:    func() []pane.Intent { p.typing = true; p.input.Set(p.filter); return nil },
+			Do: func() []pane.Intent {
+				p.typing = true
+				p.input.Set(p.filter)
+				return nil
+			},
 		},
 		{ID: "timeline.follow", Key: "f", Title: "Follow new lines", Off: none, Do: p.following},
 	}
@@ -420,7 +435,8 @@ func happened(t *theme.Theme, e trace.Entry) (sign, word string, role theme.Role
 		look := pane.LookNamed(t, e.To)
 		return look.Glyph, look.Word, look.Role
 	case e.Problem:
-		sign, role = t.Glyphs().Problem, theme.Severe
+		sign = t.Glyphs().Problem
+		role = theme.Severe
 	default:
 		role = theme.Muted
 	}

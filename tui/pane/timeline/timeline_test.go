@@ -344,12 +344,14 @@ func TestActionsAreWhole(t *testing.T) {
 	filter(kept, "tomcat")
 	keys(kept, "enter")
 	for _, p := range []*Pane{New(), with(told()), filtered, kept} {
-		ids, taken := map[string]bool{}, map[string]bool{}
+		ids := map[string]bool{}
+		taken := map[string]bool{}
 		for _, a := range p.Actions() {
 			if a.ID == "" || a.Title == "" || a.Key == "" || a.Do == nil || ids[a.ID] || taken[a.Key] {
 				t.Errorf("%q %q %q", a.ID, a.Key, a.Title)
 			}
-			ids[a.ID], taken[a.Key] = true, true
+			ids[a.ID] = true
+			taken[a.Key] = true
 		}
 	}
 }

@@ -37,7 +37,9 @@ func (p *Pane) viewActions() []pane.Action {
 	if len(p.graph.Nodes) == 0 {
 		empty = "there is nothing to draw"
 	}
-	near, far, around := empty, empty, empty
+	near := empty
+	far := empty
+	around := empty
 	if p.zoom == diagram.Details {
 		near = pane.First(empty, "everything is shown")
 	}
@@ -106,7 +108,8 @@ func (p *Pane) moveActions() []pane.Action {
 		{"left", "Select the box on the left", "Scroll left", diagram.West},
 		{"right", "Select the box on the right", "Scroll right", diagram.East},
 	} {
-		step, pan := func() []pane.Intent { return p.step(d.side) }, quiet(func() { p.pan(d.side, 3) })
+		step := func() []pane.Intent { return p.step(d.side) }
+		pan := quiet(func() { p.pan(d.side, 3) })
 		out = append(out,
 			pane.Action{ID: "topology." + d.key, Key: d.key, Title: d.choose, Off: empty, Do: step},
 			pane.Action{ID: "topology.pan-" + d.key, Key: "shift+" + d.key, Title: d.scroll, Off: whole, Do: pan})
@@ -209,9 +212,16 @@ func (p *Pane) turnTo(s subject) {
 	if s == folded {
 		p.zoom = diagram.Names
 	}
-	p.subject, p.chosen, p.focus, p.way, p.at = s, s != folded, "", nil, diagram.Point{}
-	p.sel, p.wanted, p.unfolded = next, "", ""
-	p.pic, p.drawn = nil, scene.Key{}
+	p.subject = s
+	p.chosen = s != folded
+	p.focus = ""
+	p.way = nil
+	p.at = diagram.Point{}
+	p.sel = next
+	p.wanted = ""
+	p.unfolded = ""
+	p.pic = nil
+	p.drawn = scene.Key{}
 	p.refresh()
 	p.stale = true
 }
@@ -237,7 +247,9 @@ func (p *Pane) instanceOf(component string) string {
 }
 
 func (p *Pane) reset() {
-	p.zoom, p.at, p.stale = diagram.Names, diagram.Point{}, true
+	p.zoom = diagram.Names
+	p.at = diagram.Point{}
+	p.stale = true
 	p.refresh()
 }
 
@@ -252,7 +264,9 @@ func (p *Pane) toggleFocus() {
 
 func (p *Pane) clear() {
 	p.stale = p.stale || p.focus != "" || p.filter.text != ""
-	p.focus, p.way, p.filter = "", nil, filter{}
+	p.focus = ""
+	p.way = nil
+	p.filter = filter{}
 	p.input.Set("")
 	p.light()
 }

@@ -42,7 +42,8 @@ func running(app *model.Application) *live.View {
 // BenchmarkFrame measures frames with 500 running instances: without changes, after new states, and after a change of
 // the model.
 func BenchmarkFrame(b *testing.B) {
-	p, g := New(), cell.New(160, 45)
+	p := New()
+	g := cell.New(160, 45)
 	app := estate(b, 500)
 	p.SetModel(app)
 	p.Update(pane.Selected{Instance: "/front/haproxy"})

@@ -110,7 +110,8 @@ func (p *Pane) connections(name string) pane.Intent {
 	known := map[string]bool{name: true}
 	for _, d := range p.services.Dependencies {
 		if d.From == name || d.To == name {
-			known[d.From], known[d.To] = true, true
+			known[d.From] = true
+			known[d.To] = true
 			made = append(made, option(i18n.Textf("Disconnect %s from %s", d.From, d.To), Disconnect{d.From, d.To}))
 		}
 	}
@@ -127,13 +128,17 @@ func (p *Pane) pointer(msg tea.MouseMsg) []pane.Intent {
 	if p.subject != folded {
 		return p.mouse(msg)
 	}
-	at, d, name := msg.Mouse(), &p.design, ""
+	at := msg.Mouse()
+	d := &p.design
+	name := ""
 	if s := p.serviceAt(at.X, at.Y); s != nil {
 		name = s.Name
 	}
 	switch msg.(type) {
 	case tea.MouseClickMsg:
-		switch d.held, d.over = "", ""; {
+		d.held = ""
+		d.over = ""
+		switch {
 		case at.Button == tea.MouseRight:
 			return p.menu(at, name)
 		case at.Button != tea.MouseLeft:
@@ -143,12 +148,14 @@ func (p *Pane) pointer(msg tea.MouseMsg) []pane.Intent {
 			d.held = name
 		}
 	case tea.MouseMotionMsg:
-		if d.over = name; d.held != "" {
+		d.over = name
+		if d.held != "" {
 			return nil
 		}
 	case tea.MouseReleaseMsg:
 		from := d.held
-		if d.held = ""; from != "" && name != "" && name != from {
+		d.held = ""
+		if from != "" && name != "" && name != from {
 			return append(p.mouse(msg), Connect{from, name})
 		}
 	}
@@ -157,12 +164,14 @@ func (p *Pane) pointer(msg tea.MouseMsg) []pane.Intent {
 
 // menu selects the service under the pointer, and offers its edits. Beside the boxes, it offers to add one and to undo.
 func (p *Pane) menu(at tea.Mouse, name string) (intents []pane.Intent) {
-	if at.Button = tea.MouseLeft; name != "" {
+	at.Button = tea.MouseLeft
+	if name != "" {
 		intents = append(p.mouse(tea.MouseClickMsg(at)), p.mouse(tea.MouseReleaseMsg(at))...)
 	}
 	c := pane.Choose{Title: i18n.Raw(name), Options: p.editActions()}
 	if name == "" {
-		c.Title, c.Options = p.Title(), slices.Delete(c.Options, 1, len(c.Options)-1)
+		c.Title = p.Title()
+		c.Options = slices.Delete(c.Options, 1, len(c.Options)-1)
 	}
 	return append(intents, c)
 }
@@ -170,7 +179,8 @@ func (p *Pane) menu(at tea.Mouse, name string) (intents []pane.Intent) {
 // drawButton draws the button that adds a service, unless a box is there. During a drag, it says what that will do.
 func (p *Pane) drawButton(g *cell.Grid, t *theme.Theme) {
 	d := &p.design
-	if d.button = (cell.Rect{}); p.subject != folded || p.app == nil {
+	d.button = (cell.Rect{})
+	if p.subject != folded || p.app == nil {
 		return
 	}
 	if d.held != "" && d.over != "" && d.over != d.held {

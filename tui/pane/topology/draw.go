@@ -24,7 +24,8 @@ func (p *Pane) Draw(g *cell.Grid, f pane.Frame) {
 		return
 	}
 	if !f.Theme.Speaks(p.look) {
-		p.look, p.drawn = f.Theme, scene.Key{}
+		p.look = f.Theme
+		p.drawn = scene.Key{}
 		p.refresh()
 	}
 	defer p.drawButton(g, f.Theme)
@@ -94,14 +95,17 @@ func (b *brush) lines() {
 	at := b.p.at
 	b.p.pic.Cells(cell.Rect{X: at.X, Y: at.Y, W: w, H: h}, func(c diagram.Cell) {
 		lit := c.Wire >= 0 && b.p.lit[diagram.Point{X: c.X + at.X, Y: c.Y + at.Y}] && !b.crosses(c)
-		role, heavy := theme.Border, false
+		role := theme.Border
+		heavy := false
 		switch {
 		case c.Box >= 0 && c.Box == b.sel:
-			role, heavy = theme.BorderFocused, true
+			role = theme.BorderFocused
+			heavy = true
 		case c.Box >= 0 && c.Wire < 0 && b.p.way != nil && !b.p.aside(c.Box):
 			role = theme.Link
 		case lit:
-			role, heavy = theme.Link, c.Box < 0
+			role = theme.Link
+			heavy = c.Box < 0
 		case c.Wire >= 0 && c.Box < 0:
 			role = theme.Muted
 		case c.Wire >= 0 && c.Head:
@@ -134,7 +138,8 @@ func (b *brush) box(i int, box *diagram.Box) {
 		case diagram.Name:
 			style = b.name(i, running && state.State == lifecycle.NotDeployed)
 		case diagram.Kind:
-			style, t.Text = b.t.Style(theme.SynType), times(b.t, t.Text)
+			style = b.t.Style(theme.SynType)
+			t.Text = times(b.t, t.Text)
 		case diagram.States, diagram.Alert, diagram.Sign, diagram.Bracket:
 			b.badge(i, t)
 			continue

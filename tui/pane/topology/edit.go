@@ -13,7 +13,8 @@ import (
 func (p *Pane) declarationActions() []pane.Action {
 	var add, remove i18n.Text = "Add an instance", p.noText()
 	if p.subject == types {
-		add, remove = "Allow another component on it", "delete the component in its file; press Enter to go there"
+		add = "Allow another component on it"
+		remove = "delete the component in its file; press Enter to go there"
 	}
 	return []pane.Action{
 		{ID: "topology.add", Key: "a", Title: add, Off: p.fruitless(), Do: p.add},

@@ -74,7 +74,8 @@ func (p *Pane) escape() pane.Action {
 	switch {
 	case p.filter.text != "" || p.focus != "" || p.way != nil:
 	case p.chosen && p.app != nil:
-		a.Title, a.Main = "Fold into services", true
+		a.Title = "Fold into services"
+		a.Main = true
 		a.Do = func() []pane.Intent {
 			p.turnTo(folded)
 			return []pane.Intent{pane.Taken{}}
@@ -98,7 +99,8 @@ func (p *Pane) SetClock(now func() time.Time) { p.now = now }
 
 // click selects the box at a cell of the pane. A double click unfolds it.
 func (p *Pane) click(at diagram.Point) []pane.Intent {
-	intents, last := p.selectBox(p.pic.At(at.X+p.at.X, at.Y+p.at.Y)), p.clicked
+	intents := p.selectBox(p.pic.At(at.X+p.at.X, at.Y+p.at.Y))
+	last := p.clicked
 	if p.now != nil {
 		p.clicked = click{at, p.now()}
 		if intents != nil && p.subject == folded && at == last.at && p.clicked.when.Sub(last.when) <= doubleClick {
@@ -132,7 +134,8 @@ func mostUrgent(list []manager.Status) (s manager.Status, ok bool) {
 	most := -1
 	for i := range list {
 		if u := urgency(&list[i]); u > most {
-			s, most = list[i], u
+			s = list[i]
+			most = u
 		}
 	}
 	return s, most >= 0

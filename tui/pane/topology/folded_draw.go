@@ -91,7 +91,8 @@ func (b *brush) remark() {
 
 // badge draws a text that only the box of a service has.
 func (b *brush) badge(box int, t diagram.Text) {
-	id, role := b.p.pic.Boxes[box].ID, theme.Border
+	id := b.p.pic.Boxes[box].ID
+	role := theme.Border
 	switch {
 	case t.Kind == diagram.States:
 		shown := sample(b.p.statesOf(id), len(t.Text))
@@ -122,10 +123,12 @@ type share struct {
 // sharesOf groups states, the most urgent first.
 func sharesOf(list []manager.Status) (shares []share) {
 	for i := range list {
-		s, u := &list[i], urgency(&list[i])
+		s := &list[i]
+		u := urgency(&list[i])
 		k := slices.IndexFunc(shares, func(o share) bool { return o.urgency == u && o.first.State == s.State })
 		if k < 0 {
-			k, shares = len(shares), append(shares, share{first: s, urgency: u})
+			k = len(shares)
+			shares = append(shares, share{first: s, urgency: u})
 		}
 		shares[k].n++
 	}
@@ -161,7 +164,9 @@ func (p *Pane) serviceFacts(t *theme.Theme) []fact {
 		tally := i18n.Plural(n, "%d service", "%d services")
 		return []fact{{t.Say(tally), theme.Muted}, {t.Say("arrows select  Enter unfolds"), theme.Muted}}
 	}
-	out, mark, states := []fact{{id, theme.Strong}}, p.marks[id], p.statesOf(id)
+	out := []fact{{id, theme.Strong}}
+	mark := p.marks[id]
+	states := p.statesOf(id)
 	if p.remarkLines(t) != nil {
 		mark = pane.Mark{}
 	}
@@ -196,7 +201,8 @@ func (p *Pane) missing(id string) i18n.Text {
 
 // spokenService returns in words what the box of a service shows.
 func (p *Pane) spokenService(n diagram.Node) []i18n.Text {
-	name, states := n.Name, p.statesOf(n.ID)
+	name := n.Name
+	states := p.statesOf(n.ID)
 	for _, b := range n.Badges {
 		if b.Kind == diagram.Kind || b.Kind == diagram.Detail || b.Kind == diagram.Tag {
 			name += " " + strings.Replace(b.Text, "×", "x", 1)

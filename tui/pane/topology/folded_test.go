@@ -51,7 +51,8 @@ func TestAServiceUnfolds(t *testing.T) {
 }
 
 func TestOnlyAQuickSecondClickUnfolds(t *testing.T) {
-	d, now := foldedRun(t), time.Unix(1, 0)
+	d := foldedRun(t)
+	now := time.Unix(1, 0)
 	d.p.SetClock(func() time.Time { return now })
 	for _, pause := range []time.Duration{0, time.Second, time.Millisecond} {
 		d.expect("tomcat ×2")
@@ -65,7 +66,8 @@ func TestOnlyAQuickSecondClickUnfolds(t *testing.T) {
 
 func TestKeysOfInstancesOnAService(t *testing.T) {
 	d := foldedRun(t)
-	if d.keys("w"); d.out[0] != (pane.Explain{Path: "/app2/tomcat/guestbook"}) {
+	d.keys("w")
+	if d.out[0] != (pane.Explain{Path: "/app2/tomcat/guestbook"}) {
 		t.Errorf("w: %+v", d.out)
 	}
 	d.keys("t")
@@ -74,7 +76,8 @@ func TestKeysOfInstancesOnAService(t *testing.T) {
 	if !reflect.DeepEqual(d.out[0], pane.OperateAll{Ops: all}) {
 		t.Errorf("two copies: %+v", d.out)
 	}
-	if d.keys("down t"); !reflect.DeepEqual(d.out[0], pane.Operate{Op: stop("/back/mysql")}) {
+	d.keys("down t")
+	if !reflect.DeepEqual(d.out[0], pane.Operate{Op: stop("/back/mysql")}) {
 		t.Errorf("one copy: %+v", d.out)
 	}
 }
@@ -84,7 +87,8 @@ func TestAMarkMovesNothing(t *testing.T) {
 	d.screen()
 	before := d.p.pic.Boxes[d.p.box()].Rect
 	d.send(pane.Marks{"tomcat": {Sign: "!", Text: "it may break"}})
-	if d.expect("●◇ !", "it may break"); d.p.pic.Boxes[d.p.box()].Rect != before {
+	d.expect("●◇ !", "it may break")
+	if d.p.pic.Boxes[d.p.box()].Rect != before {
 		t.Error("the box has changed")
 	}
 }
@@ -112,12 +116,14 @@ func TestAStartLeavesTheJobsOnAServiceAlone(t *testing.T) {
 	v := running(d.p.app)
 	for i, s := range v.Statuses {
 		if strings.HasPrefix(s.Path, "/app1/") {
-			v.Statuses[i].State, v.Statuses[i].Job = lifecycle.DeployedStopped, s.Component == "GuestBook"
+			v.Statuses[i].State = lifecycle.DeployedStopped
+			v.Statuses[i].Job = s.Component == "GuestBook"
 		}
 	}
 	d.send(pane.Running{View: v})
 	want := pane.Operate{Op: manager.Request{Path: "/app1/tomcat", State: lifecycle.DeployedStarted}}
-	if d.keys("s"); !reflect.DeepEqual(d.out[0], want) {
+	d.keys("s")
+	if !reflect.DeepEqual(d.out[0], want) {
 		t.Errorf("%+v", d.out)
 	}
 }

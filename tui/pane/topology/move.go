@@ -66,7 +66,8 @@ func (p *Pane) turn(by int) []pane.Intent {
 	if p.pic == nil || len(p.pic.Boxes) == 0 {
 		return nil
 	}
-	i, n := p.box(), len(p.pic.Boxes)
+	i := p.box()
+	n := len(p.pic.Boxes)
 	if i < 0 && by < 0 {
 		i = 0
 	}
@@ -78,7 +79,8 @@ func (p *Pane) selectBox(i int) []pane.Intent {
 	if p.pic == nil || i < 0 || i >= len(p.pic.Boxes) {
 		return nil
 	}
-	p.sel, p.wanted = p.pic.Boxes[i].ID, ""
+	p.sel = p.pic.Boxes[i].ID
+	p.wanted = ""
 	if p.subject == folded {
 		p.sel = p.speaker(p.sel)
 	}
@@ -190,10 +192,12 @@ func (p *Pane) zoomTo(z diagram.Zoom) {
 		return
 	}
 	if p.subject == folded {
-		if p.turnTo(instances); z > p.zoom {
+		p.turnTo(instances)
+		if z > p.zoom {
 			return
 		}
 	}
-	p.zoom, p.stale = z, true
+	p.zoom = z
+	p.stale = true
 	p.refresh()
 }

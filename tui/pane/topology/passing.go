@@ -53,7 +53,8 @@ func (p *Pane) Moving() bool { return len(p.messages) > 0 }
 func (p *Pane) Pass(d time.Duration) {
 	left := p.messages[:0]
 	for _, m := range p.messages {
-		if m.age += d; m.age < p.lasting() {
+		m.age += d
+		if m.age < p.lasting() {
 			left = append(left, m)
 		}
 	}
@@ -72,8 +73,10 @@ func (p *Pane) route(m *passing) []diagram.Point {
 	if m.pic == p.pic {
 		return m.way
 	}
-	m.pic, m.way = p.pic, nil
-	from, to := p.boxOf(m.From), p.boxOf(m.To)
+	m.pic = p.pic
+	m.way = nil
+	from := p.boxOf(m.From)
+	to := p.boxOf(m.To)
 	if from < 0 || to < 0 || from == to {
 		return nil
 	}
@@ -102,11 +105,14 @@ func (b *brush) messages() {
 		if len(way) == 0 {
 			continue
 		}
-		sign, role := b.t.Glyphs().Started, theme.Good
+		sign := b.t.Glyphs().Started
+		role := theme.Good
 		if m.Gone {
-			sign, role = b.t.Glyphs().NotDeployed, theme.Warning
+			sign = b.t.Glyphs().NotDeployed
+			role = theme.Warning
 		}
-		at, from := len(way)-1, 0
+		at := len(way) - 1
+		from := 0
 		if !b.p.still {
 			at = min(at, int(int64(len(way))*int64(m.age)/int64(travelTime)))
 			from = max(0, at-tail)

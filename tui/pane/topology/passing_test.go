@@ -25,7 +25,8 @@ func heard(d *driver, t *trace.Trace, of bool) *live.View {
 
 // changed returns the number of cells that differ between two frames.
 func changed(a, b string) int {
-	n, other := 0, []rune(b)
+	n := 0
+	other := []rune(b)
 	for i, r := range []rune(a) {
 		if other[i] != r {
 			n++
@@ -50,7 +51,8 @@ func TestAMessageTravels(t *testing.T) {
 				t.Fatalf("still %v, frame %d: %d cells changed, want the message alone\n%s", still, n, got, frame)
 			}
 			places[frame] = true
-			if d.p.Pass(33 * time.Millisecond); n > 100 {
+			d.p.Pass(33 * time.Millisecond)
+			if n > 100 {
 				t.Fatal("it never arrives")
 			}
 		}

@@ -12,7 +12,9 @@ import (
 
 // save asks for a file and writes the picture to it, with the visible boxes and the current zoom.
 func (p *Pane) save() []pane.Intent {
-	g, zoom, flat := p.show(), p.zoom, p.subject == folded
+	g := p.show()
+	zoom := p.zoom
+	flat := p.subject == folded
 	if flat { // a document has no states
 		shown := map[string]bool{}
 		for _, n := range g.Nodes {

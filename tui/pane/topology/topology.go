@@ -117,7 +117,8 @@ func (p *Pane) Update(msg tea.Msg) []pane.Intent {
 	case pane.Running:
 		p.SetRun(msg.View)
 	case pane.Marks:
-		if p.marks = msg; p.subject == folded {
+		p.marks = msg
+		if p.subject == folded {
 			p.setGraph(p.foldedGraph())
 		}
 	case pane.Selected:
@@ -144,7 +145,8 @@ func (p *Pane) SetModel(app *model.Application) {
 // SetRun sets the states of a run; nil if nothing is running.
 func (p *Pane) SetRun(v *live.View) {
 	p.send(p.view, v)
-	p.view, p.states = v, nil
+	p.view = v
+	p.states = nil
 	p.statuses = map[string]manager.Status{}
 	if v != nil {
 		for _, s := range v.Statuses {
@@ -187,14 +189,17 @@ func (p *Pane) refresh() {
 		p.setGraph(key.GraphIn(p.look.SayPlain))
 	}
 	if p.unfolded != "" && p.fold.Copies[p.unfolded] == nil {
-		p.unfolded, p.stale = p.fold.NodeOf[p.sel], true
+		p.unfolded = p.fold.NodeOf[p.sel]
+		p.stale = true
 	}
 	if p.sel != "" && !p.knows(p.sel) {
 		// the box may return, for example after undo or when a name is complete
-		p.sel, p.wanted = "", cmp.Or(p.wanted, p.sel)
+		p.wanted = cmp.Or(p.wanted, p.sel)
+		p.sel = ""
 	}
 	if p.wanted != "" && p.knows(p.wanted) {
-		p.sel, p.wanted = p.wanted, ""
+		p.sel = p.wanted
+		p.wanted = ""
 	}
 	if p.focus != "" && !p.knows(p.focus) {
 		p.focus = ""
@@ -248,9 +253,11 @@ func (p *Pane) follow(s pane.Selected) {
 	case !p.knows(id):
 		p.wanted = id
 	default:
-		p.sel, p.wanted = id, ""
+		p.sel = id
+		p.wanted = ""
 		if p.unfolded != "" && !p.unfolds()(id) {
-			p.unfolded, p.stale = p.fold.NodeOf[id], true
+			p.unfolded = p.fold.NodeOf[id]
+			p.stale = true
 		}
 		p.light()
 		p.reveal()
@@ -286,8 +293,11 @@ func (p *Pane) layout(w, h, foot int) {
 		}
 		return
 	}
-	old, was := p.pic, p.corner()
-	p.w, p.h, p.foot = w, h, foot
+	old := p.pic
+	was := p.corner()
+	p.w = w
+	p.h = h
+	p.foot = foot
 	if p.subject == folded {
 		p.pic = overview.Layout(p.show(), w, h-foot)
 	} else {

@@ -63,7 +63,8 @@ func (d *driver) keys(names string) {
 func press(name string) tea.KeyPressMsg {
 	k := tea.Key{}
 	if rest, ok := strings.CutPrefix(name, "shift+"); ok {
-		k.Mod, name = tea.ModShift, rest
+		k.Mod = tea.ModShift
+		name = rest
 	}
 	switch name {
 	case "tab":
@@ -82,7 +83,8 @@ func press(name string) tea.KeyPressMsg {
 		k.Code = tea.KeyRight
 	default:
 		for _, r := range name {
-			k.Code, k.Text = r, name
+			k.Code = r
+			k.Text = name
 		}
 	}
 	return tea.KeyPressMsg(k)
@@ -375,7 +377,8 @@ func TestMouse(t *testing.T) {
 	d := drive(t, 30, 10)
 	box, _ := d.p.pic.Find("/front/haproxy")
 	at := d.p.pic.Boxes[box].Texts[0].Point
-	x, y := at.X-d.p.at.X, at.Y-d.p.at.Y
+	x := at.X - d.p.at.X
+	y := at.Y - d.p.at.Y
 	d.send(tea.MouseClickMsg{X: x, Y: y, Button: tea.MouseLeft})
 	d.wantSelected("/front/haproxy")
 	before := d.p.at
@@ -432,13 +435,15 @@ func TestStatesDoNotLayOutAgain(t *testing.T) {
 
 func TestEveryActionHasItsWords(t *testing.T) {
 	d := drive(t, 80, 24)
-	ids, keys := map[string]bool{}, map[string]bool{}
+	ids := map[string]bool{}
+	keys := map[string]bool{}
 	for _, a := range d.p.Actions() {
 		if a.Title == "" || !strings.HasPrefix(a.ID, "topology.") ||
 			a.Do == nil || ids[a.ID] || a.Key != "" && keys[a.Key] {
 			t.Errorf("action %+v", a)
 		}
-		ids[a.ID], keys[a.Key] = true, true
+		ids[a.ID] = true
+		keys[a.Key] = true
 	}
 }
 

@@ -34,7 +34,8 @@ func (p *Pane) wayAction() pane.Action {
 
 // askWay lists the other boxes, starting with those on which the selected one depends.
 func (p *Pane) askWay() []pane.Intent {
-	from, chains := p.node(p.sel), p.graph.Chains(p.node(p.sel))
+	from := p.node(p.sel)
+	chains := p.graph.Chains(p.node(p.sel))
 	var near, rest []pane.Option
 	for _, n := range p.graph.Nodes {
 		o := pane.Option{Title: i18n.Raw(n.ID), Do: func() []pane.Intent { return p.showWay(from, n.ID) }}
@@ -60,7 +61,8 @@ func (p *Pane) showWay(from, to string) []pane.Intent {
 	var told []pane.Intent
 	steps := p.graph.Chains(from)[to]
 	if steps == nil {
-		if steps = p.graph.Chains(to)[from]; steps == nil {
+		steps = p.graph.Chains(to)[from]
+		if steps == nil {
 			return []pane.Intent{pane.Tell{Text: i18n.Textf("neither %s nor %s depends on the other", from, to)}}
 		}
 		told = []pane.Intent{
@@ -69,7 +71,8 @@ func (p *Pane) showWay(from, to string) []pane.Intent {
 		from, to = to, from
 	}
 	p.clear()
-	p.unfolded, p.stale = "", p.stale || p.unfolded != ""
+	p.stale = p.stale || p.unfolded != ""
+	p.unfolded = ""
 	p.way = &way{from: from, to: to, steps: steps}
 	p.light()
 	return told
@@ -80,7 +83,8 @@ func (p *Pane) renewWay() {
 	if p.way == nil {
 		return
 	}
-	if p.way.steps = p.graph.Chains(p.way.from)[p.way.to]; p.way.steps == nil {
+	p.way.steps = p.graph.Chains(p.way.from)[p.way.to]
+	if p.way.steps == nil {
 		p.way = nil
 	}
 }
@@ -96,7 +100,8 @@ func (p *Pane) lightWay() {
 	}
 	p.on = make([]bool, len(p.pic.Boxes))
 	for _, s := range p.way.steps {
-		a, b := put(s.From), put(s.To)
+		a := put(s.From)
+		b := put(s.To)
 		if s.Link != diagram.Imports || a < 0 || b < 0 {
 			continue
 		}
@@ -116,7 +121,8 @@ func (p *Pane) revealWay() {
 		case all.Empty():
 			all = b
 		default:
-			x, y := min(all.X, b.X), min(all.Y, b.Y)
+			x := min(all.X, b.X)
+			y := min(all.Y, b.Y)
 			all = cell.Rect{X: x, Y: y, W: max(all.X+all.W, b.X+b.W) - x, H: max(all.Y+all.H, b.Y+b.H) - y}
 		}
 	}

@@ -7,9 +7,11 @@ import (
 
 // weakActions returns the actions for the weak points of the selected service.
 func (p *Pane) weakActions() []pane.Action {
-	name, off := "", i18n.Text("no box is selected")
+	name := ""
+	off := i18n.Text("no box is selected")
 	if s := p.service(); s != nil {
-		name, off = s.Name, ""
+		name = s.Name
+		off = ""
 	}
 	show := func() []pane.Intent { return []pane.Intent{pane.ShowWeakPoints{Service: name}} }
 	fix := func() []pane.Intent { return []pane.Intent{pane.FixWeakPoint{Service: name}} }

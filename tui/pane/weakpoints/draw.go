@@ -55,7 +55,8 @@ func (p *Pane) Draw(g *cell.Grid, f pane.Frame) {
 	top := min(first, max(0, end+1-h))
 	for y, l := range lines[top:min(len(lines), top+h)] {
 		g.Put(1, y, l.text, f.Theme.Style(l.role))
-		if p.rowAt = append(p.rowAt, l.row); top+y == first {
+		p.rowAt = append(p.rowAt, l.row)
+		if top+y == first {
 			widget.Row(g, y, f.Theme, f.Focused)
 		}
 	}
@@ -69,7 +70,9 @@ func (p *Pane) lines(w int, t *theme.Theme) (lines []line, first, end int) {
 		rows = append(rows, cell.Wrap(t.Say(text), max(w, 10)))
 	}
 	for row, texts := range rows {
-		role, isLoss, begin := theme.Text, row < len(r.Losses), len(lines)
+		role := theme.Text
+		isLoss := row < len(r.Losses)
+		begin := len(lines)
 		if isLoss && r.Losses[row].Severe() {
 			role = theme.Warning
 		} else if !isLoss || !r.Losses[row].Weak() {
@@ -88,7 +91,8 @@ func (p *Pane) lines(w int, t *theme.Theme) (lines []line, first, end int) {
 				}
 			}
 		}
-		first, end = begin, len(lines)
+		first = begin
+		end = len(lines)
 	}
 	return lines, first, end
 }

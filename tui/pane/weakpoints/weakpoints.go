@@ -77,7 +77,8 @@ func (p *Pane) Update(msg tea.Msg) []pane.Intent {
 	switch msg := msg.(type) {
 	case State:
 		chosen, off := p.selected()
-		if p.state = msg; msg.Report != nil {
+		p.state = msg
+		if msg.Report != nil {
 			p.list.Resize(len(msg.Report.Losses) + len(totals(msg.Report)))
 			if off == "" {
 				p.choose(chosen)
@@ -171,7 +172,8 @@ func (s State) Of(service string) (l weak.Loss, fix *weak.Fix, some bool) {
 	}
 	for _, other := range s.Report.Losses {
 		if concerns(other) && (!some || other.Severe() && !l.Severe()) {
-			l, some = other, true
+			l = other
+			some = true
 		}
 	}
 	return l, nil, some

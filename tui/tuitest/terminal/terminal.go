@@ -133,7 +133,8 @@ func (t *Terminal) Resize(columns, lines int) error {
 func (t *Terminal) Wait(ctx context.Context, wanted func(screen string) bool) error {
 	for {
 		t.mu.Lock()
-		text, news := t.screen.String(), t.news
+		text := t.screen.String()
+		news := t.news
 		t.mu.Unlock()
 		if wanted(text) {
 			return nil
@@ -155,7 +156,8 @@ func (t *Terminal) Wait(ctx context.Context, wanted func(screen string) bool) er
 func (t *Terminal) Quiet(ctx context.Context, spell time.Duration) error {
 	for {
 		t.mu.Lock()
-		rest, news := spell-time.Since(t.last), t.news
+		rest := spell - time.Since(t.last)
+		news := t.news
 		t.mu.Unlock()
 		if rest <= 0 {
 			return nil

@@ -40,8 +40,10 @@ func LoginCommand(s cli.Streams) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			l.Address, l.Fingerprint = address.String(), cmp.Or(l.Fingerprint, os.Getenv(api.FingerprintVariable))
-			if l.Token, err = cli.ReadSecret(cmd.Context(), s, "token"); err != nil {
+			l.Address = address.String()
+			l.Fingerprint = cmp.Or(l.Fingerprint, os.Getenv(api.FingerprintVariable))
+			l.Token, err = cli.ReadSecret(cmd.Context(), s, "token")
+			if err != nil {
 				return err
 			}
 			return logIn(cmd, s, n, l)
@@ -106,7 +108,8 @@ func LogoutCommand(s cli.Streams) *cobra.Command {
 // namedByFlags returns what a login is for.
 func namedByFlags(cmd *cobra.Command) (remote.Named, error) {
 	n := reach.NamedBy(cmp.Or(reach.SiteFlag(cmd).Value.String(), appdir.Current()))
-	if n.Environment = cmd.Flags().Lookup("at").Value.String(); n.Environment == "" {
+	n.Environment = cmd.Flags().Lookup("at").Value.String()
+	if n.Environment == "" {
 		return n, i18n.Errorf("name the environment with --at")
 	} else if n.Name != "" {
 		return n, i18n.Errorf("%s is not the folder of an application", n.Name)

@@ -37,7 +37,8 @@ func roleFlag(cmd *cobra.Command, to *string, value api.Role, usage string) {
 
 // roleOf returns the role that a user means. The manager refuses unknown ones.
 func roleOf(typed string) api.Role {
-	if typed = strings.ToLower(typed); typed == "administrator" {
+	typed = strings.ToLower(typed)
+	if typed == "administrator" {
 		return api.Admin
 	}
 	return api.Role(typed)
@@ -58,7 +59,8 @@ func tokenAddCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			q.Name, q.Role = args[0], roleOf(role)
+			q.Name = args[0]
+			q.Role = roleOf(role)
 			c, err := client.Get(cmd.Context(), d.Client, api.PostToken, q)
 			if err != nil {
 				return err
@@ -117,7 +119,8 @@ func writeTokens(s cli.Streams, list []api.Token) error {
 	table := tabwriter.NewWriter(s.Out, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(table, strings.Join(s.Texts("NAME", "KIND", "ROLE", "APPLICATION", "SESSIONS", "EXPIRES"), "\t"))
 	for _, t := range list {
-		kind, expires := s.Text("token"), t.Expires.Local().Format(time.DateTime)
+		kind := s.Text("token")
+		expires := t.Expires.Local().Format(time.DateTime)
 		if t.Link {
 			kind = s.Text("[[token]]link")
 		}

@@ -22,7 +22,10 @@ func TestOnlyTheWholeFileWithItsPassphraseIsRead(t *testing.T) {
 		{"", "a", "is not encrypted", 0},
 	} {
 		var file bytes.Buffer
-		err := Encrypt(&file, c.written, func(w io.Writer) error { _, err := io.WriteString(w, "content"); return err })
+		err := Encrypt(&file, c.written, func(w io.Writer) error {
+			_, err := io.WriteString(w, "content")
+			return err
+		})
 		if err != nil || strings.Contains(file.String(), "content") != (c.written == "") {
 			t.Fatalf("%+v: wrote %q, %v", c, file.String(), err)
 		}

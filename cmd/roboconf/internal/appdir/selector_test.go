@@ -6,7 +6,8 @@ import (
 
 func TestAdvisedCommands(t *testing.T) {
 	t.Chdir(t.TempDir())
-	here, there := SelectorOf(".", ""), SelectorOf("my $(shop)", "prod")
+	here := SelectorOf(".", "")
+	there := SelectorOf("my $(shop)", "prod")
 	for got, want := range map[string]string{
 		here.Apply():                      "roboconf up",
 		here.CommandWith("logs", "/db"):   "roboconf logs /db",

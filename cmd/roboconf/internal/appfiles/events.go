@@ -26,7 +26,8 @@ func WarnOfEvent(s cli.Streams, scripts []model.Script, event string) {
 		s.Say("warning: the rule %s reads %s from the results of probes, so raising it changes nothing", name, event)
 		return
 	}
-	candidates, hint := awaited, ""
+	candidates := awaited
+	hint := ""
 	known := slices.Contains(measured, event) || rule.Raised(event)
 	if !known {
 		candidates = slices.Compact(slices.Sorted(slices.Values(slices.Concat(awaited, measured))))

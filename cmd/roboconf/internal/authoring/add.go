@@ -215,7 +215,8 @@ with the dependencies, as after roboconf init, and the drivers among them sugges
 func (o addAppOptions) run(ctx context.Context, d *edit.Draft) (err error) {
 	a := o.app
 	if slices.Contains(o.needs, "none") {
-		if a.Needs = []catalogue.Ref{}; len(o.needs) > 1 {
+		a.Needs = []catalogue.Ref{}
+		if len(o.needs) > 1 {
 			return i18n.Errorf("--needs none stands alone; leave it out to name services")
 		}
 	} else if a.Needs, err = parseRefs(o.needs, d.Dir()); err != nil {
@@ -231,7 +232,8 @@ func (o addAppOptions) run(ctx context.Context, d *edit.Draft) (err error) {
 		a.Cron[strings.TrimSpace(name)] = strings.TrimSpace(times)
 	}
 	if _, missing := os.Stat(a.Source); missing == nil { // otherwise it may be a folder of the application
-		if a.Source, err = filepath.Abs(a.Source); err != nil {
+		a.Source, err = filepath.Abs(a.Source)
+		if err != nil {
 			return err
 		}
 	}

@@ -158,7 +158,10 @@ func (o checkOptions) applyFixes(ctx context.Context, s cli.Streams, g *checker.
 func (o checkOptions) report(s cli.Streams, h *reach.Host, all []checker.Result) error {
 	all = checker.Filter{Level: levels[o.level], Codes: o.only, Max: o.max}.Apply(all)
 	p := printer(s)
-	p.ByCode, p.Fold, p.Fixed, p.Max = o.byCode, !o.all && len(o.only) == 0, o.fix, o.max
+	p.ByCode = o.byCode
+	p.Fold = !o.all && len(o.only) == 0
+	p.Fixed = o.fix
+	p.Max = o.max
 	switch o.format {
 	case "github":
 		return p.GitHub(all)

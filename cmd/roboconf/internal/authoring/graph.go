@@ -79,7 +79,8 @@ func (o graphOptions) run(ctx context.Context, s cli.Streams, dir string) error 
 	}
 	if !o.types && len(app.Instances) == 0 {
 		s.Say("%s has no instances: drawing its components", dir)
-		o.types, o.services = true, false
+		o.types = true
+		o.services = false
 	}
 	title := cmp.Or(app.Descriptor.DisplayName, app.Descriptor.Name, dir)
 	how := export.Options{Title: title, Zoom: diagram.Zoom(zoom), Width: o.width, ASCII: o.ascii, Overview: o.services}

@@ -86,7 +86,8 @@ func (o testPackagesOptions) run(ctx context.Context, s cli.Streams, h *reach.Ho
 	for _, p := range list {
 		fmt.Fprintln(s.Out, s.Styles().Paint(theme.Strong, p.Name+" "+p.Version.String()))
 		summary, err := packagetest.Run(ctx, p, options)
-		if sayKept(s, summary); err != nil {
+		sayKept(s, summary)
+		if err != nil {
 			return err
 		}
 		if len(summary.Failed) > 0 {
@@ -102,7 +103,8 @@ func (o testPackagesOptions) run(ctx context.Context, s cli.Streams, h *reach.Ho
 		s.Print("%s; failed: %s", text, strings.Join(failed, ", "))
 		return cli.ErrProblems
 	}
-	if fmt.Fprintln(s.Out, text); noEngine != nil {
+	fmt.Fprintln(s.Out, text)
+	if noEngine != nil {
 		return i18n.Errorf("no recipe was run, because that needs containers (--no-containers leaves it out): %w",
 			noEngine)
 	}

@@ -67,7 +67,8 @@ func Named(cmd *cobra.Command) (dir, environment string, err error) {
 
 // Connect returns the server that the flags of a command name.
 func Connect(cmd *cobra.Command, s cli.Streams, h *reach.Host) (x Server, err error) {
-	if x.Dir, x.Environment, err = Named(cmd); err != nil {
+	x.Dir, x.Environment, err = Named(cmd)
+	if err != nil {
 		return x, err
 	}
 	var d reach.Deployed
@@ -79,7 +80,8 @@ func Connect(cmd *cobra.Command, s cli.Streams, h *reach.Host) (x Server, err er
 	default:
 		d, err = h.ConnectFiles(cmd, s, x.Dir, x.Environment)
 	}
-	x.Client, x.Streams = d.Client, s
+	x.Client = d.Client
+	x.Streams = s
 	return x, err
 }
 
@@ -151,7 +153,8 @@ func writeList(s cli.Streams, list []api.DataBackup) error {
 	if len(list) == 0 {
 		s.Say("there is no backup yet")
 	}
-	w, seen := tabwriter.NewWriter(s.Out, 0, 0, 2, ' ', 0), map[string]bool{}
+	w := tabwriter.NewWriter(s.Out, 0, 0, 2, ' ', 0)
+	seen := map[string]bool{}
 	for n, b := range list {
 		fmt.Fprintf(w, "%s\t%s\t%.1f MiB\t%s", b.ID, b.Time.Local().Format(time.DateTime),
 			float64(b.Bytes)/(1<<20), b.Host)

@@ -116,7 +116,8 @@ func (x Server) withKey(ctx context.Context, request func(key string) error) err
 			return err
 		}
 	}
-	key, asks := os.Getenv(KeyVariable), cli.CanAsk(x.Streams)
+	key := os.Getenv(KeyVariable)
+	asks := cli.CanAsk(x.Streams)
 	err := request(key)
 	if errors.Is(err, api.ErrSecrets) && asks {
 		for name := range strings.SplitSeq(api.Arg(err, "names"), ",") {

@@ -65,7 +65,8 @@ func (p sftpHost) batch(ctx context.Context, dir, command string) error {
 	run := func(more ...string) error {
 		var complaints strings.Builder
 		cmd := exec.CommandContext(ctx, "sftp", slices.Concat(args, more, []string{p.User + "@[" + p.Host + "]"})...)
-		cmd.Stdin, cmd.Stderr = strings.NewReader("lcd "+strconv.Quote(dir)+"\n"+command+"\n"), &complaints
+		cmd.Stdin = strings.NewReader("lcd " + strconv.Quote(dir) + "\n" + command + "\n")
+		cmd.Stderr = &complaints
 		if err := cmd.Run(); err != nil {
 			return i18n.Errorf("%s", cmp.Or(strings.Join(strings.Fields(complaints.String()), " "), err.Error()))
 		}

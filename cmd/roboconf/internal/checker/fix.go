@@ -280,7 +280,8 @@ func (m *fixer) save(name string) error {
 			return err // reverting it did not help
 		}
 		m.w.Revert(at.Path)
-		m.protected[at.Path], m.skipped[at.Path] = at.Err, true
+		m.protected[at.Path] = at.Err
+		m.skipped[at.Path] = true
 	}
 }
 
@@ -302,12 +303,16 @@ func (m *fixer) credit(before, after []diag.Problem) {
 
 // report prints the changes; for a dry run, also the patch.
 func (m *fixer) report() error {
-	did, made, moved := i18n.Text("fixed %s: %s"), i18n.Text("created %s"), i18n.Text("moved %s to %s")
+	did := i18n.Text("fixed %s: %s")
+	made := i18n.Text("created %s")
+	moved := i18n.Text("moved %s to %s")
 	if m.DryRun {
 		if err := m.patch(); err != nil {
 			return err
 		}
-		did, made, moved = "would fix %s: %s", "would create %s", "would move %s to %s"
+		did = "would fix %s: %s"
+		made = "would create %s"
+		moved = "would move %s to %s"
 	}
 	progress := func(text i18n.Text, args ...any) {
 		m.Progress(m.folder.dir + ": " + locale.In(m.Language, text, args...))
@@ -334,7 +339,8 @@ func (m *fixer) byFile() func(yield func(file, what string) bool) {
 	})
 	return func(yield func(file, what string) bool) {
 		for len(order) > 0 {
-			file, parts := order[0].file, []string(nil)
+			file := order[0].file
+			parts := []string(nil)
 			for len(order) > 0 && order[0].file == file {
 				parts = append(parts, fmt.Sprintf("%d %s", m.fixed[order[0]], order[0].code))
 				order = order[1:]

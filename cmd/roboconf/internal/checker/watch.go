@@ -35,8 +35,10 @@ func Same(was, now []Result) bool {
 
 // Difference returns how many findings were fixed and how many are new. Moved findings are neither.
 func Difference(lang diag.Language, was, now []Result) string {
-	a, b := identities(was, Identity), identities(now, Identity)
-	fixed, came := 0, 0
+	a := identities(was, Identity)
+	b := identities(now, Identity)
+	fixed := 0
+	came := 0
 	for key, n := range a {
 		fixed += max(0, n-b[key])
 	}

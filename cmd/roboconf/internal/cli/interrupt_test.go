@@ -34,18 +34,21 @@ func TestOneSignalSentTwice(t *testing.T) {
 		last, stop := UntilSignal(over, signals)
 		defer stop()
 		signals <- os.Interrupt
-		if synctest.Wait(); last.Err() != nil {
+		synctest.Wait()
+		if last.Err() != nil {
 			t.Error("the same signal counts twice")
 		}
 		time.Sleep(2 * OneSignal)
 		signals <- os.Interrupt
-		if synctest.Wait(); last.Err() == nil {
+		synctest.Wait()
+		if last.Err() == nil {
 			t.Error("a second signal is not heard")
 		}
 		first, stop := UntilSignal(t.Context(), signals)
 		defer stop()
 		signals <- os.Interrupt
-		if synctest.Wait(); first.Err() == nil {
+		synctest.Wait()
+		if first.Err() == nil {
 			t.Error("the first signal is not heard")
 		}
 	})

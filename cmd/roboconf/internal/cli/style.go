@@ -113,7 +113,8 @@ func (s Styles) Help(text string) string {
 		entry := helpEntry.FindString(line)
 		switch {
 		case strings.HasSuffix(line, ":") && !strings.HasPrefix(line, " "):
-			heading, lines[i] = line, s.Paint(theme.TitleFocused, line)
+			heading = line
+			lines[i] = s.Paint(theme.TitleFocused, line)
 		case line == "":
 			heading = ""
 		case heading != "" && entry != "" && entry != "  roboconf":

@@ -11,8 +11,10 @@ func TestTree(t *testing.T) {
 	if got, want := (Styles{}).Tree("/vm/web", parts), "/vm/web\n  runs on /vm\n  needs MySQL\n"; got != want {
 		t.Errorf("without colours: got %q, want %q", got, want)
 	}
-	if got, want := ansi.Strip(stylesOf(true).Tree("/vm/web",
-		parts)), "/vm/web\n├── runs on /vm\n└── needs MySQL\n"; got != want {
+	got := ansi.Strip(stylesOf(true).Tree("/vm/web",
+		parts))
+	want := "/vm/web\n├── runs on /vm\n└── needs MySQL\n"
+	if got != want {
 		t.Errorf("with colours: got %q, want %q", got, want)
 	}
 }

@@ -25,7 +25,8 @@ func notUndone(st api.Status) bool {
 
 // writeRelease writes which release a deployment should run, and what keeps it from that.
 func writeRelease(s cli.Streams, st api.Status) {
-	of, r := appdir.SelectorOfStatus(st), st.Rollout
+	of := appdir.SelectorOfStatus(st)
+	r := st.Rollout
 	var name, gate i18n.Text = "no release", ""
 	if st.Release.Number != 0 {
 		name = st.Release.Words()

@@ -18,7 +18,8 @@ func TestAbortedRolloutWithoutAWayBackIsAProblem(t *testing.T) {
 		Instances: []api.Instance{{State: lifecycle.DeployedStarted, Upgrade: "restart", Weight: new(100)}},
 	}
 	var text strings.Builder
-	if writeRelease(cli.Streams{Out: &text}, st); Complete(st) ||
+	writeRelease(cli.Streams{Out: &text}, st)
+	if Complete(st) ||
 		!strings.Contains(text.String(), "run roboconf back") {
 		t.Error(text.String())
 	}

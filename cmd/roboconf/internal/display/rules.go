@@ -83,7 +83,8 @@ func writeColumns(s cli.Streams, rows []row, heads ...i18n.Text) error {
 		if !slices.ContainsFunc(rows, func(r row) bool { return r.cells[column] != "" }) {
 			continue
 		}
-		head, columns = append(head, s.Text(name)), append(columns, column)
+		head = append(head, s.Text(name))
+		columns = append(columns, column)
 		for i, r := range rows {
 			shown[i] = append(shown[i], cmp.Or(r.cells[column], "-"))
 		}
@@ -98,13 +99,17 @@ func writeColumns(s cli.Streams, rows []row, heads ...i18n.Text) error {
 
 func ruleRows(s cli.Streams, rules []manager.RuleStatus, now time.Time) (rows []row) {
 	for _, r := range rules {
-		when, then := r.WhenWords(), i18n.Raw(strings.Join(r.Commands, ", "))
+		when := r.WhenWords()
+		then := i18n.Raw(strings.Join(r.Commands, ", "))
 		if r.Scale != nil {
-			when, then = r.Scale.ReadingWords(), r.Scale.SizeWords()
+			when = r.Scale.ReadingWords()
+			then = r.Scale.SizeWords()
 		}
-		result, failed := endings[r.Result.Ending], r.Result.Ending == manager.CommandFailed
+		result := endings[r.Result.Ending]
+		failed := r.Result.Ending == manager.CommandFailed
 		if r.Observed {
-			result, failed = "dry run", false
+			result = "dry run"
+			failed = false
 		}
 		cells := []string{r.Name, s.Text(when), s.Text(then), Ago(r.Event), Ago(r.Last)}
 		rows = append(rows, resultRow(s, cells, result, failed, i18n.Join("; ", r.NextWords(now, clock)...)))
@@ -120,7 +125,8 @@ func jobRows(s cli.Streams, jobs []manager.JobStatus) (rows []row) {
 		} else if !j.Next.IsZero() {
 			next = i18n.Raw(j.Next.Local().Format(time.DateTime))
 		}
-		cells, ending := []string{j.Name, j.Times, j.Command, Ago(j.Last)}, j.Result.Ending
+		cells := []string{j.Name, j.Times, j.Command, Ago(j.Last)}
+		ending := j.Result.Ending
 		rows = append(rows, resultRow(s, cells, endings[ending], ending == manager.CommandFailed, next))
 	}
 	return rows
@@ -135,7 +141,8 @@ func probeRows(s cli.Streams, probes []manager.ProbeStatus, now time.Time) (rows
 			quantity = p.Quantity
 		}
 		if n := p.Numbers; n != nil && n.Count > 1 {
-			least, most = status.Figure(n.Min), status.Figure(n.Max)
+			least = status.Figure(n.Min)
+			most = status.Figure(n.Max)
 		}
 		means, _ := p.Series(chartWidth, now)
 		chart, _, _ := widget.Chart(glyphs, means, 1)

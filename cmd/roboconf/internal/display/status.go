@@ -173,7 +173,8 @@ func statusRow(i api.Instance) []i18n.Text {
 	}
 	state, since := i.Now()
 	if i.Unknown {
-		details, since = append(details, i18n.Textf("[[state]]was %s", i.State)), time.Time{}
+		details = append(details, i18n.Textf("[[state]]was %s", i.State))
+		since = time.Time{}
 	} else if u := i.Unreachable; u != nil && !i.Machine {
 		details = append(details, i18n.Textf("was %s; its machine %s does not answer", i.State, u.Machine))
 	}

@@ -14,7 +14,8 @@ func Usage(s cli.Streams, st api.Status) error {
 	writeSummary(s, st)
 	var rows [][]string
 	for _, i := range st.Instances {
-		c, restarts := present.Figures(i.Usage), present.NoFigure
+		c := present.Figures(i.Usage)
+		restarts := present.NoFigure
 		if i.Service && !i.Unknown {
 			restarts = strconv.Itoa(i.Crashes)
 		}

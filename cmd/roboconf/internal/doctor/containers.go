@@ -30,7 +30,8 @@ func (h Host) try(ctx context.Context, e Engine) (t trial) {
 	if e == nil {
 		return t
 	}
-	if t.processor, t.err = e.Processor(ctx); t.err == nil {
+	t.processor, t.err = e.Processor(ctx)
+	if t.err == nil {
 		t.agent, t.err = h.programs.Agent(ctx, t.processor)
 	}
 	if t.err == nil {
@@ -51,9 +52,11 @@ func (t trial) requirement() api.Requirement {
 	n := api.Requirement{Name: "agent"}
 	switch {
 	case t.err != nil:
-		n.Problem, n.Fix = i18n.FromError(t.err), "until that is fixed, use roboconf up --machines processes"
+		n.Problem = i18n.FromError(t.err)
+		n.Fix = "until that is fixed, use roboconf up --machines processes"
 	case t.agent == nil:
-		n.Found, n.Unchecked = withoutEngine, true
+		n.Found = withoutEngine
+		n.Unchecked = true
 	default:
 		n.Found = i18n.Textf("%s ran in a container, on linux/%s", t.agent[0], t.processor)
 	}
@@ -65,8 +68,8 @@ func (h Host) broker(ctx context.Context, t trial) api.Requirement {
 	n := api.Requirement{Name: "broker"}
 	l, err := new(net.ListenConfig).Listen(ctx, "tcp", "127.0.0.1:0")
 	if err != nil {
-		n.Problem, n.Fix = i18n.Textf("the built-in broker cannot listen: %s", err),
-			"allow programs to listen on 127.0.0.1, or use another broker: roboconf up --broker"
+		n.Problem = i18n.Textf("the built-in broker cannot listen: %s", err)
+		n.Fix = "allow programs to listen on 127.0.0.1, or use another broker: roboconf up --broker"
 		return n
 	}
 	_ = l.Close() // nobody connected
@@ -104,10 +107,12 @@ func (h Host) packages(ctx context.Context, e Engine) api.Requirement {
 	n := api.Requirement{Name: "packages"}
 	apt, err := h.apt(ctx, "/")
 	if err != nil {
-		n.Problem, n.Fix = i18n.FromError(err), "fix the configuration of apt; apt-config dump shows the error"
+		n.Problem = i18n.FromError(err)
+		n.Fix = "fix the configuration of apt; apt-config dump shows the error"
 		return n
 	} else if e == nil {
-		n.Found, n.Unchecked = withoutEngine, true
+		n.Found = withoutEngine
+		n.Unchecked = true
 		return n
 	}
 	base := docker.BaseOf(debian.Newest)
@@ -134,7 +139,8 @@ func (h Host) packages(ctx context.Context, e Engine) api.Requirement {
 	} else if err != nil && h.HasKit {
 		n.Found = "no mirror answers; what your kit has brought needs none"
 	} else if err != nil {
-		n.Found, n.Problem = "", i18n.FromError(err)
+		n.Problem = i18n.FromError(err)
+		n.Found = ""
 		n.Fix = "check the network and the proxy of the engine, or use roboconf kit load"
 	}
 	return n

@@ -75,7 +75,10 @@ func Check(ctx context.Context, h Host) []api.Requirement {
 		defer e.Close()
 	}
 	if err := deployment.CheckSystem(runtime.GOOS); err != nil {
-		e, engine.Found, engine.Problem, engine.Fix = nil, "", i18n.FromError(err), i18n.Raw("wsl --install")
+		e = nil
+		engine.Problem = i18n.FromError(err)
+		engine.Found = ""
+		engine.Fix = i18n.Raw("wsl --install")
 	}
 	t := h.try(ctx, e)
 	return []api.Requirement{h.terminal(), engine, h.broker(ctx, t), h.packages(ctx, e), h.disk(), t.requirement()}
@@ -89,11 +92,11 @@ func (h Host) terminal() api.Requirement {
 	case !is:
 		n.Found = "this is not a terminal; commands do not need one"
 	case w < 60 || height < 15:
-		n.Problem, n.Fix = i18n.Textf("its size is %d by %d; the workbench needs 60 by 15", w, height),
-			"enlarge the window, or use a smaller font"
+		n.Problem = i18n.Textf("its size is %d by %d; the workbench needs 60 by 15", w, height)
+		n.Fix = "enlarge the window, or use a smaller font"
 	case theme.Choose(h.env, true).Glyphs().H == theme.Basic().H:
-		n.Problem, n.Fix = "it shows only ASCII characters, so borders and symbols are simplified",
-			"set LANG to a UTF-8 locale such as C.UTF-8, and TERM to the type of your terminal"
+		n.Problem = "it shows only ASCII characters, so borders and symbols are simplified"
+		n.Fix = "set LANG to a UTF-8 locale such as C.UTF-8, and TERM to the type of your terminal"
 	default:
 		n.Found = i18n.Textf("%s, %d by %d", h.env("TERM"), w, height)
 	}
@@ -115,7 +118,8 @@ func (h Host) disk() api.Requirement {
 		probe, err = os.CreateTemp(root, ".doctor-*")
 	}
 	if err != nil {
-		n.Problem, n.Fix = i18n.FromError(err), "set XDG_STATE_HOME to a writable folder"
+		n.Problem = i18n.FromError(err)
+		n.Fix = "set XDG_STATE_HOME to a writable folder"
 		return n
 	}
 	_ = errors.Join(probe.Close(), os.Remove(probe.Name())) // it was writable
@@ -124,8 +128,8 @@ func (h Host) disk() api.Requirement {
 	case !known:
 		n.Found = i18n.Textf("%s is writable", root)
 	case bytes < minDiskSpace:
-		n.Problem, n.Fix = i18n.Textf("%d MiB free in %s", bytes>>20, root),
-			"remove deployments with roboconf down, and images with roboconf image remove"
+		n.Problem = i18n.Textf("%d MiB free in %s", bytes>>20, root)
+		n.Fix = "remove deployments with roboconf down, and images with roboconf image remove"
 	default:
 		n.Found = i18n.Textf("%d GiB free in %s", bytes>>30, root)
 	}

@@ -90,7 +90,8 @@ func envListCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			for i, name := range names { // hosts of managers may take long to answer
 				work.Go(func() { list[i] = describeEnvironment(cmd.Context(), a, name) })
 			}
-			if work.Wait(); format == "json" {
+			work.Wait()
+			if format == "json" {
 				return cli.WriteJSON(s.Out, list, "  ")
 			}
 			return writeEnvironments(s, a.Dir, list)

@@ -25,7 +25,9 @@ import (
 const passwordFlag = "password-stdin"
 
 func envAddCommand(s cli.Streams, h *reach.Host) *cobra.Command {
-	on, yes, password := "", false, false
+	on := ""
+	yes := false
+	password := false
 	cmd := &cobra.Command{
 		Use:   "add NAME [DIR] --on " + appdir.KindNames("|"),
 		Short: "Add an environment, with the defaults of your account",
@@ -57,11 +59,13 @@ func envAddCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 				return err
 			}
 			in := interview{s: s, app: a, answers: answersOf(cmd, args[0]), yes: yes}
-			if in.answers[setup.TopicLayout], err = layoutOf(cmd); err != nil {
+			in.answers[setup.TopicLayout], err = layoutOf(cmd)
+			if err != nil {
 				return err
 			}
 			if password {
-				if in.answers[target.TopicPassword], err = cli.ReadSecret(cmd.Context(), s, "password"); err != nil {
+				in.answers[target.TopicPassword], err = cli.ReadSecret(cmd.Context(), s, "password")
+				if err != nil {
 					return err
 				}
 			}
@@ -261,7 +265,10 @@ func (in *interview) ask(ctx context.Context, f setup.Field) (err error) {
 func (in *interview) read(ctx context.Context, prompt string) (string, error) {
 	fmt.Fprint(in.s.Err, prompt+" ")
 	var line string
-	failed, err := cli.Interruptible(ctx, func() (err error) { line, err = in.lines.ReadString('\n'); return err })
+	failed, err := cli.Interruptible(ctx, func() (err error) {
+		line, err = in.lines.ReadString('\n')
+		return err
+	})
 	switch {
 	case err != nil:
 		return "", err // the pending read still uses line

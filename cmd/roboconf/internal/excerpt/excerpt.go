@@ -107,7 +107,9 @@ func (e *excerpt) lines(p source.Place, r source.Range, level diag.Level) {
 	if lines == nil || r.Start.Line < 1 {
 		return
 	}
-	text, from, to := "", 0, 0
+	text := ""
+	from := 0
+	to := 0
 	if r.Start.Line <= lines.Count() {
 		span := lines.Span(r.Start.Line)
 		text = span.Of(whole)
@@ -133,14 +135,16 @@ func near(text string, from, to int) (string, int, int) {
 	if len(text) <= most {
 		return text, from, to
 	}
-	start, end := max(0, from-most/4), min(len(text), from+most/2)
+	start := max(0, from-most/4)
+	end := min(len(text), from+most/2)
 	for start > 0 && !utf8.RuneStart(text[start]) {
 		start--
 	}
 	for end < len(text) && !utf8.RuneStart(text[end]) {
 		end++
 	}
-	before, after := "", ""
+	before := ""
+	after := ""
 	if start > 0 {
 		before = cut
 	}
@@ -169,7 +173,8 @@ func expand(text string, column int) (string, int) {
 			width = tab - column%tab
 			cluster = strings.Repeat(" ", width)
 		case cluster < " " || cluster == "\x7f":
-			cluster, width = "\uFFFD", 1
+			cluster = "\uFFFD"
+			width = 1
 		}
 		b.WriteString(cluster)
 		column += width

@@ -75,7 +75,8 @@ func bold(part Part, text string) string { return fmt.Sprintf("\x1b[%dm%s\x1b[m"
 
 func TestColorsChangeNothingButColors(t *testing.T) {
 	p := problem(t, "Tomcat.ipp")
-	plain, colored := render(t, p, Options{}), render(t, p, Options{Paint: bold})
+	plain := render(t, p, Options{})
+	colored := render(t, p, Options{Paint: bold})
 	if plain == colored {
 		t.Error("no colour")
 	}

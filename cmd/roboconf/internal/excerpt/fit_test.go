@@ -63,14 +63,17 @@ func TestWidth(t *testing.T) {
 	for range maxFixes + 2 {
 		p.Fixes = append(p.Fixes, diag.Fix{Title: diag.Say("change to Tomcat.ip")})
 	}
-	whole, narrow := render(t, p, Options{}), render(t, p, Options{Width: 40})
+	whole := render(t, p, Options{})
+	narrow := render(t, p, Options{Width: 40})
 	for line := range strings.Lines(narrow) {
 		if uniseg.StringWidth(strings.TrimSuffix(line, "\n")) > 40 {
 			t.Errorf("too wide: %q", line)
 		}
 	}
 	narrow = strings.Replace(narrow, "日本.p…", "日本.port;", 1) // the line of the text is cut, not broken
-	if got, want := strings.Fields(narrow), strings.Fields(whole); strings.Join(got, " ") != strings.Join(want, " ") {
+	got := strings.Fields(narrow)
+	want := strings.Fields(whole)
+	if strings.Join(got, " ") != strings.Join(want, " ") {
 		t.Errorf("got %q\nwant %q", got, want)
 	}
 	if !strings.Contains(whole, "… 2 more in an editor") {

@@ -55,7 +55,8 @@ func (b Build) RunSaved(ctx context.Context) error {
 
 // Run writes the lock of the images. It does nothing if the machines cannot run images, or only simulate recipes.
 func (b Build) Run(ctx context.Context, t *template.Template) error {
-	if b.Observer = b.observeRecipes(ctx, t); !needsLock(t) {
+	b.Observer = b.observeRecipes(ctx, t)
+	if !needsLock(t) {
 		return nil
 	}
 	root, err := deployment.Root(os.Getenv)
@@ -76,7 +77,9 @@ func (b Build) Run(ctx context.Context, t *template.Template) error {
 	defer e.Close()
 	q := b.request(t)
 	file := deployment.LockPath(root, q.Source, b.Environment)
-	q.Mirrors, q.Cache, q.Online = mirrors.ThisHost(), filepath.Dir(file), online.Any
+	q.Mirrors = mirrors.ThisHost()
+	q.Cache = filepath.Dir(file)
+	q.Online = online.Any
 	q.Previous = file
 	if b.Environment == "" {
 		q.SeesFiles = e.Sees
@@ -127,7 +130,8 @@ func (b Build) engines(ctx context.Context, root, name string) (from docker.Disc
 		if e, err = environment.Read(b.Dir, b.Environment); err != nil {
 			return from, false, err
 		}
-		o.Target, o.Machines = e.Target, o.Platforms.ForTarget(e.Target).Kind
+		o.Target = e.Target
+		o.Machines = o.Platforms.ForTarget(e.Target).Kind
 	}
 	if b.toServer() {
 		return b.serverBuilder(ctx)

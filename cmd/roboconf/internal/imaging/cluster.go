@@ -54,7 +54,8 @@ func prepareExactly(
 
 // nodeProcessors returns the processors of the cluster; none if this host cannot ask it, as with a token.
 func (b Build) nodeProcessors(ctx context.Context) []string {
-	own, reference := b.clusterTarget(), deployment.In(b.Dir, b.Environment)
+	own := b.clusterTarget()
+	reference := deployment.In(b.Dir, b.Environment)
 	root, err := deployment.Root(os.Getenv)
 	if own == nil || reach.UsesLogin(reference) ||
 		cmp.Or(err, deployment.CheckKubeconfigs(root, reference, own)) != nil {

@@ -42,7 +42,8 @@ func CollectGenerated(
 	b := Build{Host: h, Dir: d.Source, Progress: func(i18n.Text) {}}
 	g := generated{lab: &lab{Build: b, c: d.Client}, s: s, instance: instance}
 	ctx, cancel := context.WithCancel(ctx)
-	began, found := time.Now(), make(chan error, 1)
+	began := time.Now()
+	found := make(chan error, 1)
 	go func() { found <- g.find(ctx) }()
 	return func(ran bool) {
 		defer cancel()
@@ -72,7 +73,9 @@ func (g *generated) find(ctx context.Context) error {
 		runs := func(i saves.Instance) bool { return i.Path == g.instance && i.Component == r.Component }
 		for _, m := range machines {
 			if r.Flow != nil && slices.ContainsFunc(m.Instances, runs) {
-				g.route, g.container, g.project = r, m.Container, q.Project
+				g.route = r
+				g.container = m.Container
+				g.project = q.Project
 			}
 		}
 	}
@@ -90,7 +93,8 @@ func (g *generated) collect(ctx context.Context, since time.Time) error {
 			return false
 		}
 		ignores, err := ignored()
-		names[place], unknown = name, err
+		names[place] = name
+		unknown = err
 		return err == nil && !ignores(name)
 	})
 	var saved []patch.File

@@ -86,7 +86,8 @@ func pushImage(ctx context.Context, e *docker.Engine, tag, name string, output i
 		return err
 	}
 	push := exec.CommandContext(ctx, "docker", "--host", e.Host(), "push", "--", name)
-	push.Stdout, push.Stderr = output, output
+	push.Stdout = output
+	push.Stderr = output
 	if err := push.Run(); err != nil {
 		return i18n.Errorf("push the image %s: %w", name, err)
 	}

@@ -96,7 +96,8 @@ func (l *lab) Machines(ctx context.Context) (list []saves.Machine, changing bool
 		for _, i := range st.Instances {
 			if !i.Machine && model.Within(i.Path, r.Path) {
 				found := saves.Instance{Path: i.Path, Component: i.Component, Job: i.Job, Failed: i.Problem != ""}
-				found.Outdated, found.Starting = i.Upgrade != "", i.State == lifecycle.Starting
+				found.Outdated = i.Upgrade != ""
+				found.Starting = i.State == lifecycle.Starting
 				found.Since = i.Since
 				m.Instances = append(m.Instances, found)
 			}
@@ -111,7 +112,10 @@ func (l *lab) Follow(ctx context.Context, changed func()) {
 	for ctx.Err() == nil { // the manager may be replaced
 		if st, err := l.c.Status(ctx); err == nil && st.Running {
 			changed()
-			_ = l.c.Events(ctx, api.EventQuery{Since: st.Revision}, func(feed.Event) error { changed(); return nil })
+			_ = l.c.Events(ctx, api.EventQuery{Since: st.Revision}, func(feed.Event) error {
+				changed()
+				return nil
+			})
 		}
 		select {
 		case <-ctx.Done():

@@ -70,7 +70,8 @@ func (b Build) recipeRoutes(ctx context.Context, name string) (list []*route.Rou
 func renewsSources(p api.Plan, m saves.Machine, copied []sources.Copied) (renews bool) {
 	for _, i := range m.Instances {
 		if slices.ContainsFunc(copied, func(c sources.Copied) bool { return c.Component == i.Component }) {
-			if renews = slices.ContainsFunc(p.Steps, func(s api.Step) bool { return s.Path == i.Path }); !renews {
+			renews = slices.ContainsFunc(p.Steps, func(s api.Step) bool { return s.Path == i.Path })
+			if !renews {
 				break
 			}
 		}

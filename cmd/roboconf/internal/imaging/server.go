@@ -84,7 +84,9 @@ func (b Build) BeginPush(ctx context.Context) (push func() error) {
 	} else if st, err := b.To.Client.Status(ctx); err != nil || len(st.Instances) == 0 {
 		return push
 	}
-	early, consent, result := b, make(chan struct{}), make(chan error, 1)
+	early := b
+	consent := make(chan struct{})
+	result := make(chan error, 1)
 	early.consent = consent
 	go func() { result <- early.Push(ctx) }()
 	return func() error {
@@ -110,7 +112,8 @@ func (b Build) sendImages(ctx context.Context) error {
 	}
 	for _, name := range slices.Sorted(maps.Keys(t.Lock.Components)) {
 		p := t.Lock.Components[name].Properties
-		id, platform := p[model.DockerImageID], p[model.DockerPlatform]
+		id := p[model.DockerImageID]
+		platform := p[model.DockerPlatform]
 		err := b.sendIfMissing(ctx, name, id, func(e *docker.Engine, processor string) (bool, error) {
 			o, err := e.Outline(ctx, id, platform)
 			if err == nil && o.Processor != processor {
@@ -192,7 +195,9 @@ func (b Build) send(ctx context.Context, e *docker.Engine, label, image, platfor
 func (b Build) post(ctx context.Context, label string, i transfer.Image, q api.ImageContent) error {
 	in, out := io.Pipe()
 	q.Content = in
-	size, sent, done := i.Size(q.Shared), new(counter), make(chan struct{})
+	size := i.Size(q.Shared)
+	sent := new(counter)
+	done := make(chan struct{})
 	read := &counter{reported: time.Now(), report: func(bytes int64) {
 		b.Progress(i18n.Progress(i18n.Textf("sending %s", label), i18n.Textf("%d of %d MB", bytes>>20, size>>20)))
 	}}
@@ -202,7 +207,8 @@ func (b Build) post(ctx context.Context, label string, i transfer.Image, q api.I
 	}()
 	err := client.Post(api.WithTimeout(ctx, api.Never), b.To.Client, api.PostImage, q)
 	_ = in.Close() // it ends the writer
-	if <-done; err == nil {
+	<-done
+	if err == nil {
 		b.Progress(i18n.Textf("sent %s: %.2f MB", label, max(0.01, float64(sent.bytes)/(1<<20))))
 	}
 	return err
@@ -216,7 +222,8 @@ type counter struct {
 }
 
 func (c *counter) Write(p []byte) (int, error) {
-	if c.bytes += int64(len(p)); c.report != nil && time.Since(c.reported) > 5*time.Second {
+	c.bytes += int64(len(p))
+	if c.report != nil && time.Since(c.reported) > 5*time.Second {
 		c.reported = time.Now()
 		c.report(c.bytes)
 	}

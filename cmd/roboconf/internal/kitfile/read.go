@@ -47,15 +47,18 @@ type Kit struct {
 
 // Open reads the table of a kit, which takes no time whatever its size.
 func Open(file io.ReaderAt, size int64) (*Kit, error) {
-	in, format := tar.NewReader(io.NewSectionReader(file, 0, size)), 0
+	in := tar.NewReader(io.NewSectionReader(file, 0, size))
+	format := 0
 	if head, err := in.Next(); err != nil || head.Name != formatName {
 		return nil, ErrNoKit
 	}
-	if _, _ = fmt.Fscan(io.LimitReader(in, block), &format); format > Format { // the sum covers anything else
+	_, _ = fmt.Fscan(io.LimitReader(in, block), &format)
+	if format > Format { // the sum covers anything else
 		return nil, ErrNewer
 	}
 	k := &Kit{end: make([]byte, 4*block), members: map[string]*io.SectionReader{}}
-	if size -= int64(len(k.end)); size < 0 {
+	size -= int64(len(k.end))
+	if size < 0 {
 		return nil, ErrCut
 	}
 	if _, err := file.ReadAt(k.end, size); err != nil {
@@ -85,7 +88,8 @@ func (k *Kit) readTable() error {
 			return ErrAltered
 		}
 		at, _ := k.body.Seek(0, io.SeekCurrent) // the arguments are valid
-		if k.members[head.Name] = io.NewSectionReader(k.body, at, head.Size); strings.HasPrefix(head.Name, Files+"/") {
+		k.members[head.Name] = io.NewSectionReader(k.body, at, head.Size)
+		if strings.HasPrefix(head.Name, Files+"/") {
 			k.files = append(k.files, head)
 		}
 	}
@@ -112,7 +116,8 @@ func (k *Kit) isComplete() bool {
 	entries := map[string]bool{}
 	for _, head := range k.files {
 		entry, rest := split(head)
-		if entries[entry] = true; head.Typeflag == tar.TypeSymlink &&
+		entries[entry] = true
+		if head.Typeflag == tar.TypeSymlink &&
 			(rest == "" || !StaysInside(rest, head.Linkname)) {
 			return false
 		}
@@ -130,7 +135,8 @@ func (k *Kit) isComplete() bool {
 // Verify reads the whole file, and returns its fingerprint.
 func (k *Kit) Verify(ctx context.Context) (string, error) {
 	const chunk = 16 << 20
-	h, buffer := sha256.New(), make([]byte, 256<<10)
+	h := sha256.New()
+	buffer := make([]byte, 256<<10)
 	for at := int64(0); at < k.body.Size(); at += chunk {
 		if _, err := io.CopyBuffer(h, io.NewSectionReader(k.body, at, chunk), buffer); err != nil || ctx.Err() != nil {
 			return "", cmp.Or(err, ctx.Err())

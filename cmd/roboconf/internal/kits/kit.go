@@ -72,7 +72,8 @@ func removeCommand(s cli.Streams) *cobra.Command {
 			}
 			defer e.Close()
 			n, err := e.RemoveTags(cmd.Context(), build.StepPrefix)
-			if s.Say("build steps removed: %d", n); err != nil {
+			s.Say("build steps removed: %d", n)
+			if err != nil {
 				return err
 			}
 			return forget()

@@ -75,7 +75,8 @@ func loadInto(t *testing.T, dir string, e *fakeEngine, change func([]byte) []byt
 	work := t.TempDir()
 	t.Setenv("XDG_DATA_HOME", work)
 	var kit, out bytes.Buffer
-	file, blob := filepath.Join(work, "f"), transfer.Blob{Digest: digest.FromString("")}
+	file := filepath.Join(work, "f")
+	blob := transfer.Blob{Digest: digest.FromString("")}
 	x := kitfile.Index{Processor: "amd64", Projects: []string{"shop"}}
 	for _, name := range []string{"roboconf/machine:a", "python:3"} {
 		x.Images = append(x.Images,
@@ -100,8 +101,12 @@ func TestARefusedKitLeavesNothing(t *testing.T) {
 		"1 MB free":     func(e *fakeEngine, _ *[]byte) { e.free = 1e6 },
 		"no space":      func(e *fakeEngine, _ *[]byte) { e.failure = errors.New("no space") },
 	} {
-		dir, e := t.TempDir(), goodEngine()
-		_, err := loadInto(t, dir, e, func(b []byte) []byte { worsen(e, &b); return b })
+		dir := t.TempDir()
+		e := goodEngine()
+		_, err := loadInto(t, dir, e, func(b []byte) []byte {
+			worsen(e, &b)
+			return b
+		})
 		if left, _ := os.ReadDir(dir); err == nil ||
 			!strings.Contains(err.Error(), want) || len(left)+len(e.images) > 0 {
 			t.Errorf("%s: %v, %v, %v", want, err, left, e.images)
@@ -110,7 +115,8 @@ func TestARefusedKitLeavesNothing(t *testing.T) {
 }
 
 func TestLoadingKeepsWhatTheUserHas(t *testing.T) {
-	dir, e := t.TempDir(), goodEngine()
+	dir := t.TempDir()
+	e := goodEngine()
 	load := func(want string) {
 		t.Helper()
 		if out, err := loadInto(t, dir, e, bytes.Clone); err != nil || !strings.Contains(out, want) {
@@ -120,7 +126,8 @@ func TestLoadingKeepsWhatTheUserHas(t *testing.T) {
 	e.absent = docker.ErrNoEngine
 	load("no image is loaded")
 	must(t, os.WriteFile(filepath.Join(dir, "shop/app"), []byte("mine"), 0o600))
-	e.absent, e.images = nil, map[string]string{"roboconf/machine:a": "incomplete", "python:3": "mine"}
+	e.absent = nil
+	e.images = map[string]string{"roboconf/machine:a": "incomplete", "python:3": "mine"}
 	load("1 loaded, 1 already there")
 	e.free = 0
 	load("0 loaded, 2 already there")
@@ -133,7 +140,8 @@ func TestLoadingKeepsWhatTheUserHas(t *testing.T) {
 }
 
 func TestAProjectHasNoSecrets(t *testing.T) {
-	from, to := filepath.Join(t.TempDir(), "p"), t.TempDir()
+	from := filepath.Join(t.TempDir(), "p")
+	to := t.TempDir()
 	public := course.Project{
 		".gitignore":   "local\n",
 		".env.example": "A=",

@@ -72,7 +72,8 @@ func (o choices) make(ctx context.Context, s cli.Streams, version, file string) 
 		return err
 	}
 	defer e.Close()
-	if m.index.Processor, err = e.Processor(ctx); err != nil {
+	m.index.Processor, err = e.Processor(ctx)
+	if err != nil {
 		return err
 	}
 	drafts := docker.DraftPrefix()
@@ -160,7 +161,8 @@ func (m *maker) chooseSamples(names []string) error {
 func (m *maker) choosePackages(names []string) error {
 	known := []string{all}
 	for _, p := range packageSubjects() {
-		if known = append(known, p.name); slices.Contains(names, p.name) || slices.Contains(names, all) {
+		known = append(known, p.name)
+		if slices.Contains(names, p.name) || slices.Contains(names, all) {
 			m.subjects = append(m.subjects, p)
 		}
 	}
@@ -230,7 +232,8 @@ func (m *maker) collect(ctx context.Context, e *docker.Builder, of subject, into
 		into.Images[docker.FamiliarName(tag)] = tag
 	}
 	for _, q := range n.builds {
-		q.Mirrors, q.Progress = mirrors.ThisHost(), report
+		q.Mirrors = mirrors.ThisHost()
+		q.Progress = report
 		if err := into.Add(ctx, e, q); err != nil {
 			return err
 		}

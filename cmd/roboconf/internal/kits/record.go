@@ -29,7 +29,8 @@ func readRecord() (record, error) {
 	}
 	file := filepath.Join(home, "kits.json")
 	r, err := jsonfile.Read[record](file, recordVersion)
-	r.Version, r.file = recordVersion, file
+	r.Version = recordVersion
+	r.file = file
 	return r, err
 }
 

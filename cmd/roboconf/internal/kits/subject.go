@@ -129,7 +129,8 @@ func (s subject) needs(ctx context.Context, work string) (needs, error) {
 	var unread error
 	for _, create := range s.copies {
 		dir, err := os.MkdirTemp(work, "")
-		if dir = filepath.Join(dir, "app"); err == nil {
+		dir = filepath.Join(dir, "app")
+		if err == nil {
 			err = create(dir)
 		}
 		if err == nil && !appdir.IsApplication(dir) {
@@ -174,7 +175,8 @@ func (n *needs) add(dir, work string, shell func(string) (string, bool)) error {
 		return i18n.Errorf("a machine installs %s on the image of a component; install that in a Dockerfile",
 			strings.Join(machines[at].Packages, ", "))
 	}
-	n.machines, n.builds = append(n.machines, machines...), append(n.builds, build.Request{
+	n.machines = append(n.machines, machines...)
+	n.builds = append(n.builds, build.Request{
 		Template: t, Source: source, Project: deployment.ProjectOf(source), Variables: changes.Variables,
 		Shell: shell, Cache: filepath.Join(work, "cache"),
 	})

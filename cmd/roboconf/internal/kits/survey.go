@@ -50,7 +50,8 @@ func Survey(ctx context.Context) (list []Readiness, err error) {
 	own, unread := userSubjects(ctx)
 	for _, s := range append(subjects, own...) {
 		r := Readiness{Kind: s.kind, Name: s.name}
-		if r.Lacks, err = s.lacks(ctx, e, work); err != nil {
+		r.Lacks, err = s.lacks(ctx, e, work)
+		if err != nil {
 			r.Problem = i18n.FromError(err)
 		}
 		r.Runs = err == nil && r.Lacks == nil

@@ -264,7 +264,10 @@ func (b backupFile) send(ctx context.Context, c client.Client, withoutMachines b
 	for c.Confirm = nil; ; {
 		q := api.RestoreRequest{Body: api.Body{Content: b.open()}, WithoutMachines: withoutMachines}
 		err := client.Stream(ctx, &c, api.PostRestore, q,
-			func(r api.Report) error { progress(r.Text); return nil })
+			func(r api.Report) error {
+				progress(r.Text)
+				return nil
+			})
 		if !errors.Is(err, api.ErrConfirm) {
 			return err
 		}

@@ -56,7 +56,8 @@ func ExecCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 				return err
 			}
 			q := execwire.Request{Mode: execwire.Pipes, Path: path, Args: args[1:]}
-			finish, ran := imaging.CollectGenerated(ctx, s, h, d, path), false
+			finish := imaging.CollectGenerated(ctx, s, h, d, path)
+			ran := false
 			defer func() { finish(ran) }()
 			err = execute(ctx, s, d.Client, q, func(session *execwire.Session) {
 				keep()
@@ -105,7 +106,8 @@ func execute(
 	ctx context.Context, s cli.Streams, c *client.Client, q execwire.Request, started func(*execwire.Session),
 ) error {
 	if size := terminalSize(s); size.Width > 0 {
-		q.Mode, q.Args = execwire.Terminal, append([]string{execwire.Size(size.Width, size.Height)}, q.Args...)
+		q.Mode = execwire.Terminal
+		q.Args = append([]string{execwire.Size(size.Width, size.Height)}, q.Args...)
 	}
 	session, err := openSession(ctx, c, q)
 	if err != nil {

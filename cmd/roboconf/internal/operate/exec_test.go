@@ -21,7 +21,8 @@ func statusWith(words string) (st api.Status) {
 	for word := range strings.FieldsSeq(words) {
 		p := strings.Split(word+"::", ":")
 		i := api.Instance{Path: p[0], Component: p[1], Machine: p[1] == "", Job: p[2] == "job", Surge: p[2] == "surge"}
-		if i.State = lifecycle.DeployedStarted; p[2] == "stopped" {
+		i.State = lifecycle.DeployedStarted
+		if p[2] == "stopped" {
 			i.State = lifecycle.DeployedStopped
 		}
 		st.Instances = append(st.Instances, i)
@@ -62,7 +63,8 @@ func TestForwardKeepsItsCopyUntilThatIsGone(t *testing.T) {
 		f := &forwarder{name: "web", report: func(i18n.Text) {}}
 		f.status = func(context.Context) (api.Status, error) { return statusWith(states[min(len(tried), 3)]), nil }
 		f.open = func(_ context.Context, q execwire.Request) (*execwire.Session, error) {
-			if tried = append(tried, q.Path); q.Path != "/w2/web" || q.Args[0] != "80" {
+			tried = append(tried, q.Path)
+			if q.Path != "/w2/web" || q.Args[0] != "80" {
 				return nil, errors.New("closed")
 			}
 			return &execwire.Session{}, nil

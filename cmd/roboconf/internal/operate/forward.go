@@ -31,7 +31,8 @@ URL that it exports. Without LOCAL it takes the same number here, or a free one 
 
 // ForwardCommand returns roboconf forward.
 func ForwardCommand(s cli.Streams, h *reach.Host) *cobra.Command {
-	named, showPassword := "", false
+	named := ""
+	showPassword := false
 	cmd := &cobra.Command{
 		Use:     "forward [DIR|NAME] INSTANCE [[LOCAL:]PORT...]",
 		Short:   "Bring a port of an instance to this host",
@@ -156,7 +157,8 @@ func forward(ctx context.Context, s cli.Streams, f *forwarder, ports []portPair,
 		s.Print("%s leads to port %d of %s", l.Addr().String(), remote, path)
 		if address, hidden := localURL(info.URL, l.Addr().String(), showPassword); address != "" &&
 			remote == info.Port {
-			if s.Print("connect to %s", address); hidden {
+			s.Print("connect to %s", address)
+			if hidden {
 				s.Print("--show-password adds the password")
 			}
 		}
@@ -168,7 +170,8 @@ func forward(ctx context.Context, s cli.Streams, f *forwarder, ports []portPair,
 	for k, l := range listeners {
 		all.Go(func() { fail(f.serve(serving, l, ports[k].remote)) })
 	}
-	if all.Wait(); ctx.Err() != nil {
+	all.Wait()
+	if ctx.Err() != nil {
 		return nil
 	}
 	return context.Cause(serving)
@@ -213,7 +216,8 @@ func localURL(exported, address string, showPassword bool) (local string, hidden
 	if showPassword {
 		return whole, false
 	}
-	if u.RawQuery = ""; u.User != nil {
+	u.RawQuery = ""
+	if u.User != nil {
 		u.User = url.User(u.User.Username())
 	}
 	return u.String(), u.String() != whole

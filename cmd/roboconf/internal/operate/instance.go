@@ -80,7 +80,8 @@ func unfitness(st api.Status, i api.Instance) int {
 // checkCopies returns an error unless some instances are copies of one program. Two databases of a server are not.
 func checkCopies(st api.Status, name string, found []api.Instance) error {
 	found = prefer(found, func(i api.Instance) bool { return !isTemporary(st, i) })
-	first, copies := found[0], true
+	first := found[0]
+	copies := true
 	paths := []string{first.Path}
 	for _, i := range found[1:] {
 		paths = append(paths, i.Path)

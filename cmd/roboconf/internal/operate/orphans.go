@@ -57,7 +57,8 @@ func OrphansCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 
 // CleanCommand returns roboconf clean.
 func CleanCommand(s cli.Streams, h *reach.Host) *cobra.Command {
-	yes, q := false, api.CleanRequest{}
+	yes := false
+	q := api.CleanRequest{}
 	cmd := &cobra.Command{
 		Use:   "clean [DIR|NAME]",
 		Short: "Remove machines and volumes that no deployment knows",

@@ -66,7 +66,9 @@ func attach(ctx context.Context, s cli.Streams, run func(context.Context, client
 		defer in.Cancel() // later input is for others
 		t.In = in
 	}
-	if in, out := cli.TerminalOf(s.In), cli.TerminalOf(s.Out); in != nil && out != nil {
+	in := cli.TerminalOf(s.In)
+	out := cli.TerminalOf(s.Out)
+	if in != nil && out != nil {
 		t.Sizes = sizesOf(ctx, out)
 		was, err := term.MakeRaw(in.Fd()) // the machine handles every key itself
 		if err != nil {
@@ -90,7 +92,8 @@ func sizeOf(terminal *os.File) api.TerminalSize {
 
 // sizesOf sends the size of a terminal after each change, until ctx ends.
 func sizesOf(ctx context.Context, terminal *os.File) <-chan api.TerminalSize {
-	resized, sizes := make(chan os.Signal, 1), make(chan api.TerminalSize)
+	resized := make(chan os.Signal, 1)
+	sizes := make(chan api.TerminalSize)
 	signal.Notify(resized, resizes...)
 	go func() {
 		defer signal.Stop(resized)

@@ -27,7 +27,8 @@ func VolumeCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			"of this application and environment that no machine uses.",
 		Args: cobra.NoArgs,
 	}
-	list, remove := volumeListCommand(s, h), volumeRemoveCommand(s, h)
+	list := volumeListCommand(s, h)
+	remove := volumeRemoveCommand(s, h)
 	cmd.AddCommand(list, remove)
 	for _, sub := range cmd.Commands() {
 		reach.AddHostFlags(sub, "use the engine and the clouds of this environment, see roboconf push")
@@ -93,7 +94,8 @@ func volumeRemoveCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			}
 			q := api.VolumeRemovalRequest{Names: names, Foreign: yes}
 			if !yes {
-				if q.Foreign, err = confirmOwners(cmd.Context(), s, c, names); err != nil {
+				q.Foreign, err = confirmOwners(cmd.Context(), s, c, names)
+				if err != nil {
 					return err
 				}
 			}
@@ -128,6 +130,9 @@ func confirmOwners(ctx context.Context, s cli.Streams, c *client.Client, names [
 // removeVolumes removes volumes by name. An environment may ask for its name first.
 func removeVolumes(cmd *cobra.Command, s cli.Streams, c *client.Client, q api.VolumeRemovalRequest) error {
 	reach.AnswerQuestions(cmd, s, c)
-	removed := func(name string) error { s.Say("removed %s", name); return nil }
+	removed := func(name string) error {
+		s.Say("removed %s", name)
+		return nil
+	}
 	return client.Stream(cmd.Context(), c, api.PostVolumeRemoval, q, removed)
 }

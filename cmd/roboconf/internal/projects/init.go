@@ -125,7 +125,8 @@ func (o initOptions) write(ctx context.Context, s cli.Streams, root string) erro
 
 // plan returns what would be written. In a terminal, it asks for what the files do not say.
 func (o initOptions) plan(ctx context.Context, s cli.Streams, root string) (p *scaffold.Plan, err error) {
-	o.LookupEnv, o.Language = os.LookupEnv, s.Language()
+	o.Language = s.Language()
+	o.LookupEnv = os.LookupEnv
 	failed, err := cli.Interruptible(ctx, func() (err error) {
 		p, err = scaffold.PlanInit(ctx, root, o.InitOptions)
 		return err
@@ -138,11 +139,13 @@ func (o initOptions) plan(ctx context.Context, s cli.Streams, root string) (p *s
 	case lacksStart:
 		fmt.Fprint(s.Cleaned().Err, s.Text("%v.\nCommand that serves HTTP on $PORT: ", unknown))
 		answer, err := cli.ReadLine(ctx, s.In, nil)
-		if o.Start = strings.TrimSpace(answer); err != nil || o.Start == "" {
+		o.Start = strings.TrimSpace(answer)
+		if err != nil || o.Start == "" {
 			return nil, cmp.Or(err, failed)
 		}
 	case failed == nil && p.New && o.App == "" && len(p.App.Apps) > 1:
-		if o.App, err = askApp(ctx, s, p.App.Apps); err != nil {
+		o.App, err = askApp(ctx, s, p.App.Apps)
+		if err != nil {
 			return nil, err
 		}
 	default:
@@ -214,7 +217,8 @@ func OfferInit(ctx context.Context, s cli.Streams, dir string) (string, error) {
 		if dir == "." {
 			dir, _ = appdir.SourcesAbove()
 		}
-		if file = cmp.Or(LacksModel(dir), scaffold.FindSource(dir)); file == "" {
+		file = cmp.Or(LacksModel(dir), scaffold.FindSource(dir))
+		if file == "" {
 			return dir, nil
 		}
 	}
@@ -271,7 +275,8 @@ func tellIfInitOutdated(ctx context.Context, s cli.Streams, model string) i18n.T
 // OfferUpdate is TellIfOutdated, and asks whether to update the model.
 func OfferUpdate(ctx context.Context, s cli.Streams, model string) (outdated i18n.Text, err error) {
 	added := tellIfAppOutdated(ctx, s, model)
-	if outdated = tellIfInitOutdated(ctx, s, model); outdated == "" {
+	outdated = tellIfInitOutdated(ctx, s, model)
+	if outdated == "" {
 		return added, nil
 	}
 	if done, err := askInit(ctx, s, workspace.RootOf(model), "Update it now"); err != nil || done {

@@ -36,7 +36,8 @@ func (o newOptions) fromCompose(ctx context.Context, s cli.Streams, dir string) 
 // ReadCompose converts Compose files; "-" is the standard input. Ctrl-C cancels, because a file may be a pipe without a
 // writer; the pending read continues in the background.
 func ReadCompose(ctx context.Context, s cli.Streams, from compose.Source, name string) (*compose.Application, error) {
-	from.Stdin, from.LookupEnv = s.In, os.LookupEnv
+	from.Stdin = s.In
+	from.LookupEnv = os.LookupEnv
 	var app *compose.Application
 	failed, err := cli.Interruptible(ctx, func() (err error) {
 		app, err = compose.ReadFrom(ctx, from, name)

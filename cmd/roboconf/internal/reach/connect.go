@@ -96,7 +96,10 @@ func (h *Host) OpenRemote(dir, name string, o remote.Options) (*remote.Applicati
 	}
 	o.Platforms, o.Lock = h.Platforms(), lockOf(deployment.In(dir, name))
 	o.Programs = Programs(o.Progress)
-	o.Dir, o.Serve, o.Committed, o.CommandLine = dir, ServeWord, server.Committed(), appdir.SelectorOf(dir,
+	o.Committed = server.Committed()
+	o.Dir = dir
+	o.Serve = ServeWord
+	o.CommandLine = appdir.SelectorOf(dir,
 		name).Command
 	if e.Manager.IsPod() {
 		if o, err = h.withPod(o, e); err != nil {
@@ -104,12 +107,14 @@ func (h *Host) OpenRemote(dir, name string, o remote.Options) (*remote.Applicati
 		}
 	}
 	if e.OneServer() {
-		if o.StandIn, err = h.unpreparedPlanner(dir, e); err != nil {
+		o.StandIn, err = h.unpreparedPlanner(dir, e)
+		if err != nil {
 			return nil, err
 		}
 	}
 	if e.Manager.InCloud() {
-		if o.Machine, err = h.CloudServer(dir, name); err != nil {
+		o.Machine, err = h.CloudServer(dir, name)
+		if err != nil {
 			return nil, err
 		}
 	}
@@ -130,7 +135,9 @@ func (h *Host) Connect(
 	}
 	if r != nil {
 		d.Source, d.Environment = deployment.SplitReference(reference)
-		d.Client, d.Name, d.Remote = r.Client(), r.Name(), r
+		d.Client = r.Client()
+		d.Name = r.Name()
+		d.Remote = r
 		return d.withProject(), r.Close, nil
 	}
 	g, err := h.LocalGateway(reference)
@@ -142,10 +149,14 @@ func (h *Host) Connect(
 	}
 	d.Source, d.Environment = deployment.SplitReference(g.Reference)
 	if f, err := g.Options.Host().Identify(g.Reference); err == nil && !g.Folder { // requests say what is wrong
-		d.Name, d.Source, d.Environment = f.Name, f.Source, f.Environment
+		d.Name = f.Name
+		d.Source = f.Source
+		d.Environment = f.Environment
 	}
 	d.Client, disconnect = g.Connect()
-	if dir, name := d.Source, d.Environment; name != "" {
+	dir := d.Source
+	name := d.Environment
+	if name != "" {
 		check := func(ctx context.Context) error { return h.checkFormerServer(ctx, dir, name) }
 		d.Transport = doubtingAbsence(d.Transport, check)
 	}

@@ -26,7 +26,8 @@ func InEnvironments(s cli.Streams, commands ...*cobra.Command) {
 		if cmd.RunE == nil {
 			continue
 		}
-		at, run := "", cmd.RunE
+		at := ""
+		run := cmd.RunE
 		cmd.Flags().StringVar(&at, "at", "", "the environment of the application, see roboconf push")
 		appdir.CompleteEnvironments(cmd, "at")
 		cmd.RunE = func(cmd *cobra.Command, args []string) error {
@@ -93,7 +94,8 @@ func (h *Host) AcceptSite(commands ...*cobra.Command) {
 // arguments, named reports whether they begin with the application; otherwise "" is put there.
 func (h *Host) PrependApplication(cmd *cobra.Command, named func(args []string) bool) {
 	cmd.Annotations = map[string]string{siteIsArgument: "true"}
-	application, run := cmd.Flags().String("site", "", "the application, in place of the first argument"), cmd.RunE
+	application := cmd.Flags().String("site", "", "the application, in place of the first argument")
+	run := cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		given := len(args) > 0 && (named == nil || named(args))
 		switch {

@@ -61,7 +61,8 @@ func (h *Host) checkFormerServer(ctx context.Context, dir, name string) error {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	e, _ := environment.Open(dir, name) // without files, it has no possible servers
-	possible, found := e.PossibleServers(), make([]string, mostHosts)
+	possible := e.PossibleServers()
+	found := make([]string, mostHosts)
 	app := sync.OnceValue(func() string { return remote.NameOf(dir) })
 	var all sync.WaitGroup
 	for n, e := range possible[:min(len(possible), mostHosts)] {

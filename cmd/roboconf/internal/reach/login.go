@@ -21,7 +21,8 @@ var Logins = remote.Logins(os.Getenv)
 // NamedBy returns the application of a reference: by its folder if it is one, otherwise by its name.
 func NamedBy(reference string) (n remote.Named) {
 	what, environment := deployment.SplitReference(reference)
-	if n.Environment = environment; appdir.IsApplication(what) || appdir.IsApplication(what+"/src/main/model") {
+	n.Environment = environment
+	if appdir.IsApplication(what) || appdir.IsApplication(what+"/src/main/model") {
 		n.Dir = workspace.ProjectOf(what)
 	} else if what != "." {
 		n.Name = what
@@ -46,10 +47,13 @@ func connectLogin(reference string, allow remote.Consent) (d Deployed, disconnec
 	if err != nil {
 		return d, nil, err
 	}
-	if d.Manager.Allow = allow; allow == nil {
+	d.Manager.Allow = allow
+	if allow == nil {
 		d.Manager.Allow = Consent(n.Dir, false)
 	}
-	d.Client, d.Source, d.Environment = d.Manager.Client(), cmp.Or(n.Dir, n.Name, "."), n.Environment
+	d.Client = d.Manager.Client()
+	d.Source = cmp.Or(n.Dir, n.Name, ".")
+	d.Environment = n.Environment
 	if n.Dir != "" {
 		d = d.withProject()
 	}
@@ -66,7 +70,8 @@ func (h *Host) findByLogin(ctx context.Context, reference string) (Deployed, err
 	if err != nil {
 		return Deployed{}, err
 	}
-	d.Name, d.Source = found.Name, cmp.Or(found.Dir, found.Name)
+	d.Name = found.Name
+	d.Source = cmp.Or(found.Dir, found.Name)
 	return d, nil
 }
 

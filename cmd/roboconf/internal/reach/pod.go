@@ -58,7 +58,9 @@ func (h *Host) withPod(o remote.Options, e environment.Environment) (remote.Opti
 	}
 	engine := func() cluster.Engine { return pod.StandIn(kubernetes.New()) }
 	g.Options.Platforms = append(platform.Registry{cluster.Platform(kubernetes.Name, "", engine)}, h.Platforms()...)
-	g.Folder, o.Pod, o.StandIn = true, pod, g.Connect
+	g.Folder = true
+	o.Pod = pod
+	o.StandIn = g.Connect
 	return o, nil
 }
 

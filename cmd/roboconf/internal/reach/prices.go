@@ -39,7 +39,9 @@ func (h *Host) price(dir, name string, app *model.Application, scales []weak.Cap
 		bill, most = h.machineBills(dir, e, app, slices.Clone(scales))
 	}
 	p := weak.Price{Environment: name, Month: bill.Month, Most: max(bill.Month, most.Month)}
-	p.Currency, p.Date, p.Unknown = bill.Currency, bill.Date, bill.Unknown
+	p.Currency = bill.Currency
+	p.Date = bill.Date
+	p.Unknown = bill.Unknown
 	return p
 }
 

@@ -26,7 +26,8 @@ type Secrets struct {
 // SecretsOf returns the secrets of the application in a folder, in an environment; "" for its lab. It need not be
 // deployed.
 func (h *Host) SecretsOf(cmd *cobra.Command, s cli.Streams, dir, at string) (Secrets, error) {
-	if dir = appdir.ModelOf(dir); at == "" {
+	dir = appdir.ModelOf(dir)
+	if at == "" {
 		c, err := h.ConnectLocal(cmd.Context(), dir)
 		return Secrets{Client: c}, err
 	}

@@ -20,6 +20,7 @@ func (h *Host) unpreparedPlanner(
 	if e.Manager.InCloud() {
 		address = ""
 	}
-	g.Folder, g.Options.Platforms = true, append(platform.Registry{container.Unprepared(address)}, h.Platforms()...)
+	g.Options.Platforms = append(platform.Registry{container.Unprepared(address)}, h.Platforms()...)
+	g.Folder = true
 	return g.Connect, nil
 }

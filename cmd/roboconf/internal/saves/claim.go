@@ -34,7 +34,8 @@ func (s *Session) Yields() i18n.Text {
 	defer c.mu.Unlock()
 	if c.held == nil && c.file != "" {
 		var err error
-		if c.held, err = filelock.Open(c.file); errors.Is(err, filelock.ErrLocked) {
+		c.held, err = filelock.Open(c.file)
+		if errors.Is(err, filelock.ErrLocked) {
 			return i18n.Textf("another roboconf (process %s) brings the saves into this lab", filelock.Holder(c.file))
 		}
 	}

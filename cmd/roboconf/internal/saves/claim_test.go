@@ -7,8 +7,10 @@ import (
 
 func TestOneSessionFollowsALab(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "lock")
-	first, second := start(t), start(t)
-	if first.TakeTurns(file); first.Yields() != "" {
+	first := start(t)
+	second := start(t)
+	first.TakeTurns(file)
+	if first.Yields() != "" {
 		t.Fatal("the first session yields")
 	}
 	second.TakeTurns(file)

@@ -62,14 +62,16 @@ func lines(text string) []string {
 
 func (c *compiler) close() {
 	c.cancel()
-	if <-c.ready; c.scratch != nil {
+	<-c.ready
+	if c.scratch != nil {
 		_ = c.scratch.Close(context.Background()) // the engine removes it when this process ends
 	}
 }
 
 // run returns the programs after the changes up to a save.
 func (c *compiler) run(ctx context.Context, save int, changes []change) ([]patch.File, error) {
-	if <-c.ready; len(c.programs) == 0 {
+	<-c.ready
+	if len(c.programs) == 0 {
 		return nil, errNoCompiler
 	}
 	input, replaced, err := pack(changes)
@@ -82,7 +84,8 @@ func (c *compiler) run(ctx context.Context, save int, changes []change) ([]patch
 		return nil, errNoCompiler
 	}
 	var out []byte
-	if out, c.failure = c.scratch.Run(ctx, script, input); c.failure == nil {
+	out, c.failure = c.scratch.Run(ctx, script, input)
+	if c.failure == nil {
 		c.results, c.failure = c.unpack(out)
 	}
 	c.has = save
@@ -102,12 +105,14 @@ func pack(changes []change) (archive []byte, paths []string, err error) {
 		for _, p := range c.Compiled {
 			f := c.as(p)
 			h := &tar.Header{Name: f.Path[1:], Typeflag: tar.TypeSymlink, Mode: int64(f.Mode), Linkname: f.Target}
-			if paths = append(paths, f.Path); f.Kind == patch.Removed || err != nil {
+			paths = append(paths, f.Path)
+			if f.Kind == patch.Removed || err != nil {
 				continue
 			}
 			if f.Kind == patch.Regular {
 				f.Content, err = os.ReadFile(f.Source)
-				h.Typeflag, h.Size = tar.TypeReg, int64(len(f.Content))
+				h.Typeflag = tar.TypeReg
+				h.Size = int64(len(f.Content))
 			}
 			if err = cmp.Or(err, w.WriteHeader(h)); err == nil {
 				_, err = w.Write(f.Content)

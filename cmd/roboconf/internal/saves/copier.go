@@ -63,7 +63,8 @@ func each[T any](list []T, f func(T)) {
 // begin follows a build.
 func (c *copier) begin(ctx context.Context, routes []*route.Route) {
 	for _, m := range c.machines {
-		if m.owed = true; m.programs == nil {
+		m.owed = true
+		if m.programs == nil {
 			m.has = 0
 		}
 	}
@@ -95,7 +96,8 @@ func (m *machine) close() {
 	if m.conn != nil {
 		_ = m.conn.Close() // nothing is under way
 	}
-	m.conn, m.has = nil, 0
+	m.conn = nil
+	m.has = 0
 }
 
 func (m *machine) lost() bool { return m.conn != nil && m.conn.Err() != nil }
@@ -114,14 +116,16 @@ func (c *copier) refresh(ctx context.Context) error {
 		return err
 	}
 	before := c.machines
-	c.machines, c.changing = nil, changing
+	c.machines = nil
+	c.changing = changing
 	for _, found := range list {
 		m := &machine{seen: c.handled}
 		if at := slices.IndexFunc(before, func(m *machine) bool { return m.Container == found.Container }); at >= 0 {
 			m = before[at]
 			before = slices.Delete(before, at, at+1)
 		}
-		m.Machine, c.machines = found, append(c.machines, m)
+		m.Machine = found
+		c.machines = append(c.machines, m)
 	}
 	each(before, (*machine).close)
 	each(c.machines, func(m *machine) {
@@ -179,7 +183,8 @@ func (c *copier) play(ctx context.Context, r *round) {
 		!asked && !slices.ContainsFunc(tasks, func(t *task) bool { return t.machine.has == 0 || t.machine.owed }) {
 		return // a save that has failed is tried again with the next one
 	}
-	if tasks = slices.DeleteFunc(tasks, func(t *task) bool { return !c.compile(ctx, r, t) }); !r.Rebuild {
+	tasks = slices.DeleteFunc(tasks, func(t *task) bool { return !c.compile(ctx, r, t) })
+	if !r.Rebuild {
 		c.run(ctx, r, tasks)
 	}
 }
@@ -254,7 +259,8 @@ func (c *copier) compile(ctx context.Context, r *round, t *task) bool {
 	if failed, is := errors.AsType[*docker.ScriptError](err); is {
 		// go build names each package in a line that begins with #.
 		errs := slices.DeleteFunc(lines(failed.Output), func(line string) bool { return line[0] == '#' })
-		if r.Fail("not compiled: %s", strings.Join(errs[:min(1, len(errs))], "")); len(errs) > 1 {
+		r.Fail("not compiled: %s", strings.Join(errs[:min(1, len(errs))], ""))
+		if len(errs) > 1 {
 			r.Output = errs
 		}
 	} else if err != nil { // the builder can do what that container cannot
@@ -310,7 +316,8 @@ func (c *copier) restart(ctx context.Context, r *round, tasks []*task) {
 	go func() { // the check of a program may wait at a breakpoint
 		defer stop()
 		for tick := time.Tick(time.Second); settling.Err() == nil; {
-			if <-tick; r.overtaken() {
+			<-tick
+			if r.overtaken() {
 				return
 			}
 		}
@@ -320,8 +327,10 @@ func (c *copier) restart(ctx context.Context, r *round, tasks []*task) {
 			return
 		}
 		defer r.announce(i18n.Textf("%s was restarted, and is not ready yet", t.Path))()
-		if t.outcome, t.err = t.machine.conn.Settled(settling, t.Path); t.err != nil && settling.Err() != nil {
-			t.outcome, t.err = patch.Outcome{State: patch.Unready, Cause: "did not answer before the next save"}, nil
+		t.outcome, t.err = t.machine.conn.Settled(settling, t.Path)
+		if t.err != nil && settling.Err() != nil {
+			t.outcome = patch.Outcome{State: patch.Unready, Cause: "did not answer before the next save"}
+			t.err = nil
 		}
 	})
 	if revived {

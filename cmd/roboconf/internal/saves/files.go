@@ -37,7 +37,8 @@ type change struct {
 // follow sets the routes, and reads their sources. What it knows about a source that stays is kept.
 func (f *files) follow(ctx context.Context, routes []*route.Route) error {
 	before := f.trees
-	f.trees, f.of = map[string]*tree{}, map[string][]*tree{}
+	f.trees = map[string]*tree{}
+	f.of = map[string][]*tree{}
 	add := func(component string, s route.Source, single bool) {
 		key := fmt.Sprintf("%#v %v", s, single)
 		if before[key] != nil {
@@ -65,14 +66,16 @@ func (f *files) update(ctx context.Context, b watch.Burst) (err error) {
 		delete(f.folders, name)
 	}
 	for again := true; again && ctx.Err() == nil; b = (watch.Burst{All: true}) {
-		begun, scanned := time.Now(), false
+		begun := time.Now()
+		scanned := false
 		err = nil
 		for _, t := range f.trees { // the order does not matter
 			changed, whole, failure := t.update(ctx, b)
 			for _, name := range changed {
 				t.changed[name] = f.last
 			}
-			scanned, err = scanned || whole, errors.Join(err, failure)
+			scanned = scanned || whole
+			err = errors.Join(err, failure)
 		}
 		again = scanned && f.watchFolders(time.Since(begun))
 	}
@@ -93,7 +96,9 @@ func (f *files) watchFolders(scan time.Duration) (more bool) {
 	for _, key := range slices.Sorted(maps.Keys(f.trees)) {
 		for _, dir := range f.trees[key].watched() {
 			if !f.folders[dir] {
-				list, f.folders[dir], more = append(list, dir), true, more || !before[dir]
+				list = append(list, dir)
+				more = more || !before[dir]
+				f.folders[dir] = true
 			}
 		}
 	}
@@ -118,7 +123,9 @@ func (f *files) since(save int, r *route.Route) (list []change) {
 	}
 	for _, file := range slices.Sorted(maps.Keys(found)) {
 		c := found[file]
-		if c.file, c.Effect = file, r.Of(file); !c.None() {
+		c.Effect = r.Of(file)
+		c.file = file
+		if !c.None() {
 			list = append(list, c)
 		}
 	}

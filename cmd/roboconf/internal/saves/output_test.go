@@ -10,12 +10,14 @@ import (
 )
 
 func TestAJobDoesNotRunForItsOwnOutput(t *testing.T) {
-	file, saved := filepath.Join(t.TempDir(), "dump.sql"), time.Now()
+	file := filepath.Join(t.TempDir(), "dump.sql")
+	saved := time.Now()
 	if err := os.WriteFile(file, nil, 0o644); err != nil {
 		t.Fatal(err)
 	}
 
-	before, after := saved.Add(-time.Hour), saved.Add(time.Hour)
+	before := saved.Add(-time.Hour)
+	after := saved.Add(time.Hour)
 	for name, c := range map[string]struct {
 		job      Instance
 		file     string

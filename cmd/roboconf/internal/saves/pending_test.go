@@ -13,7 +13,8 @@ func TestOnlyAnotherSaveOvertakesARound(t *testing.T) {
 	if r.overtaken() {
 		t.Error("the signal of the round itself counts as the next save")
 	}
-	if s.pending.at = time.Now(); !r.overtaken() {
+	s.pending.at = time.Now()
+	if !r.overtaken() {
 		t.Error("the next save is not noticed")
 	}
 }

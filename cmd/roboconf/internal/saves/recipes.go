@@ -35,7 +35,8 @@ func (c *copier) findPrograms(ctx context.Context, routes []*route.Route) {
 			return
 		}
 		before := m.programs
-		if m.programs, m.err = m.conn.Programs(ctx); m.err != nil {
+		m.programs, m.err = m.conn.Programs(ctx)
+		if m.err != nil {
 			m.close()
 		} else if !slices.Equal(before, m.programs) {
 			m.has = min(m.has, 1)
@@ -53,7 +54,8 @@ func (c *copier) recipeTask(r *round, m *machine, i Instance, of *route.Route, w
 		r.Rebuild = r.Rebuild || wanted
 		return nil
 	case c.changing || m.conn == nil || at < 0:
-		if m.owed = true; wanted {
+		m.owed = true
+		if wanted {
 			r.Add(present.Waits, i.Path)
 		}
 		return nil

@@ -10,7 +10,8 @@ import (
 
 // Restore gives some containers the files of their images again, and restarts the programs that had other ones.
 func Restore(ctx context.Context, lab Lab, containers []string) error {
-	c, r := &copier{lab: lab}, &round{overtaken: func() bool { return false }, report: func(present.Save) {}}
+	c := &copier{lab: lab}
+	r := &round{overtaken: func() bool { return false }, report: func(present.Save) {}}
 	if err := c.refresh(ctx); err != nil {
 		return err
 	}
@@ -26,7 +27,8 @@ func Restore(ctx context.Context, lab Lab, containers []string) error {
 			tasks = append(tasks, &task{Instance: i, machine: m})
 		}
 	}
-	if c.run(ctx, r, tasks); len(r.Problems) > 0 {
+	c.run(ctx, r, tasks)
+	if len(r.Problems) > 0 {
 		return i18n.Errorf("%s", r.Line())
 	}
 	return nil

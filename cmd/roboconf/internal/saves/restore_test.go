@@ -26,7 +26,8 @@ func (slowContainer) Settled(context.Context, ...string) (patch.Outcome, error) 
 
 func TestRestoreWaitsForASlowStart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l, begun := &lab{T: t, files: map[string]map[string]string{"web": {"/app.js": "saved"}}}, time.Now()
+		l := &lab{T: t, files: map[string]map[string]string{"web": {"/app.js": "saved"}}}
+		begun := time.Now()
 		l.machines = []saves.Machine{{Container: "web", Instances: []saves.Instance{{Path: "/m/web"}}}}
 		if err := saves.Restore(t.Context(), slowLab{l}, []string{"web"}); err != nil ||
 			time.Since(begun) < time.Minute {

@@ -119,7 +119,9 @@ func (s *Session) Building(routes []*route.Route) {
 	if s.ctx.Err() == nil {
 		s.follow(routes)
 	}
-	s.building, s.built, s.pending = true, s.files.last, pending{after: s.files.last}
+	s.building = true
+	s.built = s.files.last
+	s.pending = pending{after: s.files.last}
 }
 
 // Built implements build.Observer.
@@ -128,7 +130,8 @@ func (s *Session) Built(routes []*route.Route) {
 	defer s.turn.Unlock()
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.building = false; routes != nil && s.ctx.Err() == nil {
+	s.building = false
+	if routes != nil && s.ctx.Err() == nil {
 		s.follow(routes)
 		s.notice(time.Now(), s.built)
 		signal(s.begun)
@@ -196,7 +199,8 @@ func (s *Session) serve() {
 		case <-s.ctx.Done():
 			return
 		case <-s.moved:
-			if s.copier.stale.Store(true); later == nil {
+			s.copier.stale.Store(true)
+			if later == nil {
 				later = time.After(gathered)
 			}
 			continue
@@ -206,12 +210,14 @@ func (s *Session) serve() {
 		}
 		s.turn.Lock()
 		if r := s.next(); r != nil {
-			if s.copier.play(s.ctx, r); s.ctx.Err() == nil && r.Worth() {
+			s.copier.play(s.ctx, r)
+			if s.ctx.Err() == nil && r.Worth() {
 				r.Took = time.Since(r.At)
 				s.report(r.Save)
 			}
 			if s.copier.changing { // a rollout may end without an event
-				if s.copier.stale.Store(true); later == nil {
+				s.copier.stale.Store(true)
+				if later == nil {
 					later = time.After(rolloutPoll)
 				}
 			}
@@ -256,7 +262,9 @@ func (s *Session) next() *round {
 		})
 	}
 	r.overtaken = s.hasPending
-	if r.At, r.Migration = p.at, p.migrate; p.at.IsZero() {
+	r.At = p.at
+	r.Migration = p.migrate
+	if p.at.IsZero() {
 		r.At = time.Now()
 	}
 	for _, of := range s.routes {

@@ -82,7 +82,8 @@ func (l *lab) Settle(context.Context, []string) {}
 func (l *lab) Machines(context.Context) ([]saves.Machine, bool, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.rolling--; l.rolling >= 0 {
+	l.rolling--
+	if l.rolling >= 0 {
 		l.calls = append(l.calls, "rollout")
 	}
 	return slices.Clone(l.machines), l.rolling >= 0, nil
@@ -122,7 +123,8 @@ func (c *container) Apply(_ context.Context, files []patch.File) (r patch.Result
 		if own[f.Path] != string(text) {
 			r.Changed = append(r.Changed, f.Path)
 		}
-		if own[f.Path] = string(text); f.Kind == patch.Removed {
+		own[f.Path] = string(text)
+		if f.Kind == patch.Removed {
 			delete(own, f.Path)
 		}
 	}
@@ -170,7 +172,8 @@ func (l *lab) held(id string) map[string]string {
 
 // write replaces a file in one step.
 func (l *lab) write(name, text string) {
-	draft, file := filepath.Join(l.dir, "draft.log"), filepath.Join(l.dir, name)
+	draft := filepath.Join(l.dir, "draft.log")
+	file := filepath.Join(l.dir, name)
 	for _, err := range []error{
 		os.MkdirAll(filepath.Dir(file), 0o755), os.WriteFile(draft, []byte(text), 0o644), os.Rename(draft, file),
 	} {
@@ -285,7 +288,8 @@ func TestSaveBelowARenamedFolder(t *testing.T) {
 	for !slices.Contains(l.next().Files, "store/views/a.js") {
 	}
 	l.write("store/views/a.js", "2")
-	if l.next(); l.held("web")["/store/views/a.js"] != "2" {
+	l.next()
+	if l.held("web")["/store/views/a.js"] != "2" {
 		t.Errorf("it holds %v", l.held("web"))
 	}
 }
@@ -302,7 +306,8 @@ func TestNewContainerGetsEarlierSaves(t *testing.T) {
 }
 
 func TestContainersFollowRandomChanges(t *testing.T) {
-	l, random := start(t), rand.New(rand.NewPCG(5, 5))
+	l := start(t)
+	random := rand.New(rand.NewPCG(5, 5))
 	folder := func() string { return filepath.Join(l.dir, fmt.Sprint("d", random.IntN(4))) }
 	for n := range 200 {
 		switch random.IntN(8) {
@@ -342,7 +347,8 @@ func TestSourceOfARecipeIsCopied(t *testing.T) {
 	l := start(t)
 	routes := l.routes("")
 	for _, r := range routes {
-		r.Flow, r.Recipe = nil, &route.Recipe{Lacks: func(name string) bool { return name == "main.graph" }}
+		r.Flow = nil
+		r.Recipe = &route.Recipe{Lacks: func(name string) bool { return name == "main.graph" }}
 	}
 	l.Building(routes)
 	l.Built(routes)
@@ -363,7 +369,8 @@ func TestSourceOfARecipeIsCopied(t *testing.T) {
 func TestProgramThatReloadsItselfWithoutJob(t *testing.T) {
 	l := start(t)
 	routes := l.routes("1")[1:]
-	routes[0].Reloads, routes[0].Setup = route.Django, route.Setup{Name: "start.sh"}
+	routes[0].Reloads = route.Django
+	routes[0].Setup = route.Setup{Name: "start.sh"}
 	l.Building(routes)
 	l.mu.Lock()
 	l.machines[2].Instances = []saves.Instance{{Path: "/m/web", Component: "web", Failed: true, Starting: true}}

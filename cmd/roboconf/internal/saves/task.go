@@ -41,7 +41,8 @@ func (c change) as(p dockerfile.Place) patch.File {
 		f.Kind = patch.Link
 		f.Target, _ = os.Readlink(c.file) // the agent refuses an empty one
 	default:
-		f.Source, f.Mode = c.file, cmp.Or(p.Mode, info.Mode().Perm())
+		f.Source = c.file
+		f.Mode = cmp.Or(p.Mode, info.Mode().Perm())
 	}
 	return f
 }
@@ -68,12 +69,16 @@ func (m *machine) copy(ctx context.Context, save int, tasks []*task) {
 	if err == nil {
 		result, err = m.applyWhole(limited, tasks)
 	}
-	if m.has, m.owed = max(m.has, 1), false; err == nil { // otherwise it gets all again with the next save
-		m.has, m.seen = save, save
+	m.has = max(m.has, 1)
+	m.owed = false
+	if err == nil { // otherwise it gets all again with the next save
+		m.has = save
+		m.seen = save
 	}
 	slices.Sort(result.Changed)
 	for _, t := range tasks {
-		t.err, t.restarts = err, undone && !t.Job
+		t.err = err
+		t.restarts = undone && !t.Job
 		for _, args := range t.decide(result) {
 			if t.err != nil { // a command needs the files, and the commands before it
 				break
@@ -85,7 +90,10 @@ func (m *machine) copy(ctx context.Context, save int, tasks []*task) {
 
 // decide takes the result of the copy, and returns the commands that have to run.
 func (t *task) decide(result patch.Result) (commands [][]string) {
-	changed := func(name string) bool { _, is := slices.BinarySearch(result.Changed, name); return is }
+	changed := func(name string) bool {
+		_, is := slices.BinarySearch(result.Changed, name)
+		return is
+	}
 	t.compiled = !t.Job && slices.ContainsFunc(t.programs, func(f patch.File) bool { return changed(f.Path) })
 	for _, c := range t.changes {
 		isNew := c.save > t.after
@@ -94,7 +102,8 @@ func (t *task) decide(result patch.Result) (commands [][]string) {
 		for _, p := range c.Places {
 			switch {
 			case changed(p.Path):
-				t.copied, arrived = true, true
+				t.copied = true
+				arrived = true
 			case isNew && slices.Contains(result.Mounted, p.Path):
 				t.hidden = append(t.hidden, p.Path)
 			case isNew && slices.Contains(result.Written, p.Path):
@@ -111,7 +120,8 @@ func (t *task) decide(result patch.Result) (commands [][]string) {
 		t.withheld = t.withheld || c.Withheld && (!t.Job || t.route.Setup.Deletes && route.IsMigration(c.file))
 		stuck := t.Failed && (t.Job || !t.Starting || !c.Left && !c.Withheld)
 		if stuck && t.route.Setup.Deletes {
-			stuck, t.withheld = false, true
+			stuck = false
+			t.withheld = true
 		}
 		t.restarts = t.restarts || stuck || t.Job && c.Migrate || !t.Job && c.Restart
 		if c.Exec != nil &&
@@ -140,7 +150,8 @@ func (t *task) report(s *present.Save) {
 	case t.err != nil:
 		s.Fail("%s did not get it: %s", t.Path, t.err)
 	case t.outcome.Failed():
-		if s.Fail("%s: %s", t.Component, t.outcome.Cause); s.Output == nil {
+		s.Fail("%s: %s", t.Component, t.outcome.Cause)
+		if s.Output == nil {
 			own := slices.DeleteFunc(t.outcome.Lines, nodeFrame.MatchString)
 			s.Output = own[max(0, len(own)-shownLines):]
 		}

@@ -39,7 +39,8 @@ var seed = maphash.MakeSeed()
 // next returns the stamp of a file that may have changed. The content decides where it is known, because two saves can
 // have the same time, and editors save unchanged text.
 func (s stamp) next(file string, info fs.FileInfo) (now stamp, changed bool) {
-	if now = stampOf(info); info.Mode().IsRegular() && now.size <= largestSummed {
+	now = stampOf(info)
+	if info.Mode().IsRegular() && now.size <= largestSummed {
 		if content, err := os.ReadFile(file); err == nil {
 			now.sum = maphash.Bytes(seed, content) | 1
 		}
@@ -52,7 +53,8 @@ func (s stamp) next(file string, info fs.FileInfo) (now stamp, changed bool) {
 }
 
 func (s stamp) describes(info fs.FileInfo) bool {
-	s.sum, s.emptied = 0, false
+	s.sum = 0
+	s.emptied = false
 	return s == stampOf(info)
 }
 
@@ -90,7 +92,8 @@ func (t *tree) update(ctx context.Context, b watch.Burst) (changed []string, sca
 			changed = append(changed, name)
 		case known && isFile(info.Mode()):
 			var differs bool
-			if t.files[name], differs = old.next(file, info); differs {
+			t.files[name], differs = old.next(file, info)
+			if differs {
 				changed = append(changed, name)
 			}
 		case !scanned:
@@ -122,16 +125,19 @@ var draft = regexp.MustCompile(`(^|/)(sed\w{6}|4913|\.goutputstream-\w+)$|\.tmp(
 // scan reads the whole source, and returns the files that differ from before.
 func (t *tree) scan(ctx context.Context) (changed []string, err error) {
 	list, folders, err := t.list(ctx)
-	if t.failed = err != nil; t.failed {
+	t.failed = err != nil
+	if t.failed {
 		return nil, err
 	}
 	before := t.files
-	t.files, t.folders = make(map[string]stamp, len(list)), make(map[string]int64, len(folders))
+	t.files = make(map[string]stamp, len(list))
+	t.folders = make(map[string]int64, len(folders))
 	for _, name := range folders {
 		t.folders[name] = 0
 	}
 	for _, f := range list {
-		s, differs := before[f.Name], false
+		s := before[f.Name]
+		differs := false
 		if before != nil && s == (stamp{}) && !f.Tracked && draft.MatchString(f.Name) {
 			continue
 		}
@@ -140,7 +146,8 @@ func (t *tree) scan(ctx context.Context) (changed []string, err error) {
 		} else if !s.describes(f.Info) {
 			s, differs = s.next(t.path(f.Name), f.Info)
 		}
-		if t.files[f.Name] = s; differs {
+		t.files[f.Name] = s
+		if differs {
 			changed = append(changed, f.Name)
 		}
 		if dir := path.Dir(f.Name); f.Name != "." {
@@ -153,7 +160,8 @@ func (t *tree) scan(ctx context.Context) (changed []string, err error) {
 
 func (t *tree) list(ctx context.Context) (files []gitfiles.File, folders []string, err error) {
 	if info, err := t.stat(t.Dir); err != nil || !info.IsDir() || t.single {
-		if t.admits = func(string, bool) bool { return false }; err == nil && isFile(info.Mode()) {
+		t.admits = func(string, bool) bool { return false }
+		if err == nil && isFile(info.Mode()) {
 			files = []gitfiles.File{{Name: ".", Info: info}}
 		}
 		return files, nil, nil

@@ -22,7 +22,8 @@ func (m *machine) applyWhole(ctx context.Context, tasks []*task) (result patch.R
 		if !whole && !last {
 			continue
 		}
-		files, earlier := filesOf(tasks), result.Changed
+		files := filesOf(tasks)
+		earlier := result.Changed
 		if len(files) == 0 {
 			return result, nil
 		}
@@ -46,7 +47,8 @@ func look(tasks []*task) (stamps []stamp, whole bool) {
 			if info, err := os.Lstat(c.file); err == nil {
 				s = stampOf(info)
 			}
-			stamps, whole = append(stamps, s), whole && (s.size > 0 || !c.filled)
+			stamps = append(stamps, s)
+			whole = whole && (s.size > 0 || !c.filled)
 		}
 	}
 	return stamps, whole

@@ -22,7 +22,10 @@ func costOf(h *reach.Host, r *simulator.Report, dir, name string) (i18n.Text, er
 		return "", err
 	}
 	defer rates.Close()
-	cost, existed, unknown, currency := 0.0, time.Duration(0), 0, ""
+	cost := 0.0
+	existed := time.Duration(0)
+	unknown := 0
+	currency := ""
 	for _, m := range r.Machines {
 		var bill price.Bill
 		rates.Add(&bill, m.Path, m.Component)

@@ -45,7 +45,8 @@ func (o *rolloutOptions) flags(cmd *cobra.Command) {
 
 // check refuses the flags that the kind of simulation would ignore.
 func (o rolloutOptions) check(cmd *cobra.Command) error {
-	names, format := []string{"from", "to", "at-once", "budget"}, i18n.Text("--%s needs the former files: add --from "+
+	names := []string{"from", "to", "at-once", "budget"}
+	format := i18n.Text("--%s needs the former files: add --from " +
 		"DIR")
 	if o.from != "" {
 		names = []string{"scenario", "until", "trace", "flapping", "save", "prices"}
@@ -89,7 +90,8 @@ func (o simOptions) runRollout(ctx context.Context, s cli.Streams, dir string) e
 	if err != nil {
 		return err
 	}
-	settings.Seed, settings.Recipes = o.seed, managerd.RecipesOf(old)
+	settings.Seed = o.seed
+	settings.Recipes = managerd.RecipesOf(old)
 	want := plan.Want{App: next.App, Recipes: managerd.RecipesOf(next), Start: true, Resume: true, AtOnce: o.atOnce}
 	begun := time.Now()
 	settings.Abandon = func() bool { return o.budget > 0 && time.Since(begun) > o.budget+overtime }

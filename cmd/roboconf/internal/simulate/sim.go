@@ -85,9 +85,11 @@ func (o simOptions) run(ctx context.Context, s cli.Streams, h *reach.Host, dir s
 	if err != nil {
 		return err
 	}
-	settings.Seed, settings.Until = o.seed, o.until
+	settings.Seed = o.seed
+	settings.Until = o.until
 	if o.scenario != "" {
-		if settings.Scenario, err = appfiles.ParseStory(ctx, s, o.scenario); err != nil {
+		settings.Scenario, err = appfiles.ParseStory(ctx, s, o.scenario)
+		if err != nil {
 			return err
 		}
 		appfiles.WarnOfEvents(s, app.Scripts, settings.Scenario)

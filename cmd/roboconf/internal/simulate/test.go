@@ -108,19 +108,24 @@ func (o testOptions) run(ctx context.Context, s cli.Streams, h *reach.Host, dir 
 	if err := prepareReport(o.junit); err != nil {
 		return i18n.Errorf("--junit: %w", err)
 	}
-	folder, begun := filepath.Join(workspace.ProjectOf(dir), scenarioDir), time.Now()
-	settings.Seed, o.save = o.seed, cmp.Or(o.save, folder)
+	folder := filepath.Join(workspace.ProjectOf(dir), scenarioDir)
+	begun := time.Now()
+	settings.Seed = o.seed
+	o.save = cmp.Or(o.save, folder)
 	result := explore.Result{Application: app.Descriptor.Name, Files: map[explore.Kind]string{}}
 	var first *tui.Record
-	if result.Scenarios, first, err = playScenarios(ctx, s, app, settings, folder); err != nil {
+	result.Scenarios, first, err = playScenarios(ctx, s, app, settings, folder)
+	if err != nil {
 		return err
 	}
-	if result.Report, err = o.search(ctx, s, app, settings); err != nil {
+	result.Report, err = o.search(ctx, s, app, settings)
+	if err != nil {
 		return err
 	}
 	result.Seconds = float64(time.Since(begun).Milliseconds()) / 1000
 	for _, f := range result.Findings {
-		if result.Files[f.Kind], err = saveFinding(o.save, f); err != nil {
+		result.Files[f.Kind], err = saveFinding(o.save, f)
+		if err != nil {
 			s.Say("the story of the finding %q is not saved: %v; choose a folder with --save", f.Kind, err)
 		}
 		first = cmp.Or(first, &tui.Record{Name: string(f.Kind), Trace: f.Trace})
@@ -183,12 +188,15 @@ func playScenarios(
 	var names []string
 	stories := map[string]*scenario.Story{}
 	for _, e := range entries {
-		switch name, file := e.Name(), filepath.Join(folder, e.Name()); {
+		name := e.Name()
+		file := filepath.Join(folder, e.Name())
+		switch {
 		case strings.HasPrefix(name, "."), strings.HasSuffix(name, ".md"):
 		case e.IsDir() || filepath.Ext(name) != scenarioExt:
 			s.Say("%s is not played: a scenario is a file that ends with %s", file, scenarioExt)
 		default:
-			if stories[name], err = appfiles.ParseStory(ctx, s, file); err != nil {
+			stories[name], err = appfiles.ParseStory(ctx, s, file)
+			if err != nil {
 				return nil, nil, err
 			}
 			appfiles.WarnOfEvents(s, app.Scripts, stories[name])
@@ -205,7 +213,8 @@ func playScenarios(
 		if r == nil {
 			return nil, nil, ctx.Err()
 		}
-		if results = append(results, explore.ScenarioOf(scenarioDir+"/"+name, r)); !r.OK() {
+		results = append(results, explore.ScenarioOf(scenarioDir+"/"+name, r))
+		if !r.OK() {
 			first = cmp.Or(first, &tui.Record{Name: name, Trace: r.Trace})
 		}
 	}
@@ -221,7 +230,8 @@ func saveFinding(folder string, f *explore.Finding) (string, error) {
 	for n := 2; ; n++ {
 		text, err := os.ReadFile(file)
 		if errors.Is(err, fs.ErrNotExist) {
-			text, err = []byte(f.Story.String()), workspace.ReplaceFile(file, f.Story.String())
+			text = []byte(f.Story.String())
+			err = workspace.ReplaceFile(file, f.Story.String())
 		}
 		if err != nil {
 			return "", err

@@ -66,7 +66,8 @@ func (o weakOptions) run(ctx context.Context, s cli.Streams, h *reach.Host, what
 		return err
 	}
 	app := harden.Application{Dir: ws.Dir(), Snapshot: ws.Snapshot()}
-	if app.Subject, err = harden.Subject(app.Snapshot, options); err != nil {
+	app.Subject, err = harden.Subject(app.Snapshot, options)
+	if err != nil {
 		return err
 	}
 	r, err := app.Subject.Analyze(ctx)
@@ -101,7 +102,8 @@ func (o weakOptions) readDeployment(
 			return "", lastBackup, err
 		}
 	}
-	if dir, to.Environment = deployment.SplitReference(what); to.Environment != "" && !o.deployed {
+	dir, to.Environment = deployment.SplitReference(what)
+	if to.Environment != "" && !o.deployed {
 		_, err = environment.Read(workspace.ProjectOf(dir), to.Environment)
 		return dir, lastBackup, err
 	}
@@ -112,7 +114,8 @@ func (o weakOptions) readDeployment(
 		return "", lastBackup, err
 	}
 	view, err := d.View(ctx)
-	if to.Accepted = weak.Accepted(view.App.Automation); err != nil || to.Environment == "" {
+	to.Accepted = weak.Accepted(view.App.Automation)
+	if err != nil || to.Environment == "" {
 		return d.Source, lastBackup, err
 	}
 	status, err := d.Status(ctx)
@@ -137,7 +140,10 @@ func (o weakOptions) apply(ctx context.Context, s cli.Streams, app harden.Applic
 	case (r.Fixes[at].Remedy == weak.AddBackup) != (o.backup != ""):
 		return i18n.Errorf("--fix backup and --backup PLACE need each other")
 	}
-	app.IsBackupPlace = func(address string) bool { _, err := offsite.ParsePlace(address); return err == nil }
+	app.IsBackupPlace = func(address string) bool {
+		_, err := offsite.ParsePlace(address)
+		return err == nil
+	}
 	files, err := o.write(ctx, app, r.Fixes[at])
 	if err != nil {
 		return err
@@ -220,7 +226,8 @@ func (p *page) report(r *weak.Report) {
 	for _, f := range r.Fixes {
 		p.fix(f)
 	}
-	if slices.Sort(guesses); len(guesses) > 0 {
+	slices.Sort(guesses)
+	if len(guesses) > 0 {
 		p.paragraph("Guesses:")
 	}
 	for _, g := range slices.Compact(guesses) {

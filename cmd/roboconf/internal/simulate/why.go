@@ -153,7 +153,8 @@ func (v *whyView) addInstances(ctx context.Context, c *client.Client) error {
 		if !started[model.Parent(i.Path)] {
 			continue
 		}
-		if started[i.Path] = i.Started(); i.Started() {
+		started[i.Path] = i.Started()
+		if i.Started() {
 			continue
 		}
 		e, err := client.Get(ctx, c, api.GetWhy, api.PathQuery{Path: i.Path})
@@ -253,7 +254,8 @@ func why(ctx context.Context, app *model.Application, o simulator.Options, path 
 		return c
 	})
 	for _, c := range cure.Changes {
-		v.Cure, v.CureAfter = append(v.Cure, i18n.Textf("%s", c)), strings.TrimSpace(trace.Seconds(cure.After))
+		v.Cure = append(v.Cure, i18n.Textf("%s", c))
+		v.CureAfter = strings.TrimSpace(trace.Seconds(cure.After))
 	}
 	return v, err
 }

@@ -40,7 +40,8 @@ func (u *runner) bring(ctx context.Context) error {
 			u.agreed = nil // the new manager knows more, such as that machines have ended by their timer
 		}
 		if u.agreed != nil {
-			p, u.agreed = *u.agreed, nil
+			p = *u.agreed
+			u.agreed = nil
 		} else if p, err = u.propose(ctx); u.applying && u.environment != "" && errors.Is(err, api.ErrOtherPlan) {
 			return i18n.Errorf("the manager ended while it applied the plan %s, so only some steps may be done: "+
 				"apply the plan above with --apply %s, or return with %s", u.apply, p.Digest, u.out.of.Command("back"))
@@ -66,7 +67,10 @@ func (u *runner) propose(ctx context.Context) (api.Plan, error) {
 	if err != nil {
 		return p, err
 	}
-	u.existed, u.unapplied, u.confirmed, u.joins = !p.New, p.Refused, "", len(p.Joins) > 0
+	u.existed = !p.New
+	u.unapplied = p.Refused
+	u.confirmed = ""
+	u.joins = len(p.Joins) > 0
 	err = cmp.Or(p.Is(u.apply), p.Blocked())
 	follows := p.Rollout != nil && p.Rollout.State == manager.RolloutRunning // that changes nothing
 	if err != nil || (p.Doable == 0 || follows) && !p.Retargeted {
@@ -121,7 +125,8 @@ func (u *runner) agree(ctx context.Context, p api.Plan) error {
 	defer u.out.mu.Unlock()
 	fmt.Fprint(u.out.s.Err, u.out.s.Text(question))
 	answer, err := cli.ReadLine(ctx, in, u.ended)
-	if answer = strings.TrimSpace(answer); p.Confirm != "" && answer == p.Confirm {
+	answer = strings.TrimSpace(answer)
+	if p.Confirm != "" && answer == p.Confirm {
 		u.confirmed = answer
 	} else if err == nil && (p.Confirm != "" || !cli.IsYes(answer)) {
 		err = cli.ErrRefused
@@ -141,7 +146,8 @@ func (o options) approval(p api.Plan) api.Approval {
 
 // adviseConsent says how a command without a question confirms a plan.
 func (u *runner) adviseConsent(ctx context.Context, err error) error {
-	digest, losses := api.Arg(err, "digest"), strings.ReplaceAll(u.out.s.Text(api.ArgText(err, "losses")), "\n", "\n  ")
+	digest := api.Arg(err, "digest")
+	losses := strings.ReplaceAll(u.out.s.Text(api.ArgText(err, "losses")), "\n", "\n  ")
 	switch {
 	case errors.Is(err, api.ErrLosesData):
 		return i18n.Errorf("the plan can lose data, so nothing was changed:\n  %s\n"+
@@ -168,7 +174,8 @@ func (u *runner) adviseConsent(ctx context.Context, err error) error {
 // send asks for the permissions and the secrets that a plan needs, then lets the manager begin it.
 func (u *runner) send(ctx context.Context, p api.Plan, pushImages func() error) (err error) {
 	q := api.ApplyRequest{PlanQuery: u.planQuery(), Approval: u.approval(p)}
-	q.OrBack, q.Detach = u.orBack && !u.back, true
+	q.OrBack = u.orBack && !u.back
+	q.Detach = true
 	if p.New || p.Retargeted {
 		u.backups().Admit(ctx, u.out.s.Report)
 	}
@@ -180,14 +187,16 @@ func (u *runner) send(ctx context.Context, p api.Plan, pushImages func() error) 
 		return nil
 	}
 	if acts {
-		if q.Trust, err = u.askPermission(ctx, u.out.s, trust.Folder(u.dir), p, u.ended); err != nil {
+		q.Trust, err = u.askPermission(ctx, u.out.s, trust.Folder(u.dir), p, u.ended)
+		if err != nil {
 			return err
 		}
 		if err := u.askSecrets(ctx, p.Missing); err != nil {
 			return err
 		}
 	}
-	if q.CopyVolumes, err = u.wantsCopies(ctx, p); err != nil {
+	q.CopyVolumes, err = u.wantsCopies(ctx, p)
+	if err != nil {
 		return err
 	}
 	if p.Doable > 0 {
@@ -221,7 +230,9 @@ func (u *runner) offerBack(ctx context.Context) error {
 	if u.environment == "" || u.back || u.orBack || u.confirm == "" {
 		return nil
 	}
-	u.back, u.restart, u.apply = true, true, ""
+	u.back = true
+	u.restart = true
+	u.apply = ""
 	if p, err := client.Get(ctx, u.c, api.GetPlan, u.planQuery()); err != nil || p.Empty { // there is none
 		return nil
 	}

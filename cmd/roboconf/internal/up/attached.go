@@ -26,7 +26,8 @@ func attached(ctx context.Context, s cli.Streams) (context.Context, cli.Streams,
 		context.AfterFunc(hangup, gone)
 		context.AfterFunc(ctx, stop)
 	}
-	s.Out, s.Err = closeDetector{s.Out, gone}, closeDetector{s.Err, gone}
+	s.Out = closeDetector{s.Out, gone}
+	s.Err = closeDetector{s.Err, gone}
 	return ctx, s, func() { cancel(nil) }
 }
 

@@ -21,7 +21,8 @@ func (o options) buildStep(dir string, progress func(i18n.Text)) imaging.Build {
 // beginBuild builds while the manager of a lab starts. An environment changes only after its build. end cancels it.
 func (u *runner) beginBuild(ctx context.Context, t *template.Template) (end func(), err error) {
 	b := u.buildStep(u.dir, u.out.progress)
-	if u.built = func() error { return nil }; !imaging.HasImages(t) || u.environment != "" {
+	u.built = func() error { return nil }
+	if !imaging.HasImages(t) || u.environment != "" {
 		return func() {}, b.Run(ctx, t)
 	}
 	ctx, cancel := context.WithCancel(ctx)
@@ -31,8 +32,14 @@ func (u *runner) beginBuild(ctx context.Context, t *template.Template) (end func
 		defer close(done)
 		failure = b.Run(ctx, t)
 	}()
-	u.built = func() error { <-done; return failure }
-	return func() { cancel(); <-done }, nil
+	u.built = func() error {
+		<-done
+		return failure
+	}
+	return func() {
+		cancel()
+		<-done
+	}, nil
 }
 
 // awaitBuild waits for the build, after the start of the manager has ended with an error or nil. If the build has

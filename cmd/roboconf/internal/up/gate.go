@@ -38,5 +38,8 @@ func (u *runner) reportGate(ctx context.Context) (stop func()) {
 			}
 		}
 	})
-	return func() { cancel(); work.Wait() }
+	return func() {
+		cancel()
+		work.Wait()
+	}
 }

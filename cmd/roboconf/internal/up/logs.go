@@ -32,7 +32,9 @@ func (p *logPrinter) follow(ctx context.Context, c *client.Client) {
 }
 
 func (p *logPrinter) print(l api.LogLine) error {
-	if p.after, p.unnumbered = l.Seq, l.Seq == 0; !l.Time.Before(p.begun) {
+	p.after = l.Seq
+	p.unnumbered = l.Seq == 0
+	if !l.Time.Before(p.begun) {
 		p.out.printed(l)
 	}
 	return nil

@@ -37,7 +37,9 @@ func DiffCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 
 // planning completes a command that shows the plan of a push.
 func planning(s cli.Streams, o options, cmd *cobra.Command) *cobra.Command {
-	o.plan, o.beat, o.grace = true, time.Second, removal.Grace
+	o.plan = true
+	o.beat = time.Second
+	o.grace = removal.Grace
 	to := ""
 	cmd.Args = cli.MaximumNArgs(1)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error { return o.push(cmd, s, appdir.Of(args), to, false) }

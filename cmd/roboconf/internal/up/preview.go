@@ -31,7 +31,8 @@ func (o options) showPlan(ctx context.Context, s cli.Streams, dir string) error 
 	far := remote.Options{Progress: out.progress, Allow: reach.Consent(dir, o.trust)}
 	d, disconnect, err := o.host.Connect(deployment.In(dir, o.environment), far,
 		func(g *server.Gateway) {
-			g.Options.Progress, g.Folder = out.progress, true
+			g.Options.Progress = out.progress
+			g.Folder = true
 		})
 	if err != nil {
 		return err
@@ -75,7 +76,8 @@ func (w *writer) showDiff(ctx context.Context, c *client.Client, p api.Plan) err
 			w.diff = &d
 		}
 	}
-	if w.plan(p, nil); w.diff != nil && !w.json {
+	w.plan(p, nil)
+	if w.diff != nil && !w.json {
 		w.print("")
 		display.Diff(w.s, *w.diff)
 	}

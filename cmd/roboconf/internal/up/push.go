@@ -24,7 +24,8 @@ const faultsHelp = "also show what to check if the network, an agent or the mana
 // PushCommand returns roboconf push.
 func PushCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	o := options{host: h, until: "started", beat: time.Second, grace: removal.Grace, format: "text"}
-	to, yes := "", false
+	to := ""
+	yes := false
 	cmd := &cobra.Command{
 		Use:   "push [DIR] --to ENVIRONMENT",
 		Short: "Deploy to an environment: SSH hosts, a cloud, a cluster, a container engine",
@@ -117,7 +118,8 @@ func (o *options) push(cmd *cobra.Command, s cli.Streams, dir, to string, yes bo
 		return err
 	}
 	if o.plan {
-		o.until, o.flagsOfPlan = "", flagsOfPlan(cmd)
+		o.flagsOfPlan = flagsOfPlan(cmd)
+		o.until = ""
 		return o.showPlan(cmd.Context(), s, dir)
 	}
 	return o.run(cmd.Context(), s, dir)

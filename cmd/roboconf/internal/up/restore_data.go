@@ -82,7 +82,8 @@ func (o restoreOptions) restore(cmd *cobra.Command, s cli.Streams) error {
 		}
 	}
 	if !o.intoLab {
-		o.environment, o.upgrade = at, true
+		o.environment = at
+		o.upgrade = true
 	}
 	if err := o.replaceData(cmd, s, dir); err != nil {
 		return err
@@ -95,7 +96,8 @@ func (o restoreOptions) restore(cmd *cobra.Command, s cli.Streams) error {
 
 // replaceData restores the data. What could keep the application from starting again is tried first.
 func (o restoreOptions) replaceData(cmd *cobra.Command, s cli.Streams, dir string) (err error) {
-	ctx, build := cmd.Context(), o.buildStep(dir, s.Report)
+	ctx := cmd.Context()
+	build := o.buildStep(dir, s.Report)
 	files, err := appfiles.Template(s, dir, "")
 	if err != nil {
 		return err
@@ -134,7 +136,8 @@ func (o restoreOptions) prepareServer(ctx context.Context, s cli.Streams, build 
 	prepared, err := server.Prepared(ctx)
 	if err == nil && !prepared {
 		u := &runner{options: o.options, c: build.To.Client, out: newWriter(s, o.selector(build.Dir), o.format)}
-		if u.built = func() error { return nil }; cli.CanAsk(s) {
+		u.built = func() error { return nil }
+		if cli.CanAsk(s) {
 			u.confirm = i18n.Textf("Prepare the server of %s?", o.environment)
 		}
 		if _, err = u.propose(ctx); err == nil {

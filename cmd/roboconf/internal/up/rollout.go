@@ -115,11 +115,15 @@ func (u *runner) report(ctx context.Context, release int, save present.Save) (st
 		if returned != "" {
 			u.out.say(returned)
 		}
-		if u.sayReleased(ctx, save, err == nil && returned == ""); u.watch && !save.Rebuild && ctx.Err() == nil {
+		u.sayReleased(ctx, save, err == nil && returned == "")
+		if u.watch && !save.Rebuild && ctx.Err() == nil {
 			u.out.say("watching for changes")
 		}
 	})
-	return func() { cancel(); work.Wait() }
+	return func() {
+		cancel()
+		work.Wait()
+	}
 }
 
 // failedStop returns an error if a stop recipe has paused a requested restart, because released programs exit with 2

@@ -125,7 +125,8 @@ func (u *runner) start(ctx context.Context) (err error) {
 		}
 		p.Missing = nil
 		q := u.manager
-		u.agreed, q.Approval = &p, u.approval(p)
+		u.agreed = &p
+		q.Approval = u.approval(p)
 		u.fresh, err = u.c.Manage(u.answered(ctx), q, u.out.progress)
 	}
 	if err == nil && !u.fresh && u.reports != "" {
@@ -138,7 +139,8 @@ func (u *runner) start(ctx context.Context) (err error) {
 func (u *runner) install(ctx context.Context, shown api.Plan) (err error) {
 	q := u.manager
 	q.Approval = u.approval(shown)
-	if u.fresh, err = u.c.Manage(u.answered(ctx), q, u.out.progress); err != nil {
+	u.fresh, err = u.c.Manage(u.answered(ctx), q, u.out.progress)
+	if err != nil {
 		return u.adviseConsent(ctx, err)
 	}
 	if err := u.buildStep(u.dir, u.out.progress).RunOnNewServer(ctx); err != nil {
@@ -148,7 +150,8 @@ func (u *runner) install(ctx context.Context, shown api.Plan) (err error) {
 	if err != nil || p.Digest != shown.Digest || p.Blocked() != nil || p.Confirm != shown.Confirm {
 		return nil // the plan is proposed again, with its error
 	}
-	if u.agreed = &p; !u.out.json { // only the manager knows some things of its host
+	u.agreed = &p
+	if !u.out.json { // only the manager knows some things of its host
 		u.out.planLines(slices.DeleteFunc(slices.Clone(p.Lines), func(l planline.Line) bool {
 			return l.Kind != planline.Warning && l.Topic != planline.Port || slices.Contains(shown.Lines, l)
 		}))
@@ -181,7 +184,8 @@ func (u *runner) connected(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	u.name, u.recipes = st.Name, st.Recipes
+	u.name = st.Name
+	u.recipes = st.Recipes
 	u.out.output = func(path, op string) []string {
 		lines, _ := client.Get(context.WithoutCancel(ctx), u.c, api.GetOutput, api.OutputQuery{Path: path, Op: op})
 		return lines // the failure is printed without them too
@@ -204,7 +208,10 @@ func (u *runner) connected(ctx context.Context) error {
 	u.ended = make(chan struct{})
 	work.Go(func() {
 		defer close(u.ended)
-		take := func(alone bool) error { first <- alone; return nil }
+		take := func(alone bool) error {
+			first <- alone
+			return nil
+		}
 		_ = client.Follow(following, u.c, api.GetAttend, api.None{}, take) // how it ends is asked below
 	})
 	select {
@@ -404,7 +411,8 @@ func (u *runner) stay(ctx context.Context, looks <-chan watch.Look) error {
 		}
 		if release != 0 {
 			stop()
-			u.begun, stop = release, u.report(ctx, release, save)
+			stop = u.report(ctx, release, save)
+			u.begun = release
 		}
 	}
 }

@@ -45,7 +45,10 @@ func (o *runner) play(ctx context.Context, g *server.Gateway) error {
 	told := make(chan struct{})
 	go func() {
 		defer close(told)
-		show := func(e feed.Event) error { out.event(e); return nil }
+		show := func(e feed.Event) error {
+			out.event(e)
+			return nil
+		}
 		// until the manager ends
 		_ = here.Feed().Follow(context.WithoutCancel(ctx), here.Feed().Revision(), feed.Burst, show)
 	}()
@@ -112,7 +115,8 @@ func (p *scenarioRun) tell(
 	for _, f := range failed {
 		out.failed(i18n.Textf("%s: %s", p.file, f))
 	}
-	if stop(); <-asked {
+	stop()
+	if <-asked {
 		return true, nil
 	}
 	return len(failed) == 0, err

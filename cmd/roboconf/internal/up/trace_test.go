@@ -10,7 +10,8 @@ import (
 
 // A trace has what a user would read of a run; imports alone, operations that went well are not in it.
 func TestEntryOf(t *testing.T) {
-	started, starting := lifecycle.DeployedStarted, lifecycle.Starting
+	started := lifecycle.DeployedStarted
+	starting := lifecycle.Starting
 	failure := &lifecycle.Failure{Operation: "start", Message: "no license"}
 	for _, tt := range []struct {
 		event feed.Event

@@ -119,7 +119,8 @@ func Command(s cli.Streams, h *reach.Host) *cobra.Command {
 				o.flagsOfPlan = flagsOfPlan(cmd)
 				return o.showPlan(cmd.Context(), s, dir)
 			}
-			if o.outdated, err = projects.OfferUpdate(cmd.Context(), s, dir); err != nil {
+			o.outdated, err = projects.OfferUpdate(cmd.Context(), s, dir)
+			if err != nil {
 				return err
 			}
 			return o.run(cmd.Context(), s, dir)
@@ -225,7 +226,9 @@ func (o options) run(ctx context.Context, s cli.Streams, dir string) (err error)
 	far := remote.Options{Progress: s.Report, Allow: reach.Consent(dir, o.trust)}
 	d, disconnect, err := o.host.Connect(deployment.In(dir, o.environment), far,
 		func(g *server.Gateway) {
-			if local, g.Folder = g, true; o.verbose {
+			local = g
+			g.Folder = true
+			if o.verbose {
 				g.Options.Log = slog.New(slog.NewTextHandler(s.Err, &slog.HandlerOptions{Level: slog.LevelDebug}))
 			}
 		})
@@ -239,15 +242,19 @@ func (o options) run(ctx context.Context, s cli.Streams, dir string) (err error)
 	if o.scenario != "" && local == nil {
 		return i18n.Errorf("--scenario needs the folder of an application whose manager runs on this host")
 	}
-	dir, o.deployed, o.attached = d.Source, d, o.attached || o.verbose
+	dir = d.Source
+	o.deployed = d
+	o.attached = o.attached || o.verbose
 	u := &runner{options: o, dir: dir, c: d.Client, out: newWriter(s, o.selector(dir), o.format)}
 	if o.watch {
 		u.out.retried = map[string]string{}
 	}
-	if u.manager, err = o.managerRequest(); err != nil {
+	u.manager, err = o.managerRequest()
+	if err != nil {
 		return err
 	}
-	if u.out.record, err = newRecorder(o.trace, s.Language()); err != nil {
+	u.out.record, err = newRecorder(o.trace, s.Language())
+	if err != nil {
 		return err
 	}
 	return errors.Join(u.buildAndRun(ctx, files, local), u.out.record.close())
@@ -285,7 +292,8 @@ func (o options) managerRequest() (q api.ManagerRequest, err error) {
 	if o.reports == "" {
 		return q, nil
 	}
-	if q.Reports, err = filepath.Abs(o.reports); err == nil {
+	q.Reports, err = filepath.Abs(o.reports)
+	if err == nil {
 		q.ReportsTo, err = filepath.Abs(o.reportsTo)
 	}
 	return q, err

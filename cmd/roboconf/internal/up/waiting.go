@@ -44,7 +44,8 @@ func (l *waitingLog) due(w api.Waiting, now time.Time) bool {
 		activities == l.activities && since < sameWaiting {
 		return false
 	}
-	l.activities, l.last = activities, now
+	l.activities = activities
+	l.last = now
 	return true
 }
 
@@ -59,7 +60,8 @@ func (l *waitingLog) news(w api.Waiting, of appdir.Selector) (lines []i18n.Text)
 		}
 	}
 	if costs := display.CostsLine(w, of); lines != nil && costs != "" && !l.costs {
-		lines, l.costs = append(lines, costs), true
+		lines = append(lines, costs)
+		l.costs = true
 	}
 	return lines
 }

@@ -24,7 +24,8 @@ func TestWaitingInALog(t *testing.T) {
 		var waiting api.Waiting
 		p := api.Progress{Activity: "waiting for its agent", Since: begun}
 		if second >= 120 {
-			p.Problem, p.Console = "nothing arrives", []string{fmt.Sprint("\x1b[2Jtry ", second)}
+			p.Problem = "nothing arrives"
+			p.Console = []string{fmt.Sprint("\x1b[2Jtry ", second)}
 		}
 		waiting.Add("/a", &p, true)
 		waiting.Add("/b", &p, true)

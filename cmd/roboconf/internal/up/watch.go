@@ -32,7 +32,8 @@ func (u *runner) watchProject(ctx context.Context) (end func()) {
 		u.out.say(s.Line().MapRaw(sanitize.Plain))
 	})
 	session.Pause(false)
-	u.observer, u.session = session, session
+	u.observer = session
+	u.session = session
 	return session.Close
 }
 
@@ -59,7 +60,8 @@ func (u *runner) sayReleased(ctx context.Context, s present.Save, started bool) 
 func (u *runner) rebuild(ctx context.Context, s present.Save) (release int) {
 	projects.TellIfOutdated(ctx, u.out.s, u.dir)
 	u.told = ""
-	switch release = u.reload(ctx); {
+	release = u.reload(ctx)
+	switch {
 	case release != 0:
 	case u.invalid != "":
 		u.out.say(s.Refused(time.Now(), u.refused).MapRaw(sanitize.Plain))
@@ -100,7 +102,8 @@ func (u *runner) reload(ctx context.Context) (release int) {
 			err = u.buildStep(u.dir, u.out.progress).Push(ctx)
 		}
 		if err == nil {
-			failure, q.Shown = "not all changes could be applied", p.Digest
+			failure = "not all changes could be applied"
+			q.Shown = p.Digest
 			err = client.Stream(ctx, u.c, api.PostApply, q, func(part api.ApplyPart) error {
 				release = cmp.Or(part.Release, release)
 				return nil
@@ -108,11 +111,14 @@ func (u *runner) reload(ctx context.Context) (release int) {
 		}
 	}
 	said := u.told
-	if u.invalid, u.told = "", ""; errors.Is(err, api.ErrOtherPlan) { // instances or files have changed meanwhile
+	u.invalid = ""
+	u.told = ""
+	if errors.Is(err, api.ErrOtherPlan) { // instances or files have changed meanwhile
 		return u.reload(ctx)
 	} else if err != nil && ctx.Err() == nil {
 		u.refused = failure
-		if u.invalid = i18n.Textf("%s: %s", failure, err); u.invalid != said { // one save may cause two looks
+		u.invalid = i18n.Textf("%s: %s", failure, err)
+		if u.invalid != said { // one save may cause two looks
 			u.out.say(u.invalid)
 		}
 		u.told = u.invalid

@@ -51,7 +51,8 @@ type failed struct {
 
 func newWriter(s cli.Streams, of appdir.Selector, format string) *writer {
 	w := &writer{s: s, of: of, json: format == "json", told: map[string]failed{}, raised: map[string]time.Time{}}
-	if w.reasons = map[string]string{}; !w.json {
+	w.reasons = map[string]string{}
+	if !w.json {
 		w.s = s.Cleaned()
 	}
 	return w
@@ -123,8 +124,12 @@ func (w *writer) plan(p api.Plan, r *api.Rehearsal) {
 }
 
 func (w *writer) jsonPlan(p api.Plan, r *api.Rehearsal) {
-	p.Lines, p.English, p.Destroys = nil, nil, 0 // the steps contain it
-	p.HostUses, p.Untrusted = nil, nil
+	// the steps contain it
+	p.Lines = nil
+	p.English = nil
+	p.Destroys = 0
+	p.HostUses = nil
+	p.Untrusted = nil
 	if r != nil && r.Quick && p.Phases == 0 { // scripts read such a plan as one line
 		w.line(jsonLine{Plan: &p, Rehearsal: r})
 		return
@@ -138,7 +143,8 @@ func (w *writer) jsonPlan(p api.Plan, r *api.Rehearsal) {
 // steps prints the lines of a plan, with its rehearsal unless that is nil.
 func (w *writer) steps(p api.Plan, r *api.Rehearsal) {
 	lead, rest := present.PlanLead(p.Lines, cmp.Or(r, &api.Rehearsal{}).Visitor)
-	if w.planLines(lead); r != nil && r.Quick {
+	w.planLines(lead)
+	if r != nil && r.Quick {
 		r = nil
 	}
 	if r != nil && p.Phases == 0 {
@@ -185,7 +191,8 @@ func (w *writer) event(e feed.Event) {
 func (w *writer) probe(at string, e feed.Event) {
 	key := e.App + e.Machine + " " + e.Probe()
 	last := w.raised[key]
-	if w.raised[key] = e.Time; e.Time.Sub(last) > time.Minute {
+	w.raised[key] = e.Time
+	if e.Time.Sub(last) > time.Minute {
 		w.say("%s %s %s", at, e.Machine, e.Text)
 	}
 }
@@ -201,10 +208,12 @@ func (w *writer) change(at string, e feed.Event) {
 		return
 	}
 	if first := w.toldFor(e); fresh && first != "" {
-		if w.told[e.Path] = (failed{at: e.Failure.Time}); e.From == e.To {
+		w.told[e.Path] = (failed{at: e.Failure.Time})
+		if e.From == e.To {
 			return
 		}
-		fresh, e.Cause = false, "for the same reason"
+		fresh = false
+		e.Cause = "for the same reason"
 		if first != e.Path {
 			e.Cause = i18n.Textf("for the same reason as %s", first)
 		}
@@ -296,7 +305,8 @@ func failureOf(e feed.Event) i18n.Text {
 		return ""
 	}
 	has := func(part i18n.Text) bool { return strings.Contains(f.Message, part.String()) }
-	text, code := f.Words(), i18n.Textf("exit code %d", f.ExitCode)
+	text := f.Words()
+	code := i18n.Textf("exit code %d", f.ExitCode)
 	if f.ExitCode != 0 && !has(code) && !has(i18n.Textf("exit %d", f.ExitCode)) {
 		text = i18n.Join(", ", text, code)
 	}
@@ -337,7 +347,9 @@ func (w *writer) stuck(st api.Status) {
 	for _, i := range rest {
 		if display.NamesCause(i.Problem, i.Cause) { // its line says all, so the output ends with it
 			texts = append(texts, display.LastOutput(w.of, i.Path, i.Output))
-			i.Waits, i.Advice, i.Output = nil, nil, nil
+			i.Waits = nil
+			i.Advice = nil
+			i.Output = nil
 			last = append(last, display.NotStarted(w.of, i))
 			continue
 		}
@@ -364,7 +376,8 @@ func failedMachines(list []api.Instance) (texts []i18n.Text, rest []api.Instance
 		case !i.Machine || len(paths) < 2:
 			rest = append(rest, i)
 		default:
-			if told = i.Path; told == paths[0] {
+			told = i.Path
+			if told == paths[0] {
 				texts = append(texts, i18n.Textf("%s have failed: %s\n", api.Few(paths), i.Problem))
 			}
 		}

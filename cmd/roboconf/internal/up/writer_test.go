@@ -52,7 +52,10 @@ func TestUpTellsWithdrawal(t *testing.T) {
 		{From: lifecycle.DeployedStarted, Cause: "its agent missed 3 heartbeats"},
 		{From: lifecycle.Problem, Cause: "its exports are withdrawn"},
 	} {
-		e.Path, e.What, e.To, e.Failure = "/app1", feed.Changed, lifecycle.Problem, lost
+		e.Path = "/app1"
+		e.What = feed.Changed
+		e.To = lifecycle.Problem
+		e.Failure = lost
 		w.event(e)
 	}
 	if text := out.String(); strings.Count(text, "3 heartbeats") != 1 ||

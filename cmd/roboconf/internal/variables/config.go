@@ -185,7 +185,8 @@ func (sc *scope) edit(change func(text string) string) error {
 	if err != nil {
 		return err
 	}
-	file, mode := sc.file(), fs.FileMode(0o644)
+	file := sc.file()
+	mode := fs.FileMode(0o644)
 	if info, err := os.Stat(file); err == nil {
 		mode = info.Mode().Perm()
 	}

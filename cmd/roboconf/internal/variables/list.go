@@ -61,7 +61,8 @@ func listCommand(sc *scope) *cobra.Command {
 
 // list is build.List for the scope.
 func (sc *scope) list(written config.Variables) ([]build.Variable, error) {
-	source, g := trust.Folder(sc.dir), sc.template.App.Graph
+	source := trust.Folder(sc.dir)
+	g := sc.template.App.Graph
 	list, err := build.List(build.Request{
 		Template: sc.template, Source: source, Project: deployment.ProjectOf(source), Environment: sc.environment,
 		Shell: os.LookupEnv, Variables: written,
@@ -77,7 +78,8 @@ func rowsOf(list []build.Variable) []row {
 	})
 
 	type rowKey struct{ name, value, origin string }
-	rows, indexes := []row{}, map[rowKey]int{}
+	rows := []row{}
+	indexes := map[rowKey]int{}
 	for _, v := range list {
 		if v.Secret {
 			v.Value = mask

@@ -61,8 +61,11 @@ func teach(ctx context.Context, s cli.Streams, args []string, o trainer.Options,
 	if err != nil {
 		return err
 	}
-	o.File, o.Course, o.Exercises = file, c.Name, exerciseNames(c)
-	o.Interfaces, o.Listen = trainer.Interfaces(), net.Listen
+	o.File = file
+	o.Course = c.Name
+	o.Exercises = exerciseNames(c)
+	o.Interfaces = trainer.Interfaces()
+	o.Listen = net.Listen
 	server, err := trainer.Open(o)
 	if err != nil {
 		return err

@@ -86,7 +86,8 @@ func (f *joinFlags) run(cmd *cobra.Command, s cli.Streams, c *tui.Course, plain 
 	m, _ = client.Membership()
 	s.Say(m.Words())
 	c.JustJoined = !plain
-	if open = plain || cli.TerminalOf(s.In) != nil && cli.TerminalOf(s.Out) != nil; !open && m.Silent {
+	open = plain || cli.TerminalOf(s.In) != nil && cli.TerminalOf(s.Out) != nil
+	if !open && m.Silent {
 		return false, cli.ErrProblems
 	}
 	return open, nil
@@ -112,7 +113,9 @@ func studentOf(c *tui.Course) (*student.Client, error) {
 		o.Name = u.Username
 	}
 	for _, name := range o.Exercises {
-		if solved, skipped := c.Solved[name], c.Notes[name].Skipped; solved || skipped {
+		solved := c.Solved[name]
+		skipped := c.Notes[name].Skipped
+		if solved || skipped {
 			o.Earlier = append(o.Earlier, class.Result{Exercise: name, Solved: solved, Skipped: skipped})
 		}
 	}
@@ -127,7 +130,8 @@ func attendClass(ctx context.Context, cfg *tui.Config) (stop func()) {
 		if err != nil { // opening an exercise reports it
 			return c
 		}
-		c.Class, stopClient = client, client.Start(ctx)
+		stopClient = client.Start(ctx)
+		c.Class = client
 		c.Progress = func(p course.Progress) {
 			client.Note(class.Result{Exercise: p.Exercise, Solved: p.Solved, Skipped: p.Skipped, Hints: p.Hints},
 				class.Position{Exercise: p.Exercise, Step: p.Step, Steps: p.Steps})

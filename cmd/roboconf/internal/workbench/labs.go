@@ -141,7 +141,11 @@ func (l *labs) connect(
 			progress(text)
 		}
 	}}
-	here := func(g *server.Gateway) { g.Waiting, g.Folder, q.Attached = l.standby.Take(), true, l.attached }
+	here := func(g *server.Gateway) {
+		g.Waiting = l.standby.Take()
+		g.Folder = true
+		q.Attached = l.attached
+	}
 	d, disconnect, err := l.host.Connect(reference, far, here)
 	if err != nil {
 		return nil, err

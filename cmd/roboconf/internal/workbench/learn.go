@@ -25,7 +25,8 @@ import (
 
 // LearnCommand returns roboconf learn.
 func LearnCommand(s cli.Streams, h *reach.Host) *cobra.Command {
-	plain, join := false, joinFlags{}
+	plain := false
+	join := joinFlags{}
 	cmd := &cobra.Command{
 		Use:   "learn [FILE|DIR] [EXERCISE]",
 		Short: "Learn with interactive exercises",
@@ -80,7 +81,10 @@ func withSavedWork(c *course.Course, lang diag.Language) *tui.Course {
 		Solved: map[string]bool{},
 	}
 	if none == nil {
-		own.Solve, own.Note, own.WasReset, own.Notes = desk.Solve, desk.Note, desk.WasReset, map[string]course.Notes{}
+		own.Solve = desk.Solve
+		own.Note = desk.Note
+		own.WasReset = desk.WasReset
+		own.Notes = map[string]course.Notes{}
 		for _, e := range c.Exercises {
 			own.Solved[e.Name] = desk.Solved(e)
 			own.Notes[e.Name], _ = desk.Notes(e) // the next Note reports the error
@@ -110,12 +114,15 @@ func chosenCourse(args []string, lang diag.Language) (*tui.Course, error) {
 		if err != nil {
 			return nil, err
 		}
-		c, args = withSavedWork(theirs, lang), args[1:]
+		c = withSavedWork(theirs, lang)
+		args = args[1:]
 	}
-	if c.Choose = len(args) == 0; c.Choose {
+	c.Choose = len(args) == 0
+	if c.Choose {
 		return c, nil
 	}
-	if c.Begin = c.Find(args[0]) + 1; c.Begin == 0 || len(args) > 1 {
+	c.Begin = c.Find(args[0]) + 1
+	if c.Begin == 0 || len(args) > 1 {
 		return nil, i18n.Errorf("there is no exercise %s; see roboconf learn list", args[len(args)-1])
 	}
 	return c, nil

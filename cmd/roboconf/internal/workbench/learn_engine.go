@@ -51,7 +51,9 @@ func (c *courseEngine) holding(prepare func(*course.Exercise) (string, error)) f
 		if c.lock != nil {
 			_ = c.lock.Close() // it has no data
 		}
-		if c.open, c.lock = e, nil; e.Engine {
+		c.open = e
+		c.lock = nil
+		if e.Engine {
 			c.lock, _ = filelock.Open(c.lockFile(e)) // another terminal may have it
 		}
 		return dir, nil
@@ -63,7 +65,8 @@ func lastOpened(desk course.Desk, all []*course.Exercise) (last int) {
 	var latest time.Time
 	for i, e := range all {
 		if info, err := os.Stat(desk.Dir(e)); err == nil && !info.ModTime().Before(latest) {
-			last, latest = i, info.ModTime()
+			last = i
+			latest = info.ModTime()
 		}
 	}
 	return last
@@ -92,7 +95,9 @@ func addEngine(ctx context.Context, h *reach.Host, cfg *tui.Config) (sayKept fun
 		if desk, err := deskOf(c.Course); err == nil { // otherwise no exercise opens
 			desk.Language = cfg.Language
 			e := &courseEngine{host: h, desk: desk}
-			c.Engine, c.Open, c.Last = e, e.holding(c.Open), lastOpened(desk, c.Exercises)
+			c.Open = e.holding(c.Open)
+			c.Engine = e
+			c.Last = lastOpened(desk, c.Exercises)
 			opened.Store(c)
 		}
 		if c.Begin == 0 { // the list comes first

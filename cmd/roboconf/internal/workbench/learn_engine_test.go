@@ -10,13 +10,17 @@ import (
 )
 
 func TestExerciseOfAnotherTerminalKeepsItsContainers(t *testing.T) {
-	desk, lab := course.Desk{Root: t.TempDir()}, &course.Exercise{Name: "lab", Engine: true}
-	one, other := &courseEngine{desk: desk}, &courseEngine{desk: desk}
+	desk := course.Desk{Root: t.TempDir()}
+	lab := &course.Exercise{Name: "lab", Engine: true}
+	one := &courseEngine{desk: desk}
+	other := &courseEngine{desk: desk}
 	for _, e := range []*course.Exercise{lab, lab, {Name: "next"}} {
 		if _, err := one.holding(desk.Open)(e); err != nil {
 			t.Fatal(err)
 		}
-		if own, foreign := one.openElsewhere(lab), other.openElsewhere(lab); own || foreign != (e == lab) {
+		own := one.openElsewhere(lab)
+		foreign := other.openElsewhere(lab)
+		if own || foreign != (e == lab) {
 			t.Errorf("with %s open: %v for its terminal, %v for the other", e.Name, own, foreign)
 		}
 	}
@@ -24,19 +28,23 @@ func TestExerciseOfAnotherTerminalKeepsItsContainers(t *testing.T) {
 
 func TestOnlyLabAndPracticeEndWithAnExercise(t *testing.T) {
 	var f deployment.Record
-	f.Source, f.Machines = t.TempDir(), container.Kind
+	f.Source = t.TempDir()
+	f.Machines = container.Kind
 	for name, want := range map[string]bool{"": true, course.Practice: true, "production": false} {
-		if f.Environment = name; isPractice(f, container.Platform()) != want {
+		f.Environment = name
+		if isPractice(f, container.Platform()) != want {
 			t.Errorf("%q: %v", name, !want)
 		}
 	}
-	if f.Environment = course.Practice; isPractice(f, platform.Platform{Remote: true, Containers: true}) {
+	f.Environment = course.Practice
+	if isPractice(f, platform.Platform{Remote: true, Containers: true}) {
 		t.Error("machines of a cloud would be removed")
 	}
 }
 
 func TestLastOpenedExerciseIsFound(t *testing.T) {
-	desk, all := course.Desk{Root: t.TempDir()}, []*course.Exercise{{Name: "a"}, {Name: "b"}, {Name: "c"}}
+	desk := course.Desk{Root: t.TempDir()}
+	all := []*course.Exercise{{Name: "a"}, {Name: "b"}, {Name: "c"}}
 	open := (&courseEngine{desk: desk}).holding(desk.Open)
 	for _, at := range []int{1, 2, 1} {
 		if _, err := open(all[at]); err != nil || lastOpened(desk, all) != at {

@@ -39,9 +39,11 @@ func preflight(ctx context.Context, h *reach.Host, dir string) (live.Preflight, 
 		e := destinations.Environment{Name: name, Manager: reach.ManagerHost(dir, name)}
 		read, err := environment.Read(dir, name)
 		onNode := e.Manager != "" && platform.HandlerOf(read.Target) == swarm.Name // its socket is one of that host
-		e.Invalid, e.Unchecked = err, onNode || reach.UsesLogin(deployment.In(dir, name))
+		e.Unchecked = onNode || reach.UsesLogin(deployment.In(dir, name))
+		e.Invalid = err
 		if read.Server != nil { // the engine of this host says nothing about it
-			e.Unchecked, e.Server = true, envs.SetupOf(h, dir, diag.English).ServerOf(read).Words()
+			e.Server = envs.SetupOf(h, dir, diag.English).ServerOf(read).Words()
+			e.Unchecked = true
 		}
 		a.Environments = append(a.Environments, e)
 	}

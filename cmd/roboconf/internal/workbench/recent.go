@@ -20,7 +20,8 @@ func recent(ctx context.Context, h *reach.Host, p userconfig.Store, root string)
 	entry := func(dir string) *tui.Recent {
 		at := slices.IndexFunc(list, func(r tui.Recent) bool { return appdir.SameFolder(r.Dir, dir) })
 		if at < 0 {
-			at, list = len(list), append(list, tui.Recent{Dir: dir})
+			at = len(list)
+			list = append(list, tui.Recent{Dir: dir})
 		}
 		return &list[at]
 	}

@@ -80,10 +80,14 @@ func OpenRecord(ctx context.Context, s cli.Streams, h *reach.Host, dir string, r
 // show opens the terminal, or the plain mode with --plain or a dumb terminal.
 func show(ctx context.Context, s cli.Streams, h *reach.Host, cfg tui.Config, domain string, plain bool) error {
 	root, _ := deployment.Root(os.Getenv) // without one, no session is kept
-	own, open := userconfig.New(os.Getenv, root), &labs{host: h, domain: domain}
+	own := userconfig.New(os.Getenv, root)
+	open := &labs{host: h, domain: domain}
 	cfg.Samples, cfg.Version, cfg.Language = offered(s.Language()), h.Version, s.Language()
-	cfg.Seed, cfg.Getenv, cfg.Now = 1, os.Getenv, time.Now
-	cfg.Copy, cfg.ReadLimits = clipboard.Copy, appfiles.ReadLimits
+	cfg.Seed = 1
+	cfg.Getenv = os.Getenv
+	cfg.Now = time.Now
+	cfg.Copy = clipboard.Copy
+	cfg.ReadLimits = appfiles.ReadLimits
 	cfg.CreateEmpty = func(dir string) error { return projects.Created(s, dir, scaffold.Empty(dir)) }
 	cfg.Create = func(dir string) error {
 		if appdir.HasProcfile(dir) {
@@ -91,19 +95,27 @@ func show(ctx context.Context, s cli.Streams, h *reach.Host, cfg tui.Config, dom
 		}
 		return projects.Created(s, dir, scaffold.WithParents(dir))
 	}
-	cfg.Projects, cfg.Remember = cmp.Or(cfg.Projects, projects.ForTerminal(s, "")), own.Remember
+	cfg.Projects = cmp.Or(cfg.Projects, projects.ForTerminal(s, ""))
+	cfg.Remember = own.Remember
 	cfg.Recent = func() []tui.Recent { return recent(ctx, h, own, root) }
-	cfg.PrepareLab, cfg.Environment, cfg.Deployments = open.prepare, open.environment, open.deployments
-	cfg.WeakPoints, cfg.Prices = !plain, h.Prices
+	cfg.PrepareLab = open.prepare
+	cfg.Environment = open.environment
+	cfg.Deployments = open.deployments
+	cfg.WeakPoints = !plain
+	cfg.Prices = h.Prices
 	cfg.DeploymentsEvery = 3 * time.Second
-	cfg.Labs, cfg.Browse = open.offer(), cli.Browse
+	cfg.Labs = open.offer()
+	cfg.Browse = cli.Browse
 	cfg.Preflight = func(ctx context.Context, dir string) (live.Preflight, error) { return preflight(ctx, h, dir) }
 	cfg.Setup = func(dir string) setup.Application { return envs.SetupOf(h, dir, cfg.Language) }
-	cfg.Settings, cfg.SavePreference = own.Settings(), own.Set
+	cfg.Settings = own.Settings()
+	cfg.SavePreference = own.Set
 	cfg.Health = func(ctx context.Context) []api.Requirement {
 		return doctor.Check(ctx, doctor.Local(s.Out, reach.Programs(nil)))
 	}
-	cfg.LoadSession, cfg.SaveSession, cfg.Autosave = own.LoadSession, own.SaveSession, own.Autosave()
+	cfg.LoadSession = own.LoadSession
+	cfg.SaveSession = own.SaveSession
+	cfg.Autosave = own.Autosave()
 	defer addEngine(ctx, h, &cfg)(s)
 	defer attendClass(ctx, &cfg)()
 	terminal := cli.IsTerminal(s.In) && cli.IsTerminal(s.Out)
@@ -125,7 +137,8 @@ func openAll(cfg *tui.Config, dir string) error {
 	if err != nil || len(dirs) == 0 {
 		dirs = []string{dir} // an empty folder can become an application
 	}
-	if cfg.Group, err = workspace.OpenGroup(dirs...); err != nil {
+	cfg.Group, err = workspace.OpenGroup(dirs...)
+	if err != nil {
 		return i18n.Errorf("open %s: %w", dir, err)
 	}
 	cfg.Workspace = cfg.Group.Workspaces()[0]

@@ -45,7 +45,10 @@ func Record(t testing.TB, follow func(ctx context.Context, take func(feed.Event)
 	l.Unexpected = l.unexpected
 	var running sync.WaitGroup
 	running.Go(func() {
-		err := follow(t.Context(), func(e feed.Event) error { l.Add(Event{e}); return nil })
+		err := follow(t.Context(), func(e feed.Event) error {
+			l.Add(Event{e})
+			return nil
+		})
 		l.End(fmt.Errorf("the manager sends no more events: %w", err))
 	})
 	t.Cleanup(running.Wait)

@@ -63,7 +63,8 @@ func (s *Server) account(t *testing.T, a bus.Account) bus.Settings {
 		}
 	})
 	own := s.Settings
-	own.User, own.Password = a.Name, a.Password
+	own.User = a.Name
+	own.Password = a.Password
 	return own
 }
 

@@ -63,8 +63,9 @@ func badOnes(good string) []bad {
 			reason: "syntax",
 			body:   "x",
 			props: func(p *amqp091.Publishing) {
-				p.MessageId, p.Type, p.CorrelationId = strings.Repeat("m", 255),
-					strings.Repeat("\x1b[2J", 50), "\x00\xff"
+				p.MessageId = strings.Repeat("m", 255)
+				p.Type = strings.Repeat("\x1b[2J", 50)
+				p.CorrelationId = "\x00\xff"
 				p.Headers = amqp091.Table{
 					"x-death":      []any{amqp091.Table{"reason": "expired", "queue": "elsewhere", "count": int64(99)}},
 					headerReason:   "forged",
@@ -91,9 +92,11 @@ func BadMessagesOfEverySort(t *testing.T, s *Server) {
 func badInto(t *testing.T, s *Server, agent bool) {
 	domain := "bad-" + strings.ToLower(rand.Text()[:8])
 	manager, listener := open(t, s.Settings, bus.Identity{Domain: domain})
-	client, id := manager, bus.Identity{Domain: domain}
+	client := manager
+	id := bus.Identity{Domain: domain}
 	if agent {
-		id.App, id.Scope = "shop", "/vm #1"
+		id.App = "shop"
+		id.Scope = "/vm #1"
 		client, listener = open(t, s.Settings, id)
 	}
 	ids := message.NewIDs(rand.Text(), 1)

@@ -27,7 +27,8 @@ func DeadLetters(t *testing.T, p *Server) {
 	if list, err := letters.List(t.Context(), 10); err != nil || len(list) > 0 {
 		t.Errorf("before there is a queue: %v, %v", list, err)
 	}
-	mEars, listener := bustest.NewRecorder(t), bustest.NewRecorder(t)
+	mEars := bustest.NewRecorder(t)
+	listener := bustest.NewRecorder(t)
 	m := f.openClient(t, bus.Identity{Domain: domain}, mEars, bustest.Options{})
 	defer shut(t, m)
 	agent := bus.Identity{Domain: domain, App: "shop", Scope: "/a"}
@@ -111,11 +112,12 @@ func ReplayOfLettersWhoseQueueIsGone(t *testing.T, p *Server) {
 	}
 	m := open(bus.Identity{Domain: domain})
 	defer shut(t, m)
-	gone, there := bus.Identity{
+	gone := bus.Identity{
 		Domain: domain,
 		App:    "shop",
 		Scope:  "/gone",
-	}, bus.Identity{Domain: domain, App: "shop", Scope: "/there"}
+	}
+	there := bus.Identity{Domain: domain, App: "shop", Scope: "/there"}
 	leaves := open(gone)
 	defer shut(t, open(there))
 	cfg := f.config()
@@ -155,7 +157,8 @@ func ReplayOfLettersWhoseQueueIsGone(t *testing.T, p *Server) {
 func ExpiredMessagesAreDeadLetters(t *testing.T, p *Server) {
 	domain := newDomain()
 	f := newFixture(p.Settings)
-	listener, mEars := bustest.NewRecorder(t), bustest.NewRecorder(t)
+	listener := bustest.NewRecorder(t)
+	mEars := bustest.NewRecorder(t)
 	agent := bus.Identity{Domain: domain, App: "shop", Scope: "/a"}
 	a := f.openClient(t, agent, listener, bustest.Options{})
 	listener.Wait("the connection", func(h *bustest.Heard) bool { return h.Connected > 0 })
@@ -190,10 +193,13 @@ func expired(t *testing.T, f *brokerFixture, domain string, say func(n int, life
 	if err != nil {
 		t.Fatal(err)
 	}
-	n, life, next := 0, 100*time.Millisecond, time.Now()
+	n := 0
+	life := 100 * time.Millisecond
+	next := time.Now()
 	wait.True(t, "a letter", func() bool {
 		if !time.Now().Before(next) {
-			n, life = n+1, 2*life
+			n++
+			life = 2 * life
 			next = time.Now().Add(4 * life)
 			say(n, life)
 		}
@@ -210,7 +216,8 @@ func expired(t *testing.T, f *brokerFixture, domain string, say func(n int, life
 func ExpiredHeartbeatsAreNoLetters(t *testing.T, p *Server) {
 	domain := newDomain()
 	f := newFixture(p.Settings)
-	listener, mEars := bustest.NewRecorder(t), bustest.NewRecorder(t)
+	listener := bustest.NewRecorder(t)
+	mEars := bustest.NewRecorder(t)
 	m := f.openClient(t, bus.Identity{Domain: domain}, mEars, bustest.Options{})
 	m.Bind(message.Manager("shop"))
 	mEars.Wait("the connection", func(h *bustest.Heard) bool { return h.Connected > 0 })

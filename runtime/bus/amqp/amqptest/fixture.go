@@ -40,7 +40,10 @@ func newFixture(s bus.Settings) *brokerFixture {
 func (f *brokerFixture) fixture() bustest.Fixture {
 	return bustest.Fixture{
 		Open: f.openClient, Cut: func(_ *testing.T, id bus.Identity) { f.gate.cut(id) },
-		Away:    func(*testing.T) func() { f.gate.close(true); return func() { f.gate.close(false) } },
+		Away: func(*testing.T) func() {
+			f.gate.close(true)
+			return func() { f.gate.close(false) }
+		},
 		Publish: f.publish, Dead: f.dead,
 	}
 }
@@ -52,7 +55,9 @@ func (f *brokerFixture) config() amqp.Config {
 func (f *brokerFixture) openClient(t *testing.T, id bus.Identity, l bus.Listener, o bustest.Options) bus.Bus {
 	t.Helper()
 	cfg := f.config()
-	cfg.Outbox, cfg.Retry, cfg.Conflict = o.Outbox, o.Retry, o.Conflict
+	cfg.Outbox = o.Outbox
+	cfg.Retry = o.Retry
+	cfg.Conflict = o.Conflict
 	cfg.Connect = f.gate.dialer(id)
 	c, err := amqp.Open(cfg, id, l)
 	if err != nil {

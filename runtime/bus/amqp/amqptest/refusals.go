@@ -88,7 +88,8 @@ func RefusedObjects(t *testing.T, p *Server) {
 	queue := message.Agent("shop", "/a").Queue(domain)
 	ensure(t, p, bus.Account{Name: domain, Password: "p", Configure: "^none$", Write: "^none$", Read: "^none$"})
 	weak := p.Settings
-	weak.User, weak.Password = domain, "p"
+	weak.User = domain
+	weak.Password = "p"
 	holds(t, failure(t, amqp.Config{Settings: weak}, agent), "declare exchange rbc."+domain, "does not allow")
 
 	ch, err := Dial(t, p.Settings).Channel()
@@ -210,7 +211,8 @@ func TooLargeForTheBroker(t *testing.T, s *Server) {
 		if err := c.Publish(id.Own(), msg); err != nil {
 			t.Fatal(err)
 		}
-		if sent = append(sent, msg.ID); size < 10 {
+		sent = append(sent, msg.ID)
+		if size < 10 {
 			want = append(want, text)
 		}
 	}

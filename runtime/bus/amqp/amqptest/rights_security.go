@@ -44,15 +44,27 @@ func attempts(queue, own, application string, declaredWith amqp091.Table) []atte
 			_, err := ch.Consume(queue, "", false, false, false, false, nil)
 			return err
 		}},
-		{"get", func(ch *amqp091.Channel) error { _, _, err := ch.Get(queue, false); return err }},
-		{"purge", func(ch *amqp091.Channel) error { _, err := ch.QueuePurge(queue, false); return err }},
+		{"get", func(ch *amqp091.Channel) error {
+			_, _, err := ch.Get(queue, false)
+			return err
+		}},
+		{"purge", func(ch *amqp091.Channel) error {
+			_, err := ch.QueuePurge(queue, false)
+			return err
+		}},
 		{
 			"delete",
-			func(ch *amqp091.Channel) error { _, err := ch.QueueDelete(queue, false, false, false); return err },
+			func(ch *amqp091.Channel) error {
+				_, err := ch.QueueDelete(queue, false, false, false)
+				return err
+			},
 		},
 		{
 			"delete if empty",
-			func(ch *amqp091.Channel) error { _, err := ch.QueueDelete(queue, true, true, false); return err },
+			func(ch *amqp091.Channel) error {
+				_, err := ch.QueueDelete(queue, true, true, false)
+				return err
+			},
 		},
 		{"declare alike", func(ch *amqp091.Channel) error {
 			_, err := ch.QueueDeclare(queue, true, false, false, false, declaredWith)
@@ -152,7 +164,8 @@ func AgentsCannotTouchTheQueuesOfOthers(t *testing.T, s *Server) {
 		}
 		victims[fmt.Sprint(id)] = id.Own().Queue(id.Domain)
 	}
-	own, app := message.Agent("shop", "/own vm").Queue(domain), message.Importers("shop", "", false).Exchange(domain)
+	own := message.Agent("shop", "/own vm").Queue(domain)
+	app := message.Importers("shop", "", false).Exchange(domain)
 	args := amqp091.Table{
 		"x-queue-type":             "classic",
 		"x-single-active-consumer": true,
@@ -219,7 +232,8 @@ func ContractWithTheRightsOfAgents(t *testing.T, s *Server) {
 			t.Fatal(err)
 		}
 		limited := *f
-		limited.settings.User, limited.settings.Password = account.Name, account.Password
+		limited.settings.User = account.Name
+		limited.settings.Password = account.Password
 		return limited.openClient(t, id, l, o)
 	}
 	bustest.Run(t, fixture)

@@ -22,7 +22,8 @@ import (
 func NobodySpeaksForOthers(t *testing.T, s *Server) {
 	domain := "sender-" + strings.ToLower(rand.Text()[:8])
 	managers := s.account(t, bus.ManagerAccount(domain))
-	mEars, listener := bustest.NewRecorder(t), bustest.NewRecorder(t)
+	mEars := bustest.NewRecorder(t)
+	listener := bustest.NewRecorder(t)
 	manager, err := amqp.Open(amqp.Config{
 		Settings:     managers,
 		Pace:         quick,
@@ -85,7 +86,8 @@ func decoded(t *testing.T, text []byte) *message.Envelope {
 func encoder(t *testing.T, domain string) func(message.From, message.Body) []byte {
 	ids := message.NewIDs(rand.Text(), 1)
 	return func(from message.From, body message.Body) []byte {
-		from.Epoch, from.Seq = "e", 1
+		from.Epoch = "e"
+		from.Seq = 1
 		text, err := message.Encode(&message.Envelope{
 			ID:     ids.Next(),
 			Type:   body.Type(),

@@ -47,7 +47,8 @@ func newAuthority(t *testing.T) *authority {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if a.cert, err = x509.ParseCertificate(der); err != nil {
+	a.cert, err = x509.ParseCertificate(der)
+	if err != nil {
 		t.Fatal(err)
 	}
 	a.pem = string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}))
@@ -101,7 +102,8 @@ func secured(t *testing.T, start StartTLS, ca *authority, until time.Time) *Serv
 	c := brokertest.Certificates{CA: ca.pem}
 	c.Cert, c.Key = ca.issue(t, "the broker", until)
 	s := start(t, c)
-	s.Settings.TLS, s.Settings.CA = true, ca.pem
+	s.Settings.TLS = true
+	s.Settings.CA = ca.pem
 	return s
 }
 
@@ -172,11 +174,13 @@ func TLS(t *testing.T, start StartTLS) {
 			[]string{"log in", s.Settings.User, "check the name and the password"},
 		},
 		{"a client's certificate of a stranger", func(x *bus.Settings) {
-			x.User, x.Password = "", ""
+			x.User = ""
+			x.Password = ""
 			x.Cert, x.Key = newAuthority(t).issue(t, s.Settings.User, time.Now().Add(time.Hour))
 		}, []string{"unknown certificate authority", "check the certificate of the client"}},
 		{"an expired certificate of the client", func(x *bus.Settings) {
-			x.User, x.Password = "", ""
+			x.User = ""
+			x.Password = ""
 			x.Cert, x.Key = ca.issue(t, s.Settings.User, time.Now().Add(-time.Hour))
 		}, []string{"expired certificate", "check the certificate of the client"}},
 	} {
@@ -222,7 +226,8 @@ func external(t *testing.T, s *Server, ca *authority, domain string) {
 	id := bus.Identity{Domain: domain, App: "shop", Scope: "/vm 1"}
 	account := bus.AgentAccount(id.Domain, id.App, id.Scope)
 	settings := s.account(t, account)
-	settings.User, settings.Password = "", ""
+	settings.User = ""
+	settings.Password = ""
 	settings.Cert, settings.Key = ca.issue(t, account.Name, time.Now().Add(time.Hour))
 	open(t, settings, id)
 	// The certificate is valid for this agent only.
@@ -267,7 +272,10 @@ func oldVersions(t *testing.T, s *Server) {
 			conn.Close()
 		}
 	})
-	t.Cleanup(func() { l.Close(); serving.Wait() })
+	t.Cleanup(func() {
+		l.Close()
+		serving.Wait()
+	})
 	settings := bus.Settings{Addresses: []string{l.Addr().String()}, TLS: true, CA: ca.pem}
 	if _, err := outcome(t, settings, bus.Identity{}); err == nil || !strings.Contains(err.Error(), "version") {
 		t.Errorf("the client says of an old broker: %v", err)
@@ -281,7 +289,9 @@ func bytesOf(cert, key string) ([]byte, []byte) { return []byte(cert), []byte(ke
 func insecure(t *testing.T, s *Server, id bus.Identity) {
 	var log bytes.Buffer
 	settings := s.Settings
-	settings.CA, settings.ServerName, settings.Insecure = "", "somebody else", true
+	settings.CA = ""
+	settings.ServerName = "somebody else"
+	settings.Insecure = true
 	listener := bustest.NewRecorder(t)
 	c, err := amqp.Open(amqp.Config{
 		Settings: settings, Pace: quick, DialTimeout: 10 * time.Second,

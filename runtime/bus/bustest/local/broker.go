@@ -178,7 +178,8 @@ func (b *Broker) bind(q *queue, to place) {
 
 func (b *Broker) unbind(q *queue, to place) {
 	q.bound = without(q.bound, to)
-	if b.bindings[to] = without(b.bindings[to], q); len(b.bindings[to]) == 0 {
+	b.bindings[to] = without(b.bindings[to], q)
+	if len(b.bindings[to]) == 0 {
 		delete(b.bindings, to)
 	}
 }

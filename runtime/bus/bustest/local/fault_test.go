@@ -100,7 +100,8 @@ func TestFaultsMS80(t *testing.T) {
 			for _, d := range p.mEars.Heard().Delivered {
 				got = append(got, d.Msg.Body.(*message.Ping).Text)
 			}
-			if slices.Sort(got); !slices.Equal(got, c.want) {
+			slices.Sort(got)
+			if !slices.Equal(got, c.want) {
 				t.Errorf("delivered %v, want %v", got, c.want)
 			}
 			p.listener.Wait("the confirms", func(h *bustest.Heard) bool { return len(h.Confirmed) == 3 })

@@ -27,8 +27,11 @@ func fixture(b *Broker) bustest.Fixture {
 			}
 			return c
 		},
-		Cut:     func(_ *testing.T, id bus.Identity) { b.CutOff(id) },
-		Away:    func(*testing.T) func() { b.SetAway(true); return func() { b.SetAway(false) } },
+		Cut: func(_ *testing.T, id bus.Identity) { b.CutOff(id) },
+		Away: func(*testing.T) func() {
+			b.SetAway(true)
+			return func() { b.SetAway(false) }
+		},
 		Restart: func(*testing.T) { b.Restart() },
 		Publish: func(t *testing.T, domain string, to message.Target, body []byte) {
 			t.Helper()

@@ -75,6 +75,7 @@ func (client) ConvertCertificate(s *bus.Settings, passphrase string) error {
 	for _, c := range append([]*x509.Certificate{own}, above...) {
 		text.Write(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: c.Raw}))
 	}
-	s.Cert, s.Key = text.String(), string(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: private}))
+	s.Cert = text.String()
+	s.Key = string(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: private}))
 	return nil
 }

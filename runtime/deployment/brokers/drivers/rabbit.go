@@ -24,7 +24,8 @@ func (rabbitProcess) Start(ctx context.Context, s brokers.Spec) (*brokers.Proces
 	}
 	at := server.Endpoint()
 	own := settings(at.Address, bus.Account{Name: at.User, Password: at.Password})
-	own.CA, own.TLS = at.CA, at.CA != ""
+	own.CA = at.CA
+	own.TLS = at.CA != ""
 	users := rabbitUsers{server.Accounts()}
 	return &brokers.Process{Settings: own, Users: users, Stop: server.Stop, Ended: server.Done()}, nil
 }

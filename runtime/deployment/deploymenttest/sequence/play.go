@@ -150,7 +150,9 @@ func (p *Player) back(t testing.TB) {
 		return
 	}
 
-	web, worker, runs := p.lab.Values(Web), p.lab.Values(Worker), p.project.runs()
+	web := p.lab.Values(Web)
+	worker := p.lab.Values(Worker)
+	runs := p.project.runs()
 	isDeployed := func(v variables) bool {
 		finished := func(run string) bool { return strings.HasPrefix(run, "end "+v.of(Job)+" ") }
 

@@ -59,7 +59,8 @@ func (c *Cloud) Application(dir string, lang diag.Language) setup.Application {
 
 // Propose implements target.Proposer.
 func (c *Cloud) Propose(_ context.Context, answers target.Answers) (p target.Proposal, err error) {
-	if c.Proposals++; c.Refusal != nil {
+	c.Proposals++
+	if c.Refusal != nil {
 		return p, c.Refusal
 	}
 	ask := func(topic target.Topic, usual string, choices ...target.Choice) string {

@@ -145,7 +145,8 @@ func (c *session) console(ctx context.Context) string {
 // settle replaces the host key of the user data, which others may read, sets the end and mounts the volume.
 func (c *session) settle(ctx context.Context, label keyLabel) (_ keyLabel, err error) {
 	if label.own == "" {
-		if label.own, err = c.learnKey(ctx, label.first); err != nil {
+		label.own, err = c.learnKey(ctx, label.first)
+		if err != nil {
 			return label, err
 		}
 		c.spec.Origin.HostKey = label.String()
@@ -166,7 +167,8 @@ func (c *session) settle(ctx context.Context, label keyLabel) (_ keyLabel, err e
 	if err := c.mount(ctx, run); err != nil || label.applied == c.settings() {
 		return label, err
 	}
-	label.first, label.applied = "", c.settings()
+	label.first = ""
+	label.applied = c.settings()
 	c.spec.Origin.HostKey = label.String()
 	return label, c.relabel(ctx)
 }

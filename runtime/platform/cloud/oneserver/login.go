@@ -67,7 +67,8 @@ func shortKey(printed string) (string, error) {
 // host returns the server as a host that must have a key. A host that has not created it uses the keys of its user.
 func (c *session) host(hostKey string) (environment.Host, error) {
 	h, err := environment.ParseHost("ssh://" + cloud.Account + "@" + net.JoinHostPort(c.machine.Address, "22"))
-	if h.Login.HostKey = hostKey; c.access.Admitted(c.spec.Key, hostKey) {
+	h.Login.HostKey = hostKey
+	if c.access.Admitted(c.spec.Key, hostKey) {
 		h.Login.KeyFile = c.access.KeyFile()
 	}
 	return h, err

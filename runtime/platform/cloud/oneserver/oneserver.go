@@ -68,7 +68,8 @@ func (s Server) with(
 	defer c.cloud.Close()
 	c.spec.Key = target.ServerKey(s.App, s.Environment)
 	c.access.Dir = filepath.Join(s.Keys, c.spec.Key.Domain)
-	if c.spec.Properties, err = s.Secrets.Resolve(target.ServerMachine(handler, e.Server)); err != nil {
+	c.spec.Properties, err = s.Secrets.Resolve(target.ServerMachine(handler, e.Server))
+	if err != nil {
 		return err
 	}
 	c.spec.Properties[target.PortsKey] = strings.Join(openPorts(e), ", ")
@@ -94,7 +95,8 @@ func (c *session) look(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	c.machine, c.others = target.Machine{Phase: target.Absent}, nil
+	c.machine = target.Machine{Phase: target.Absent}
+	c.others = nil
 	for _, m := range all {
 		switch {
 		case m.Phase == target.Deleting, m.Phase == target.Absent:
@@ -112,7 +114,8 @@ func (c *session) look(ctx context.Context) error {
 	if life, err := target.Lifetime(c.env.Server[target.Expires]); err == nil { // environment.Read refuses a wrong one
 		o.Expires = o.Began.Add(life)
 	}
-	c.spec.ID, c.spec.Origin = c.machine.ID, o
+	c.spec.ID = c.machine.ID
+	c.spec.Origin = o
 	c.spec.EndsItself = !c.end().IsZero()
 	return nil
 }
@@ -144,8 +147,9 @@ func (s Server) Find(ctx context.Context) (m remote.RunningMachine, err error) {
 		if err != nil || label.first != "" {
 			return err
 		}
-		m.Expires = c.machine.Origin.Expires                           // the files may have an end that is not pushed
-		if c.machine, err = c.cloud.Observe(ctx, c.spec); err != nil { // a list may lack state and address
+		m.Expires = c.machine.Origin.Expires // the files may have an end that is not pushed
+		c.machine, err = c.cloud.Observe(ctx, c.spec)
+		if err != nil { // a list may lack state and address
 			return err
 		}
 		if c.machine.Phase == target.Stopped && !m.Expires.IsZero() && m.Expires.Before(time.Now()) {
@@ -156,7 +160,8 @@ func (s Server) Find(ctx context.Context) (m remote.RunningMachine, err error) {
 			return i18n.Errorf("%w: %s has the state %s; start it in its cloud",
 				remote.ErrMachineOff, c.spec.ID, c.machine.Phase)
 		}
-		if m.Host, err = c.host(label.own); err != nil || m.Login.KeyFile != "" {
+		m.Host, err = c.host(label.own)
+		if err != nil || m.Login.KeyFile != "" {
 			return err
 		}
 		if _, err := c.Run(ctx, m.Host, ":"); target.ClassOf(err) == target.Credentials {

@@ -28,7 +28,8 @@ type account struct {
 }
 
 func (a *account) changed() error {
-	if a.cut--; a.cut == 0 {
+	a.cut--
+	if a.cut == 0 {
 		return &target.Error{Class: target.Invalid, Err: errors.New("interrupted")}
 	}
 	return nil
@@ -48,7 +49,8 @@ func (a *account) Observe(context.Context, target.Spec) (target.Machine, error) 
 func (a *account) Create(_ context.Context, s target.Spec) (target.Machine, error) {
 	m := target.Machine{Key: s.Key, ID: "i-1", Phase: target.Running, Address: "192.0.2.1", Origin: s.Origin}
 	label, _ := parseLabel(s.Origin.HostKey)
-	a.machines, a.first = append(a.machines, m), label.first
+	a.machines = append(a.machines, m)
+	a.first = label.first
 	return m, a.changed()
 }
 
@@ -57,7 +59,8 @@ func (a *account) Advance(context.Context, target.Spec, target.Machine) (bool, t
 }
 
 func (a *account) Relabel(_ context.Context, s target.Spec) error {
-	if a.machines[0].Origin = target.OriginOf(s.Labels()); len(s.Origin.HostKey) > 255 {
+	a.machines[0].Origin = target.OriginOf(s.Labels())
+	if len(s.Origin.HostKey) > 255 {
 		return errors.New("the label is too long")
 	}
 	return a.changed()
@@ -153,7 +156,8 @@ func TestFindReturnsThePushedEnd(t *testing.T) {
 		if m, err := edited.Find(t.Context()); failed != nil || err != nil || time.Until(m.Expires) != 8*time.Hour {
 			t.Fatal(m, failed, err)
 		}
-		a.machines[0].Phase, a.machines[0].Origin.Expires = target.Stopped, time.Now().Add(-time.Hour)
+		a.machines[0].Phase = target.Stopped
+		a.machines[0].Origin.Expires = time.Now().Add(-time.Hour)
 		if _, err := edited.Find(t.Context()); !strings.Contains(fmt.Sprint(err), "i-1 expired at") {
 			t.Error(err)
 		}

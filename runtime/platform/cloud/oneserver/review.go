@@ -33,8 +33,10 @@ func (r *review) add(l planline.Line) { r.Lines = append(r.Lines, l) }
 func (s Server) Review(ctx context.Context) (remote.MachineReview, error) {
 	var r review
 	err := s.with(ctx, environment.Read, func(c *session) (err error) {
-		r.session, r.Blockers = c, c.blockers(time.Now())
-		if r.Expenses, err = c.expenses(ctx); err != nil {
+		r.Blockers = c.blockers(time.Now())
+		r.session = c
+		r.Expenses, err = c.expenses(ctx)
+		if err != nil {
 			return err
 		}
 		if c.exists() {
@@ -173,7 +175,8 @@ func (r *review) describeNetwork(ctx context.Context) {
 
 // describeExpenses says what the server costs, and which limits it comes near or exceeds.
 func (r *review) describeExpenses() {
-	e, life := r.Expenses, time.Duration(0)
+	e := r.Expenses
+	life := time.Duration(0)
 	if end := r.end(); !end.IsZero() && !r.exists() {
 		life = end.Sub(r.spec.Origin.Began)
 	}

@@ -73,7 +73,8 @@ func (s Site) Review(ctx context.Context, with ingress.Settings) (refusals []i18
 		return nil, err
 	}
 	wanted, _, unusable := s.wanted(with)
-	if refusals = wanted.conflicts(all); unusable != nil {
+	refusals = wanted.conflicts(all)
+	if unusable != nil {
 		refusals = append(refusals, i18n.FromError(unusable))
 	}
 	for _, port := range with.Ports() {
@@ -164,7 +165,8 @@ func (s Site) Serve(ctx context.Context, with ingress.Settings) error {
 			return i18n.Errorf("configure the proxy: %w", err)
 		}
 	}
-	both, began := wanted.keeping(former), time.Now()
+	both := wanted.keeping(former)
+	began := time.Now()
 	if err = s.load(ctx, p, both); err == nil {
 		err = s.awaitCertificates(ctx, p, wanted, began)
 	}

@@ -85,7 +85,8 @@ func pending(ctx context.Context, p *docker.Proxy, f siteFile) front.Host {
 func (s Site) awaitCertificates(ctx context.Context, p *docker.Proxy, f siteFile, since time.Time) error {
 	for told := ""; ; {
 		h := pending(ctx, p, f)
-		name, cause := h.Name, ""
+		name := h.Name
+		cause := ""
 		if name == "" {
 			return nil
 		} else if name != told && s.Progress != nil {
@@ -114,7 +115,8 @@ func (s Site) Visit(ctx context.Context, url string) (int, error) {
 		return 0, err
 	}
 	transport := &http.Transport{DisableKeepAlives: true, TLSClientConfig: tlsFor(q.URL.Hostname())}
-	if q.URL.Host = local(ingress.HTTPPort); q.URL.Scheme == "https" { // q.Host keeps the name
+	q.URL.Host = local(ingress.HTTPPort)
+	if q.URL.Scheme == "https" { // q.Host keeps the name
 		q.URL.Host = local(ingress.HTTPSPort)
 	}
 	response, err := transport.RoundTrip(q)

@@ -54,7 +54,8 @@ func (p *proxy) sites() []Site {
 	defer p.mu.Unlock()
 	if text, err := p.read(SitesFile); err == nil && string(text) != p.text {
 		p.text = string(text)
-		if p.parsed, err = ParseSites(p.text); err != nil {
+		p.parsed, err = ParseSites(p.text)
+		if err != nil {
 			p.log.Print(err)
 		}
 	}
@@ -97,7 +98,8 @@ func (p *proxy) keepPort(ctx context.Context, port uint16, serve func(net.Listen
 		if err != nil && !told {
 			p.log.Print(err)
 		}
-		if told = err != nil; told {
+		told = err != nil
+		if told {
 			continue
 		}
 		serving, failed := context.WithCancel(ctx)
@@ -109,6 +111,7 @@ func (p *proxy) keepPort(ctx context.Context, port uint16, serve func(net.Listen
 		for serving.Err() == nil && needed() {
 			time.Sleep(scanPause)
 		}
-		_, _ = os.Remove(marker), l.Close()
+		_ = os.Remove(marker)
+		_ = l.Close()
 	}
 }

@@ -47,7 +47,8 @@ func proxyOf(files map[string]string) *proxy {
 
 // visit returns the answer to a request from 192.0.2.1, which claims to be a proxy.
 func visit(h http.Handler, url string) string {
-	q, w := httptest.NewRequest(http.MethodPost, url, nil), httptest.NewRecorder()
+	q := httptest.NewRequest(http.MethodPost, url, nil)
+	w := httptest.NewRecorder()
 	q.Header = http.Header{"X-Forwarded-For": {"203.0.113.1"}, "X-Forwarded-Proto": {"https"}, "Forwarded": {"for=x"}}
 	h.ServeHTTP(w, q)
 	return strings.TrimSpace(fmt.Sprint(w.Code, " ", w.Header().Get("Location"), w.Body))

@@ -60,7 +60,8 @@ func (p *proxy) fail(w http.ResponseWriter, q *http.Request, err error) {
 
 // rewrite makes the request for a machine. ReverseProxy has removed Forwarded and the three headers X-Forwarded.
 func (s Site) rewrite(r *httputil.ProxyRequest) {
-	r.Out.URL.Scheme, r.Out.URL.Host = "http", s.ID
+	r.Out.URL.Scheme = "http"
+	r.Out.URL.Host = s.ID
 	r.Out.URL.RawQuery = r.In.URL.RawQuery // ReverseProxy drops what Go cannot parse, such as a;b
 	if r.Out.ContentLength > 0 {
 		// The transport reads once more after the last byte, and cuts the response if the server has closed the body by

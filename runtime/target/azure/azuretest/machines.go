@@ -61,7 +61,8 @@ func (c *Cloud) validateHardware(r *resource, p object) *refusal {
 		return refuse(http.StatusConflict, "SkuNotAvailable", "The size is not available in this location.")
 	}
 	i, known := c.imageOf(field[object](p, "storageProfile.imageReference"), location(r.body))
-	gb, disks := field[float64](p, "storageProfile.osDisk.diskSizeGB"), field[[]any](p, "storageProfile.dataDisks")
+	gb := field[float64](p, "storageProfile.osDisk.diskSizeGB")
+	disks := field[[]any](p, "storageProfile.dataDisks")
 	switch {
 	case !known:
 		return refuse(http.StatusNotFound, "PlatformImageNotFound", "The image is not available.")
@@ -104,7 +105,8 @@ func (c *Cloud) boot(vm *resource) {
 		guest, err := c.Hypervisor.Boot(data)
 		c.mu.Lock()
 		defer c.mu.Unlock()
-		if vm.booting = false; err != nil {
+		vm.booting = false
+		if err != nil {
 			c.check(err)
 			return
 		}
@@ -140,7 +142,9 @@ func (c *Cloud) operate(vm *resource, action string) (status int, body any, no *
 	case vm.state == deleting:
 		return 0, nil, refuse(http.StatusConflict, "OperationNotAllowed", "%s is being deleted.", vm.id)
 	case action == "start":
-		vm.state, vm.power, vm.until = updating, "starting", c.now.Add(duration(Machine)/2)
+		vm.state = updating
+		vm.power = "starting"
+		vm.until = c.now.Add(duration(Machine) / 2)
 		if vm.guest != nil && !vm.guest.Running() {
 			c.check(vm.guest.Start(false)) // the address is static
 		}
@@ -174,7 +178,8 @@ func (c *Cloud) Deallocate(t testing.TB, id string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	vm := c.get(id)
-	if vm.power = "deallocated"; vm.guest != nil {
+	vm.power = "deallocated"
+	if vm.guest != nil {
 		if err := vm.guest.Stop(); err != nil {
 			t.Fatal(err)
 		}

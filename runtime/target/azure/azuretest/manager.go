@@ -32,16 +32,23 @@ func parse(path string) (a address, subscription string) {
 	if len(p) < 3 {
 		return a, ""
 	}
-	subscription, p = p[1], p[2:]
+	subscription = p[1]
+	p = p[2:]
 	switch {
 	case !strings.EqualFold(p[0], "resourceGroups") || len(p) == 1:
 		a.rest = p
 	case len(p) < 5:
-		a.group, a.kind, a.rest = p[1], Group, p[2:]
+		a.group = p[1]
+		a.kind = Group
+		a.rest = p[2:]
 	case len(p) == 5:
-		a.group, a.kind = p[1], p[3]+"/"+p[4]
+		a.group = p[1]
+		a.kind = p[3] + "/" + p[4]
 	default:
-		a.group, a.kind, a.name, a.rest = p[1], p[3]+"/"+p[4], p[5], p[6:]
+		a.group = p[1]
+		a.kind = p[3] + "/" + p[4]
+		a.name = p[5]
+		a.rest = p[6:]
 	}
 	return a, subscription
 }
@@ -71,7 +78,9 @@ func (a address) action(method string) string {
 // manage answers for Resource Manager. One request at a time is in the state, as if the service were linearizable.
 func (c *Cloud) manage(r *http.Request) *http.Response {
 	a, subscription := parse(r.URL.Path)
-	status, body, no := http.StatusOK, any(nil), c.authorize(r, a, subscription)
+	status := http.StatusOK
+	body := any(nil)
+	no := c.authorize(r, a, subscription)
 	if no == nil {
 		status, body, no = c.route(r, a)
 	}

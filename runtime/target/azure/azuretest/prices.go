@@ -17,7 +17,8 @@ func meters(in string) (list []object) {
 	}
 	const vm, usual = "Virtual Machines", "Consumption"
 	for _, s := range sizes() {
-		short, product := strings.ReplaceAll(strings.TrimPrefix(s.name, "Standard_"), "_", " "), vm+" Series"
+		short := strings.ReplaceAll(strings.TrimPrefix(s.name, "Standard_"), "_", " ")
+		product := vm + " Series"
 		add(vm, product+" Windows", short, short, "1 Hour", usual, s.name, 2*s.price)
 		add(vm, product, short+" Spot", short+" Spot", "1 Hour", usual, s.name, s.price/8)
 		add(vm, product, short+" Low Priority", short+" Low Priority", "1 Hour", usual, s.name, s.price/5)

@@ -147,7 +147,8 @@ func (c *Cloud) put(a address, sent []byte) (*resource, *refusal) {
 	case !slices.Contains(locations(), location(r.body)):
 		return nil, refuse(http.StatusBadRequest, "LocationNotAvailableForResourceType", "The location is not known.")
 	}
-	if no = c.validate(r); no == nil {
+	no = c.validate(r)
+	if no == nil {
 		no = c.checkReferences(r)
 	}
 	if no != nil {
@@ -164,11 +165,13 @@ func (c *Cloud) put(a address, sent []byte) (*resource, *refusal) {
 }
 
 func (c *Cloud) add(r *resource) {
-	r.state, r.until = creating, c.now.Add(duration(r.kind))
+	r.state = creating
+	r.until = c.now.Add(duration(r.kind))
 	c.serial++
 	switch r.kind {
 	case Group:
-		r.name, r.state = r.group, succeeded
+		r.name = r.group
+		r.state = succeeded
 	case Card:
 		r.ip = netip.AddrFrom4([4]byte{10, 80, byte(c.serial / 250), byte(4 + c.serial%250)})
 	case Address:
@@ -187,8 +190,11 @@ func (c *Cloud) replace(old, r *resource) *refusal {
 	case string(marshal(field[any](old.body, profile))) != string(marshal(field[any](r.body, profile))):
 		return refuse(http.StatusConflict, "PropertyChangeNotAllowed", "osProfile cannot be changed.")
 	}
-	if old.body = r.body; r.kind != Machine && r.kind != Group {
-		old.uses, old.state, old.until = r.uses, updating, c.now.Add(duration(r.kind)/2)
+	old.body = r.body
+	if r.kind != Machine && r.kind != Group {
+		old.uses = r.uses
+		old.state = updating
+		old.until = c.now.Add(duration(r.kind) / 2)
 	}
 	return nil
 }
@@ -248,7 +254,8 @@ func (c *Cloud) remove(a address) (status int, body any, no *refusal) {
 
 func (c *Cloud) end(r *resource) {
 	if r != nil && r.state != deleting {
-		r.state, r.until = deleting, c.now.Add(duration(r.kind)/2)
+		r.state = deleting
+		r.until = c.now.Add(duration(r.kind) / 2)
 	}
 }
 
@@ -264,7 +271,8 @@ func (c *Cloud) settle() {
 		case r.state == deleting:
 			c.drop(r)
 		default:
-			r.state, r.power = succeeded, "running"
+			r.state = succeeded
+			r.power = "running"
 		}
 	}
 }

@@ -51,7 +51,8 @@ func (c *Cloud) Serve(t testing.TB) []string {
 }
 
 func (c *Cloud) serveHTTP(w http.ResponseWriter, r *http.Request) {
-	r.URL.Scheme, r.URL.Host = "https", r.Host
+	r.URL.Scheme = "https"
+	r.URL.Host = r.Host
 	answer, err := c.Do(r)
 	if err != nil {
 		http.Error(w, err.Error(), http.StatusBadGateway)

@@ -69,9 +69,11 @@ func (n Network) Connect(properties map[string]string) (*Client, error) {
 	if err != nil {
 		return nil, unusable(err)
 	}
-	config.UserAgent, config.WrapTransport = fieldManager, n.Wrap
+	config.UserAgent = fieldManager
+	config.WrapTransport = n.Wrap
 	if n.Dial != nil {
-		config.Dial, config.Proxy = n.Dial, http.ProxyURL(nil)
+		config.Dial = n.Dial
+		config.Proxy = http.ProxyURL(nil)
 	}
 	server, _, err := rest.DefaultServerUrlFor(config)
 	if err != nil {

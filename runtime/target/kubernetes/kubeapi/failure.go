@@ -70,13 +70,16 @@ func (c *Client) unanswered(r request, err error) error {
 	case errors.Is(err, context.Canceled):
 		e.Err = err
 	case untrusted:
-		e.Class, e.Fix = target.Credentials, "get a new kubeconfig for the cluster"
+		e.Class = target.Credentials
+		e.Fix = "get a new kubeconfig for the cluster"
 		e.Err = i18n.Errorf("the certificate of the API server %s is not trusted: %w", c.Server, err)
 	case strings.HasPrefix(err.Error(), "getting credentials: "): // client-go, plugin/pkg/client/auth/exec
-		e.Class, e.Fix = target.Credentials, "log in to the cluster again"
+		e.Class = target.Credentials
+		e.Fix = "log in to the cluster again"
 		e.Err = i18n.Errorf("the login program of the context %s failed: %w", c.Context, err)
 	default:
-		e.Class, e.Retry = target.Unavailable, true
+		e.Class = target.Unavailable
+		e.Retry = true
 		e.Err = i18n.Errorf("the API server %s does not answer: %w", c.Server, err)
 	}
 	return e
@@ -89,34 +92,42 @@ func (c *Client) refused(r request, answer *http.Response) error {
 		s = status{} // the 404 of a proxy does not mean that an object is gone
 	}
 	e := r.failure()
-	e.Code, e.Request = string(s.Reason), answer.Header.Get("Audit-Id")
+	e.Code = string(s.Reason)
+	e.Request = answer.Header.Get("Audit-Id")
 	e.Err = errors.New(cmp.Or(s.Message, c.Server+" answers "+answer.Status))
 	if seconds, err := strconv.Atoi(answer.Header.Get("Retry-After")); err == nil {
 		e.Wait = time.Duration(seconds) * time.Second
 	}
 	switch code := answer.StatusCode; {
 	case code == http.StatusUnauthorized && c.Context == "": // the kubelet renews the token, so a retry may succeed
-		e.Code, e.Retry = string(Unauthorized), true
+		e.Code = string(Unauthorized)
+		e.Retry = true
 		e.Err = i18n.Errorf("the token of the manager's service account has expired or is not valid")
 		e.Fix = "if that lasts, push again and delete the pod of the manager"
 	case code == http.StatusUnauthorized:
-		e.Class, e.Code, e.Fix = target.Credentials, string(Unauthorized), "log in to the cluster again"
+		e.Class = target.Credentials
+		e.Code = string(Unauthorized)
+		e.Fix = "log in to the cluster again"
 		e.Err = i18n.Errorf("the token or certificate of the context %s has expired or is not valid", c.Context)
 	case code == http.StatusForbidden:
 		c.forbidden(e)
 	case code == http.StatusTooManyRequests:
-		e.Class, e.Retry = target.Throttled, true
+		e.Class = target.Throttled
+		e.Retry = true
 	case code >= http.StatusInternalServerError || s.Kind == "":
-		e.Class, e.Retry = target.Unavailable, true
+		e.Class = target.Unavailable
+		e.Retry = true
 		e.Err = i18n.Errorf("the API server is not available: %w", e.Err)
 	case s.Reason == NotFound && s.Details.Kind == "namespaces":
-		e.Class, e.Code = target.NotFound, string(NoNamespace)
+		e.Class = target.NotFound
+		e.Code = string(NoNamespace)
 		e.Err = i18n.Errorf("the namespace %s does not exist", c.Namespace)
 		e.Fix = "have it created, or name another one in " + NamespaceKey
 	case s.Reason == NotFound:
 		e.Class = target.NotFound
 	case code == http.StatusConflict || code == http.StatusGone:
-		e.Class, e.Retry = target.Conflict, true
+		e.Class = target.Conflict
+		e.Retry = true
 	default:
 		e.Class = target.Invalid
 	}
@@ -129,21 +140,30 @@ func (c *Client) forbidden(e *target.Error) {
 	if _, cause, found := strings.Cut(message, " is forbidden: "); found {
 		message = cause
 	}
-	e.Class, e.Err = target.Invalid, errors.New(message)
+	e.Class = target.Invalid
+	e.Err = errors.New(message)
 	var user, verb, resource string
 	_, other := fmt.Sscanf(message, "User %q cannot %s resource %q", &user, &verb, &resource)
 	switch {
 	case other == nil:
-		e.Class, e.Code, e.Fix = target.Credentials, string(NoRight), RoleAdvice
+		e.Class = target.Credentials
+		e.Code = string(NoRight)
+		e.Fix = RoleAdvice
 		e.Err = i18n.Errorf("%s may not %s %s in the namespace %s", user, verb, resource, c.Namespace)
 	case strings.Contains(message, "attempting to grant RBAC permissions"):
-		e.Class, e.Code, e.Fix = target.Credentials, string(NoRight), RoleAdvice
+		e.Class = target.Credentials
+		e.Code = string(NoRight)
+		e.Fix = RoleAdvice
 	case strings.HasPrefix(message, "exceeded quota"):
-		e.Class, e.Code, e.Fix = target.Quota, string(OverQuota), "ask for less, or have the quota raised"
+		e.Class = target.Quota
+		e.Code = string(OverQuota)
+		e.Fix = "ask for less, or have the quota raised"
 	case strings.HasPrefix(message, "status unknown for quota"): // until the controller has seen a new quota
-		e.Class, e.Retry = target.Quota, true
+		e.Class = target.Quota
+		e.Retry = true
 	case strings.HasPrefix(message, "failed quota"):
-		e.Class, e.Fix = target.Quota, "set engine.cpus and engine.memory in the target"
+		e.Class = target.Quota
+		e.Fix = "set engine.cpus and engine.memory in the target"
 	case strings.HasPrefix(message, "violates PodSecurity"):
 		e.Fix = "recipes run as root, so the namespace needs pod-security.kubernetes.io/enforce=baseline"
 	}

@@ -138,7 +138,8 @@ func (c *Client) pages(ctx context.Context, r request) (items []json.RawMessage,
 		if err := c.do(ctx, r, &page); err != nil {
 			return nil, err
 		}
-		if items = append(items, page.Items...); page.Metadata.Continue == "" {
+		items = append(items, page.Items...)
+		if page.Metadata.Continue == "" {
 			return items, nil
 		}
 		r.query.Set("continue", page.Metadata.Continue)
@@ -160,7 +161,9 @@ func creation(o Object) request {
 
 func application(o Object) request {
 	r := creation(o)
-	r.method, r.verb, r.contentType = http.MethodPatch, "patch", "apply-patch+yaml"
+	r.method = http.MethodPatch
+	r.verb = "patch"
+	r.contentType = "apply-patch+yaml"
 	r.query.Set("force", "true")
 	return r
 }
@@ -202,8 +205,10 @@ func (c *Client) Patch(ctx context.Context, o Object, change Change) error {
 			Replicas *int `json:"replicas"`
 		} `json:"spec,omitzero"`
 	}
-	patch.Metadata.UID, patch.Spec.Replicas = o.Metadata().UID, change.Replicas
-	patch.Metadata.Labels, patch.Metadata.Annotations = change.Labels, change.Annotations
+	patch.Metadata.UID = o.Metadata().UID
+	patch.Spec.Replicas = change.Replicas
+	patch.Metadata.Labels = change.Labels
+	patch.Metadata.Annotations = change.Annotations
 	if change.Disown {
 		patch.Metadata.Owners = []Owner{}
 	}

@@ -56,13 +56,15 @@ func (c *Client) Denied(ctx context.Context, rules []Rule) (denied []string, err
 			}
 		}
 	}
-	reviews, failures := make([]accessReview, len(wanted)), make([]error, len(wanted))
+	reviews := make([]accessReview, len(wanted))
+	failures := make([]error, len(wanted))
 	var work sync.WaitGroup
 	for i, a := range wanted {
 		reviews[i].Spec.Access = a
 		work.Go(func() { failures[i] = c.Create(ctx, &reviews[i]) })
 		if i == 0 { // the others share its connection and its login
-			if work.Wait(); failures[0] != nil {
+			work.Wait()
+			if failures[0] != nil {
 				break
 			}
 		}

@@ -66,7 +66,8 @@ func (c *Client) Exec(ctx context.Context, pod, container string, command []stri
 	case err != nil && ctx.Err() != nil:
 		e.Err = context.Cause(ctx)
 	case err != nil:
-		e.Class, e.Err = target.Unavailable, i18n.Errorf("the connection ended before the command: %w", err)
+		e.Err = i18n.Errorf("the connection ended before the command: %w", err)
+		e.Class = target.Unavailable
 	case end.Status == "Success":
 		return 0, nil
 	default:
@@ -151,7 +152,8 @@ func accompany(ctx context.Context, ws *websocket.Conn, t cluster.Terminal) {
 		case <-ctx.Done():
 			return
 		case _, open := <-t.Resized:
-			if sendSize(ctx, ws, t); !open {
+			sendSize(ctx, ws, t)
+			if !open {
 				t.Resized = nil
 			}
 		case <-pings:

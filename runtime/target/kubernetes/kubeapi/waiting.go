@@ -55,7 +55,8 @@ func (c *Client) PodOf(ctx context.Context, set *StatefulSet) (pod *Pod, waiting
 	case pod.Runs():
 		return pod, Obstacle{}, nil
 	}
-	if waiting = pod.Obstacle(); waiting.Text == "" {
+	waiting = pod.Obstacle()
+	if waiting.Text == "" {
 		waiting = because("starting its pod", c.warning(ctx, pod.UID))
 	}
 	return pod, waiting, nil
@@ -82,7 +83,8 @@ func (p *Pod) Obstacle() Obstacle {
 		return because("waiting for a node", message)
 	}
 	for _, c := range slices.Concat(p.unfinishedInit(), p.Status.ContainerStatuses) {
-		waits, ended := c.State.Waiting, cmp.Or(c.State.Terminated, c.LastState.Terminated)
+		waits := c.State.Waiting
+		ended := cmp.Or(c.State.Terminated, c.LastState.Terminated)
 		switch {
 		case c.State.Running != nil:
 		case waits != nil && strings.Contains(waits.Reason, "Image"):

@@ -19,7 +19,8 @@ func (s *site) onlyService(m target.Spec) kubeapi.Service {
 }
 
 func keptAddress(s *site) {
-	h, m := s.handler(), s.spec("/vm", withPort, "kubernetes.service=LoadBalancer")
+	h := s.handler()
+	m := s.spec("/vm", withPort, "kubernetes.service=LoadBalancer")
 	s.converge(m, target.Up)
 	first := s.onlyService(m)
 	port := fmt.Sprint(first.Spec.Ports[0].NodePort)

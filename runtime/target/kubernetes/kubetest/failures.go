@@ -17,7 +17,8 @@ const oneOfEach = "[StatefulSet Pod Secret Service PersistentVolumeClaim]"
 
 func expiredToken(s *site) {
 	s.login(expired)
-	h, m := s.handler(), s.spec("/vm", withPort, withVolume)
+	h := s.handler()
+	m := s.spec("/vm", withPort, withVolume)
 	seen, err := target.Converge(s.Context(), h, m, target.Up, s.options())
 	s.equal(seen.Phase, "unknown")
 	s.equal(err, "look at the machine /vm: the token or certificate of the context bed has expired or is not valid; "+
@@ -29,13 +30,15 @@ func expiredToken(s *site) {
 }
 
 func forbiddenVerb(s *site) {
-	h, m := s.handler(), s.spec("/vm", withPort, withVolume)
+	h := s.handler()
+	m := s.spec("/vm", withPort, withVolume)
 	allow := func(rules []kubeapi.Rule, probe string) {
 		s.change("PATCH", "/roles/user", string(kubeapi.Manifest(&kubeapi.Role{Rules: rules})))
 		s.await(probe, func() any { return h.Probe(s.Context(), m.Properties) })
 	}
 	fewer := kubeapi.Rules()
-	fewer[0].Verbs, fewer[3].Verbs = []string{"get", "list", "patch", "delete"}, []string{"watch"}
+	fewer[0].Verbs = []string{"get", "list", "patch", "delete"}
+	fewer[3].Verbs = []string{"watch"}
 	const denied = "may not create statefulsets, get pods/exec, create pods/exec; roboconf env role ENV"
 	allow(fewer, denied)
 	s.says(s.review(m).Blockers, denied)
@@ -74,11 +77,14 @@ func serverAway(s *site) {
 	away := false
 	s.intercept = func(r *http.Request, next roundTrip) (*http.Response, error) {
 		if r.Method == http.MethodPatch && stopped.IsZero() {
-			if stopped, away = s.now, true; s.bed != nil {
+			stopped = s.now
+			away = true
+			if s.bed != nil {
 				s.bed.StopAPIServer(s)
 			}
 		} else if away && s.now.Sub(stopped) >= time.Minute {
-			if away = false; s.bed != nil {
+			away = false
+			if s.bed != nil {
 				s.bed.StartAPIServer(s)
 			}
 		}
@@ -127,7 +133,8 @@ func pagedLists(s *site) {
 		for _, m := range all {
 			scopes += m.Key.Scope
 		}
-		if s.equal(scopes, "/a/b/c/d/e"); continued == 0 {
+		s.equal(scopes, "/a/b/c/d/e")
+		if continued == 0 {
 			s.Errorf("no further page had the status %d", want)
 		}
 	}
@@ -160,7 +167,8 @@ func obstacles(s *site) {
 // lostNode checks that a pod on a silent node keeps its volume until an administrator acts.
 func lostNode(s *site) {
 	const shared = "kubernetes.storage-class=shared"
-	h, m := s.handler(), s.spec("/db", withVolume, shared, "engine.constraint=kubernetes.io/hostname=node2")
+	h := s.handler()
+	m := s.spec("/db", withVolume, shared, "engine.constraint=kubernetes.io/hostname=node2")
 	s.converge(m, target.Up)
 	giveUp := func() {}
 	if s.bed != nil {

@@ -121,7 +121,8 @@ func (s *site) must(err error) {
 
 // login writes the kubeconfig for an identity.
 func (s *site) login(who string) {
-	token, text := who, fmt.Appendf(nil, replayConfig, who)
+	token := who
+	text := fmt.Appendf(nil, replayConfig, who)
 	if s.bed != nil {
 		token = map[string]string{
 			user: s.bed.UserToken(), admin: s.bed.AdminToken(),
@@ -200,7 +201,8 @@ func (s *site) spec(scope string, properties ...string) target.Spec {
 }
 
 func (s *site) pause(ctx context.Context, d time.Duration) error {
-	if s.now = s.now.Add(d); s.bed != nil {
+	s.now = s.now.Add(d)
+	if s.bed != nil {
 		return target.Pause(ctx, d)
 	}
 	return ctx.Err()
@@ -208,7 +210,8 @@ func (s *site) pause(ctx context.Context, d time.Duration) error {
 
 func (s *site) options() target.Options {
 	limits := target.DefaultLimits()
-	limits.Creating, limits.Longest = 2*time.Minute, time.Second
+	limits.Creating = 2 * time.Minute
+	limits.Longest = time.Second
 	return target.Options{
 		Limits: limits, Now: func() time.Time { return s.now }, Pause: s.pause, Chance: func() float64 { return 0 },
 	}

@@ -12,11 +12,14 @@ import (
 )
 
 func oneWriter(s *site) {
-	h, first := s.handler(), s.spec("/db", withVolume)
+	h := s.handler()
+	first := s.spec("/db", withVolume)
 	s.converge(first, target.Up)
 	s.equal(s.shell(first, "ls -A /data; echo kept >/data/file"), "")
-	second, elsewhere := first, first
-	second.Key.Gen, elsewhere.Key.Domain = 2, "other"
+	second := first
+	elsewhere := first
+	second.Key.Gen = 2
+	elsewhere.Key.Domain = "other"
 	_, err := h.Create(s.Context(), second)
 	s.says(err, "is in use by the StatefulSet "+nameOf(first))
 	s.says(s.review(elsewhere).Blockers, "is in use by the StatefulSet "+nameOf(first))
@@ -46,7 +49,8 @@ func drift(s *site) {
 	m := s.spec("/vm", withPort, withVolume, "engine.memory=1024m", "engine.cpus=0.1", "engine.label.team=sales")
 	m.Origin.Expires = s.now
 	address := s.converge(m, target.Up).Address
-	h, name := s.handler(), nameOf(m)
+	h := s.handler()
+	name := nameOf(m)
 	compare := func() []target.Difference {
 		all, err := h.Compare(s.Context(), m)
 		s.must(err)
@@ -57,7 +61,8 @@ func drift(s *site) {
 	s.change("DELETE", "/services/"+name, "")
 	s.says(compare(), "{label team sales none}", "{labels test/lamp/vm#1 none}", "{service "+name+" none}")
 	s.equal(s.leftovers(), "[]")
-	m.Origin.Expires, m.UserData = time.Time{}, ""
+	m.Origin.Expires = time.Time{}
+	m.UserData = ""
 	s.must(h.Relabel(s.Context(), m))
 	repaired := s.converge(m, target.Up)
 	s.equal(repaired.Address, address)
@@ -88,7 +93,8 @@ func (s *site) leftovers() []target.Leftover {
 }
 
 func orphans(s *site) {
-	h, m := s.handler(), s.spec("/vm", withPort, withVolume)
+	h := s.handler()
+	m := s.spec("/vm", withPort, withVolume)
 	s.converge(m, target.Up)
 	s.must(s.client().Create(s.Context(), &kubeapi.Secret{Meta: kubeapi.Meta{
 		Name: "manager", Labels: map[string]string{"rbc.role": "manager"}, Annotations: s.spec("/manager").Labels(),
@@ -96,7 +102,8 @@ func orphans(s *site) {
 	s.says(h.Remove(s.Context(), m.Properties, target.Leftover{Key: m.Key, Kind: "secret", ID: nameOf(m)}), "needs it")
 	s.change("DELETE", "/statefulsets/"+nameOf(m)+"?propagationPolicy=Orphan", "")
 	s.await("[Pod", func() any { return s.objects() })
-	left, found := s.leftovers(), ""
+	left := s.leftovers()
+	found := ""
 	for _, l := range left {
 		found += fmt.Sprint(l.Kind, " ", l.Kept, ", ")
 	}
@@ -111,7 +118,8 @@ func orphans(s *site) {
 }
 
 func access(s *site) {
-	h, m := s.handler(), s.spec("/vm", "machine.ports=30853:53/udp, 127.0.0.1:81:81", "kubernetes.service=NodePort",
+	h := s.handler()
+	m := s.spec("/vm", "machine.ports=30853:53/udp, 127.0.0.1:81:81", "kubernetes.service=NodePort",
 		"engine.memory=64m", "engine.constraint=kubernetes.io/hostname=node2")
 	s.converge(m, target.Up)
 	facts, err := h.Facts(s.Context(), m)
@@ -130,7 +138,8 @@ func access(s *site) {
 	news := func() any {
 		text := ""
 		s.must(s.client().Log(s.Context(), nameOf(m)+"-0", o, func(at time.Time, line string) {
-			o.After, text = at, text+"<"+line+">"
+			o.After = at
+			text = text + "<" + line + ">"
 		}))
 		return text
 	}

@@ -17,7 +17,8 @@ func (s *site) review(machines ...target.Spec) cluster.Review {
 }
 
 func plan(s *site) {
-	front, back := s.spec("/front", withPort), s.spec("/back", withVolume)
+	front := s.spec("/front", withPort)
+	back := s.spec("/back", withVolume)
 	r := s.review(front, back)
 	s.equal(r.Blockers, "[]")
 	s.says(r.Notes, "StatefulSet "+nameOf(front)+", "+nameOf(back), "PersistentVolumeClaim lamp-back-data-",
@@ -36,7 +37,8 @@ func planQuota(s *site) {
 	s.quota("jobs", "hard: {pods: 0}, scopes: [Terminating]")
 	s.quota("servers", "hard: {pods: 1}, scopes: [NotBestEffort]")
 	each := []string{withPort, withVolume, "machine.volume-size.data=2", "kubernetes.service=NodePort"}
-	a, b := s.spec("/a", each...), s.spec("/b", each...)
+	a := s.spec("/a", each...)
+	b := s.spec("/b", each...)
 	s.says(s.review(a, b).Blockers,
 		"/a, /b: the cluster refuses the Pod: failed quota: team: must specify requests.memory")
 

@@ -114,7 +114,8 @@ func (p *tape) record(q question, r *http.Request, next http.RoundTripper) (*htt
 		e.Error = err.Error()
 		return nil, err
 	}
-	e.Status, e.Wait = answer.StatusCode, answer.Header.Get("Retry-After")
+	e.Status = answer.StatusCode
+	e.Wait = answer.Header.Get("Retry-After")
 	if e.Status == http.StatusSwitchingProtocols {
 		e.Protocol = answer.Header.Get("Sec-WebSocket-Protocol")
 		answer.Body = socket{io.TeeReader(answer.Body, e), answer.Body.(io.Writer), answer.Body}
@@ -126,7 +127,8 @@ func (p *tape) record(q question, r *http.Request, next http.RoundTripper) (*htt
 		e.Error = err.Error()
 		return nil, err
 	}
-	e.Answer, answer.Body = compact(text), io.NopCloser(bytes.NewReader(text))
+	e.Answer = compact(text)
+	answer.Body = io.NopCloser(bytes.NewReader(text))
 	return answer, nil
 }
 
@@ -136,10 +138,12 @@ const recordAgain = "if that is intended, record again: see docs/dev/tests.md"
 func (p *tape) replay(q question, r *http.Request) (*http.Response, error) {
 	for {
 		p.mu.Lock()
-		rest, moved := p.all, p.moved
+		rest := p.all
+		moved := p.moved
 		at := slices.IndexFunc(rest, func(e *exchange) bool { return e.question == q })
 		if at == 0 {
-			p.all, p.moved = rest[1:], make(chan struct{})
+			p.all = rest[1:]
+			p.moved = make(chan struct{})
 			close(moved)
 		}
 		p.mu.Unlock()
@@ -202,7 +206,8 @@ func (p *tape) load(file string) error {
 	r, err := gzip.NewReader(bytes.NewReader(packed))
 	for lines := json.NewDecoder(r); err == nil && lines.More(); {
 		e := &exchange{}
-		p.all, err = append(p.all, e), lines.Decode(e)
+		p.all = append(p.all, e)
+		err = lines.Decode(e)
 	}
 	return err
 }

@@ -105,11 +105,14 @@ func (p *Pod) poll(
 	obstacle func(context.Context) (why kubeapi.Obstacle, lasts bool, err error),
 ) error {
 	const pause, moment = 200 * time.Millisecond, 3 * time.Second
-	began, told := time.Now(), map[kubeapi.Obstacle]bool{}
+	began := time.Now()
+	told := map[kubeapi.Obstacle]bool{}
 	for last, since := (kubeapi.Obstacle{}), began; ; {
 		why, lasts, err := obstacle(ctx)
 		if err != nil && target.MayRetry(err) && ctx.Err() == nil {
-			why, lasts, err = kubeapi.Obstacle{Text: i18n.FromError(err)}, false, nil
+			why = kubeapi.Obstacle{Text: i18n.FromError(err)}
+			lasts = false
+			err = nil
 		}
 		switch {
 		case err != nil, why.Text == "":
@@ -117,7 +120,8 @@ func (p *Pod) poll(
 		case lasts, time.Since(began) > limit:
 			return i18n.Errorf("the manager in %s: %s", p, why.Text)
 		case why != last:
-			last, since = why, time.Now()
+			last = why
+			since = time.Now()
 		case !told[why] && time.Since(since) > moment:
 			told[why] = true
 			progress(i18n.Textf("the manager: %s", why.Text))

@@ -59,7 +59,8 @@ func (s standIn) Leftovers(
 }
 
 func (s standIn) Remove(ctx context.Context, properties map[string]string, l target.Leftover) error {
-	p, quiet := s.pod, func(i18n.Text) {}
+	p := s.pod
+	quiet := func(i18n.Text) {}
 	if l.ID != p.name() {
 		return s.Handler.Remove(ctx, properties, l)
 	}

@@ -93,7 +93,8 @@ func TestSecretsOutlastTheVolumes(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			s, p := c.server, c.server.pod(t)
+			s := c.server
+			p := c.server.pod(t)
 			err := p.StandIn(kubernetes.New()).Remove(t.Context(), nil, target.Leftover{ID: p.name()})
 			s.mu.Lock()
 			defer s.mu.Unlock()

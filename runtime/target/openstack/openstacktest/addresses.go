@@ -130,7 +130,8 @@ func (c *Cloud) connect(a *address, port string) {
 		_, public := guest.Addresses()
 		a.IP = public.String()
 	}
-	a.Port, a.known = port, false
+	a.Port = port
+	a.known = false
 	a.Revision++
 	c.after(2, func() { a.known = true })
 }

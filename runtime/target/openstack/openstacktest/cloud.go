@@ -253,7 +253,8 @@ func write(w http.ResponseWriter, no *Refusal) {
 	}
 	content := map[string]any{"message": no.Text}
 	if no.Type != "" {
-		content["type"], content["detail"] = no.Type, ""
+		content["type"] = no.Type
+		content["detail"] = ""
 	} else {
 		content["code"] = no.Status
 	}

@@ -161,7 +161,8 @@ func (c *Cloud) compute() {
 // listServers returns three servers at a time.
 func (c *Cloud) listServers(r *http.Request) (int, any) {
 	const most = 3
-	page, marker := []any{}, r.URL.Query().Get("marker")
+	page := []any{}
+	marker := r.URL.Query().Get("marker")
 	var next []any
 	for _, s := range sorted(c.servers) {
 		if s.ID <= marker || s.Status == "SOFT_DELETED" {
@@ -171,7 +172,8 @@ func (c *Cloud) listServers(r *http.Request) (int, any) {
 			next = []any{map[string]any{"rel": "next", "href": c.server.URL + r.URL.Path + "?marker=" + marker}}
 			break
 		}
-		page, marker = append(page, c.show(s)), s.ID
+		page = append(page, c.show(s))
+		marker = s.ID
 	}
 	return http.StatusOK, map[string]any{"servers": page, "servers_links": next}
 }
@@ -182,7 +184,8 @@ func (c *Cloud) show(s *Server) map[string]any {
 		return map[string]any{"id": s.ID, "status": "UNKNOWN", "created": created, "tenant_id": ProjectID}
 	}
 	s.notice()
-	addresses, groups := []any{}, []any{}
+	addresses := []any{}
+	groups := []any{}
 	if s.Status != "BUILD" {
 		for _, id := range s.Groups {
 			if g := c.groups[id]; g != nil {
@@ -233,7 +236,8 @@ func (c *Cloud) createServer(r *http.Request) (int, any) {
 		return 0, &Refusal{Status: http.StatusForbidden, Kind: "forbidden", Text: text}
 	}
 	if len(n.Server.Disks) > 0 {
-		c.rights[policy+"servers:create:attach_volume"], c.rights["volume:create_from_image"] = true, true
+		c.rights[policy+"servers:create:attach_volume"] = true
+		c.rights["volume:create_from_image"] = true
 	}
 	if len(c.servers) >= c.quota {
 		text := fmt.Sprintf("Quota exceeded for instances: Requested 1, but already used %d of %d instances",
@@ -264,7 +268,10 @@ func (c *Cloud) createServer(r *http.Request) (int, any) {
 	c.build(s)
 	if c.repeat {
 		other := *s
-		other.ID, other.Port, other.attached, c.repeat = newID(), newID(), map[string]bool{}, false
+		other.ID = newID()
+		other.Port = newID()
+		other.attached = map[string]bool{}
+		c.repeat = false
 		c.build(&other)
 	}
 	return http.StatusAccepted, map[string]any{"server": map[string]any{"id": s.ID, "adminPass": "zPnp2GseTqG4"}}
@@ -312,10 +319,12 @@ func (c *Cloud) build(s *Server) {
 
 // activate ends the build of a server. That fails if its network or a group has been deleted meanwhile.
 func (c *Cloud) activate(s *Server) {
-	s.Status, s.Task = "ACTIVE", ""
+	s.Status = "ACTIVE"
+	s.Task = ""
 	if c.networks[s.Network] == nil ||
 		slices.ContainsFunc(s.Groups, func(id string) bool { return c.groups[id] == nil }) {
-		s.Status, s.Fault = "ERROR", "Failed to allocate the network(s), not rescheduling."
+		s.Status = "ERROR"
+		s.Fault = "Failed to allocate the network(s), not rescheduling."
 	}
 }
 
@@ -323,18 +332,23 @@ func (c *Cloud) activate(s *Server) {
 // (nova/compute/manager.py, _delete_instance).
 func (c *Cloud) end(s *Server) {
 	s.Task = "deleting"
-	c.after(2, func() { s.Status, s.Task = "DELETED", "" })
+	c.after(2, func() {
+		s.Status = "DELETED"
+		s.Task = ""
+	})
 	c.after(3, func() {
 		delete(c.servers, s.ID)
 		c.removeGuest(s)
 		for _, a := range c.floating {
 			if a.Port == s.Port {
-				a.Port, a.known = "", false
+				a.Port = ""
+				a.known = false
 			}
 		}
 		for id, deleted := range s.attached {
 			c.rights["volume:attachment_delete"] = true
-			c.volumes[id].Status, c.volumes[id].Server = "available", ""
+			c.volumes[id].Status = "available"
+			c.volumes[id].Server = ""
 			if deleted {
 				delete(c.volumes, id)
 			}
@@ -344,7 +358,8 @@ func (c *Cloud) end(s *Server) {
 
 // act executes an action. Each one needs a state.
 func (c *Cloud) act(r *http.Request) (int, any) {
-	s, action := c.servers[r.PathValue("id")], map[string]any{}
+	s := c.servers[r.PathValue("id")]
+	action := map[string]any{}
 	if s == nil {
 		return notFound("Instance " + r.PathValue("id"))
 	}
@@ -364,7 +379,8 @@ func (c *Cloud) act(r *http.Request) (int, any) {
 		"os-getConsoleOutput": "os-console-output",
 	}
 	for name := range action {
-		if c.rights[policy+policies[name]] = true; name == "os-getConsoleOutput" {
+		c.rights[policy+policies[name]] = true
+		if name == "os-getConsoleOutput" {
 			return s.console(action[name])
 		}
 		if !slices.Contains(from[name], s.Status) || s.Task != "" {
@@ -376,10 +392,14 @@ func (c *Cloud) act(r *http.Request) (int, any) {
 			return http.StatusAccepted, nil
 		}
 	}
-	if s.Task = "powering-on"; s.guest != nil && !s.guest.Running() {
+	s.Task = "powering-on"
+	if s.guest != nil && !s.guest.Running() {
 		c.report(s.guest.Start(false))
 	}
-	c.after(2, func() { s.Status, s.Task = "ACTIVE", "" })
+	c.after(2, func() {
+		s.Status = "ACTIVE"
+		s.Task = ""
+	})
 	return http.StatusAccepted, nil
 }
 
@@ -424,7 +444,11 @@ func (c *Cloud) attach(r *http.Request) (int, any) {
 			v.ID, v.Status)
 	}
 	v.Status = "attaching"
-	c.after(2, func() { v.Status, v.Server, s.attached[v.ID] = "in-use", s.ID, n.Attachment.Delete })
+	c.after(2, func() {
+		v.Status = "in-use"
+		v.Server = s.ID
+		s.attached[v.ID] = n.Attachment.Delete
+	})
 	return http.StatusOK, map[string]any{
 		"volumeAttachment": map[string]any{
 			"id":       v.ID,
@@ -453,7 +477,8 @@ func (c *Cloud) Change(id string, do func(*Server)) {
 func (c *Cloud) Detach(id string) {
 	c.Change(id, func(s *Server) {
 		for volume := range s.attached {
-			c.volumes[volume].Status, c.volumes[volume].Server = "available", ""
+			c.volumes[volume].Status = "available"
+			c.volumes[volume].Server = ""
 		}
 		clear(s.attached)
 	})

@@ -77,7 +77,8 @@ func (c *Cloud) Permit(name string, rules ...Rule) string {
 		g = c.newGroup(resource{ID: newID(), Name: name, given: true})
 	}
 	for _, r := range rules {
-		r.Direction, r.Family = "ingress", "IPv4"
+		r.Direction = "ingress"
+		r.Family = "IPv4"
 		g.add(r, "")
 	}
 	return g.ID

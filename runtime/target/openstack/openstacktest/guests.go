@@ -15,15 +15,19 @@ func (c *Cloud) boot(s *Server) {
 		c.mu.Lock()
 		defer c.mu.Unlock()
 		if err != nil {
-			s.Status, s.Task, s.Fault = "ERROR", "", err.Error()
+			s.Fault = err.Error()
+			s.Status = "ERROR"
+			s.Task = ""
 			return
 		}
-		if s.guest = guest; s.Task != "spawning" {
+		s.guest = guest
+		if s.Task != "spawning" {
 			c.removeGuest(s)
 			return
 		}
 		private, public := guest.Addresses()
-		if s.IP = private.String(); c.networks[s.Network].Shared { // a provider network translates nothing
+		s.IP = private.String()
+		if c.networks[s.Network].Shared { // a provider network translates nothing
 			s.IP = public.String()
 		}
 		c.activate(s)

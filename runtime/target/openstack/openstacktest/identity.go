@@ -47,7 +47,8 @@ func (l login) valid() bool {
 		return l.Auth.Identity.Credential.ID == Credential &&
 			l.Auth.Identity.Credential.Secret == Password && l.Auth.Scope == nil
 	}
-	u, s := l.Auth.Identity.Password.User, l.Auth.Scope
+	u := l.Auth.Identity.Password.User
+	s := l.Auth.Scope
 	return u.Name == User && u.Password == Password && u.Domain.Name == "Default" && s != nil &&
 		(s.Project.ID == ProjectID || s.Project.Name == Project && s.Project.Domain.Name == "Default")
 }

@@ -82,7 +82,8 @@ func (c *Cloud) AddNetwork(name string, n Net) string {
 }
 
 func (c *Cloud) addNetwork(id, name string, n Net) string {
-	if n.resource = (resource{ID: id, Name: name, given: true}); n.Range != "" {
+	n.resource = (resource{ID: id, Name: name, given: true})
+	if n.Range != "" {
 		n.subnet = newID()
 	}
 	c.networks[id] = &n
@@ -253,7 +254,9 @@ func (c *Cloud) createSubnet(r *http.Request) (int, any) {
 	if n.subnet != "" {
 		return badRequest("Requested subnet with cidr: %s overlaps with another subnet.", in.Subnet.Range)
 	}
-	n.subnet, n.Range, n.NameServers = newID(), in.Subnet.Range, in.Subnet.NameServers
+	n.subnet = newID()
+	n.Range = in.Subnet.Range
+	n.NameServers = in.Subnet.NameServers
 	return http.StatusCreated, map[string]any{"subnet": n.showSubnet()}
 }
 
@@ -292,7 +295,8 @@ func (c *Cloud) addInterface(r *http.Request) (int, any) {
 	var in struct {
 		Subnet string `json:"subnet_id"`
 	}
-	to, all := c.routers[r.PathValue("id")], sorted(c.networks)
+	to := c.routers[r.PathValue("id")]
+	all := sorted(c.networks)
 	c.read(r, &in)
 	at := slices.IndexFunc(all, func(n *Net) bool { return n.subnet == in.Subnet })
 	switch {

@@ -38,7 +38,8 @@ func (v *volume) show() map[string]any {
 func (c *Cloud) storage() {
 	const at = "/volume/v3/" + ProjectID + "/"
 	c.handle("GET "+at+"volumes/detail", "volume:get_all", func(r *http.Request) (int, any) {
-		all, with := []any{}, map[string]string{}
+		all := []any{}
+		with := map[string]string{}
 		if text := r.URL.Query().Get("metadata"); text != "" { // it is written as in Python
 			if err := json.Unmarshal([]byte(strings.ReplaceAll(text, "'", `"`)), &with); err != nil {
 				return badRequest("Invalid filter: %v", err)

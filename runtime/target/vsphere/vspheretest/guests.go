@@ -126,7 +126,8 @@ func (all *guests) follow(vm types.ManagedObjectReference, g *guest, userData []
 			g.running = err == nil
 			all.set(vm, "guest.ipAddress", address)
 		default: // the last address stays, as in vCenter
-			if g.running = false; g.machine != nil {
+			g.running = false
+			if g.machine != nil {
 				err = g.machine.Stop()
 			}
 		}

@@ -47,13 +47,17 @@ type VCenter struct {
 func Start(t testing.TB, o Options) *VCenter {
 	t.Helper()
 	v := &VCenter{Model: simulator.VPX()}
-	v.Machine, v.Host, v.ClusterHost, v.Autostart = 1, 0, 1, false
+	v.Machine = 1
+	v.Host = 0
+	v.ClusterHost = 1
+	v.Autostart = false
 	if err := v.Create(); err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(v.Remove)
 	template := v.Original()
-	template.Config.GuestId, template.Config.GuestFullName = "debian12_64Guest", "Debian GNU/Linux 12 (64-bit)"
+	template.Config.GuestId = "debian12_64Guest"
+	template.Config.GuestFullName = "Debian GNU/Linux 12 (64-bit)"
 	template.Guest.ToolsVersionStatus2 = string(types.VirtualMachineToolsVersionStatusGuestToolsUnmanaged)
 	for _, pool := range v.Map().All("ResourcePool") {
 		pool.(*simulator.ResourcePool).Runtime.Memory.MaxUsage = 64 << 30

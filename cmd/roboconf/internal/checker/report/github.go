@@ -21,13 +21,15 @@ var githubCommands = map[diag.Level]string{diag.Severe: "error", diag.Warning: "
 // are printed to the log.
 func (t Printer) GitHub(all []checker.Result) error {
 	var b strings.Builder
-	lang, root := t.Language, rootFolder()
+	lang := t.Language
+	root := rootFolder()
 	room := map[diag.Level]int{diag.Severe: annotations, diag.Warning: annotations, diag.Hint: annotations}
 	logged := 0
 	for _, c := range all {
 		fmt.Fprintf(&b, "::group::%s: %s\n", githubText.Replace(c.Dir), Count(c.Shown, lang))
 		for _, p := range c.Shown {
-			if room[p.Level()]--; room[p.Level()] >= 0 {
+			room[p.Level()]--
+			if room[p.Level()] >= 0 {
 				b.WriteString(annotation(p, root.path(c.Dir, p.Place.File), lang))
 				continue
 			}

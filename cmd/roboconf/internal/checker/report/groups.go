@@ -52,7 +52,8 @@ type fold struct {
 
 // foldAlike shortens the list if there are many findings with the same code. Severe findings are never left out.
 func foldAlike(list []finding) (shown []finding, folded []*fold) {
-	total, seen := map[diag.Code]int{}, map[diag.Code]int{}
+	total := map[diag.Code]int{}
+	seen := map[diag.Code]int{}
 	for _, f := range list {
 		if f.Level() != diag.Severe {
 			total[f.Code]++

@@ -63,7 +63,8 @@ func TestFolding(t *testing.T) {
 	} {
 		list := findings([]checker.Result{{Shown: findingsOf(word)}}, false)
 		shown, folded := foldAlike(list)
-		got, counted := "", 0
+		got := ""
+		counted := 0
 		for _, f := range shown {
 			got += f.On
 		}

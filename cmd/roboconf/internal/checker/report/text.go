@@ -139,7 +139,8 @@ func files(problems []diag.Problem) map[string]bool {
 func (t Printer) sayHidden(all []checker.Result) {
 	var left, hidden []diag.Problem
 	for _, c := range all {
-		left, hidden = append(left, c.OverLimit...), append(hidden, c.Hidden...)
+		left = append(left, c.OverLimit...)
+		hidden = append(hidden, c.Hidden...)
 	}
 	if len(left) > 0 {
 		t.note("… and %s more, hidden by --max %d", Count(left, t.Language), t.Max)
@@ -150,7 +151,10 @@ func (t Printer) sayHidden(all []checker.Result) {
 }
 
 func (t Printer) table(counts []tally) {
-	lang, number, word, name := t.Language, 0, 0, 0
+	lang := t.Language
+	number := 0
+	word := 0
+	name := 0
 	for _, c := range counts {
 		number = max(number, len(fmt.Sprint(c.count)))
 		word = max(word, len([]rune(c.level.Word(lang))))

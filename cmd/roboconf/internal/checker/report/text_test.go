@@ -21,7 +21,8 @@ func TestWrap(t *testing.T) {
 }
 
 func TestCountsReadWell(t *testing.T) {
-	severe, hint := diag.Problem{Code: "P_IO_ERROR"}, diag.Problem{Code: "X_TRAILING_BLANKS"}
+	severe := diag.Problem{Code: "P_IO_ERROR"}
+	hint := diag.Problem{Code: "X_TRAILING_BLANKS"}
 	for want, problems := range map[string][]diag.Problem{
 		"no problems found":         nil,
 		"1 severe problem":          {severe},
