@@ -94,7 +94,7 @@ func TestReadRefusesWhatLeavesThePackage(t *testing.T) {
 			fsys[c.file].Mode = fs.ModeSymlink
 		}
 		if _, err := Read(fsys); (err == nil) != (c.want == "") ||
-			err != nil && !strings.Contains(err.Error(), c.want) {
+			(err != nil && !strings.Contains(err.Error(), c.want)) {
 			t.Errorf("%s %q: %v, want %q", c.file, c.text, err, c.want)
 		}
 	}

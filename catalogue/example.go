@@ -67,7 +67,7 @@ func (p *Package) checkExample() error {
 		for _, key := range slices.Sorted(maps.Keys(i.Data)) {
 			name := model.DockerName(key)
 			value := i.Data[key]
-			if key == "application.name" || path == e.Machine && name == model.DockerPorts {
+			if key == "application.name" || (path == e.Machine && name == model.DockerPorts) {
 				continue
 			}
 			if path != e.Machine || name != model.DockerVolumes {

@@ -186,7 +186,7 @@ func (f form) match(words []string) (args []string, err error) {
 		return nil, errors.ErrUnsupported
 	}
 	for i, p := range pattern {
-		if !isHole(p) && words[i] != p || p != "TEXT" && p == "PATH" != strings.HasPrefix(words[i], "/") {
+		if (!isHole(p) && words[i] != p) || (p != "TEXT" && p == "PATH" != strings.HasPrefix(words[i], "/")) {
 			return nil, errors.ErrUnsupported
 		}
 	}

@@ -45,7 +45,7 @@ func (n Now) is(name, kind string) bool {
 	c := g.Component(name)
 	super := g.Component(kind)
 	facet := g.Facet(kind)
-	return c != nil && (super != nil && g.Extends(c, super) || facet != nil && g.HasFacet(c, facet))
+	return c != nil && ((super != nil && g.Extends(c, super)) || (facet != nil && g.HasFacet(c, facet)))
 }
 
 func isKind(n Now, a []string) bool { return a[0] != a[1] && n.is(a[0], a[1]) }
@@ -72,7 +72,7 @@ func (n Now) importing(name, variable string) (found model.Import, ok bool) {
 		return found, false
 	}
 	for _, i := range n.Model.App.Graph.Imports(c) {
-		if i.Full() == variable || i.Name == "*" && strings.HasPrefix(variable, i.Prefix+".") {
+		if i.Full() == variable || (i.Name == "*" && strings.HasPrefix(variable, i.Prefix+".")) {
 			return i, true
 		}
 	}
@@ -235,7 +235,7 @@ func recovered(n Now, a []string) bool {
 	for e := range n.Run.entries {
 		if e.Kind == trace.State && e.Path == a[0] {
 			now := e.To == lifecycle.DeployedStarted.String()
-			lost = lost || started && !now
+			lost = lost || (started && !now)
 			started = now
 		}
 	}

@@ -52,7 +52,7 @@ type public struct{ fs.FS }
 func (p public) ReadDir(name string) ([]fs.DirEntry, error) {
 	entries, err := fs.ReadDir(p.FS, name)
 	return slices.DeleteFunc(entries, func(e fs.DirEntry) bool {
-		return name == "." && (e.Name()[0] == '.' || !e.IsDir() && strings.HasSuffix(e.Name(), ".kit"))
+		return name == "." && (e.Name()[0] == '.' || (!e.IsDir() && strings.HasSuffix(e.Name(), ".kit")))
 	}), err
 }
 

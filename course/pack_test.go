@@ -58,7 +58,7 @@ func TestFormatsOfPacks(t *testing.T) {
 			t.Fatal(err)
 		}
 		if _, err := Unpack(b.Bytes()); (err == nil) != (want == "") ||
-			err != nil && !strings.Contains(err.Error(), want) {
+			(err != nil && !strings.Contains(err.Error(), want)) {
 			t.Errorf("%q: %v", comment, err)
 		}
 	}

@@ -58,7 +58,7 @@ func (e *Exercise) Prove(lang diag.Language) error {
 
 // canTry reports whether Prove evaluates a check.
 func (e *Exercise) canTry(c Check) bool {
-	return !e.Engine || !c.Running() || c.form.needs == anyRun && e.Story != nil
+	return !e.Engine || !c.Running() || (c.form.needs == anyRun && e.Story != nil)
 }
 
 // Untried returns the lines of the checks that Prove does not evaluate, because only a real run can meet them.

@@ -80,7 +80,7 @@ func TestChainsAreTrue(t *testing.T) {
 				}
 				at := a.ID
 				for i, s := range steps {
-					if s.From != at || !exists(g, s) || s.Link == Holds && i > 0 {
+					if s.From != at || !exists(g, s) || (s.Link == Holds && i > 0) {
 						t.Fatalf("seed %d: %s to %s: step %d of %v", seed, a.ID, b.ID, i, steps)
 					}
 					at = s.To

@@ -186,9 +186,9 @@ func TestSmallChangesMoveLittle(t *testing.T) {
 // sooner reports whether box a comes before box b in reading order: by row, or by column if the flow goes right.
 func sooner(f Flow, a, b cell.Rect) bool {
 	if f == Right {
-		return a.X < b.X || a.X == b.X && a.Y < b.Y
+		return a.X < b.X || (a.X == b.X && a.Y < b.Y)
 	}
-	return a.Y < b.Y || a.Y == b.Y && a.X < b.X
+	return a.Y < b.Y || (a.Y == b.Y && a.X < b.X)
 }
 
 func TestNextGoesAndComesBack(t *testing.T) {

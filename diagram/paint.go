@@ -170,7 +170,7 @@ func (x *dot) cross(wire int32, a Arms, dashed bool) {
 			return
 		}
 	}
-	if x.wire == wire && x.arms&^a != 0 || x.box > 0 {
+	if (x.wire == wire && x.arms&^a != 0) || x.box > 0 {
 		dashed = dashed && x.dashed && x.box == 0 // joints are solid unless both lines are dashed
 	}
 	x.wire = wire
@@ -275,7 +275,7 @@ func (w *Wire) From(inside func(box int) bool) []Point {
 		}
 		var before map[Point]Point
 		for _, b := range w.Ends {
-			if !inside(b.Box) && (a.Imports && b.Exports || a.Exports && b.Imports) {
+			if !inside(b.Box) && ((a.Imports && b.Exports) || (a.Exports && b.Imports)) {
 				if before == nil {
 					before = w.spread(a.Point)
 				}

@@ -135,7 +135,7 @@ func (l *level) touches(k int, touch func(net, x int, low bool)) {
 	}
 	for i := range l.nets {
 		n := &l.nets[i]
-		if n.leaves() && len(n.members) > 0 && (n.side == start && k == 0 || n.side == end && k == len(l.rows)) {
+		if n.leaves() && len(n.members) > 0 && ((n.side == start && k == 0) || (n.side == end && k == len(l.rows))) {
 			touch(i, l.exits[i], n.side == end)
 		}
 	}

@@ -35,7 +35,7 @@ func (l *level) sort(known func(node int) (float64, bool)) {
 	for range sweeps {
 		changed := false
 		for _, layer := range l.layers {
-			changed = len(layer) > 1 && l.exchange(layer, means) || changed
+			changed = (len(layer) > 1 && l.exchange(layer, means)) || changed
 		}
 		if !changed {
 			return

@@ -194,7 +194,7 @@ func (b *Builder) buildWithFrontend(
 	ctx context.Context, q Build, files *dockerfile.Context, tag string, log *buildLog,
 ) error {
 	err := b.buildByCommand(ctx, q, files, tag, log)
-	chosen := q.Args[frontendArg] != "" || files != nil && dockersyntax.Frontend(files.Text) != ""
+	chosen := q.Args[frontendArg] != "" || (files != nil && dockersyntax.Frontend(files.Text) != "")
 	if err == nil || chosen || !strings.Contains(err.Error(), noContexts) {
 		return err
 	}

@@ -88,7 +88,7 @@ func (w *buildContainer) finishFallback(ctx context.Context, f Fallback, progres
 	log := newBuildLog(nil, progress, replace...)
 	err = log.during(func() error { return w.run(ctx, []string{"FILES=" + dir, "HOME=" + scratch}, f.Script, log) })
 	lines := log.failure().Output
-	if _, failed := errors.AsType[exitError](err); failed || err == nil && len(lines) == 0 {
+	if _, failed := errors.AsType[exitError](err); failed || (err == nil && len(lines) == 0) {
 		return nil, &BuildError{Reason: "its programs could not be installed", Output: lines}
 	} else if err != nil {
 		return nil, err

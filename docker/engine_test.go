@@ -205,7 +205,7 @@ func TestAContainerInCreationIsNotAbsent(t *testing.T) {
 		_, err := e.settled(t.Context(), key)
 		var unknown *target.Error
 		if absent(err) != absence ||
-			!absence && (!errors.As(err, &unknown) || unknown.Class != target.Conflict || !unknown.Retry) {
+			(!absence && (!errors.As(err, &unknown) || unknown.Class != target.Conflict || !unknown.Retry)) {
 			t.Errorf("the engine lists %s: %v", answer, err)
 		}
 	}

@@ -21,7 +21,7 @@ func absent(err error) bool { return errdefs.IsNotFound(err) }
 // conflicts reports whether an object with the same name exists or is being removed.
 func conflicts(err error) bool {
 	return errdefs.IsConflict(err) || errdefs.IsAlreadyExists(err) ||
-		err != nil && strings.Contains(err.Error(), "name is already in use") // Podman's error has no type
+		(err != nil && strings.Contains(err.Error(), "name is already in use")) // Podman's error has no type
 }
 
 // portAdvice is the advice for a port that is in use.

@@ -291,7 +291,7 @@ func (h *Handler) List(ctx context.Context, properties map[string]string, domain
 	var all []target.Machine
 	for _, c := range found.Items {
 		key, ours := target.KeyOf(c.Labels)
-		if !ours || domain != "" && key.Domain != domain {
+		if !ours || (domain != "" && key.Domain != domain) {
 			continue // labels of another program, or the engine ignored the filter
 		}
 		if domain == "" && h.isNeighbour(c.Labels) {

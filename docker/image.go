@@ -104,7 +104,7 @@ func (e *Engine) prepare(ctx context.Context, i Image, progress Progress, again 
 	}
 	defer done()
 	for waited := false; ; waited = true {
-		if _, current, err := e.ImageID(ctx, i); err != nil || current && (waited || !again) {
+		if _, current, err := e.ImageID(ctx, i); err != nil || (current && (waited || !again)) {
 			return i.Tag, err
 		}
 		err := e.make(ctx, i, progress)

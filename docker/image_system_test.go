@@ -33,7 +33,7 @@ func TestEachSystemHasItsOwnTags(t *testing.T) {
 		{f.on(BaseOf(debian.Trixie)), twelve, f.on(Base()).Tag},
 	} {
 		got, differs := c.image.substitute(c.host)
-		if got.Tag != c.want || differs != (got.Tag != c.image.Tag) || differs && got.System() != c.host {
+		if got.Tag != c.want || differs != (got.Tag != c.image.Tag) || (differs && got.System() != c.host) {
 			t.Errorf("%s on %s gives %s, %t; want %s", c.image.Tag, c.host, got.Tag, differs, c.want)
 		}
 	}

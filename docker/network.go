@@ -137,7 +137,7 @@ var ErrNetworkStays = i18n.Errorf("the engine considers the network still in use
 func (e *Engine) RemoveNetwork(ctx context.Context, deployment string) error {
 	name := networkName(deployment)
 	there, err := e.api.NetworkInspect(ctx, name, client.NetworkInspectOptions{})
-	if absent(err) || err == nil && there.Network.Labels[LabelDeployment] != deployment {
+	if absent(err) || (err == nil && there.Network.Labels[LabelDeployment] != deployment) {
 		return nil
 	}
 	if err == nil {

@@ -78,8 +78,8 @@ func TestOptionsAreThoseOfTheEngine(t *testing.T) {
 		}
 		var o container.HostConfig
 		err := setOption(&o, f.Name, text)
-		if text != "" && (err != nil || reflect.ValueOf(o).FieldByIndex(f.Index).IsZero()) ||
-			err != nil && strings.Contains(err.Error(), "not an option") {
+		if (text != "" && (err != nil || reflect.ValueOf(o).FieldByIndex(f.Index).IsZero())) ||
+			(err != nil && strings.Contains(err.Error(), "not an option")) {
 			t.Errorf("%s = %s: %v", f.Name, text, err)
 		}
 	}

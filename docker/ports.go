@@ -173,7 +173,7 @@ func holdersOf(c container.Summary, k target.Key, me Owner) (list []hostport.Hol
 	default:
 		owner := ownerOf(c.Labels)
 		one.Name = owner.describe(key, me)
-		one.Sibling = key.App == k.App && (owner.ID == "" || owner.ID == me.ID && owner.Source == me.Source)
+		one.Sibling = key.App == k.App && (owner.ID == "" || (owner.ID == me.ID && owner.Source == me.Source))
 	}
 	for _, p := range c.Ports {
 		if p.PublicPort != 0 {

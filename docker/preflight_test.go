@@ -168,7 +168,7 @@ func TestParseAvailable(t *testing.T) {
 		"exec: df: executable file not found": -1,
 	} {
 		bytes, known := parseAvailable(output)
-		if known != (want >= 0) || known && int64(bytes) != want {
+		if known != (want >= 0) || (known && int64(bytes) != want) {
 			t.Errorf("%q: got %d, %t", output, bytes, known)
 		}
 	}

@@ -232,7 +232,7 @@ func (r *Rabbit) Stop(ctx context.Context) error {
 func (e *Engine) RemoveRabbit(ctx context.Context, deployment string) error {
 	name := RabbitOptions{Deployment: deployment}.name()
 	there, err := e.api.ContainerInspect(ctx, name, client.ContainerInspectOptions{})
-	if absent(err) || err == nil && there.Container.Config.Labels[LabelDeployment] != deployment {
+	if absent(err) || (err == nil && there.Container.Config.Labels[LabelDeployment] != deployment) {
 		return nil
 	}
 	if err != nil {

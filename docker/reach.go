@@ -55,7 +55,7 @@ func OpensHost(key, value string) bool {
 	}
 	var o container.HostConfig
 	if setOption(&o, name, value) == nil &&
-		(name == "privileged" && !o.Privileged || name == "publishallports" && !o.PublishAllPorts) {
+		((name == "privileged" && !o.Privileged) || (name == "publishallports" && !o.PublishAllPorts)) {
 		return false
 	}
 	return !slices.Contains(contained, name)

@@ -168,7 +168,7 @@ func (e *Engine) RemoveReceived(ctx context.Context, domain string) {
 	for _, tags := range e.receivedTags(ctx) {
 		shared := slices.ContainsFunc(tags, func(tag string) bool { return isReceived(tag) && !own(tag) })
 		for _, tag := range tags {
-			if own(tag) || !shared && strings.HasPrefix(tag, "roboconf/") {
+			if own(tag) || (!shared && strings.HasPrefix(tag, "roboconf/")) {
 				e.untag(ctx, tag)
 			}
 		}

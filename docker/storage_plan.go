@@ -156,7 +156,7 @@ func (in inventory) stored(wanted []storage, environment string) []target.Volume
 	var list []target.Volume
 	for _, v := range in.sortedVolumes() {
 		isOwn := v.Labels[labelData] == in.machine.Domain
-		isRelated := isOwn || v.Labels[labelData] != "" && ownerOf(v.Labels).mayHaveBecome(in.owner)
+		isRelated := isOwn || (v.Labels[labelData] != "" && ownerOf(v.Labels).mayHaveBecome(in.owner))
 		if !isRelated || v.Labels[labelFolder] == writtenVolume.folder {
 			continue
 		}

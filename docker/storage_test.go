@@ -396,7 +396,7 @@ func TestCopyOfAVolume(t *testing.T) {
 		tt.prepare(s.volumeEngine)
 
 		err := s.handler.CopyVolume(t.Context(), s.spec("rows"), wanted)
-		if (err == nil) != (tt.fails == "") || err != nil && !strings.Contains(err.Error(), tt.fails) {
+		if (err == nil) != (tt.fails == "") || (err != nil && !strings.Contains(err.Error(), tt.fails)) {
 			t.Errorf("%s: got %v", name, err)
 		}
 		if !slices.Equal(s.names(), tt.left) || (s.archive == "the files") != (err == nil) {

@@ -223,13 +223,13 @@ var (
 )
 
 func isSystemPath(name string) bool {
-	return systemPath.MatchString(name) && !strings.HasPrefix(name, "/run/media/") || strings.HasSuffix(name, ".sock")
+	return (systemPath.MatchString(name) && !strings.HasPrefix(name, "/run/media/")) || strings.HasSuffix(name, ".sock")
 }
 
 // holdsData reports whether a path of the host is for data. Any folder is, unless it belongs to the system, contains
 // the project, or has source files and no sign of data.
 func (in inventory) holdsData(name string) bool {
-	if isSystemPath(name) || in.project != "" && isInside(in.project, name) {
+	if isSystemPath(name) || (in.project != "" && isInside(in.project, name)) {
 		return false
 	}
 	if info, err := os.Stat(name); err == nil && !info.IsDir() {

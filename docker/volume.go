@@ -73,7 +73,7 @@ func (e *Engine) Volumes(ctx context.Context, deployment string) ([]Volume, erro
 	}
 	list := []Volume{}
 	for _, v := range found.Items {
-		if owner := v.Labels[labelData]; owner == "" || deployment != "" && owner != deployment {
+		if owner := v.Labels[labelData]; owner == "" || (deployment != "" && owner != deployment) {
 			continue // the engine ignored the filter
 		}
 		list = append(list, Volume{

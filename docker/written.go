@@ -313,7 +313,7 @@ func (c inspected) copyNewer(ctx context.Context, saved *io.SectionReader, own [
 			return strings.HasPrefix(head.Name, m.Destination+"/")
 		})
 		switch {
-		case head.Typeflag != tar.TypeReg || !got.Stat.Mode.IsRegular() || shared && head.Size == 0:
+		case head.Typeflag != tar.TypeReg || !got.Stat.Mode.IsRegular() || (shared && head.Size == 0):
 			return false, nil
 		case !shared && got.Stat.Size == head.Size && c.hasEqual(ctx, head, saved):
 			ofImage = true

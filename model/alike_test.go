@@ -46,7 +46,7 @@ func TestAlike(t *testing.T) {
 		"another graph": model.NewGraph([]*model.Component{machine}, []*model.Facet{facet}),
 		"nothing":       nil,
 	} {
-		if g.Alike(next) || next != nil && next.Alike(g) {
+		if g.Alike(next) || (next != nil && next.Alike(g)) {
 			t.Errorf("%s is a difference", name)
 		}
 	}

@@ -64,7 +64,7 @@ func (g *Graph) Admits(consumers []string, component string) bool {
 	return c != nil && slices.ContainsFunc(consumers, func(name string) bool {
 		super := g.Component(name)
 		f := g.Facet(name)
-		return super != nil && g.Extends(c, super) || f != nil && g.HasFacet(c, f)
+		return (super != nil && g.Extends(c, super)) || (f != nil && g.HasFacet(c, f))
 	})
 }
 

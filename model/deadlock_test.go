@@ -28,7 +28,7 @@ func (s *slowly) count(c *model.Component) int {
 // instance.
 func (s *slowly) providers(c *model.Component, prefix string) (out []*model.Component) {
 	for _, p := range s.g.Components() {
-		if s.count(p) == 0 || p == c && s.count(c) < 2 {
+		if s.count(p) == 0 || (p == c && s.count(c) < 2) {
 			continue
 		}
 		if slices.ContainsFunc(s.g.Exports(p),
@@ -78,7 +78,7 @@ func (s *slowly) groups() (out []string) {
 			}
 			members = append(members, stuck[b].Name)
 			for c := range stuck {
-				waits = waits || c != b && imports[[2]int{b, c}] && reach[a][c] && reach[c][a]
+				waits = waits || (c != b && imports[[2]int{b, c}] && reach[a][c] && reach[c][a])
 			}
 		}
 		if key := strings.Join(members, " "); len(members) > 1 && waits && !told[key] {
@@ -131,7 +131,7 @@ func closure(n int, edge func(a, b int) bool) [][]bool {
 	for k := range n {
 		for a := range n {
 			for b := range n {
-				reach[a][b] = reach[a][b] || reach[a][k] && reach[k][b]
+				reach[a][b] = reach[a][b] || (reach[a][k] && reach[k][b])
 			}
 		}
 	}

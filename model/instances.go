@@ -208,7 +208,7 @@ func MetaVariables(path, component string) []string {
 // clean replaces every character other than an ASCII letter, digit or underscore.
 func clean(s string) string {
 	return strings.Map(func(r rune) rune {
-		if r == '_' || '0' <= r && r <= '9' || 'a' <= r && r <= 'z' || 'A' <= r && r <= 'Z' {
+		if r == '_' || ('0' <= r && r <= '9') || ('a' <= r && r <= 'z') || ('A' <= r && r <= 'Z') {
 			return r
 		}
 		return '_'

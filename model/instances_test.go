@@ -141,7 +141,7 @@ func TestPaths(t *testing.T) {
 		"/VM 1":     "",
 	} {
 		i := model.Find(roots, path)
-		if i == nil && name != "" || i != nil && i.Name != name {
+		if (i == nil && name != "") || (i != nil && i.Name != name) {
 			t.Errorf("%q leads to %v, want %q", path, i, name)
 		}
 	}

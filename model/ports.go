@@ -42,6 +42,6 @@ func Unset(g *Graph, i *Instance) []string {
 func overrides(exports []Variable, list []Override, k int) bool {
 	return slices.ContainsFunc(list, func(o Override) bool {
 		m := Overridden(exports, o.Name)
-		return m.Full == k || m.Full < 0 && slices.Contains(m.Local, k)
+		return m.Full == k || (m.Full < 0 && slices.Contains(m.Local, k))
 	})
 }

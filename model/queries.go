@@ -253,7 +253,7 @@ func (g *Graph) waitsFor(r, t int32, counts []int32) bool {
 			continue
 		}
 		exists = true
-		if counts[p] > 1 || counts[p] == 1 && p != r {
+		if counts[p] > 1 || (counts[p] == 1 && p != r) {
 			return false
 		}
 	}

@@ -41,14 +41,14 @@ func (c *comparison) compare() {
 	for f, t := range g.sortedF {
 		if w := c.wasF[f]; w != none {
 			o := old.sortedF[w]
-			c.ownF[f] = (o == t || sameFacet(o, t) && sameNames(o.Children, t.Children)) &&
+			c.ownF[f] = (o == t || (sameFacet(o, t) && sameNames(o.Children, t.Children))) &&
 				alike(g.ownFacetsF[f], old.ownFacetsF[w], c.wasF)
 		}
 	}
 	for r, t := range g.sorted {
 		if w := c.was[r]; w != none {
 			o := old.sorted[w]
-			c.own[r] = (o == t || sameContent(o, t) && sameNames(o.Children, t.Children)) &&
+			c.own[r] = (o == t || (sameContent(o, t) && sameNames(o.Children, t.Children))) &&
 				alike(g.super[r:r+1], old.super[w:w+1], c.was) && alike(g.ownFacets[r], old.ownFacets[w], c.wasF)
 		}
 	}

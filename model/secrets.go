@@ -77,7 +77,7 @@ func replaceSecretRefs(text string, value func(SecretRef) string, escape func(st
 		}
 		b.WriteString(before)
 		blank := strings.LastIndexAny(before, " \t\n")
-		url = url && blank < 0 || strings.Contains(before[blank+1:], "://")
+		url = (url && blank < 0) || strings.Contains(before[blank+1:], "://")
 		if url {
 			b.WriteString(escape(PercentEncode(value(ref))))
 		} else {
@@ -91,7 +91,8 @@ func replaceSecretRefs(text string, value func(SecretRef) string, escape func(st
 func PercentEncode(text string) string {
 	var b strings.Builder
 	for _, c := range []byte(text) {
-		if 'a' <= c && c <= 'z' || 'A' <= c && c <= 'Z' || '0' <= c && c <= '9' || strings.IndexByte("-._~", c) >= 0 {
+		if ('a' <= c && c <= 'z') || ('A' <= c && c <= 'Z') ||
+			('0' <= c && c <= '9') || strings.IndexByte("-._~", c) >= 0 {
 			b.WriteByte(c)
 		} else {
 			fmt.Fprintf(&b, "%%%02X", c)
@@ -145,7 +146,7 @@ func (u SecretUse) Reaches(g *Graph, path, component string) bool {
 	prefix, local := SplitName(u.Variable)
 	matches := func(i Import) bool { return !i.External && i.Prefix == prefix && (i.Name == "*" || i.Name == local) }
 	return strings.HasPrefix(path+"/", u.Path+"/") ||
-		g.Admits(u.Consumers, component) && slices.ContainsFunc(g.Imports(g.Component(component)), matches)
+		(g.Admits(u.Consumers, component) && slices.ContainsFunc(g.Imports(g.Component(component)), matches))
 }
 
 // ReachesExternal reports whether the imports of a component of another application get the variable. prefix and

@@ -334,7 +334,7 @@ func (g *Graph) OneVariable(exports []Variable, indices []int) bool {
 		if sub := g.Facet(heir); sub != nil && f != nil && g.FacetExtends(sub, f) {
 			return true
 		}
-		return heir == owner || c != nil && (super != nil && g.Extends(c, super) || f != nil && g.HasFacet(c, f))
+		return heir == owner || (c != nil && ((super != nil && g.Extends(c, super)) || (f != nil && g.HasFacet(c, f))))
 	}
 	return slices.ContainsFunc(indices, func(first int) bool {
 		owner, _ := SplitName(exports[first].Name)

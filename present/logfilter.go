@@ -35,7 +35,7 @@ func ParseLogFilter(text string) LogFilter {
 	// ten times as fast
 	f.not = not
 	f.match = holding(rest)
-	if f.expression != nil && (rest[0] >= 0x80 || err == nil && regexp.QuoteMeta(rest) != rest) {
+	if f.expression != nil && (rest[0] >= 0x80 || (err == nil && regexp.QuoteMeta(rest) != rest)) {
 		f.match = f.expression.MatchString
 	}
 	return f
@@ -43,7 +43,7 @@ func ParseLogFilter(text string) LogFilter {
 
 // Passes reports whether a line is selected. Its labels, such as its path, can select it too, but not exclude it.
 func (f LogFilter) Passes(text string, labels ...string) bool {
-	return f.match == nil || f.match(text) != f.not || !f.not && slices.ContainsFunc(labels, f.match)
+	return f.match == nil || f.match(text) != f.not || (!f.not && slices.ContainsFunc(labels, f.match))
 }
 
 // Matches returns the start and the end of each match in a text, in bytes.

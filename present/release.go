@@ -80,7 +80,7 @@ func ReleaseSummary(r api.Release) i18n.Text {
 	const lockFile = ".roboconf/images.json" // clients do not import the package that writes it
 	what := ReleaseChanges(r, lockFile)
 	switch o := r.Origin; {
-	case o.Commit != "" && (!o.Modified && r.Returns == 0 || r.Number == 1):
+	case o.Commit != "" && ((!o.Modified && r.Returns == 0) || r.Number == 1):
 		what = i18n.Raw(o.Subject)
 	case r.Number == 1:
 		what = "the first release"

@@ -120,7 +120,7 @@ type Command func(verb, arguments string) string
 // RolloutAdvice names the commands for a rollout that is at a gate or does not go on by itself, and says if there is no
 // way back. Otherwise it returns "".
 func RolloutAdvice(r status.RolloutStatus, command Command) i18n.Text {
-	if !r.Open() || r.State == status.RolloutRunning && r.Stage == "" && r.NoReturn == "" && !r.Returning {
+	if !r.Open() || (r.State == status.RolloutRunning && r.Stage == "" && r.NoReturn == "" && !r.Returning) {
 		return ""
 	}
 	var resume, promote i18n.Text

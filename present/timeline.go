@@ -33,7 +33,7 @@ func Timeline(r api.Rehearsal, width int, translate func(i18n.Text) string) []st
 	row := func(label i18n.Text, text func(column int) string) {
 		line := ""
 		for c := range columns {
-			if t := text(c); t != "" && (c == 0 || len(line) < c*cell && margin+c*cell+len(t) <= width) {
+			if t := text(c); t != "" && (c == 0 || (len(line) < c*cell && margin+c*cell+len(t) <= width)) {
 				line = fmt.Sprintf("%-*s%s", c*cell, line, t)
 			}
 		}

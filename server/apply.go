@@ -250,7 +250,7 @@ func rehearse(ctx context.Context, c deployment.Plan, q api.RehearsalQuery) (api
 	}
 	begun := time.Now()
 	enough := func() bool { return ctx.Err() != nil || time.Since(begun) > rehearsalTimeout }
-	scene, err := sceneOf(c, func() bool { return ctx.Err() != nil || q.Quick && enough() })
+	scene, err := sceneOf(c, func() bool { return ctx.Err() != nil || (q.Quick && enough()) })
 	if err != nil {
 		return api.Rehearsal{}, err
 	}
@@ -277,7 +277,7 @@ func sceneOf(c deployment.Plan, abandon func() bool) (rehearsal.Scene, error) {
 // checked describes a plan for clients after the simulator has checked its invariants, or the cures of its conflict.
 func checked(c deployment.Plan) api.Plan {
 	p := c.Summary()
-	if p.Rollout != nil || p.Conflict == nil && (len(c.Diff.Invariants) == 0 || p.Blocked() != nil) {
+	if p.Rollout != nil || (p.Conflict == nil && (len(c.Diff.Invariants) == 0 || p.Blocked() != nil)) {
 		return p
 	}
 	scene, _ := sceneOf(c, nil) // without a valid profile, it has the default durations

@@ -73,7 +73,7 @@ func (u uploads) add(list api.FileList) (api.Upload, error) {
 	}
 	known := u.contents()
 	for _, f := range list.Files {
-		if !fs.ValidPath(f.Path) || !filepath.IsLocal(f.Path) || f.SHA256 != "" && !isDigest(f.SHA256) {
+		if !fs.ValidPath(f.Path) || !filepath.IsLocal(f.Path) || (f.SHA256 != "" && !isDigest(f.SHA256)) {
 			return api.Upload{}, api.ErrBadRequest.Errorf("take the file %q: its path or its digest is wrong", f.Path)
 		}
 		if f.SHA256 != "" && known[f.SHA256] == "" {

@@ -18,7 +18,7 @@ import (
 func (g *Gateway) launchOf(q api.ManagerRequest) (launch, error) {
 	l := launch{ManagerRequest: q, Root: g.Options.Root}
 	l.Source, l.Environment = deployment.SplitReference(g.Reference)
-	if f, err := g.find(); err == nil && (q.Known || q.Keep && l.Environment != "") {
+	if f, err := g.find(); err == nil && (q.Known || (q.Keep && l.Environment != "")) {
 		l.Source = f.Source
 		l.Environment = f.Environment
 		l.Known = true
@@ -35,7 +35,7 @@ func (g *Gateway) launchOf(q api.ManagerRequest) (launch, error) {
 
 // isOutdated reports whether a manager is an older program than this one.
 func isOutdated(st api.Status) bool {
-	return st.API < api.Version || st.API == api.Version && st.Background && Committed().After(st.Committed)
+	return st.API < api.Version || (st.API == api.Version && st.Background && Committed().After(st.Committed))
 }
 
 // plan returns the plan of the manager. If none runs, or one that will be replaced, it makes the plan of the next one.

@@ -30,7 +30,7 @@ func (g *Gateway) volumes(ctx context.Context) (v volumes, err error) {
 			return v, err
 		}
 		p, _ := g.Options.Platforms.ForEnvironment(e.Target) // an engine can be asked without that
-		remote = p.Regional || p.HostsStay && p.Remote
+		remote = p.Regional || (p.HostsStay && p.Remote)
 	}
 	if remote {
 		f, err := g.findOrPlan(ctx)
@@ -131,8 +131,8 @@ func (g *Gateway) removeVolumes(ctx context.Context, q api.VolumeRemovalRequest,
 	ownNamed := false
 	for _, one := range all {
 		named := slices.Contains(q.Names, one.Name)
-		ownLeft = ownLeft || one.Own && !named
-		ownNamed = ownNamed || one.Own && named
+		ownLeft = ownLeft || (one.Own && !named)
+		ownNamed = ownNamed || (one.Own && named)
 		if named && one.Foreign && !q.Foreign {
 			return api.ErrRefused.Errorf("the volume %s belongs to the user %s (%s)", one.Name, one.User, one.Source)
 		}

@@ -49,7 +49,7 @@ func (d managed) remove(ctx context.Context, q api.RemovalRequest, send func(api
 	if err := api.Require(ctx, api.Admin); err != nil && (last || q.Volumes || !f.Uploaded()) {
 		return err
 	}
-	if len(q.Lost) > 0 || q.Volumes && last {
+	if len(q.Lost) > 0 || (q.Volumes && last) {
 		return i18n.Errorf("give up hosts, or remove the volumes of the last application: %w", api.ErrNeedsHost)
 	}
 	if last && slices.ContainsFunc(d.Statuses(), isSilent) { // the manager sweeps those after its last response

@@ -96,7 +96,7 @@ func (s *socket) Connected() bool {
 			return true
 		}
 	}
-	return s.listener.Connected() || err == nil && site.Connected()
+	return s.listener.Connected() || (err == nil && site.Connected())
 }
 
 func (s *socket) Restore() {

@@ -83,8 +83,8 @@ func TestReadersChangeNothingAndStrangersSeeNothing(t *testing.T) {
 	public := []string{"POST /v1/session", "GET /v1/health", "GET /v1/openapi.json"}
 	own := []string{"/v1/session", "/v1/session/removal", "/v1/links"}
 	for _, e := range api.Routes() {
-		if e.Role == api.Anyone && !slices.Contains(public, e.String()) ||
-			e.Method != http.MethodGet && api.Reader.Includes(e.Role) && !slices.Contains(own, e.Path) {
+		if (e.Role == api.Anyone && !slices.Contains(public, e.String())) ||
+			(e.Method != http.MethodGet && api.Reader.Includes(e.Role) && !slices.Contains(own, e.Path)) {
 			t.Errorf("%s only needs the role %s", e, e.Role)
 		}
 	}

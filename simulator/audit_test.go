@@ -58,7 +58,7 @@ func TestStepsAboutAutomation(t *testing.T) {
 		"crash /app1\nrun 10m\nexpect invariants": "",
 	} {
 		r := playLamp(t, text, "descriptor/application.rollout", "at most 9 Tomcat\nat least 1 Tomcat")
-		if got := strings.Join(r.Problems(), "; "); !strings.Contains(got, want) || want == "" && got != "" {
+		if got := strings.Join(r.Problems(), "; "); !strings.Contains(got, want) || (want == "" && got != "") {
 			t.Errorf("%s\ngives %q, want %q", text, got, want)
 		}
 	}

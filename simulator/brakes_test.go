@@ -185,7 +185,7 @@ func TestGoodCheckEndsSeries(t *testing.T) {
 		for _, failure := range []string{"", "refused"} {
 			w := workerFarm(t, 2, "", tt.when, tt.then)
 			w.clients[0].mind = reportFilter{w.clients[0].mind, func(r *message.ProbeReport) bool {
-				if r.Value == "50" || r.Quantity == "errors" && !r.Holds {
+				if r.Value == "50" || (r.Quantity == "errors" && !r.Holds) {
 					r.Failure = failure
 				}
 				return true

@@ -72,7 +72,7 @@ func TestABrokerIsStoppedOnce(t *testing.T) {
 		{fault.StopBroker{}, ""},
 	} {
 		err := w.Break(c.f)
-		if (err == nil) != (c.problem == "") || err != nil && !strings.Contains(err.Error(), c.problem) {
+		if (err == nil) != (c.problem == "") || (err != nil && !strings.Contains(err.Error(), c.problem)) {
 			t.Errorf("%s: %v, want %q", c.f.Fault(), err, c.problem)
 		}
 	}

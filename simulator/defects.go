@@ -202,7 +202,7 @@ func lastInstruction(e manager.CommandEnded) command.Kind {
 // overlap describes why a job loses a run. It is no defect if a short command of another caller is in its way.
 func (w *World) overlap(lost *action) Defect {
 	for _, a := range slices.Backward(w.audit.begun) {
-		if took := w.now - a.at; a.running && (a.sameCaller(lost) && !w.early(a) || took >= time.Hour) {
+		if took := w.now - a.at; a.running && ((a.sameCaller(lost) && !w.early(a)) || took >= time.Hour) {
 			return Defect{
 				Text: i18n.Textf("%s loses a run, because the command of %s still runs after %s", lost, a,
 					rollout.Duration(took.Round(time.Second))),

@@ -90,7 +90,7 @@ func (w *World) neverServed(runs []*action) Defect {
 	for _, a := range runs {
 		for _, c := range a.changes {
 			i := w.known(c.path)
-			if c.up && (started[c.path] >= c.at || i != nil && i.State == lifecycle.DeployedStarted) {
+			if c.up && (started[c.path] >= c.at || (i != nil && i.State == lifecycle.DeployedStarted)) {
 				served[c.component] = true
 			}
 		}
@@ -255,6 +255,6 @@ func (w *World) counterpart(other, stop *action) bool {
 	if vain || !other.sameCaller(stop) {
 		return vain
 	}
-	return briefStop.MatchString(stop.name+" "+stop.commands[0]) || w.commandDoes(stop.commands[0], command.Starts) &&
-		!slices.ContainsFunc(stop.changes, func(c change) bool { return c.up })
+	return briefStop.MatchString(stop.name+" "+stop.commands[0]) || (w.commandDoes(stop.commands[0], command.Starts) &&
+		!slices.ContainsFunc(stop.changes, func(c change) bool { return c.up }))
 }

@@ -113,7 +113,7 @@ func (w *World) culprit(kind rollout.Kind, path string) *action {
 			return nil
 		}
 	}
-	if c.by.repair || w.shaken() || !direct && w.damaged() { // what is repaired counts as broken already
+	if c.by.repair || w.shaken() || (!direct && w.damaged()) { // what is repaired counts as broken already
 		return nil
 	}
 	return c.by

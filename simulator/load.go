@@ -160,7 +160,7 @@ func (w *World) schedule(n int) {
 // applies reports whether an instance measures a demand. That of its path wins over that of its component.
 func (w *World) applies(l *demand, path, component string) bool {
 	own := func(o *demand) bool { return o.Of == path && o.Name == l.Name && !o.cured }
-	return own(l) || l.Of[0] == '@' && l.component == component && !slices.ContainsFunc(w.demands, own)
+	return own(l) || (l.Of[0] == '@' && l.component == component && !slices.ContainsFunc(w.demands, own))
 }
 
 // sick reports whether an instance has a load that only its restart ends.
@@ -171,7 +171,7 @@ func (w *World) sick(path string) bool {
 // restarted ends such loads.
 func (w *World) restarted(path string) {
 	for _, l := range w.demands {
-		l.cured = l.cured || l.Curable && l.Of == path
+		l.cured = l.cured || (l.Curable && l.Of == path)
 	}
 }
 

@@ -103,7 +103,7 @@ func (w *World) terminate(e manager.TerminateMachine) {
 			c = other
 		}
 	}
-	if c == nil || c.box.gen != e.Gen || e.MachineID != "" && c.box.id != e.MachineID {
+	if c == nil || c.box.gen != e.Gen || (e.MachineID != "" && c.box.id != e.MachineID) {
 		w.fail("no machine without an owner", e.Path, "is asked to be terminated with another machine id")
 		return
 	}
@@ -204,7 +204,7 @@ func (w *World) configured(c *client, fails bool) {
 // boot starts the agent of a machine. A machine that fails to boot sends nothing, so its manager waits for a heartbeat.
 func (w *World) boot(c *client, life uint64, fails bool) {
 	b := c.box
-	if b.life != life || b.power != booting && b.power != on || c.mind != nil {
+	if b.life != life || (b.power != booting && b.power != on) || c.mind != nil {
 		return
 	}
 	if fails {
@@ -343,7 +343,7 @@ func (w *World) seen(c *client) {
 	case gone:
 		answer = manager.NotRunning
 		for _, other := range w.clients[1:] {
-			if other == c || strings.HasPrefix(other.path, c.path+"/") && other.box.power == gone {
+			if other == c || (strings.HasPrefix(other.path, c.path+"/") && other.box.power == gone) {
 				w.broker.Delete(other.queue)
 			}
 		}

@@ -246,7 +246,7 @@ func (w *World) moved(c *client, b *message.InstanceChanged) {
 	if b.Why.Kind == message.WhyDoneBefore {
 		i.StartedWith = nil
 	}
-	i.Succeeded = i.Succeeded || b.Status == lifecycle.DeployedStarted && w.graph.Policy(i.Declared.Component).Job
+	i.Succeeded = i.Succeeded || (b.Status == lifecycle.DeployedStarted && w.graph.Policy(i.Declared.Component).Job)
 	i.State = b.Status
 	if i.State == lifecycle.DeployedStarted || i.State == lifecycle.NotDeployed {
 		i.Kept = nil
@@ -270,7 +270,7 @@ func (w *World) changed(e manager.Changed) {
 		w.note(trace.Entry{Kind: trace.Machine, Path: e.Path, Words: e.Cause, Problem: true})
 		return
 	}
-	if i == nil || !i.Machine && (e.To != lifecycle.NotDeployed || w.owned(&i.Instance)) || i.State == e.To {
+	if i == nil || (!i.Machine && (e.To != lifecycle.NotDeployed || w.owned(&i.Instance))) || i.State == e.To {
 		return
 	}
 	w.note(trace.Entry{

@@ -77,7 +77,7 @@ func (t *truth) show(i *instance) {
 
 // markBelow is mark and show for the instance at a path and all below it.
 func (t *truth) markBelow(path string) {
-	if !t.followed && t.visit == nil || t.known[path] == nil {
+	if (!t.followed && t.visit == nil) || t.known[path] == nil {
 		return
 	}
 	t.mark(t.known[path])
@@ -91,7 +91,7 @@ func (t *truth) markBelow(path string) {
 func (a *activity) report(was lifecycle.State, b *message.InstanceChanged) {
 	switch b.Status {
 	case lifecycle.Starting, lifecycle.DeployedStarted:
-		if b.Version != a.files || a.outdated && b.Outdated == "" {
+		if b.Version != a.files || (a.outdated && b.Outdated == "") {
 			a.version++
 		}
 		a.files = b.Version
@@ -110,7 +110,7 @@ func (a *activity) report(was lifecycle.State, b *message.InstanceChanged) {
 		a.wasStarted = false
 	default:
 		a.outdated = a.outdated || b.Outdated != ""
-		a.stopFailed = a.stopFailed || was == lifecycle.Stopping && b.Why.Kind == message.WhyFailed
+		a.stopFailed = a.stopFailed || (was == lifecycle.Stopping && b.Why.Kind == message.WhyFailed)
 	}
 }
 

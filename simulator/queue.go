@@ -40,7 +40,7 @@ type event struct {
 }
 
 func (e *event) before(o *event) bool {
-	return e.at < o.at || e.at == o.at && e.seq < o.seq
+	return e.at < o.at || (e.at == o.at && e.seq < o.seq)
 }
 
 // queue orders events by time, then by sequence number. It is a heap with four children for each node: half as deep as

@@ -27,7 +27,7 @@ func (w *World) RecoveryWords(during time.Duration, stop func() bool) i18n.Text 
 	missed := map[string]int{}
 	reasons := map[string]i18n.Text{}
 	looks := 0
-	for end := w.now + during; looks == 0 || w.now < end && !stop(); looks++ {
+	for end := w.now + during; looks == 0 || (w.now < end && !stop()); looks++ {
 		w.Run(min(end, w.now+lookEvery))
 		working := map[string]int{}
 		for _, i := range w.System().Instances {
@@ -39,7 +39,7 @@ func (w *World) RecoveryWords(during time.Duration, stop func() bool) i18n.Text 
 		for _, i := range w.truth.order {
 			c := i.Declared.Component
 			long := during >= day
-			if !worked[i.Path] && (working[c] < declared[c] && w.owed(i, long) || long && w.stranded(i)) {
+			if !worked[i.Path] && ((working[c] < declared[c] && w.owed(i, long)) || (long && w.stranded(i))) {
 				missed[i.Path]++
 				reasons[i.Path] = w.trouble(i)
 			}
@@ -47,7 +47,7 @@ func (w *World) RecoveryWords(during time.Duration, stop func() bool) i18n.Text 
 	}
 	var first *property.Instance
 	for _, i := range w.System().Instances {
-		if !worked[i.Path] && missed[i.Path] >= max(1, min(looks, 3)) && (first == nil || waits(first) && !waits(i)) {
+		if !worked[i.Path] && missed[i.Path] >= max(1, min(looks, 3)) && (first == nil || (waits(first) && !waits(i))) {
 			first = i
 		}
 	}
@@ -88,7 +88,7 @@ func (w *World) owed(i *property.Instance, long bool) bool {
 		return false
 	case w.wanted[i.Path] != lifecycle.DeployedStarted:
 		return last.by != nil && !last.up &&
-			(!last.by.meant() || long && w.Working(component) == 0 && w.forgotten(last))
+			(!last.by.meant() || (long && w.Working(component) == 0 && w.forgotten(last)))
 	}
 	return !waits(i) || !slices.ContainsFunc(w.truth.order, func(o *property.Instance) bool {
 		c := w.audit.last[o.Path]

@@ -89,7 +89,7 @@ func (c scalingCase) run(t *testing.T) {
 	if hold := view.Rules[len(view.Rules)-1].Hold; !strings.Contains(hold, c.hold) {
 		t.Errorf("hold: %q, want %q", hold, c.hold)
 	}
-	if got := strings.Join(view.Alarms, "; "); !strings.Contains(got, c.alarm) || c.alarm == "" && got != "" {
+	if got := strings.Join(view.Alarms, "; "); !strings.Contains(got, c.alarm) || (c.alarm == "" && got != "") {
 		t.Errorf("alarms: %q, want %q", got, c.alarm)
 	}
 	if c.alarm != "" {
@@ -242,7 +242,8 @@ func TestScaleSurvivesItsManager(t *testing.T) {
 		}
 		w.Run(w.Now() + 15*time.Minute)
 		n := float64(w.started("Web"))
-		if n < 2 || n > 6 || n < 6 && total/n > 165 || n > 2 && total/(n-1) <= 150 || len(w.Instances()) != int(n)+1 {
+		if n < 2 || n > 6 || (n < 6 && total/n > 165) ||
+			(n > 2 && total/(n-1) <= 150) || len(w.Instances()) != int(n)+1 {
 			t.Errorf("%v instances on %d machines for %v sessions", n, len(w.Instances())-1, total)
 		}
 	}

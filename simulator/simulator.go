@@ -193,7 +193,7 @@ func (w *World) Refused(id string) []error { return w.answers[id] }
 
 // Step handles the next event. It returns false if there is none.
 func (w *World) Step() bool {
-	if w.abandoned || w.options.Abandon != nil && w.handled%64 == 63 && w.options.Abandon() {
+	if w.abandoned || (w.options.Abandon != nil && w.handled%64 == 63 && w.options.Abandon()) {
 		w.abandoned = true
 		w.queue = queue{}
 		return false

@@ -117,7 +117,7 @@ func undoes(a, before *action) bool {
 	if a.timed() && before.timed() {
 		return a.rule != before.rule && a.at-before.at < aftermath
 	}
-	return !a.timed() && !before.timed() || a.at-before.at < aftermath
+	return (!a.timed() && !before.timed()) || a.at-before.at < aftermath
 }
 
 // timed reports whether the time of day has caused an action.

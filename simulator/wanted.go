@@ -35,7 +35,7 @@ func (w *World) want(op manager.Op) {
 // cannot be stopped.
 func (w *World) wantBelow(path string, s lifecycle.State) {
 	for _, i := range w.subtree(path) {
-		if s != lifecycle.DeployedStopped || !i.Machine && w.wanted[i.Path] == lifecycle.DeployedStarted {
+		if s != lifecycle.DeployedStopped || (!i.Machine && w.wanted[i.Path] == lifecycle.DeployedStarted) {
 			w.wanted[i.Path] = s
 		}
 	}

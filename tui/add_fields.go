@@ -50,7 +50,7 @@ func addForms(d *edit.Draft, snap *workspace.Snapshot, project string) []*addFor
 		if e.Added {
 			p, _ = d.Package(e.Name) // check reports what is wrong with it
 		}
-		if p == nil || e.Name == edit.AppPackage || e.Name == "base" || e.Added && p.Example().Machine == "" {
+		if p == nil || e.Name == edit.AppPackage || e.Name == "base" || (e.Added && p.Example().Machine == "") {
 			continue
 		}
 		forms = append(forms, serviceForm(snap.Result, p))

@@ -117,7 +117,7 @@ func ownForms(r *load.Result, project string) []*addForm {
 	serves := false
 	for _, s := range services.Of(r.App).Services {
 		needs.Choices = append(needs.Choices, overlay.Choice{Value: s.Name})
-		serves = serves || isOwn(r, s) && hasPort(r, s)
+		serves = serves || (isOwn(r, s) && hasPort(r, s))
 	}
 	for _, p := range catalogue.Builtin() {
 		if c := (overlay.Choice{Value: p.Name}); p.Example().Binding != "" && !slices.Contains(needs.Choices, c) {
@@ -180,7 +180,7 @@ func ownService(answers map[string]string, serves bool) (edit.Own, error) {
 		o.Port = uint16(n)
 	case webImages.MatchString(o.Image):
 		o.Port = 80
-	case o.Image == "" && (strings.Contains(o.Command, "PORT") || !serves && !workerWords.MatchString(o.Command)):
+	case o.Image == "" && (strings.Contains(o.Command, "PORT") || (!serves && !workerWords.MatchString(o.Command))):
 		o.Port = edit.UsualPort
 	}
 	return o, nil
@@ -212,7 +212,7 @@ func packageForm(r *load.Result, all *services.Map, p *catalogue.Package, select
 	users := overlay.Field{ID: forField, Label: "Connected to", Hint: "the services that use it", Closed: true}
 	_, noBalancer := compose.ParseBalancer(p.Name)
 	own := slices.DeleteFunc(slices.Clone(all.Services), func(s services.Service) bool {
-		return !isOwn(r, s) || noBalancer == nil && !hasPort(r, s)
+		return !isOwn(r, s) || (noBalancer == nil && !hasPort(r, s))
 	})
 	at := slices.IndexFunc(own, func(s services.Service) bool { return s.Name == selected })
 	if at < 0 {
@@ -221,7 +221,7 @@ func packageForm(r *load.Result, all *services.Map, p *catalogue.Package, select
 	var proposed []string
 	for k, s := range own {
 		users.Choices = append(users.Choices, overlay.Choice{Value: s.Name})
-		if k == at || noBalancer != nil && edit.SameProgram(r, s.Component, own[at].Component) {
+		if k == at || (noBalancer != nil && edit.SameProgram(r, s.Component, own[at].Component)) {
 			proposed = append(proposed, s.Name)
 		}
 	}

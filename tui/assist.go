@@ -99,7 +99,7 @@ func readable(markdown string) []overlay.Line {
 			code = !code
 			continue
 		}
-		heading := !code && (strings.HasPrefix(l, "#") || strings.HasPrefix(l, "**") && strings.HasSuffix(l, "**"))
+		heading := !code && (strings.HasPrefix(l, "#") || (strings.HasPrefix(l, "**") && strings.HasSuffix(l, "**")))
 		if !code {
 			l = strings.NewReplacer("**", "", "`", "").Replace(strings.TrimLeft(l, "# "))
 		} else {

@@ -21,7 +21,7 @@ type Class interface {
 const classTitle i18n.Text = "Join or leave a class"
 
 func (ls *lessons) classActions() []pane.Action {
-	if c := ls.cfg.Course; c == nil && ls.cfg.LoadCourse == nil || c != nil && c.Class == nil {
+	if c := ls.cfg.Course; (c == nil && ls.cfg.LoadCourse == nil) || (c != nil && c.Class == nil) {
 		return nil
 	}
 	return []pane.Action{act("class", "", classTitle, "", ls.showClass)}

@@ -203,8 +203,8 @@ func undoOps(before *live.View, steps []scenario.Step) []manager.Op {
 		}
 		gone := "" // everything on an undeployed machine is gone too
 		for _, s := range before.Statuses {
-			if s.Path != top && !strings.HasPrefix(s.Path, top+"/") ||
-				gone != "" && strings.HasPrefix(s.Path, gone+"/") {
+			if (s.Path != top && !strings.HasPrefix(s.Path, top+"/")) ||
+				(gone != "" && strings.HasPrefix(s.Path, gone+"/")) {
 				continue
 			}
 			switch s.State {

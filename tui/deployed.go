@@ -85,7 +85,7 @@ func (rs *runs) noteRollout(l Lab, r manager.RolloutStatus) {
 	ws := rs.ws
 	known := rs.rollouts
 	_, followed := known[l.Environment]
-	if l.Find == nil || !followed && !r.HasSteps() {
+	if l.Find == nil || (!followed && !r.HasSteps()) {
 		return
 	}
 	known[l.Environment] = r

@@ -38,7 +38,7 @@ func TestExercisesByTheKeysOfTheirTexts(t *testing.T) {
 				}
 				if e.Engine {
 					same := func(a, b coursetest.Instruction) bool {
-						return a == b || a.Kind == coursetest.Paste || a.Text == "y" && b.Text == "o"
+						return a == b || a.Kind == coursetest.Paste || (a.Text == "y" && b.Text == "o")
 					}
 					if !slices.EqualFunc(coursetest.Solution(e, diag.English),
 						coursetest.Solution(e, diag.French), same) {

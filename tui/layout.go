@@ -82,7 +82,7 @@ type arrangement struct {
 func arrange(a arrangement) []slot {
 	area := cell.Rect{X: 0, Y: 1, W: a.w, H: a.h - 2 - a.below}
 	a.lesson = a.lesson || a.focus == "exercise"
-	promoting := a.focus == "promote" || a.lens == Promote && a.focus != "exercise"
+	promoting := a.focus == "promote" || (a.lens == Promote && a.focus != "exercise")
 	var slots []slot
 	switch kind := sizeOf(a.w, a.h); {
 	case kind == tiny:
@@ -181,7 +181,7 @@ func (m *Model) yieldRoom() {
 		return
 	}
 	slots := arrange(next)
-	if first || next.focus != "editor" || !next.vacant && (m.cursor == nil || m.cursor.Y < slots[last].area.Y) {
+	if first || next.focus != "editor" || (!next.vacant && (m.cursor == nil || m.cursor.Y < slots[last].area.Y)) {
 		m.layout = next
 		m.slots = slots
 	}
@@ -191,7 +191,8 @@ func designSlots(a arrangement, area cell.Rect, kind size) []slot {
 	top, bottom := split(area, a.bottom("problems", clamp(area.H/4, 4, 12), area))
 	var slots []slot
 	var explorer edge
-	if kind == wide && a.explorer || kind == medium && (a.explorer || a.focus == "files" || a.focus == "instances") {
+	if (kind == wide && a.explorer) ||
+		(kind == medium && (a.explorer || a.focus == "files" || a.focus == "instances")) {
 		left, rest := column(top, a.size("explorer", clamp(area.W/5, 26, 40), 14, area.W/2))
 		upper, lower := split(left, a.size("tree", left.H*5/10, 3, left.H-3))
 		slots = append(slots,

@@ -47,7 +47,7 @@ func (ls *lessons) enterBeside(to entrance, deployed []*course.Exercise) {
 			gone = append(gone, e)
 		}
 	}
-	if kept == nil || ls.learner.sparing && !target.Engine {
+	if kept == nil || (ls.learner.sparing && !target.Engine) {
 		ls.switchTo(to, gone)
 		return
 	}

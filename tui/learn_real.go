@@ -152,7 +152,8 @@ func (ls *lessons) practises() bool {
 	e := ls.current()
 	rs := ls.runs
 	return e != nil && e.Engine && ls.cfg.Course.Engine != nil &&
-		(rs.lab != nil && isPractice(rs.option) || slices.ContainsFunc(rs.deployedIn, isPractice) || rs.jobs.job != nil)
+		((rs.lab != nil && isPractice(rs.option)) ||
+			slices.ContainsFunc(rs.deployedIn, isPractice) || rs.jobs.job != nil)
 }
 
 // closePractice disconnects from the containers of the exercise without a question. Another environment stays open.

@@ -53,7 +53,7 @@ func TestKeysAreWrittenAsTyped(t *testing.T) {
 			}
 			for _, text := range texts {
 				for _, key := range tuitest.NamedKeys(text) {
-					checked := len(key) == 1 && key != strings.ToLower(key) || strings.HasPrefix(key, "ctrl+k ")
+					checked := (len(key) == 1 && key != strings.ToLower(key)) || strings.HasPrefix(key, "ctrl+k ")
 					afterLeader := strings.Contains(line, "^K") && slices.Contains(known, "ctrl+k "+key)
 					if checked && !afterLeader && !slices.Contains(known, key) {
 						t.Errorf("%s: no action has the key %q: %s", file, key, line)

@@ -16,7 +16,7 @@ const notifyAfter = 10 * time.Second
 // alertDone notifies the user that a long job has ended, if another window or the Design lens is active. The settings
 // define how; by default it does nothing.
 func (pf *preferences) alertDone(j *job, err error) {
-	if pf.cfg.Now().Sub(j.since) < notifyAfter || !pf.away && pf.layout.lens != Design {
+	if pf.cfg.Now().Sub(j.since) < notifyAfter || (!pf.away && pf.layout.lens != Design) {
 		return
 	}
 	result := i18n.Textf("ended: %s", j.what) // the instances that it starts may still fail

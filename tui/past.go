@@ -97,7 +97,7 @@ func (rs *runs) pastTitle(v *live.View) i18n.Text {
 
 // moment returns the note for panes that show the past: its time.
 func (rs *runs) moment(id string) i18n.Text {
-	if rs.past.view == nil || id != "instances" && id != "inspector" && id != "topology" {
+	if rs.past.view == nil || (id != "instances" && id != "inspector" && id != "topology") {
 		return ""
 	}
 	return i18n.Textf("at %s", pane.Clock(rs.past.view.Now))

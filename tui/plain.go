@@ -135,7 +135,7 @@ func (p *Plain) Type(line string) tea.Cmd {
 // Busy reports whether something is in progress that will end: a job, a simulation that is not idle, or a lab in
 // which an instance is changing its state.
 func (p *Plain) Busy() bool {
-	return p.m.jobs.job != nil || p.m.runs.run != nil && p.m.runs.run.Busy()
+	return p.m.jobs.job != nil || (p.m.runs.run != nil && p.m.runs.run.Busy())
 }
 
 // Take returns the lines to print, and clears them.
@@ -291,7 +291,7 @@ func (p *Plain) happened() {
 		}
 	}
 	for ; p.read < v.Len; p.read++ {
-		if e := v.Trace.At(p.read); e.Problem || e.Kind == trace.State && last[e.Path] == p.read && lasting(e.To) {
+		if e := v.Trace.At(p.read); e.Problem || (e.Kind == trace.State && last[e.Path] == p.read && lasting(e.To)) {
 			p.event(e)
 		}
 	}

@@ -90,7 +90,7 @@ func (s *speech) run(talks bool) {
 			return
 		}
 		ask := wanted
-		if asked || over || !talks && !idle {
+		if asked || over || (!talks && !idle) {
 			ask = nil
 		}
 		select {

@@ -152,7 +152,7 @@ func (p *Plain) command(line string) {
 	for _, a := range p.all() {
 		known = append(known, a.ID)
 		isKey := strings.EqualFold(word, a.Key) || strings.EqualFold(word, overlay.KeyName(a.Key).String())
-		if a.ID == word || isKey && len(a.Key) > 1 {
+		if a.ID == word || (isKey && len(a.Key) > 1) {
 			p.act(a, rest)
 			return
 		}

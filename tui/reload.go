@@ -167,7 +167,7 @@ func (rs *runs) yields() bool {
 // for unsaved text.
 func (rs *runs) reloadIfDue() {
 	cause := rs.reloadDue
-	if cause == noReload || rs.reloadWaits() || rs.jobs.job != nil && rs.jobs.job != rs.reloading {
+	if cause == noReload || rs.reloadWaits() || (rs.jobs.job != nil && rs.jobs.job != rs.reloading) {
 		return
 	}
 	rs.reloadDue = noReload

@@ -102,7 +102,7 @@ func (r *request) failure(v *live.View) (tell pane.Tell, found bool) {
 		before, known := r.failures[s.Path]
 		// the next try of another instance is no result of the request
 		about := strings.HasPrefix(s.Path+"/", r.path+"/")
-		if at, failed := failureOf(s); failed && (!known || about && !at.Equal(before)) {
+		if at, failed := failureOf(s); failed && (!known || (about && !at.Equal(before))) {
 			return failureMessage(s), true
 		}
 	}

@@ -102,13 +102,13 @@ type area struct {
 // scrolls reports whether a text belongs to the user and scrolls sideways. The editor and the picture draw those into a
 // part of their pane, and mark the cut themselves.
 func (a area) scrolls(t tuitest.Text) bool {
-	return a.pane == "editor" && t.Clip.W < a.rect.W || a.pane == "topology" && t.Clip.H > 1
+	return (a.pane == "editor" && t.Clip.W < a.rect.W) || (a.pane == "topology" && t.Clip.H > 1)
 }
 
 // hints returns the texts that may name keys. A single letter in a pane is the level of a problem.
 func (a area) hints() []tuitest.Text {
 	return slices.DeleteFunc(slices.Clone(a.texts), func(t tuitest.Text) bool {
-		return a.scrolls(t) || a.pane != "" && len(t.Text) == 1 && strings.Contains("EWH", t.Text)
+		return a.scrolls(t) || (a.pane != "" && len(t.Text) == 1 && strings.Contains("EWH", t.Text))
 	})
 }
 
@@ -204,7 +204,7 @@ func (d *desk) allKeys() []string { return append(d.globalKeys(), keysOf(d.all()
 // works presses a key that no action declares, such as one that scrolls, and reports whether the screen changes. A
 // letter must not just be typed into a field or select an option of the other case.
 func (c *crawler) works(shown *desk, r route, a area, key string) bool {
-	if len(key) == 1 && (key != strings.ToLower(key) || a.pane == "") || strings.HasPrefix(key, "ctrl+k ") {
+	if (len(key) == 1 && (key != strings.ToLower(key) || a.pane == "")) || strings.HasPrefix(key, "ctrl+k ") {
 		return false
 	}
 	id := fmt.Sprint("works ", a.name, " ", key)

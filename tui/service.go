@@ -67,7 +67,7 @@ func (rs *runs) browseApplication(b pane.Browse) bool {
 	if !strings.Contains(url, "://") {
 		url = cmp.Or(v.Address(), url)
 	}
-	if url == "" || b.Path != "" && !b.Service && !rs.inEnvironment() && len(v.Served(b.Path)) > 0 {
+	if url == "" || (b.Path != "" && !b.Service && !rs.inEnvironment() && len(v.Served(b.Path)) > 0) {
 		return false
 	}
 	if !strings.Contains(url, "://") {

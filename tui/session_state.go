@@ -49,7 +49,7 @@ func (ss *sessions) sessionState() sessionState {
 	if ss.runs.lab != nil || slices.ContainsFunc(ss.runs.deployedIn, isLast) {
 		d.Open = last
 	}
-	if d.Lens == Promote && d.Open == nil || ss.runs.kind() != live.Deployment && d.Lens == Run {
+	if (d.Lens == Promote && d.Open == nil) || (ss.runs.kind() != live.Deployment && d.Lens == Run) {
 		d.Lens = Design
 		d.Focus = "editor"
 	}

@@ -9,7 +9,7 @@ import (
 // editing reports whether an edit of the services is computed or written. What a key means depends on its result.
 func (m *Model) editing() bool {
 	f := m.apps.adding
-	return m.apps.designing || f != nil && m.top() == f && f.Waiting()
+	return m.apps.designing || (f != nil && m.top() == f && f.Waiting())
 }
 
 // answersEarly reports whether a key may be meant for the question that follows the plan of an environment. In a pane,

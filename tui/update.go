@@ -90,7 +90,7 @@ func (m *Model) handle(msg tea.Msg) {
 // Enter where it types nothing.
 func (m *Model) opensCause(key string) bool {
 	return m.top() == nil && (key == m.prefs.keys.Of("problems.next", "f8") ||
-		key == "enter" && !types(m.panes[m.layout.focus]))
+		(key == "enter" && !types(m.panes[m.layout.focus])))
 }
 
 // resize changes the size of the screen. The explorer opens when the screen becomes wide; on smaller ones it opens on
@@ -354,7 +354,7 @@ type tick struct{ at time.Time }
 
 // alive reports whether something changes without input: a simulation, a message in the topology, a job.
 func (m *Model) alive() bool {
-	return m.runs.advancing() || m.jobs.job != nil || m.picture != nil && m.picture.Moving()
+	return m.runs.advancing() || m.jobs.job != nil || (m.picture != nil && m.picture.Moving())
 }
 
 // pulse schedules the next frame if something changes without input. An idle program draws nothing.

@@ -12,6 +12,8 @@ func (m *Model) measureIfShown() {
 	if !can {
 		return
 	}
-	shows := func(s slot) bool { return s.shown == "inspector" || s.shown == "instances" && m.layout.lens != Design }
+	shows := func(s slot) bool {
+		return s.shown == "inspector" || (s.shown == "instances" && m.layout.lens != Design)
+	}
 	meter.Measure(m.apps.welcome == nil && (slices.ContainsFunc(m.slots, shows) || m.runs.current().InOrderedRollout()))
 }

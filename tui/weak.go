@@ -97,7 +97,7 @@ func (wp *weakPoints) follow() {
 	}
 	before, accepted := wp.seen, wp.acceptedRules()
 	wp.seen = wp.snap
-	if wp.snap == nil || sameModel(before, wp.snap) && slices.Equal(accepted, wp.accepted) {
+	if wp.snap == nil || (sameModel(before, wp.snap) && slices.Equal(accepted, wp.accepted)) {
 		return
 	}
 	if wp.cancel != nil {

@@ -62,7 +62,7 @@ func (fs *firstScreen) welcomed(msg tea.Msg) {
 	case tea.KeyPressMsg:
 		intents, ok := pane.PressInMenu(fs.welcomeActions(), msg.String())
 		fs.doAll(intents)
-		w.moved = !ok && w.list.Key(msg.String()) || w.moved
+		w.moved = (!ok && w.list.Key(msg.String())) || w.moved
 	case tea.MouseWheelMsg:
 		w.list.Move(pane.Wheel(msg))
 		w.moved = true

@@ -23,7 +23,7 @@ func (rs *runs) explain(path string) {
 	}
 	rs.push(page)
 	// A simulation does not know why a real recipe fails, or takes long.
-	if s, _ := rs.current().Status(path); !rs.current().Real || failed == "" && !s.State.Transitive() {
+	if s, _ := rs.current().Status(path); !rs.current().Real || (failed == "" && !s.State.Transitive()) {
 		rs.findRemedy(page, path)
 	}
 }

@@ -173,7 +173,7 @@ func (d *Draft) declareApp(p *program) (added []string, err error) {
 	for _, line := range p.processes {
 		name := p.component(line.name)
 		text := ""
-		if c := d.graph().Component(name); err != nil || c != nil && c.Extends.Name == p.Name {
+		if c := d.graph().Component(name); err != nil || (c != nil && c.Extends.Name == p.Name) {
 			continue
 		}
 		facet, exports := p.role(line.name)

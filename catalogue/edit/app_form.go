@@ -79,7 +79,7 @@ func (p *program) chooseForm() Form {
 		return ImageForm
 	case p.supplied():
 		return SourceForm
-	case p.lacksDependencies() || p.failure != nil || p.dockerfile != "" && len(p.runtimePackages()) == 0:
+	case p.lacksDependencies() || p.failure != nil || (p.dockerfile != "" && len(p.runtimePackages()) == 0):
 		return ImageForm
 	}
 	return SourceForm

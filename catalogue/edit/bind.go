@@ -146,7 +146,7 @@ func (d *Draft) consumersOf(binding string) []string {
 func isA(g *model.Graph, c *model.Component, name string) bool {
 	super := g.Component(name)
 	f := g.Facet(name)
-	return c == super || super != nil && g.Extends(c, super) || f != nil && g.HasFacet(c, f)
+	return c == super || (super != nil && g.Extends(c, super)) || (f != nil && g.HasFacet(c, f))
 }
 
 // consumer returns the component that a user named.

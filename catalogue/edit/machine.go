@@ -70,7 +70,7 @@ func (d *Draft) plainMachine() (string, error) {
 	g := d.graph()
 	target := d.targetOf(name)
 	files, _ := fs.Glob(d.files, path.Join("graph", name, "*.properties")) // names have no patterns
-	if d.isPlain(g.Component(name)) || len(files) > 1 || len(files) == 1 && target["handler"] != "docker" {
+	if d.isPlain(g.Component(name)) || len(files) > 1 || (len(files) == 1 && target["handler"] != "docker") {
 		return name, nil
 	}
 	for _, c := range g.Roots() {
@@ -203,7 +203,7 @@ func (d *Draft) freeName(parent, wish string) string {
 	}
 	return model.FreeName(wish, func(name string) bool {
 		return slices.ContainsFunc(siblings, func(i *model.Instance) bool {
-			return strings.EqualFold(i.Name, name) || i.Count > 1 && strings.TrimRight(i.Name, "0123456789") == name
+			return strings.EqualFold(i.Name, name) || (i.Count > 1 && strings.TrimRight(i.Name, "0123456789") == name)
 		})
 	})
 }

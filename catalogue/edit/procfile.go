@@ -53,7 +53,7 @@ func readProcfile(fsys fs.FS, dir string) ([]process, error) {
 	if err != nil {
 		return nil, i18n.Errorf("read %s: %w", file, err)
 	}
-	if form.OldMac || form.Encoding != textfile.UTF8 && form.Encoding != textfile.Windows1252 {
+	if form.OldMac || (form.Encoding != textfile.UTF8 && form.Encoding != textfile.Windows1252) {
 		return nil, i18n.Errorf("a shell cannot read %s; save it as UTF-8 with usual line ends", file)
 	}
 	return parseProcfile(file, text)

@@ -153,7 +153,7 @@ func (d *Draft) removeInstances(own []string) error {
 		for path, i := range model.Walk(d.Model().App.Instances) {
 			alone := len(i.Children) > 0 &&
 				!slices.ContainsFunc(i.Children, func(c *model.Instance) bool { return !isOwn(c) })
-			goes := isOwn(i) || alone && (madeFor(d.graph().Component(i.Component), own) || d.spare(path, i))
+			goes := isOwn(i) || (alone && (madeFor(d.graph().Component(i.Component), own) || d.spare(path, i)))
 			if goes && (found == "" || !strings.HasPrefix(path, found+"/")) {
 				found = path // the last one, because only the last of several copies can be deleted
 			}

@@ -17,7 +17,7 @@ func (d *Draft) disableRolloutLines(before *model.Application) {
 	gone := rollout.Gone(before, now)
 	for _, file := range config.Rollouts(d.files, d.Model().Base) {
 		text, lines := rollout.Disable(file, d.text(file), func(l rollout.Line) bool {
-			return gone(l) || l.Event != "" && raises(before, l.Event) && !raises(now, l.Event)
+			return gone(l) || (l.Event != "" && raises(before, l.Event) && !raises(now, l.Event))
 		})
 		for _, l := range lines {
 			d.caution("%s becomes a comment, because it names something that is removed", l.Cite())

@@ -175,7 +175,7 @@ func SameProgram(r *load.Result, a, b string) bool {
 	}
 	o := r.Overlays[a]
 	p := r.Overlays[b]
-	return a == b || o != nil && p != nil && o.Source != "" && o.Source == p.Source
+	return a == b || (o != nil && p != nil && o.Source != "" && o.Source == p.Source)
 }
 
 // machineKey returns the list that a machine has for one of its keys, from its data or else from its target.

@@ -45,7 +45,7 @@ func (d *Draft) AddOwn(ctx context.Context, o Own) error {
 		wish = "api"
 	}
 	o.Name = cmp.Or(o.Name, model.FreeName(wish, func(name string) bool {
-		return d.nameTaken(name) || o.On == "" && d.instance("/"+name) != nil
+		return d.nameTaken(name) || (o.On == "" && d.instance("/"+name) != nil)
 	}))
 	component, err := d.componentFor(o.Name)
 	if err != nil {

@@ -24,7 +24,7 @@ func (d *Draft) Connect(fromName, toName string) error {
 	if err != nil {
 		return err
 	}
-	if d.imports(to.Component, backendFacet) || d.kindOf(from) != "" && d.kindOf(to) == "" {
+	if d.imports(to.Component, backendFacet) || (d.kindOf(from) != "" && d.kindOf(to) == "") {
 		from, to = to, from
 	}
 	if len(d.links(from, to)) > 0 {
@@ -92,7 +92,7 @@ func (x *designer) giveBinding(from, to *services.Service, example catalogue.Exa
 		x.err = binder{x.Draft, example, first(to), []string{prefix}}.bind(from.Component)
 		x.notes = notes // gets says it
 	}
-	if _, has := x.export(binding.Name, "url"); !has || kind == "" && x.runsProcfile(from.Component) {
+	if _, has := x.export(binding.Name, "url"); !has || (kind == "" && x.runsProcfile(from.Component)) {
 		variable = recipe.Mangle(prefix) + "_0_*"
 	} else if !x.runsProcfile(from.Component) && (kind == "" || !x.isGenerated(from.Component)) {
 		variable = x.setVariable(from, variable, tag(prefix, "url"))
@@ -109,7 +109,7 @@ func (x *designer) checkUnambiguous(from, to *services.Service, prefixes []strin
 		}
 		a := x.kindOf(to)
 		b := x.kindOf(other)
-		if slices.Contains(prefixes, l.Prefix) || a != "" && b != "" && a.URLVariable() == b.URLVariable() {
+		if slices.Contains(prefixes, l.Prefix) || (a != "" && b != "" && a.URLVariable() == b.URLVariable()) {
 			x.refuse("%s uses %s for that already; disconnect it first", from.Name, other.Name)
 		}
 	}

@@ -82,8 +82,8 @@ func (d *Draft) portOf(s *services.Service) uint16 {
 func (d *Draft) speaksHTTP(s *services.Service) bool {
 	port := d.portOf(s)
 	spec := d.Model().Images[s.Component]
-	return d.is(s.Component, backendFacet) || spec != nil && spec.Values[image.KeyWeb] != "" ||
-		port != 0 && d.runsProcfile(s.Component) || port == 80 || port == 3000 || port == 5000 || port/1000 == 8
+	return d.is(s.Component, backendFacet) || (spec != nil && spec.Values[image.KeyWeb] != "") ||
+		(port != 0 && d.runsProcfile(s.Component)) || port == 80 || port == 3000 || port == 5000 || port/1000 == 8
 }
 
 // balancer returns the first service that imports web processes; nil if there is none.

@@ -99,7 +99,7 @@ func (d *Draft) boundToPath(s *services.Service) (machine, instance bool) {
 		slices.ContainsFunc(s.Copies, func(c services.Copy) bool { return len(d.volumes(s, c))+len(c.Parts) > 0 })
 	secrets := slices.ContainsFunc(d.graph().Exports(d.graph().Component(s.Component)),
 		func(v model.Variable) bool { return v.Random && !v.RandomPort() })
-	return isImage || data || secrets, data && !isImage || secrets
+	return isImage || data || secrets, (data && !isImage) || secrets
 }
 
 // renameInstance renames an instance that is called after its service, with or without a number.

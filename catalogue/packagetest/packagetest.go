@@ -132,7 +132,7 @@ func (t *test) steps(ctx context.Context, steps ...step) {
 		if ctx.Err() != nil {
 			return
 		}
-		if t.blocked && !s.always || t.keeps() {
+		if (t.blocked && !s.always) || t.keeps() {
 			t.Report(Result{Step: s.name, Outcome: Skipped, Text: t.Failed[len(t.Failed)-1] + " failed"})
 			continue
 		}

@@ -55,7 +55,7 @@ func TestSuggestedCommandsExist(t *testing.T) {
 		for line := range strings.SplitSeq(usual.commands, ", ") {
 			root := rootCommand(cli.Streams{}, newHost(nil))
 			cmd, args, err := root.Find(strings.Fields(line))
-			if err != nil || cmd == root && line != "DIR" {
+			if err != nil || (cmd == root && line != "DIR") {
 				t.Errorf("roboconf %s is no command: %v", line, err)
 			}
 			cmd.InitDefaultHelpFlag()

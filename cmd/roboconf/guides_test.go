@@ -108,7 +108,7 @@ func parseArguments(args []string) error {
 	}
 	// The root takes any word for a folder, so a page writes a folder as a path.
 	isWord := func(arg string) bool { return !strings.ContainsAny(arg, "./") }
-	if !cmd.Runnable() || !cmd.HasParent() && slices.ContainsFunc(cmd.Flags().Args(), isWord) {
+	if !cmd.Runnable() || (!cmd.HasParent() && slices.ContainsFunc(cmd.Flags().Args(), isWord)) {
 		return fmt.Errorf("%s has no such command", cmd.CommandPath())
 	}
 	return cmd.ValidateArgs(cmd.Flags().Args())

@@ -49,7 +49,7 @@ func TestMachinesOfEnvironment(t *testing.T) {
 	} {
 		p, err := platforms().ForEnvironment(map[string]string{"handler": tt.first, "/vm handler": tt.second})
 		if p.Kind != tt.want || (err == nil) != (tt.wrong == "") ||
-			err != nil && !strings.Contains(err.Error(), tt.wrong) {
+			(err != nil && !strings.Contains(err.Error(), tt.wrong)) {
 			t.Errorf("%s and %s: %q, %v", tt.first, tt.second, p.Kind, err)
 		}
 	}

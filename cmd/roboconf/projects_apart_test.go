@@ -106,7 +106,7 @@ func commandLine(t *testing.T, cmd *cobra.Command) []string {
 // actsOnDeployment reports whether the help of a command says that it takes a deployment.
 func actsOnDeployment(cmd *cobra.Command) bool {
 	site := cmd.Flag("site")
-	return site != nil && site.Usage == appdir.SiteUsage || strings.Contains(cmd.Use, "DIR|NAME")
+	return (site != nil && site.Usage == appdir.SiteUsage) || strings.Contains(cmd.Use, "DIR|NAME")
 }
 
 // leavesAlone runs a command in a folder of another project than shop, while only shop is deployed.
@@ -233,7 +233,7 @@ func (h *twoProjects) run(t *testing.T, folder string, args []string) (said stri
 
 	output, err := cmd.CombinedOutput()
 	said = string(output)
-	if _, exited := errors.AsType[*exec.ExitError](err); ctx.Err() != nil || err != nil && !exited {
+	if _, exited := errors.AsType[*exec.ExitError](err); ctx.Err() != nil || (err != nil && !exited) {
 		t.Fatalf("in %s: %v\n%s", folder, err, said)
 	}
 

@@ -27,7 +27,7 @@ func acceptSamples(s cli.Streams, root *cobra.Command) {
 			at = 1
 		}
 		cmd.RunE = func(cmd *cobra.Command, args []string) (err error) {
-			if site := reach.SiteFlag(cmd); len(args) <= at || site != nil && site.Changed {
+			if site := reach.SiteFlag(cmd); len(args) <= at || (site != nil && site.Changed) {
 				return run(cmd, args)
 			}
 			if sample, is := userconfig.NamedSample(args[at]); is && (bare || strings.HasPrefix(args[at], "samples")) {

@@ -44,7 +44,7 @@ func (i Interface) rank() int {
 // the last time if the host still has it, else the first candidate.
 func ChooseAddress(all []Interface, wanted string, last netip.Addr) (netip.Addr, error) {
 	for _, i := range all {
-		if wanted == i.Name || wanted == i.Address.String() || wanted == "" && i.Address == last {
+		if wanted == i.Name || wanted == i.Address.String() || (wanted == "" && i.Address == last) {
 			return i.Address, nil
 		}
 	}

@@ -45,7 +45,7 @@ func (m *Membership) Leave() { *m = Membership{Key: m.Key, Name: m.Name} }
 // Hear applies a reply; the zero value stands for none. A refusal ends the membership, except that a member outwaits
 // another class at the same address.
 func (m *Membership) Hear(now time.Time, r Reply) {
-	m.Silent = r == (Reply{}) || r.Verdict == WrongCode && m.Reply.Verdict == Accepted
+	m.Silent = r == (Reply{}) || (r.Verdict == WrongCode && m.Reply.Verdict == Accepted)
 	if m.Silent {
 		return
 	}

@@ -150,7 +150,7 @@ func shown(g diagram.Graph, o Options) (diagram.Graph, map[string]bool) {
 		inner := e.From != e.To
 		e.From = instead[e.From]
 		e.To = instead[e.To]
-		if e.From == "" || e.To == "" || inner && e.From == e.To || seen[e] {
+		if e.From == "" || e.To == "" || (inner && e.From == e.To) || seen[e] {
 			continue
 		}
 		seen[e] = true

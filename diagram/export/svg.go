@@ -219,7 +219,7 @@ func boxID(id string) string {
 // xmlText escapes text for XML. Characters that XML does not allow become blanks.
 func xmlText(s string) string {
 	s = strings.Map(func(r rune) rune {
-		if r == '\t' || r >= ' ' && r <= 0xd7ff && r != 0xfffd || r >= 0xe000 && r <= 0xfffd || r >= 0x10000 {
+		if r == '\t' || (r >= ' ' && r <= 0xd7ff && r != 0xfffd) || (r >= 0xe000 && r <= 0xfffd) || r >= 0x10000 {
 			return r
 		}
 		return ' '

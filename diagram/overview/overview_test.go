@@ -113,7 +113,7 @@ func next(p diagram.Point, s diagram.Side) diagram.Point {
 func (r reader) leave(b diagram.Box, at diagram.Point, s diagram.Side) {
 	own := r.cells[at]
 	first := r.cells[next(at, s)]
-	if own.Head || first.Head && first.Side != s || first.Arms&(1<<((s+2)%4)) == 0 {
+	if own.Head || (first.Head && first.Side != s) || first.Arms&(1<<((s+2)%4)) == 0 {
 		return
 	}
 	seen := map[diagram.Point]bool{at: true}

@@ -159,7 +159,7 @@ func (c *channel) enter(it *item) {
 		top := slices.MinFunc(c.byNet[p.net].tops, func(a, b *pin) int { return distance(a) - distance(b) })
 		spans[i] = span{&p.x, it.middle(), p.width()}
 		near := distance(top) <= 1 || len(c.byNet[p.net].tops) == 1
-		if len(it.in) > 1 || near && top.x > it.x && top.x < it.x+it.w-2 && top.x+p.width() <= it.x+it.room {
+		if len(it.in) > 1 || (near && top.x > it.x && top.x < it.x+it.w-2 && top.x+p.width() <= it.x+it.room) {
 			spans[i].wish = top.x
 		}
 	}

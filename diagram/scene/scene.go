@@ -247,7 +247,7 @@ type Key struct {
 
 // Equal reports whether two keys produce the same graph.
 func (k Key) Equal(o Key) bool {
-	same := k.App == o.App || k.Bare && !k.Types && k.App.Alike(o.App) // only details show values
+	same := k.App == o.App || (k.Bare && !k.Types && k.App.Alike(o.App)) // only details show values
 	return same && k.Types == o.Types && k.Bare == o.Bare && slices.Equal(k.Present, o.Present)
 }
 

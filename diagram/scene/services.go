@@ -49,7 +49,7 @@ func (f *Folded) Shows(app *model.Application) bool {
 		a := was.Component(s.Component)
 		b := is.Component(s.Component)
 		if s.Job != is.Policy(s.Component).Job ||
-			a != nil && b != nil && !slices.EqualFunc(was.Exports(a), is.Exports(b), samePort) {
+			(a != nil && b != nil && !slices.EqualFunc(was.Exports(a), is.Exports(b), samePort)) {
 			return false
 		}
 	}

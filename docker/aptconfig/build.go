@@ -21,7 +21,7 @@ func (w *Config) KeepMirrors() (found bool) {
 	_, codename, _ := strings.Cut(w.Release, " ")
 	suite := regexp.MustCompile(`(?m)^[^#\n]*[ \t]` + regexp.QuoteMeta(codename) + `(-\w+)?(\s|$)`)
 	for name, text := range w.files {
-		found = found || isSource(name) && suite.MatchString(text)
+		found = found || (isSource(name) && suite.MatchString(text))
 	}
 	maps.DeleteFunc(w.files, func(name, text string) bool {
 		return found &&
@@ -36,8 +36,8 @@ func (w *Config) ForBuild(certificates string) *Config {
 	c := &Config{Release: w.Release, files: maps.Clone(w.files), own: w.own}
 	mirrors := c.KeepMirrors()
 	maps.DeleteFunc(c.files, func(name, _ string) bool {
-		return isSource(name) && !mirrors || name == "apt.conf" ||
-			"/"+name == bundle && !strings.Contains(w.own, bundle)
+		return (isSource(name) && !mirrors) || name == "apt.conf" ||
+			("/"+name == bundle && !strings.Contains(w.own, bundle))
 	})
 	options := func(names ...string) (text string) { // pairs of an option of apt.conf(5) and its default
 		for n := 0; n < len(names); n += 2 {

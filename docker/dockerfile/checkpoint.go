@@ -123,7 +123,7 @@ func (s *Steps) Needs(line int) bool {
 // source returns an instruction as it is written, without comments, and with the values that an ARG is given.
 func (s *Steps) source(i Instruction) (text string) {
 	for _, line := range s.lines[i.Line-1 : s.ends[i.Line]] {
-		if bare := strings.TrimSpace(line); i.Heredoc || bare != "" && bare[0] != '#' {
+		if bare := strings.TrimSpace(line); i.Heredoc || (bare != "" && bare[0] != '#') {
 			text += strings.TrimSuffix(line, "\r") + "\n"
 		}
 	}
@@ -243,10 +243,10 @@ func (s *Steps) files(t step) (list []Input) {
 		for _, f := range s.in.Files {
 			if rest, is := below(pattern, "/"+f.Name); is {
 				list = append(list, f)
-				unsure = unsure || f.Link && rest == ""
+				unsure = unsure || (f.Link && rest == "")
 			}
 		}
-		if unsure || len(list) == had && !strings.ContainsAny(pattern, "*?[") { // it may lead through a link
+		if unsure || (len(list) == had && !strings.ContainsAny(pattern, "*?[")) { // it may lead through a link
 			return s.in.Files
 		}
 	}
@@ -291,7 +291,7 @@ func (s *Steps) withoutSource(steps []step, before func(int) string) Checkpoint 
 	to := copier.Args[len(copier.Args)-1]
 	if len(copier.Args) != 2 || copier.hasFlag("from") || copier.Heredoc || copier.fetches() ||
 		strings.Contains(s.source(copier.Instruction)+resolve(copier.dir, to), "$") ||
-		copier.dir != last.dir && !path.IsAbs(to) {
+		(copier.dir != last.dir && !path.IsAbs(to)) {
 		return Checkpoint{}
 	}
 	c := Checkpoint{end: s.ends[last.Line], again: []int{copier.Line}}

@@ -74,8 +74,8 @@ func (f File) Step(stage string, step int) int {
 func (f File) NeedsBuildKit() int {
 	for _, i := range f {
 		automatic := i.Keyword == "FROM" && strings.Contains(strings.Join(i.Flags, ""), "PLATFORM")
-		if i.Heredoc || automatic || i.Keyword == "RUN" && len(i.Flags) > 0 ||
-			i.copies() && i.hasFlag("link", "chmod", "parents", "exclude", "checksum", "keep-git-dir") {
+		if i.Heredoc || automatic || (i.Keyword == "RUN" && len(i.Flags) > 0) ||
+			(i.copies() && i.hasFlag("link", "chmod", "parents", "exclude", "checksum", "keep-git-dir")) {
 			return i.Line
 		}
 	}

@@ -125,7 +125,7 @@ var variable = regexp.MustCompile(`\$\{[^}]*\}`)
 
 func (f *Flow) named(name string) *stage {
 	for n, s := range f.stages {
-		if name != "" && strings.EqualFold(s.name, name) || name == strconv.Itoa(n) {
+		if (name != "" && strings.EqualFold(s.name, name)) || name == strconv.Itoa(n) {
 			return s
 		}
 	}
@@ -194,7 +194,7 @@ func (f *Flow) Of(name string) (fate Fate) {
 			case t.Keyword != "RUN":
 			case s == compiler && t.compiles():
 				fate.Compiled = slices.Clone(fate.Places)
-				fate.Read = fate.Read || len(fate.Places) > 0 && IsManifest(name)
+				fate.Read = fate.Read || (len(fate.Places) > 0 && IsManifest(name))
 			default:
 				fate.Read = fate.Read || f.mounts(t, name, fates) || slices.ContainsFunc(fate.Places, t.reads)
 				t.grant(fate.Places)
@@ -278,7 +278,7 @@ func (f *Flow) mounts(t step, name string, fates map[*stage]Fate) bool {
 		source := cmp.Or(options["source"], options["src"])
 		other := fates[f.named(options["from"])]
 		_, takes := below(source, "/"+name)
-		if options["from"] == "" && (takes || strings.Contains(source, "$")) || other.Read || len(other.Places) > 0 {
+		if (options["from"] == "" && (takes || strings.Contains(source, "$"))) || other.Read || len(other.Places) > 0 {
 			return true
 		}
 	}
@@ -301,10 +301,10 @@ func (f *Flow) copy(fate *Fate, t step, name string, other Fate) {
 			rest, covered := below(to, p.Path)
 			single, _ := t.placeOf(path.Base(source), "")
 			if t.hasFlag("from") {
-				fate.Read = fate.Read || covered && (to != t.dir || single.Path == p.Path)
+				fate.Read = fate.Read || (covered && (to != t.dir || single.Path == p.Path))
 				return false
 			}
-			return covered && f.o.Exists(path.Join(source, rest)) || single.Path == p.Path && f.o.Exists(source)
+			return (covered && f.o.Exists(path.Join(source, rest))) || (single.Path == p.Path && f.o.Exists(source))
 		})
 		for _, p := range other.Places {
 			rest, takes := below(source, p.Path)
@@ -333,7 +333,7 @@ func (t step) placeOf(base, rest string) (p Place, sure bool) {
 	case strings.HasSuffix(written, "/") || path.Base(written) == "." || p.Path == t.dir:
 		p.Path = path.Join(p.Path, base)
 	default:
-		sure = sure && (path.Base(p.Path) == base || path.Ext(base) != "" && path.Ext(p.Path) == path.Ext(base))
+		sure = sure && (path.Base(p.Path) == base || (path.Ext(base) != "" && path.Ext(p.Path) == path.Ext(base)))
 	}
 	return p, sure
 }

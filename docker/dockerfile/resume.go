@@ -33,7 +33,7 @@ var (
 // downloads reports whether a step is known to use the network.
 func (t step) downloads() bool {
 	line := strings.Join(t.Args, " ")
-	return t.fetches() && (t.copies() || downloader.MatchString(line) && !offlineFlag.MatchString(line))
+	return t.fetches() && (t.copies() || (downloader.MatchString(line) && !offlineFlag.MatchString(line)))
 }
 
 // Resume lets each stage begin at its last checkpoint that has an image. image returns "" for a key without one.
@@ -90,7 +90,7 @@ func (s *Steps) Resume(image func(key string) string) (r Resumed) {
 
 // readsOutside reports whether a step gets a secret, or a download that a builder checks each time.
 func (t step) readsOutside() bool {
-	return t.copies() && t.fetches() || slices.ContainsFunc(t.Flags, func(flag string) bool {
+	return (t.copies() && t.fetches()) || slices.ContainsFunc(t.Flags, func(flag string) bool {
 		return slices.Contains([]string{"secret", "ssh"}, mountOptions(flag)["type"])
 	})
 }

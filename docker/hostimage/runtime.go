@@ -53,7 +53,7 @@ func RuntimeFolders(text string) []Folder {
 	return slices.DeleteFunc(list, func(f Folder) bool {
 		plain := filepath.Clean(f.Path) == f.Path && !strings.ContainsAny(f.Path, "%'\\$`") &&
 			!strings.ContainsAny(f.User+f.Group, "%'\\$` ")
-		return !plain || !strings.HasPrefix(f.Path, "/run/") && !strings.HasPrefix(f.Path, "/var/")
+		return !plain || (!strings.HasPrefix(f.Path, "/run/") && !strings.HasPrefix(f.Path, "/var/"))
 	})
 }
 

@@ -191,7 +191,7 @@ func (a *archive) system(file string, column int) (string, error) {
 		if len(fields) <= column {
 			continue
 		}
-		if id, err := strconv.Atoi(fields[column]); err != nil || id >= 1000 && id != 65534 {
+		if id, err := strconv.Atoi(fields[column]); err != nil || (id >= 1000 && id != 65534) {
 			continue
 		}
 		if file == "etc/group" {

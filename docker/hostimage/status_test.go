@@ -60,8 +60,8 @@ func TestHalfInstalledPackagesAreRefused(t *testing.T) {
 		h := hostWith(t, c.file, c.name, c.status)
 		packages, _ := h.Closure()
 		_, err := h.Write(t.Context(), io.Discard, packages, Options{})
-		if c.want == "" && err != nil ||
-			c.want != "" && (!errors.Is(err, ErrUnfinished) || !strings.Contains(err.Error(), c.want)) {
+		if (c.want == "" && err != nil) ||
+			(c.want != "" && (!errors.Is(err, ErrUnfinished) || !strings.Contains(err.Error(), c.want))) {
 			t.Errorf("%s in %s is %s: %v", c.name, c.file, c.status, err)
 		}
 	}

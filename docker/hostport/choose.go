@@ -45,7 +45,7 @@ type Holder struct {
 func overlaps(a, b model.PublishedPort) bool {
 	anyAddress := a.Address.IsUnspecified() || b.Address.IsUnspecified()
 	return a.Host == b.Host && a.Protocol == b.Protocol &&
-		(a.Address == b.Address || anyAddress && a.Address.Is4() == b.Address.Is4())
+		(a.Address == b.Address || (anyAddress && a.Address.Is4() == b.Address.Is4()))
 }
 
 // Host is what is known of the ports of an engine's host.

@@ -17,7 +17,7 @@ import (
 // machine of this host forwards them here.
 func OnThisHost(engine string) bool {
 	u, err := url.Parse(engine)
-	if err != nil || u.Scheme != "tcp" && u.Scheme != "ssh" {
+	if err != nil || (u.Scheme != "tcp" && u.Scheme != "ssh") {
 		return true
 	}
 	address, _ := netip.ParseAddr(u.Hostname()) // a name gives the zero value
@@ -43,7 +43,7 @@ func Listens(p model.PublishedPort) bool {
 	}
 	// A user may not bind a low port. And Go sets SO_REUSEADDR, with which BSD binds one address of a port although
 	// another socket has all addresses; Linux does not, see socket(7).
-	unsure := errors.Is(err, syscall.EACCES) || err == nil && runtime.GOOS != "linux"
+	unsure := errors.Is(err, syscall.EACCES) || (err == nil && runtime.GOOS != "linux")
 	if unsure && p.Protocol == "tcp" && (p.Address.IsLoopback() || p.Address.IsUnspecified()) {
 		if socket, err = net.DialTimeout(network, address, 200*time.Millisecond); err == nil {
 			_ = socket.Close() // nothing was sent

@@ -85,7 +85,7 @@ var errNoService = errdefs.ErrNotFound.WithMessage("the swarm has no service for
 // service returns the service of the machine, or errNoService.
 func (s session) service(ctx context.Context) (swarm.Service, error) {
 	found, err := s.api.ServiceInspect(ctx, s.name(), client.ServiceInspectOptions{})
-	if errdefs.IsNotFound(err) || err == nil && !s.owns(found.Service.Spec.TaskTemplate) {
+	if errdefs.IsNotFound(err) || (err == nil && !s.owns(found.Service.Spec.TaskTemplate)) {
 		return swarm.Service{}, errNoService
 	}
 	return found.Service, err

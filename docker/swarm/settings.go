@@ -137,7 +137,7 @@ func (s settings) registryAuth() string { return s.authFor(s.Image) }
 // authFor returns the login for an image. Other registries do not get it, because a model can name any image.
 func (s settings) authFor(image string) string {
 	host, _, hasPath := strings.Cut(image, "/")
-	if !hasPath || !strings.ContainsAny(host, ".:") && host != "localhost" && host == strings.ToLower(host) {
+	if !hasPath || (!strings.ContainsAny(host, ".:") && host != "localhost" && host == strings.ToLower(host)) {
 		host = "docker.io" // as splitDockerDomain of github.com/distribution/reference
 	}
 	if !strings.EqualFold(host, s.login.ServerAddress) {

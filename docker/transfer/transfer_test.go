@@ -87,7 +87,7 @@ func TestCutStreamNamesNoImage(t *testing.T) {
 	for cut := range len(stream) {
 		archive, err := receive(stream[:cut], 0)
 		if named := strings.Contains(archive, "ours:1"); named != (err == nil) ||
-			named && !strings.Contains(archive, "CODE") {
+			(named && !strings.Contains(archive, "CODE")) {
 			t.Fatalf("cut at %d: named %t, %v", cut, named, err)
 		}
 	}

@@ -148,7 +148,7 @@ func (p *staging) record(t *testing.T) {
 func (p *staging) killed(t *testing.T, k killing) {
 	t.Helper()
 	// a recipe that was interrupted runs at the next push
-	if _, came, err := p.pushKilling(t, k); !came || err != nil && !k.client && !k.hangs {
+	if _, came, err := p.pushKilling(t, k); !came || (err != nil && !k.client && !k.hangs) {
 		t.Fatalf("push: %v, want that it prints %q", err, k.moment)
 	}
 }
@@ -251,7 +251,7 @@ func (p *staging) diff(t *testing.T) ([]api.Step, int) {
 	t.Helper()
 	said, err := p.command(t, "diff", "--format", "json", "--to", "staging", p.dir).Output()
 	var line struct{ Plan api.Plan }
-	if wrong := json.Unmarshal(said, &line); wrong != nil || err != nil && exitCode(err) != exitProblems {
+	if wrong := json.Unmarshal(said, &line); wrong != nil || (err != nil && exitCode(err) != exitProblems) {
 		t.Fatalf("diff: %v\n%s", errors.Join(err, wrong), said)
 	}
 	return line.Plan.Steps, exitCode(err)

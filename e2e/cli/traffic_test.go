@@ -130,7 +130,7 @@ func (tr *traffic) serves(t *testing.T, when string, v version, machines ...stri
 			served[r.worker.machine] = true
 			n++
 		}
-		return r.err != nil || n >= clients && len(served) == len(machines)
+		return r.err != nil || (n >= clients && len(served) == len(machines))
 	})
 	tr.noneFailed(t, when)
 }

@@ -39,7 +39,7 @@ func TestFaultsOfWhatRuns(t *testing.T) {
 		began := time.Now()
 		ask(line)
 		held := s.Faults()
-		if len(held) != 1 || held[0].Fault != line && held[0].Fault != "delay /vm 1h0m0s" {
+		if len(held) != 1 || (held[0].Fault != line && held[0].Fault != "delay /vm 1h0m0s") {
 			t.Fatalf("%s is listed as %+v", line, held)
 		}
 		s.reach(t, lifecycle.Problem, "/vm")

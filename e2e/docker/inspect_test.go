@@ -69,7 +69,7 @@ func TestLookAndListen(t *testing.T) {
 	}
 	both := heard(time.Time{}, 2)
 	if len(both) != 2 ||
-		both[0].Text+" "+both[1].Text != "first second" && both[0].Text+" "+both[1].Text != "second first" {
+		(both[0].Text+" "+both[1].Text != "first second" && both[0].Text+" "+both[1].Text != "second first") {
 		t.Fatalf("heard %v", both)
 	}
 	if again := heard(both[0].Time, 1); len(again) != 1 || again[0] != both[1] {

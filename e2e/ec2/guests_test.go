@@ -103,7 +103,7 @@ func TestGuests(t *testing.T) {
 		t.Errorf("it was at %s, is at %s, and is shown as %+v", before, now, m)
 	}
 	admits(front, member(front), port(22), port(80))
-	if m, err := h.Observe(t.Context(), db); err != nil || m.Phase != target.Deleting && m.Phase != target.Absent {
+	if m, err := h.Observe(t.Context(), db); err != nil || (m.Phase != target.Deleting && m.Phase != target.Absent) {
 		t.Errorf("a machine with an end has powered off, and is %+v, %v", m, err)
 	}
 	down(t, web)

@@ -64,7 +64,7 @@ func TestAdmit(t *testing.T) {
 	}
 	for n := 1; n <= 2; n++ {
 		text, err := os.ReadFile(filepath.Join(f.home(n), ".ssh", "authorized_keys"))
-		if err != nil || strings.Contains(string(text), "restrict") || n == 1 && string(text) != before+"\n" {
+		if err != nil || strings.Contains(string(text), "restrict") || (n == 1 && string(text) != before+"\n") {
 			t.Errorf("host %d keeps %q, %v", n, text, err)
 		}
 	}

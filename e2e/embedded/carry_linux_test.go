@@ -81,7 +81,7 @@ func TestStartUpFilesThatPrint(t *testing.T) {
 		h := ssh.New()
 		defer h.Close()
 		if m, err := target.Converge(t.Context(), h, spec, goal, target.Options{}); err != nil ||
-			goal == target.Up && m.Address != "127.0.1.1" {
+			(goal == target.Up && m.Address != "127.0.1.1") {
 			t.Errorf("the machine is %+v, %v", m, err)
 		}
 	}

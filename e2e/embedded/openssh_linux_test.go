@@ -221,7 +221,7 @@ func TestLogins(t *testing.T) {
 				class = target.Credentials
 			}
 			switch want := f.expand(t, tt.want); {
-			case want == "" && (err != nil || said != "hello\n" || tt.jumps && jumped() == before):
+			case want == "" && (err != nil || said != "hello\n" || (tt.jumps && jumped() == before)):
 				t.Errorf("got %q, %v", said, err)
 			case want != "" && (!strings.Contains(fmt.Sprint(err), want) || target.ClassOf(err) != class):
 				t.Errorf("got %v (%s), want %q", err, target.ClassOf(err), want)

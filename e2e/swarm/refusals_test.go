@@ -118,7 +118,7 @@ func blocked(t *testing.T, s target.Spec, want string) {
 	t.Helper()
 	r, err := newHandler(t).Review(t.Context(), []target.Spec{s})
 	if got := strings.Join(i18n.Strings(r.Blockers), "\n"); err != nil ||
-		!strings.Contains(got, want) || want == "" && got != "" {
+		!strings.Contains(got, want) || (want == "" && got != "") {
 		t.Fatalf("the review is %+v, %v; want the blocker %q", r, err, want)
 	}
 }

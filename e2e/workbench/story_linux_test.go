@@ -187,7 +187,7 @@ func (u *user) visit(want string) {
 		u.t.Fatalf("%v\n%s", err, u.Text())
 	}
 	defer answer.Body.Close()
-	if body, err := io.ReadAll(answer.Body); err != nil || string(body) != want && answer.Status != want {
+	if body, err := io.ReadAll(answer.Body); err != nil || (string(body) != want && answer.Status != want) {
 		u.t.Fatalf("the visitor gets %s %q, %v; want %s\n%s", answer.Status, body, err, want, u.Text())
 	}
 }

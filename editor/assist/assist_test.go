@@ -243,7 +243,7 @@ func TestSelections(t *testing.T) {
 		text, _ := g.Text(file)
 		parts := assist.Selections(g, file, at)
 		for i, p := range parts {
-			if !p.Contains(at) || i > 0 && (p.Start > parts[i-1].Start || p.End < parts[i-1].End || p == parts[i-1]) {
+			if !p.Contains(at) || (i > 0 && (p.Start > parts[i-1].Start || p.End < parts[i-1].End || p == parts[i-1])) {
 				t.Errorf("%s: %v does not hold what is before it", c.where, p)
 			}
 			if i >= len(c.want) {
@@ -252,7 +252,7 @@ func TestSelections(t *testing.T) {
 			}
 			start, end, _ := strings.Cut(c.want[i], "…")
 			if got := p.Of(text); !strings.HasPrefix(got, start) ||
-				!strings.HasSuffix(got, end) || end == "" && got != start {
+				!strings.HasSuffix(got, end) || (end == "" && got != start) {
 				t.Errorf("%s: %d is %q, want %q", c.where, i, got, c.want[i])
 			}
 		}

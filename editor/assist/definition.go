@@ -66,7 +66,7 @@ func named(g langquery.Snapshot, file string, at int) (names.Use, bool) {
 		return names.Use{}, false
 	}
 	word := render.Word(text, at, func(c byte) bool {
-		return c == '_' || '0' <= c && c <= '9' || 'a' <= c && c <= 'z' || 'A' <= c && c <= 'Z'
+		return c == '_' || ('0' <= c && c <= '9') || ('a' <= c && c <= 'z') || ('A' <= c && c <= 'Z')
 	})
 	use, ok := names.At(g, file, word.Start)
 	return use, ok && use.Role == names.Recipe && word.Len() > use.Place.Span.Len()

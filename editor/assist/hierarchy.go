@@ -107,7 +107,7 @@ func Importers(g langquery.Snapshot, name string) (list []Step) {
 	if c == nil && f == nil {
 		return nil
 	}
-	answers := func(prefix string) bool { return prefix == name || c != nil && bind.Publishes(types, c, prefix) }
+	answers := func(prefix string) bool { return prefix == name || (c != nil && bind.Publishes(types, c, prefix)) }
 	for _, other := range types.Components() {
 		var from []source.Span
 		for _, i := range other.Imports {

@@ -55,7 +55,7 @@ func (s *selector) add(part source.Span) {
 func (s *selector) chain() (list []source.Span) {
 	slices.SortFunc(s.parts, func(a, b source.Span) int { return cmp.Or(a.Len()-b.Len(), a.Start-b.Start) })
 	for _, p := range s.parts {
-		if n := len(list); n == 0 || p.Start <= list[n-1].Start && p.End >= list[n-1].End && p != list[n-1] {
+		if n := len(list); n == 0 || (p.Start <= list[n-1].Start && p.End >= list[n-1].End && p != list[n-1]) {
 			list = append(list, p)
 		}
 	}
@@ -75,7 +75,8 @@ func (s *selector) word() source.Span {
 }
 
 func isLetter(c byte) bool {
-	return c == '_' || c == '-' || 'a' <= c && c <= 'z' || 'A' <= c && c <= 'Z' || '0' <= c && c <= '9' || c >= 0x80
+	return c == '_' || c == '-' || ('a' <= c && c <= 'z') ||
+		('A' <= c && c <= 'Z') || ('0' <= c && c <= '9') || c >= 0x80
 }
 
 // nodes adds the constructs that contain the place, from the outside.
@@ -128,7 +129,7 @@ func (s *selector) property(base int, n syntax.Node) {
 		if i < value.End && s.text[i] == '"' {
 			quoted = !quoted
 		}
-		if i == value.End || s.text[i] == ',' && !quoted {
+		if i == value.End || (s.text[i] == ',' && !quoted) {
 			s.add((source.Span{Start: start, End: i}).Trim(s.text))
 			start = i + 1
 		}

@@ -46,7 +46,7 @@ func TestAnswersStayAtTheirPlace(t *testing.T) {
 			for at := 0; at <= len(text); at += 2 {
 				h, ok := lang.Hover(g, file, at)
 				said, too := lang.Hover(french, file, at)
-				if ok != too || h.Span != said.Span || ok && !h.Span.Contains(at) {
+				if ok != too || h.Span != said.Span || (ok && !h.Span.Contains(at)) {
 					t.Errorf("%s: at %d, hovers over %v, in French over %v", file, at, h.Span, said.Span)
 				}
 				if strings.Contains(said.Markdown, "`: ") {

@@ -229,7 +229,7 @@ func (d Draft) Back(ws *workspace.Workspace) (c source.Change, texts map[string]
 			continue
 		}
 		now := doc.Text
-		if err != nil || !u.Had && now == "" { // the file was deleted, or never existed
+		if err != nil || (!u.Had && now == "") { // the file was deleted, or never existed
 			now = ""
 			u.Base = ""
 		}

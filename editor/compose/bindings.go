@@ -104,8 +104,8 @@ func (c *conversion) addMissingProgram() error {
 		mountsCode := slices.ContainsFunc(s.Volumes, func(v types.ServiceVolumeConfig) bool {
 			return v.Type == types.VolumeTypeBind
 		})
-		if s.Build != nil || mountsCode && c.serviceOf(s) == "" ||
-			c.serviceOf(s) == "" && !isCompanion(c.resolve(s.Image)) {
+		if s.Build != nil || (mountsCode && c.serviceOf(s) == "") ||
+			(c.serviceOf(s) == "" && !isCompanion(c.resolve(s.Image))) {
 			return nil
 		}
 		hasServer = hasServer || c.serviceOf(s) != ""
@@ -184,7 +184,7 @@ func (c *conversion) served(provided detect.Service, s types.ServiceConfig) func
 		for _, name := range names[:len(names)-1] {
 			if value, set := s.Environment[name]; set && value != nil {
 				return strings.TrimSuffix(*value, passMark)
-			} else if set || len(s.EnvFiles) > 0 && c.dotenv[name] != "" {
+			} else if set || (len(s.EnvFiles) > 0 && c.dotenv[name] != "") {
 				return "${" + name + "}"
 			}
 		}

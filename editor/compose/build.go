@@ -87,7 +87,7 @@ func (c *conversion) contextService(context string) *service {
 
 // dockerfileOf returns the Dockerfile of a service, or nil if it cannot be read. file is "" if its path is not known.
 func (c *conversion) dockerfileOf(s *service) (d *dockerfile, file string) {
-	if s.Build == nil || c.isProcess(s) && c.program.isGenerated() {
+	if s.Build == nil || (c.isProcess(s) && c.program.isGenerated()) {
 		return nil, ""
 	}
 	text := s.Build.DockerfileInline

@@ -62,7 +62,7 @@ func (c *conversion) readDependencies(s *service) {
 		completed := d.Condition == types.ServiceConditionCompletedSuccessfully
 		on.job = on.job || completed
 		s.imports = append(s.imports, dependency{
-			on: on, optional: !d.Required || on.copies == 0 && s.copies > 0,
+			on: on, optional: !d.Required || (on.copies == 0 && s.copies > 0),
 			plain: !completed && d.Condition != types.ServiceConditionHealthy,
 		})
 	}
@@ -122,7 +122,7 @@ func (c *conversion) noteNetworks() {
 			c.note("", Left, key, "this external network is not joined, so its other containers are not reached")
 		case n.Internal:
 			c.note("", Left, key, "internal is left out, so its services reach the outside")
-		case n.Driver != "" && n.Driver != "bridge" || len(n.DriverOpts)+len(n.Ipam.Config) > 0:
+		case (n.Driver != "" && n.Driver != "bridge") || len(n.DriverOpts)+len(n.Ipam.Config) > 0:
 			c.note("", Left, key, "its driver and addresses are left out: the engine chooses them")
 		}
 	}

@@ -121,5 +121,5 @@ func (s *stage) expandCommand(line string) string {
 // startsS6 reports whether the entry point is that of s6-overlay.
 func (s *stage) startsS6() bool {
 	return s.entrypoint.text == "/init" ||
-		s.entrypoint.line == 0 && (strings.Contains(s.base, "linuxserver/") || strings.Contains(s.base, "s6-overlay"))
+		(s.entrypoint.line == 0 && (strings.Contains(s.base, "linuxserver/") || strings.Contains(s.base, "s6-overlay")))
 }

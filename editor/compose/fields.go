@@ -96,12 +96,12 @@ func structures(v reflect.Value) (found []reflect.Value) {
 func (c *conversion) tellFields(s *service, table map[string]treatment, path string, v reflect.Value) {
 	for _, f := range fieldsOf(v.Type()) {
 		value := v.FieldByIndex(f.index)
-		if empty(value) || path == "" && f.key == "name" {
+		if empty(value) || (path == "" && f.key == "name") {
 			continue
 		}
 		at := strings.TrimPrefix(path+"."+f.key, ".")
 		t, known := table[at]
-		if structure(f.typ) != nil && (!known || t.Fate == "" && !t.whole) {
+		if structure(f.typ) != nil && (!known || (t.Fate == "" && !t.whole)) {
 			for _, inner := range structures(value) {
 				c.tellFields(s, table, at, inner)
 			}
@@ -140,7 +140,7 @@ func empty(v reflect.Value) bool {
 	case reflect.Slice, reflect.Map:
 		return v.Len() == 0
 	case reflect.Pointer:
-		return v.IsNil() || v.Elem().Kind() == reflect.Struct && v.Elem().IsZero()
+		return v.IsNil() || (v.Elem().Kind() == reflect.Struct && v.Elem().IsZero())
 	default:
 		return v.IsZero()
 	}

@@ -31,7 +31,7 @@ func TestEveryFieldOfTheLibraryHasItsTreatment(t *testing.T) {
 				inner := structure(f.typ)
 				seen[at] = true
 				switch {
-				case inner != nil && (!known || entry.Fate == "" && !entry.whole):
+				case inner != nil && (!known || (entry.Fate == "" && !entry.whole)):
 					look(at, inner)
 				case !known && at != "name":
 					t.Errorf("%s: nothing says what becomes of %s", name, at)

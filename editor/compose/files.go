@@ -49,7 +49,7 @@ func firstFile(dir string, names ...string) string {
 func Variants(dir string) (names []string) {
 	entries, _ := os.ReadDir(dir) // a folder that cannot be read has none
 	for _, e := range entries {
-		if name := e.Name(); !e.IsDir() && (IsDockerfile(name) || isYAML(name) && strings.Contains(name, "compose")) {
+		if name := e.Name(); !e.IsDir() && (IsDockerfile(name) || (isYAML(name) && strings.Contains(name, "compose"))) {
 			names = append(names, name)
 		}
 	}

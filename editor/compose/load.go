@@ -92,7 +92,7 @@ func (r *reader) lookup(name string) (string, bool) {
 
 // surroundings returns the variables of the .env file; none if it does not exist, or is a folder such as a virtualenv.
 func surroundings(file string) (types.Mapping, error) {
-	if info, err := os.Stat(file); errors.Is(err, fs.ErrNotExist) || err == nil && info.IsDir() {
+	if info, err := os.Stat(file); errors.Is(err, fs.ErrNotExist) || (err == nil && info.IsDir()) {
 		return types.Mapping{}, nil
 	}
 	env := types.Mapping{}

@@ -31,7 +31,7 @@ func (c *conversion) volumeName(entry string) string {
 	collides := slices.ContainsFunc(sortedKeys(c.project.Volumes), func(other string) bool {
 		return other != entry && trim(other) == name
 	})
-	if name == entry || name != "" && !collides {
+	if name == entry || (name != "" && !collides) {
 		return name
 	}
 

@@ -26,7 +26,7 @@ func componentName(service string) string {
 		}
 	}
 	name := b.String()
-	if name == "" || name[0] >= '0' && name[0] <= '9' {
+	if name == "" || (name[0] >= '0' && name[0] <= '9') {
 		name = "S" + name
 	}
 	return name

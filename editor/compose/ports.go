@@ -26,7 +26,7 @@ func (c *conversion) withPort(s types.ServiceConfig, d *dockerfile, process inst
 		ports = []string{strconv.Itoa(int(c.source.Port))}
 	}
 	tell := len(ports) == 0 || process.line > 0 || c.source.Port != 0 ||
-		d.env["PORT"].line == 0 && portVariable.MatchString(d.entrypoint.text+d.command.text)
+		(d.env["PORT"].line == 0 && portVariable.MatchString(d.entrypoint.text+d.command.text))
 	if len(ports) == 0 {
 		ports = []string{strconv.Itoa(defaultPort)}
 		c.noteAt(Position{c.program.dockerfile, d.line}, "", Changed,
@@ -65,7 +65,7 @@ func (c *conversion) publish(s types.ServiceConfig, ports []string) types.Servic
 			host += portShift
 		}
 		isHost := func(p string) bool { return portNumber(p) == host && host != inner }
-		for protocol != "udp" && slices.Contains(taken, host) || slices.ContainsFunc(ports, isHost) {
+		for (protocol != "udp" && slices.Contains(taken, host)) || slices.ContainsFunc(ports, isHost) {
 			host++
 		}
 		taken = append(taken, host)

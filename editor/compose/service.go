@@ -90,7 +90,7 @@ func (c *conversion) assign(s *service, prefix, pass string, variables types.Map
 		name, included := strings.CutSuffix(written, passMark)
 		name, inName, assigned := strings.Cut(c.resolve(name), "=")
 		switch value := variables[written]; {
-		case name == "" || included && variables[name] != nil:
+		case name == "" || (included && variables[name] != nil):
 		case value != nil:
 			s.put(prefix+name, strings.TrimSuffix(*value, passMark))
 		case assigned:
@@ -234,7 +234,7 @@ func (c *conversion) convertHealth(s *service) {
 	switch {
 	case h == nil:
 		return
-	case h.Disable || len(h.Test) > 0 && h.Test[0] == "NONE":
+	case h.Disable || (len(h.Test) > 0 && h.Test[0] == "NONE"):
 		s.set(image.KeyHealth, image.NoHealth)
 		return
 	case len(h.Test) > 1 && h.Test[0] == "CMD":

@@ -43,7 +43,7 @@ func (r *reader) substitute(text string, included template.Mapping) (string, err
 			}
 			value, applied, err := template.DefaultReplacementAppliedFunc(part, values, c)
 			_, required := errors.AsType[*template.MissingRequiredError](err)
-			if name := variableName.FindStringSubmatch(part); name != nil && (required || err == nil && !applied) {
+			if name := variableName.FindStringSubmatch(part); name != nil && (required || (err == nil && !applied)) {
 				r.missing[name[1]] = r.missing[name[1]] || required
 				value = ""
 				err = nil

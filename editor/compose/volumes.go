@@ -84,7 +84,7 @@ func (c *conversion) mount(s *service, at Position, source, rest string) {
 		return
 	}
 	s.mounts = append(s.mounts, written+":"+rest)
-	if strings.HasPrefix(written, "~") || onDisk != "" && !filepath.IsLocal(relative(c.source.Root, onDisk)) {
+	if strings.HasPrefix(written, "~") || (onDisk != "" && !filepath.IsLocal(relative(c.source.Root, onDisk))) {
 		c.noteAt(at, s.Name, Changed, "volumes", "%s is outside of the project, so up asks for your consent", written)
 	}
 }

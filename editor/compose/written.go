@@ -194,7 +194,7 @@ func isRemote(context string) bool {
 
 // pathOf returns a path of the loaded project as the recipe has it, and where it is now; "" if that is unknown.
 func (r *reader) pathOf(loaded string) (written, onDisk string) {
-	if isRemote(loaded) || driveLetter.MatchString(loaded) && !filepath.IsAbs(loaded) {
+	if isRemote(loaded) || (driveLetter.MatchString(loaded) && !filepath.IsAbs(loaded)) {
 		return loaded, ""
 	}
 	if !filepath.IsAbs(loaded) {

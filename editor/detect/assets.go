@@ -16,7 +16,7 @@ type Assets struct {
 func (p *Project) Assets(requiresScript bool) Assets {
 	var manifest struct{ Dependencies, DevDependencies, Scripts map[string]string }
 	if !p.JSON("package.json", &manifest) || len(manifest.Dependencies)+len(manifest.DevDependencies) == 0 ||
-		requiresScript && manifest.Scripts["build"] == "" {
+		(requiresScript && manifest.Scripts["build"] == "") {
 		return Assets{}
 	}
 	// The choice of the language has noted that this file is not built.

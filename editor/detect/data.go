@@ -58,9 +58,9 @@ func (p *Project) findData(d *Description) {
 		}
 		name = path.Clean(name) + folder
 		known := func(have string) bool {
-			return path.Base(have) == path.Base(name) || strings.HasSuffix(have, "/") && strings.HasPrefix(name, have)
+			return path.Base(have) == path.Base(name) || (strings.HasSuffix(have, "/") && strings.HasPrefix(name, have))
 		}
-		if (filepath.IsLocal(name) || isAbove(name) && folder == "") && !slices.ContainsFunc(d.Data, known) {
+		if (filepath.IsLocal(name) || (isAbove(name) && folder == "")) && !slices.ContainsFunc(d.Data, known) {
 			d.Data = append(d.Data, name)
 		}
 	}
@@ -71,7 +71,7 @@ func (p *Project) findData(d *Description) {
 		} else if p.hasCode(name) {
 			p.Fail(Place{File: "--keep " + name},
 				"a volume would hide the changes of its source files; name the files with data")
-		} else if p.HasDir(name) || !p.Has(name) && path.Ext(name) == "" {
+		} else if p.HasDir(name) || (!p.Has(name) && path.Ext(name) == "") {
 			name += "/"
 		}
 		if !slices.Contains(d.Data, name) {

@@ -74,7 +74,7 @@ func TestServersOnLocalhost(t *testing.T) {
 		if got != nil {
 			got.At = Place{}
 		}
-		if (got == nil) != (c.want == nil) || got != nil && *got != *c.want {
+		if (got == nil) != (c.want == nil) || (got != nil && *got != *c.want) {
 			t.Errorf("%s in %s: got %+v, want %+v", c.service, c.code, got, c.want)
 		}
 	}

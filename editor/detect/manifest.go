@@ -19,7 +19,7 @@ import (
 func (p *Project) JSON(name string, into any) bool {
 	text := withoutComments(p.Text(name))
 	err := json.Unmarshal([]byte(text), into)
-	if wrong, is := errors.AsType[*json.UnmarshalTypeError](err); is && wrong.Field != "" || err == nil {
+	if wrong, is := errors.AsType[*json.UnmarshalTypeError](err); (is && wrong.Field != "") || err == nil {
 		return true
 	}
 	if syntax, is := errors.AsType[*json.SyntaxError](err); is && p.Has(name) {

@@ -54,7 +54,7 @@ var reading = regexp.MustCompile(`(?i)((\(|env(iron)?\[)\s*["']|env\.|\$\{)$`)
 func (p *Project) reads(name string) bool {
 	const longest = 40 // of a match of reading
 	return slices.Contains(p.settings, name) ||
-		p.mentions(name) && slices.ContainsFunc(p.codeFiles(), func(file string) bool {
+		(p.mentions(name) && slices.ContainsFunc(p.codeFiles(), func(file string) bool {
 			text, _ := p.read(file) // the build may not need it
 			parts := strings.Split(text, name)
 			for n, after := range parts[1:] {
@@ -64,5 +64,5 @@ func (p *Project) reads(name string) bool {
 				}
 			}
 			return false
-		})
+		}))
 }

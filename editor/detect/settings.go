@@ -53,10 +53,10 @@ func (p *Project) provideDotenv(d *Description) {
 	commands := strings.Join(p.Commands(), "\n") + d.Start + p.Code("package.json")
 	p.findPublicVariables(d)
 	if d.KeepsDotenv ||
-		!loadsDotenv.MatchString(commands) && !slices.ContainsFunc(p.codeFiles(), func(name string) bool {
+		(!loadsDotenv.MatchString(commands) && !slices.ContainsFunc(p.codeFiles(), func(name string) bool {
 			text := p.Code(name)
 			return (strings.Contains(text, ".env") || strings.Contains(text, "otenv")) && loadsDotenv.MatchString(text)
-		}) {
+		})) {
 		return
 	}
 	last := &d.Stages[len(d.Stages)-1]

@@ -76,7 +76,7 @@ func (p *Project) findSchema(s Service) string {
 	readme := p.First("README.md", "Readme.md", "readme.md", "README.rst", "README.txt", "README")
 	byHand := createTable.FindString(p.Code(readme))
 	code := append([]string{".java", ".kt", ".php", ".properties", ".json", "application.yml"}, sourceSuffixes...)
-	if len(files) == 0 && byHand == "" || len(p.Search(makesTables, code...)) > 0 {
+	if (len(files) == 0 && byHand == "") || len(p.Search(makesTables, code...)) > 0 {
 		return ""
 	} else if len(files) == 0 {
 		p.Warn(p.Find(readme, byHand),

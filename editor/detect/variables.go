@@ -106,7 +106,7 @@ func (d *Description) Bindings(p *Project, s Service) map[string]string {
 			name := prefix + suffix
 			byDriver := implicit &&
 				slices.Contains([]string{"PGHOST", "PGPORT", "PGUSER", "PGPASSWORD", "PGDATABASE"}, name)
-			if byDriver || p.mentions(name) && (part != "{database}" || s.IsSQL()) {
+			if byDriver || (p.mentions(name) && (part != "{database}" || s.IsSQL())) {
 				variables[name] = part
 			}
 		}

@@ -36,7 +36,7 @@ func (a Application) Edit(ctx context.Context, d *edit.Draft, f weak.Fix, backup
 		}
 		return d.SetKey(file, load.KeyRestart, load.RestartOnFailure)
 	case weak.AddBackup:
-		if backups == "" || a.IsBackupPlace != nil && !a.IsBackupPlace(backups) {
+		if backups == "" || (a.IsBackupPlace != nil && !a.IsBackupPlace(backups)) {
 			return i18n.Errorf("backups go to sftp://USER@HOST/FOLDER, s3://HOST/BUCKET or /FOLDER")
 		}
 		return d.SetKey(config.Path(config.Environments, a.Subject.Environment), targetkeys.Backup, backups)

@@ -139,7 +139,7 @@ func (a Application) try(ctx context.Context, r *weak.Report, f *weak.Fix) bool 
 		}
 	}
 	for _, s := range a.Subject.Services.Services {
-		touched := f.Remedy == weak.AddCopy && s.Name == f.Service || f.Remedy == weak.AddRepair
+		touched := (f.Remedy == weak.AddCopy && s.Name == f.Service) || f.Remedy == weak.AddRepair
 		if touched && f.Suspect == "" && !s.Job && !a.Subject.HasData(&s) {
 			f.Suspect = a.suspect(s.Component)
 		}

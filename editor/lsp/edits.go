@@ -49,7 +49,7 @@ func (d *converter) workspaceEdit(
 		}
 	}
 	for _, m := range c.Moves {
-		if !d.client.can("rename") || !d.client.movesFolders() && d.site.isFolder(m.From) {
+		if !d.client.can("rename") || (!d.client.movesFolders() && d.site.isFolder(m.From)) {
 			left.Moves = append(left.Moves, m)
 			continue
 		}

@@ -351,7 +351,7 @@ func TestFilesThatAreRenamed(t *testing.T) {
 					},
 				},
 			})
-			if (e == nil) != (c.want == "") || e != nil && !strings.Contains(fmt.Sprint(e.DocumentChanges), c.want) {
+			if (e == nil) != (c.want == "") || (e != nil && !strings.Contains(fmt.Sprint(e.DocumentChanges), c.want)) {
 				t.Errorf("%s to %s: %+v", c.from, c.to, e)
 			}
 			if e != nil && strings.Contains(fmt.Sprint(e.DocumentChanges), "kind:rename") {

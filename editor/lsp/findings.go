@@ -63,7 +63,7 @@ func (s *server) publishFindings(at *site) {
 	for _, path := range slices.Sorted(maps.Keys(s.board)) {
 		was := s.board[path]
 		file, err := filepath.Rel(at.dir, path)
-		if err != nil || was.dir != at.dir || now[filepath.ToSlash(file)] != nil || at.file != "" && file != at.file {
+		if err != nil || was.dir != at.dir || now[filepath.ToSlash(file)] != nil || (at.file != "" && file != at.file) {
 			continue
 		}
 		s.retract(path)
@@ -133,7 +133,7 @@ func (s *server) retract(path string) {
 // not.
 func (s *server) pushes(path string) bool {
 	_, open := s.docs[path]
-	return !s.client.pulls || !open && !s.pullsAll
+	return !s.client.pulls || (!open && !s.pullsAll)
 }
 
 // push publishes findings that are already encoded; nil for none.

@@ -315,7 +315,7 @@ func TestGrammarColoursTheSamples(t *testing.T) {
 	g := readGrammar(t, "roboconf")
 	for _, s := range samples.All() {
 		err := fs.WalkDir(s.FS, ".", func(path string, d fs.DirEntry, err error) error {
-			if ext := filepath.Ext(path); err != nil || ext != ".graph" && ext != ".instances" {
+			if ext := filepath.Ext(path); err != nil || (ext != ".graph" && ext != ".instances") {
 				return err
 			}
 			text, err := fs.ReadFile(s.FS, path)

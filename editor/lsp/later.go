@@ -94,7 +94,7 @@ func (s *server) applied(l *later) (applied, known bool) {
 			return false, false // the change is in progress
 		}
 	}
-	return applied, before == len(l.before) || applied && !waiting
+	return applied, before == len(l.before) || (applied && !waiting)
 }
 
 // takeBack undoes the moves of a renaming that was applied but never saved, when the connection ends.

@@ -223,7 +223,7 @@ func (p *peer) judge(said []rpc.Message, id rpc.ID) {
 			answers++
 		}
 		if codeOf(m) == rpc.InternalError ||
-			m.Method == "window/logMessage" && strings.Contains(string(m.Params), "goroutine") {
+			(m.Method == "window/logMessage" && strings.Contains(string(m.Params), "goroutine")) {
 			p.t.Errorf("%v %s", m.Err, m.Params)
 		}
 	}

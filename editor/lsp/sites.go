@@ -137,7 +137,7 @@ func (s *server) open(title string, dirs []string) {
 	dirs = slices.DeleteFunc(slices.Compact(slices.Sorted(slices.Values(dirs))), func(dir string) bool {
 		_, already := s.sites.opening[dir]
 		w, _, open := s.group.Find(pathOf(dir, "descriptor"))
-		return already || open && w.Dir() == dir
+		return already || (open && w.Dir() == dir)
 	})
 	if len(dirs) == 0 {
 		return

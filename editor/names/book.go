@@ -56,7 +56,7 @@ func (b *book) look(n Name) {
 
 // may reports whether a word can be the searched name, before its meaning is known.
 func (b *book) may(k Kind, text string) bool {
-	return !b.only || b.name.Kind == k && b.name.Text == text
+	return !b.only || (b.name.Kind == k && b.name.Text == text)
 }
 
 // mayBe is may for a variable that a type exports.
@@ -66,7 +66,7 @@ func (b *book) mayBe(local, publisher string, at source.Place) bool {
 
 // here reports whether a place is inside the search.
 func (b *book) here(at source.Place) bool {
-	return b.spot == nil || at.File == b.spot.File && at.Span.Contains(b.spot.Span.Start)
+	return b.spot == nil || (at.File == b.spot.File && at.Span.Contains(b.spot.Span.Start))
 }
 
 // about reports whether names of one of the kinds are searched.
@@ -188,7 +188,7 @@ func (b *book) model() {
 func (b *book) leftOut(known map[string]bool) {
 	for _, name := range slices.Sorted(maps.Keys(b.Result.Files)) {
 		f := b.Result.Files[name]
-		if f.Tree == nil || known[name] && f.Tree.Kind() != syntax.Undetermined {
+		if f.Tree == nil || (known[name] && f.Tree.Kind() != syntax.Undetermined) {
 			continue
 		}
 		for base, chunk := range f.Tree.Chunks() {
@@ -305,10 +305,10 @@ func (b *book) sort(file string) sortOf {
 func (b *book) sortOfResource(file string) sortOf {
 	dir, rest := b.Result.SplitRecipePath(file)
 	folder := path.Base(dir)
-	if _, known := b.Result.Resources[folder]; dir == "" || !known && b.Result.PackageOf(file) == nil {
+	if _, known := b.Result.Resources[folder]; dir == "" || (!known && b.Result.PackageOf(file) == nil) {
 		return otherFile
 	}
-	if rest == load.RecipeFile && !b.ofMachine(folder) || recipe.IsConfig(rest) {
+	if (rest == load.RecipeFile && !b.ofMachine(folder)) || recipe.IsConfig(rest) {
 		return recipeFile
 	}
 	if strings.EqualFold(path.Ext(rest), ".properties") {

@@ -15,7 +15,7 @@ import (
 // rule collects the occurrences in a rule file: its name, its components, quantities, events and commands.
 func (b *book) rule(file string) {
 	text, ok := b.Text(file)
-	if !ok || b.only && !strings.Contains(text, b.name.Text) {
+	if !ok || (b.only && !strings.Contains(text, b.name.Text)) {
 		return
 	}
 	f := rule.ParseAmong(file, text, []string{b.name.Text})
@@ -46,7 +46,7 @@ func (b *book) rule(file string) {
 // job collects the command that a job runs.
 func (b *book) job(file string) {
 	text, ok := b.Text(file)
-	if !ok || b.only && !strings.Contains(text, b.name.Text) {
+	if !ok || (b.only && !strings.Contains(text, b.name.Text)) {
 		return
 	}
 	j := job.Parse("", text)

@@ -123,7 +123,7 @@ func (b *book) recipe(file string) {
 	}
 	text, ok := b.Text(file)
 	has := func(word string) bool { return strings.Contains(strings.ToLower(text), strings.ToLower(word)) }
-	if !ok || b.only && !has(recipe.Mangle(b.name.Text)) && !has(b.name.Text) {
+	if !ok || (b.only && !has(recipe.Mangle(b.name.Text)) && !has(b.name.Text)) {
 		return
 	}
 	m := mentions{b, file, text, users}
@@ -177,7 +177,7 @@ func (m mentions) config() {
 	for _, t := range tags {
 		known := func(c *model.Component) bool { return m.namesFor(c).DecodeTag(t.Name, t.Inside).Known }
 		i := slices.IndexFunc(m.users, known)
-		if i < 0 || !t.Reads() && t.Kind != recipe.TagClose {
+		if i < 0 || (!t.Reads() && t.Kind != recipe.TagClose) {
 			continue
 		}
 		c := m.users[i]
@@ -191,7 +191,7 @@ func (m mentions) config() {
 			add(m.prefix(c, means.Prefix), t.NameSpan.Start, means.Prefix)
 		}
 		switch {
-		case full || means.Role == recipe.Imported && t.Name == means.Local:
+		case full || (means.Role == recipe.Imported && t.Name == means.Local):
 			add(m.local(c, means.Prefix, means.Local), t.NameSpan.End-len(means.Local), means.Local)
 		case means.Role != recipe.Section && means.Role != recipe.Context:
 			m.variable(recipe.Use{Name: t.Name, Span: t.NameSpan})
@@ -248,7 +248,7 @@ func (m mentions) variable(u recipe.Use) {
 func (m mentions) anyImport(local string, at source.Span) {
 	for _, c := range m.users {
 		for _, i := range m.types.Imports(c) {
-			if i.Name == local || i.Name == "*" && slices.Contains(m.namesFor(c).Imports[i.Prefix], local) {
+			if i.Name == local || (i.Name == "*" && slices.Contains(m.namesFor(c).Imports[i.Prefix], local)) {
 				m.mention(m.local(c, i.Prefix, local), at, local)
 				return
 			}
@@ -319,5 +319,5 @@ func (m mentions) manifest() {
 }
 
 func isWord(c byte) bool {
-	return c == '_' || 'a' <= c && c <= 'z' || 'A' <= c && c <= 'Z' || '0' <= c && c <= '9'
+	return c == '_' || ('a' <= c && c <= 'z') || ('A' <= c && c <= 'Z') || ('0' <= c && c <= '9')
 }

@@ -33,12 +33,12 @@ func Cure(g langquery.Snapshot, code diag.Code, file string) source.Change {
 	n := newNotes()
 	m := &fixSet{edits: map[string][]source.Edit{}, files: map[string]bool{}, moved: map[string]bool{}}
 	for _, p := range g.Problems {
-		if code != "" && p.Code != code || file != "" && p.Place.File != file ||
-			cures[p.Code] == nil && len(p.Fixes) == 0 {
+		if (code != "" && p.Code != code) || (file != "" && p.Place.File != file) ||
+			(cures[p.Code] == nil && len(p.Fixes) == 0) {
 			continue
 		}
 		fix, ok := certain(p, n.fixes(g, p))
-		if !ok || code == "" && !harmlessUnasked(p, fix) {
+		if !ok || (code == "" && !harmlessUnasked(p, fix)) {
 			continue
 		}
 		if readable(g, fix) {
@@ -54,11 +54,11 @@ func Cure(g langquery.Snapshot, code diag.Code, file string) source.Change {
 // a name that it changes, and removes nothing that may be intended. A name that is similar to an existing one counts as
 // misspelt (DIA-47).
 func harmlessUnasked(p diag.Problem, f diag.Fix) bool {
-	if len(f.Files) > 0 || len(f.Moves) > 0 && len(f.Edits) == 0 {
+	if len(f.Files) > 0 || (len(f.Moves) > 0 && len(f.Edits) == 0) {
 		return false
 	}
 	return !drastic[p.Code] ||
-		misspelt[p.Code] && slices.ContainsFunc(p.Fixes, func(own diag.Fix) bool { return sameChange(own, f) })
+		(misspelt[p.Code] && slices.ContainsFunc(p.Fixes, func(own diag.Fix) bool { return sameChange(own, f) }))
 }
 
 // readable reports whether all files that a fix changes can be read.
@@ -115,8 +115,8 @@ func byStart(a, b source.Edit) int { return a.Place.Span.Start - b.Place.Span.St
 func (m *fixSet) meets(e source.Edit) bool {
 	list := m.edits[e.Place.File]
 	at, _ := slices.BinarySearchFunc(list, e, byStart)
-	return at < len(list) && list[at].Place.Span.Start <= e.Place.Span.End ||
-		at > 0 && list[at-1].Place.Span.End >= e.Place.Span.Start
+	return (at < len(list) && list[at].Place.Span.Start <= e.Place.Span.End) ||
+		(at > 0 && list[at-1].Place.Span.End >= e.Place.Span.Start)
 }
 
 // settle combines the fixes. If together they cause new errors, for example two in one block, only those that do not

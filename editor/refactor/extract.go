@@ -80,7 +80,7 @@ func (e *extraction) selected() (list []*model.Component) {
 		item := body{file: e.file, text: f.Text, base: base, node: chunk.Item()}
 		s := item.span()
 		if item.node.Kind() != syntax.Component || s.Start > e.in.End ||
-			s.End <= e.in.Start && s.Len() > 0 && e.in.Len() > 0 {
+			(s.End <= e.in.Start && s.Len() > 0 && e.in.Len() > 0) {
 			continue
 		}
 		if t := e.graph.Component(item.word(item.node.Name())); t != nil && t.File == e.file && t.Base == base {
@@ -100,7 +100,7 @@ func (e *extraction) chosen(property string) (entries []string) {
 		}
 		l := b.list(p)
 		for i, s := range l.entries {
-			if e.in.Len() == 0 || s.Start < e.in.End && e.in.Start < s.End {
+			if e.in.Len() == 0 || (s.Start < e.in.End && e.in.Start < s.End) {
 				entries = append(entries, l.text(i))
 			}
 		}

@@ -72,7 +72,7 @@ func Unwritable(file string) string {
 	for i, c := range name {
 		atEnd := i == 0 || i == len(name)-1
 		if !unicode.IsPrint(c) || strings.ContainsRune(`#;"`, c) ||
-			atEnd && unicode.In(c, unicode.Zs, unicode.Quotation_Mark) {
+			(atEnd && unicode.In(c, unicode.Zs, unicode.Quotation_Mark)) {
 			return string(c)
 		}
 	}

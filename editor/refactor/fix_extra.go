@@ -57,7 +57,7 @@ func (c *cure) facetInstaller(b body, p syntax.Node) {
 // and none of them has the facet.
 func (c *cure) takesFrom(t *model.Component, f *model.Facet) bool {
 	for _, super := range c.graph.Supers(t) {
-		if super.Installer.Name != "" || super != t && slices.Contains(c.graph.FacetsOf(super), f) {
+		if super.Installer.Name != "" || (super != t && slices.Contains(c.graph.FacetsOf(super), f)) {
 			return false
 		}
 	}

@@ -87,7 +87,7 @@ func sharedPort(c *cure) {
 		name = full
 	}
 	for _, o := range i.Overrides {
-		if o.Name == full || o.Name == local && !overridden {
+		if o.Name == full || (o.Name == local && !overridden) {
 			name = o.Name
 			overridden = true
 		}

@@ -19,7 +19,7 @@ func (c *cure) renameType(old string) bool {
 	if c.graph.Component(old) == nil {
 		n.Kind = names.Facet
 	}
-	if old == "" || model.IsTypeName(old) || n.Kind == names.Facet && c.graph.Facet(old) == nil {
+	if old == "" || model.IsTypeName(old) || (n.Kind == names.Facet && c.graph.Facet(old) == nil) {
 		return false
 	}
 	c.fixes = nil

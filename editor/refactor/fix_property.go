@@ -69,7 +69,7 @@ func cleaned(word, others string) string {
 	for _, r := range syntax.Trim(word) {
 		switch {
 		case 'a' <= r && r <= 'z', 'A' <= r && r <= 'Z',
-			b.Len() > 0 && ('0' <= r && r <= '9' || strings.ContainsRune(others, r)):
+			b.Len() > 0 && (('0' <= r && r <= '9') || strings.ContainsRune(others, r)):
 			b.WriteRune(r)
 		case b.Len() > 0 && !strings.HasSuffix(b.String(), "_"):
 			b.WriteByte('_')

@@ -79,7 +79,7 @@ func (c *cure) colon(line string) {
 	if plain && knownProperty(name+"s") {
 		name += "s" // import Type.variable;
 	}
-	if !strings.HasSuffix(value, ";") || strings.Contains(value, "{") || plain && !knownProperty(name) {
+	if !strings.HasSuffix(value, ";") || strings.Contains(value, "{") || (plain && !knownProperty(name)) {
 		return
 	}
 	if c.p.Code == diag.PInvalidProperty && !knownProperty(name) && model.IsID(name) {

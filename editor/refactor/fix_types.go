@@ -208,7 +208,7 @@ func (c *cure) holders(t *model.Component) {
 	n := 0
 	for _, hosting := range []bool{true, false} {
 		for m, installer := range c.graph.Installers() {
-			if hosts[m.Name] != hosting || !hosting && installer != model.MachineInstaller {
+			if hosts[m.Name] != hosting || (!hosting && installer != model.MachineInstaller) {
 				continue
 			}
 			if n == atMost || below[m] || c.graph.MayContain(m, t) || m == t {
@@ -392,7 +392,7 @@ func cycle(c *cure) {
 	}
 	if f := c.graph.Facet(c.p.On); f != nil {
 		for _, ref := range f.Extends {
-			if up := c.graph.Facet(ref.Name); up == f || up != nil && slices.Contains(c.graph.SuperFacets(up), f) {
+			if up := c.graph.Facet(ref.Name); up == f || (up != nil && slices.Contains(c.graph.SuperFacets(up), f)) {
 				c.dropEntry(diag.Say("Stop extending %s", ref.Name), f.Place(ref.Span))
 			}
 		}

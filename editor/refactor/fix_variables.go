@@ -59,7 +59,7 @@ func exported(local string) string {
 // declareExporter offers to declare a component that exports the variable, beside the importing one.
 func (c *cure) declareExporter(prefix, local string) {
 	t := c.graph.Component(c.p.On)
-	if t == nil || !declarable(prefix) || local != "*" && !model.IsID(local) {
+	if t == nil || !declarable(prefix) || (local != "*" && !model.IsID(local)) {
 		return
 	}
 	b, at, ok := c.after(t.Origin)
@@ -186,7 +186,7 @@ func (c *cure) valuesElsewhere(component, name, local string) (values []string) 
 			continue
 		}
 		for _, o := range i.Overrides {
-			if o.Name != name && o.Name != local || o.Value == "" || strings.ContainsAny(o.Value, "\"\n#") {
+			if (o.Name != name && o.Name != local) || o.Value == "" || strings.ContainsAny(o.Value, "\"\n#") {
 				continue
 			}
 			if !slices.Contains(values, o.Value) {

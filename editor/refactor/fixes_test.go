@@ -286,7 +286,8 @@ func (c fixable) run(t *testing.T) {
 		t.Fatalf("offers\n%q\nwant\n%q", titles, c.titles)
 	}
 	got := done(t, files, fixes[c.take].Change())[c.file]
-	if part, some := strings.CutPrefix(c.want, "..."); some && !strings.Contains(got, part) || !some && got != c.want {
+	if part, some := strings.CutPrefix(c.want, "..."); (some && !strings.Contains(got, part)) ||
+		(!some && got != c.want) {
 		t.Errorf("%s became\n%s\nwant\n%s", c.file, got, c.want)
 	}
 }

@@ -21,7 +21,7 @@ func (c *cure) harmless() []diag.Fix {
 	}
 	return slices.DeleteFunc(c.fixes, func(f diag.Fix) bool {
 		return !possible(c.notes, c.Result, f.Change()) || harms(c.Result, f.Edits) ||
-			c.p.Category() == diag.Parsing && !c.helps(f.Edits)
+			(c.p.Category() == diag.Parsing && !c.helps(f.Edits))
 	})
 }
 
@@ -137,7 +137,7 @@ func worse(t *syntax.Tree, edits []source.Edit) bool {
 		if bad {
 			return true
 		}
-		strange = strange || kind != whole && kind != syntax.Empty && kind != syntax.Aggregator
+		strange = strange || (kind != whole && kind != syntax.Empty && kind != syntax.Aggregator)
 		rest = rest[n:]
 	}
 	return strange && mixed(t, edits)

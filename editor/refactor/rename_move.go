@@ -133,7 +133,7 @@ func (r *renamer) scripts() error {
 	after := before
 	after.Instances = r.renamedInstances()
 	for _, file := range r.Result.All {
-		if !strings.HasSuffix(file, commandExt) || r.name.Owner != "" && file != r.name.Owner {
+		if !strings.HasSuffix(file, commandExt) || (r.name.Owner != "" && file != r.name.Owner) {
 			continue
 		}
 		text, _ := r.Text(file)

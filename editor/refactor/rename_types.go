@@ -81,7 +81,7 @@ func namesType(name string) bool {
 		tree := syntax.Parse(header)
 		_, chunk := tree.ChunkAt(0)
 		n := chunk.Item()
-		if n.Kind() != syntax.Component && n.Kind() != syntax.Facet || n.Name().Of(chunk.Text()) != name {
+		if (n.Kind() != syntax.Component && n.Kind() != syntax.Facet) || n.Name().Of(chunk.Text()) != name {
 			return false
 		}
 	}

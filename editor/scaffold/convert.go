@@ -128,7 +128,8 @@ func nothingToConvert(root string) error {
 	entries, _ := os.ReadDir(root) // the error below is true in any case
 	for _, e := range entries {
 		dir := filepath.Join(root, e.Name())
-		if !e.IsDir() || e.Name() == "node_modules" || strings.HasPrefix(e.Name(), ".") && e.Name() != ".devcontainer" {
+		if !e.IsDir() || e.Name() == "node_modules" ||
+			(strings.HasPrefix(e.Name(), ".") && e.Name() != ".devcontainer") {
 			continue
 		}
 		for _, name := range compose.Variants(dir) {

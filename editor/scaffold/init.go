@@ -75,7 +75,7 @@ func PlanInit(ctx context.Context, root string, o InitOptions) (*Plan, error) {
 	p := &Plan{Model: filepath.Join(root, workspace.ModelFolder), language: o.Language}
 	old, err := readBaseline(p.Model)
 	entries, listErr := os.ReadDir(p.Model)
-	p.New = errors.Is(listErr, fs.ErrNotExist) || listErr == nil && len(entries) == 0
+	p.New = errors.Is(listErr, fs.ErrNotExist) || (listErr == nil && len(entries) == 0)
 	switch {
 	case p.New:
 	case listErr != nil || errors.Is(err, fs.ErrNotExist):

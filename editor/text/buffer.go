@@ -120,7 +120,7 @@ func (b *Buffer) place(cursors []Cursor) {
 	b.cursors = all[:1]
 	for _, c := range all[1:] {
 		last := &b.cursors[len(b.cursors)-1]
-		if c.Span().Start < last.Span().End || c.Span().Start == last.Span().End && (c.Empty() || last.Empty()) {
+		if c.Span().Start < last.Span().End || (c.Span().Start == last.Span().End && (c.Empty() || last.Empty())) {
 			*last = join(*last, c)
 			continue
 		}

@@ -65,7 +65,7 @@ func checkText(t *testing.T, text Text, want []byte) {
 		t.Fatalf("Len %d Lines %d of %q", text.Len(), text.Lines(), want)
 	}
 	for i, c := range text.chunks {
-		if c.text == "" || i < len(text.chunks)-1 && !strings.HasSuffix(c.text, "\n") {
+		if c.text == "" || (i < len(text.chunks)-1 && !strings.HasSuffix(c.text, "\n")) {
 			t.Fatalf("chunk %d of %d is %q", i, len(text.chunks), c.text)
 		}
 	}
@@ -136,7 +136,7 @@ func FuzzBuffer(f *testing.F) {
 		for _, r := range b.Revisions() {
 			now := b.String()
 			past, ok := b.Past(r.ID)
-			if was, seen := states[r.ID]; !ok || seen && was != past.String() || b.String() != now {
+			if was, seen := states[r.ID]; !ok || (seen && was != past.String()) || b.String() != now {
 				t.Fatalf("state %d is %q, was %q", r.ID, past.String(), was)
 			}
 			b.GoTo(r.ID)
@@ -242,7 +242,7 @@ func FuzzMerge(f *testing.F) {
 		}
 		m := Merge(base, mine, theirs)
 		back := Merge(base, theirs, mine)
-		if m.Conflicts != back.Conflicts || m.Conflicts == 0 && m.Text != back.Text {
+		if m.Conflicts != back.Conflicts || (m.Conflicts == 0 && m.Text != back.Text) {
 			t.Fatalf("one way %+v, the other %+v", m, back)
 		}
 		kept := map[string]bool{}

@@ -49,7 +49,7 @@ func (t Text) Prev(offset int) int {
 	}
 	start := t.LineStart(t.LineOf(offset - 1))
 	for from := max(start, offset-window); ; from++ {
-		if from <= start || t.at(from) < utf8.RuneSelf && t.at(from-1) < utf8.RuneSelf || offset-from < utf8.UTFMax {
+		if from <= start || (t.at(from) < utf8.RuneSelf && t.at(from-1) < utf8.RuneSelf) || offset-from < utf8.UTFMax {
 			return from + lastCluster(t.Slice(source.Span{Start: from, End: offset}))
 		}
 	}

@@ -37,7 +37,7 @@ func (c change) inverse() change {
 func (c change) move(offset int) int {
 	shift := 0
 	for _, e := range c {
-		if offset < e.At || offset == e.At && e.Old != "" {
+		if offset < e.At || (offset == e.At && e.Old != "") {
 			break
 		}
 		if offset < e.At+len(e.Old) {

@@ -79,7 +79,7 @@ func (m *merger) run(x, y []hunk) {
 
 // first returns the line of the base at which the next hunk starts.
 func first(x, y []hunk) int {
-	if len(y) == 0 || len(x) > 0 && x[0].a0 <= y[0].a0 {
+	if len(y) == 0 || (len(x) > 0 && x[0].a0 <= y[0].a0) {
 		return x[0].a0
 	}
 	return y[0].a0

@@ -75,7 +75,7 @@ func readSwap(s string) (Swap, bool) {
 	const slash = "\x00"
 	parts := strings.Split(strings.ReplaceAll(rest, `\/`, slash), "/")
 	if !ok || len(parts) < 2 || len(parts) > 3 || parts[0] == "" ||
-		len(parts) == 3 && strings.Trim(parts[2], "gi") != "" {
+		(len(parts) == 3 && strings.Trim(parts[2], "gi") != "") {
 		return Swap{}, false
 	}
 	for i := range parts {
@@ -92,7 +92,7 @@ func (s Swap) Do(b *text.Buffer) int {
 	line := -1
 	for _, found := range (text.Query{Text: s.Old, Case: !s.Fold}).All(g.s, 0) {
 		at := g.LineOf(found.Start)
-		if again := at == line; again && !s.Every || !s.Whole && !touched(g, b.Cursors(), at) {
+		if again := at == line; (again && !s.Every) || (!s.Whole && !touched(g, b.Cursors(), at)) {
 			continue
 		}
 		line = at

@@ -156,7 +156,7 @@ func (c command) with(act, arg string) (command, state) {
 
 // number removes a count from the start of the keys; 0 alone is a motion.
 func number(keys string) (count int, rest string) {
-	for keys != "" && (keys[0] >= '1' && keys[0] <= '9' || count > 0 && keys[0] == '0') {
+	for keys != "" && ((keys[0] >= '1' && keys[0] <= '9') || (count > 0 && keys[0] == '0')) {
 		count = min(count*10+int(keys[0]-'0'), most)
 		keys = keys[1:]
 	}
@@ -165,6 +165,6 @@ func number(keys string) (count int, rest string) {
 
 // changes reports whether a command changes the text.
 func (c command) changes() bool {
-	return c.op != 0 && c.op != 'y' ||
-		c.op == 0 && slices.Contains(strings.Split("p P i a I A o O J ~ u U . r", " "), c.act)
+	return (c.op != 0 && c.op != 'y') ||
+		(c.op == 0 && slices.Contains(strings.Split("p P i a I A o O J ~ u U . r", " "), c.act))
 }

@@ -126,7 +126,7 @@ func (c *Changes) Next(ctx context.Context) (Burst, bool) {
 		}
 		look, wait := pace.Step(time.Now(), k)
 		if look {
-			return c.take(!pending || pace.Poll > 0 && time.Since(c.scanned) >= pace.Poll), true
+			return c.take(!pending || (pace.Poll > 0 && time.Since(c.scanned) >= pace.Poll)), true
 		}
 		var timer <-chan time.Time
 		if wait > 0 {

@@ -51,7 +51,7 @@ func (w *watcher) watchSources() (scope *Scope, why i18n.Text) {
 			why = reason(err)
 		}
 		// What was created in a new folder between its listing and its watch is found by a second listing.
-		w.again = w.again || former != nil && !(*former).HasFolder(dir)
+		w.again = w.again || (former != nil && !(*former).HasFolder(dir))
 	}
 	return scope, why
 }
@@ -71,7 +71,7 @@ func (w *watcher) kindOf(e fsnotify.Event) Kind {
 		return Touched // a mode counts too
 	}
 	info, err := os.Lstat(e.Name)
-	if scope.InModel(e.Name, false) || (err != nil || info.IsDir()) && scope.InModel(e.Name, true) {
+	if scope.InModel(e.Name, false) || ((err != nil || info.IsDir()) && scope.InModel(e.Name, true)) {
 		return kindOf(e)
 	}
 	return Nothing

@@ -51,7 +51,7 @@ func TestSourceOutsideIsWatched(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(b.source, "app.py"), nil, 0o644); err != nil {
 		t.Fatal(err)
 	}
-	if look := <-looks; !look.Source || first.Source && first.Polling == "" {
+	if look := <-looks; !look.Source || (first.Source && first.Polling == "") {
 		t.Errorf("the looks are %+v and %+v", first, look)
 	}
 	for stop(); ; {

@@ -188,7 +188,7 @@ func (w *watcher) look() {
 		why = w.watch()
 	}
 	w.pace.Polling(why != "")
-	w.changed(Look{Polling: why, Source: source || why != "" && w.scope.Load() != nil})
+	w.changed(Look{Polling: why, Source: source || (why != "" && w.scope.Load() != nil)})
 }
 
 // watch returns the reason why the system cannot report all changes, "" if it can.
@@ -211,7 +211,7 @@ func (w *watcher) watch() i18n.Text {
 		case !d.IsDir():
 			w.known[path] = true
 			return nil
-		case path != w.dir && (hidden(d.Name()) || scope != nil && !(*scope).InModel(path, true)):
+		case path != w.dir && (hidden(d.Name()) || (scope != nil && !(*scope).InModel(path, true))):
 			return fs.SkipDir
 		}
 		// The folder is read after this, so that new subfolders are reported.

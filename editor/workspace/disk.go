@@ -63,7 +63,7 @@ func (f *file) content() (string, error) {
 func (f *file) known() (text string, read, sure bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	return f.text, f.read && f.err == nil, !f.read || f.err == nil && f.when.Sub(f.info.ModTime()) > mtimePrecision
+	return f.text, f.read && f.err == nil, !f.read || (f.err == nil && f.when.Sub(f.info.ModTime()) > mtimePrecision)
 }
 
 func sameStat(a, b fs.FileInfo) bool {

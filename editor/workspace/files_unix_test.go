@@ -74,7 +74,7 @@ func TestDeleteIsRestoredExactly(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		if as, err = restore(); err != nil || as != want || newer != "" && disked(t, w, newer) != "newer" {
+		if as, err = restore(); err != nil || as != want || (newer != "" && disked(t, w, newer) != "newer") {
 			t.Fatalf("beside %q, it is restored as %s: %v", newer, as, err)
 		}
 		script, _ := os.ReadFile(w.path(as + "/start.sh"))

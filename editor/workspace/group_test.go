@@ -59,7 +59,7 @@ func TestDiscoverFindsTheProjectAroundAModel(t *testing.T) {
 		filepath.Join(model, "descriptor", "application.properties"),
 		filepath.Join(root, "pom.xml"),
 	} {
-		if got, err := Discover(model); err != nil || len(got) > 0 && got[0] != model {
+		if got, err := Discover(model); err != nil || (len(got) > 0 && got[0] != model) {
 			t.Errorf("without a project: %q %v", got, err)
 		}
 		if err := os.WriteFile(name, nil, 0o666); err != nil {

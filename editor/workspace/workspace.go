@@ -169,7 +169,7 @@ func (w *Workspace) Edit(file, text string) *Snapshot {
 	o, laid := w.overlays[file]
 	onDisk, had := w.disk.text(file)
 	switch {
-	case !w.view.valid(file) || file == "." || laid && o.text == text || !laid && had && onDisk == text:
+	case !w.view.valid(file) || file == "." || (laid && o.text == text) || (!laid && had && onDisk == text):
 		return w.snap
 	case !laid:
 		o.base = onDisk

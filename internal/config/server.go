@@ -11,6 +11,6 @@ import (
 func IsServerKey(key string) bool {
 	return slices.ContainsFunc(targetkeys.Server, func(k targetkeys.Key) bool {
 		prefix, open := k.Prefix()
-		return key == k.Name || open && strings.HasPrefix(key, prefix)
+		return key == k.Name || (open && strings.HasPrefix(key, prefix))
 	})
 }

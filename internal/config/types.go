@@ -135,7 +135,7 @@ func email(value string) (string, *properties.Invalid) {
 // httpURL checks a URL, unless it has a reference, whose value only the manager knows.
 func httpURL(value string) (string, *properties.Invalid) {
 	u, err := url.Parse(value)
-	if !strings.Contains(value, "${") && (err != nil || u.Scheme != "https" && u.Scheme != "http" || u.Host == "") {
+	if !strings.Contains(value, "${") && (err != nil || (u.Scheme != "https" && u.Scheme != "http") || u.Host == "") {
 		return invalid(diag.Say("write a URL that begins with https:// or http://"))
 	}
 	return value, nil

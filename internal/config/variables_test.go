@@ -23,7 +23,7 @@ func FuzzAnyValueIsReadBack(f *testing.F) {
 	f.Fuzz(func(t *testing.T, value string) {
 		invisible := func(r rune) bool { return r > unicode.MaxASCII && !unicode.IsPrint(r) }
 		if !utf8.ValidString(value) || strings.ContainsRune(value, 0) ||
-			strings.ContainsFunc(value, invisible) && !CanStore(value) {
+			(strings.ContainsFunc(value, invisible) && !CanStore(value)) {
 			return // roboconf config refuses it
 		}
 		const before = "# kept\nenv.a = 1\n"

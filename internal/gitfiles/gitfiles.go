@@ -163,7 +163,7 @@ func (l *lister) excluder() func(File) bool {
 			s = lookup(path.Dir(name))
 			info, err := os.Lstat(l.path(name))
 			s = folderState{
-				max(s.rule, l.own.last(name, true)), s.gone || err == nil && !info.IsDir(), s.stray || isStray(name),
+				max(s.rule, l.own.last(name, true)), s.gone || (err == nil && !info.IsDir()), s.stray || isStray(name),
 			}
 			folders[name] = s
 		}
@@ -173,7 +173,7 @@ func (l *lister) excluder() func(File) bool {
 		name, isFolder := strings.CutSuffix(f.Name, "/")
 		s := lookup(path.Dir(name))
 		rule := max(s.rule, l.own.last(name, isFolder))
-		return s.gone || l.own.excludes(rule) || rule < 0 && !f.Tracked && (s.stray || isStray(name))
+		return s.gone || l.own.excludes(rule) || (rule < 0 && !f.Tracked && (s.stray || isStray(name)))
 	}
 }
 

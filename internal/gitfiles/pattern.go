@@ -143,7 +143,7 @@ func matchPart(part, element string) bool {
 
 func (p pattern) matches(name string, folder bool) bool {
 	name, below := strings.CutPrefix(name, p.base)
-	if !below || p.folders && !folder {
+	if !below || (p.folders && !folder) {
 		return false
 	}
 	if !p.anchor {

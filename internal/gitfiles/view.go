@@ -64,12 +64,12 @@ func (v *View) Admits(name string, folder bool) bool {
 	dir := path.Dir(name)
 	ignore, known := v.ignore[dir]
 	if rule := max(v.own.lastAbove(dir), v.own.last(name, folder)); known && rule >= 0 {
-		return v.own[rule].keeps || folder && v.own[rule+1:].keepBelow(name)
+		return v.own[rule].keeps || (folder && v.own[rule+1:].keepBelow(name))
 	}
 	if !known || path.Base(name) == ".git" || isStray(name) {
 		return false
 	}
-	return !ignore.excludes(ignore.last(name, folder)) || folder && v.own.keepBelow(name)
+	return !ignore.excludes(ignore.last(name, folder)) || (folder && v.own.keepBelow(name))
 }
 
 // Ignored returns a function that reports whether git ignores a file of a folder. Neither the file nor the folders
@@ -87,6 +87,6 @@ func Ignored(ctx context.Context, dir string) (func(name string) bool, error) {
 			}
 		}
 		return !v.HasFile(name) &&
-			(!v.Admits(name, false) || known && git(ctx, dir, "check-ignore", "-q", "./"+name).Run() == nil)
+			(!v.Admits(name, false) || (known && git(ctx, dir, "check-ignore", "-q", "./"+name).Run() == nil))
 	}, err
 }

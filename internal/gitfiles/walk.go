@@ -81,14 +81,14 @@ func (l *lister) walk(folder string, ignore patterns, s state) error {
 		rule := max(inherited, l.own.last(name, e.IsDir()))
 		inner := state{s.all, s.ignored || isStray(name) || ignore.excludes(ignore.last(name, e.IsDir()))}
 		kept := rule >= 0 && l.own[rule].keeps
-		wanted := kept || rule < 0 && !inner.ignored
+		wanted := kept || (rule < 0 && !inner.ignored)
 		switch {
 		case isVersionControl(e):
 		case e.IsDir() && wanted && !kept && s.all && hasRepository(l.path(name)):
 			err = l.list(name)
 		case e.IsDir() && (wanted || l.own[rule+1:].keepBelow(name)):
 			err = l.walk(name, ignore, inner)
-		case isFileOrLink(e.Type()) && (kept || wanted && s.all):
+		case isFileOrLink(e.Type()) && (kept || (wanted && s.all)):
 			var info fs.FileInfo
 			if info, err = e.Info(); err == nil {
 				l.files = append(l.files, File{Name: name, Info: info})
@@ -102,5 +102,5 @@ func (l *lister) walk(folder string, ignore patterns, s state) error {
 }
 
 func isVersionControl(e fs.DirEntry) bool {
-	return e.Name() == ".git" || e.IsDir() && slices.Contains([]string{".hg", ".svn", ".bzr", "_darcs"}, e.Name())
+	return e.Name() == ".git" || (e.IsDir() && slices.Contains([]string{".hg", ".svn", ".bzr", "_darcs"}, e.Name()))
 }

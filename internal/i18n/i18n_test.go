@@ -121,7 +121,7 @@ func FuzzUnpack(f *testing.F) {
 		var back step
 		data, _ := Marshal(step{Textf("a %s", packed)})
 		if err := Unmarshal(data, &back); err != nil ||
-			utf8.ValidString(packed) && back.Reason.String() != "a "+packed {
+			(utf8.ValidString(packed) && back.Reason.String() != "a "+packed) {
 			t.Errorf("as an argument, it became %q, %v", back.Reason, err)
 		}
 	})

@@ -173,7 +173,7 @@ func textFields(t reflect.Type) []textField {
 	var fields []textField
 	for f := range t.Fields() {
 		switch name, _, _ := strings.Cut(f.Tag.Get("json"), ","); {
-		case name == "-" || !f.IsExported() && !f.Anonymous || !hasTexts(f.Type):
+		case name == "-" || (!f.IsExported() && !f.Anonymous) || !hasTexts(f.Type):
 		case f.Anonymous && name == "":
 			fields = append(fields, textField{f.Index[0], ""})
 		default:

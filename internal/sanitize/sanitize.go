@@ -34,7 +34,7 @@ func lines(text string, colors bool) string {
 // harmful reports whether a character needs a closer check. U+0080 to U+009F are control characters too, because some
 // terminals read U+009B as the start of a sequence.
 func harmful(r rune) bool {
-	return r == unicode.ReplacementChar || unicode.IsControl(r) && r != '\n' && r != '\t'
+	return r == unicode.ReplacementChar || (unicode.IsControl(r) && r != '\n' && r != '\t')
 }
 
 // screen is one line as a terminal would show it, with the sequences that progress bars and spinners use.

@@ -54,7 +54,7 @@ type Reference struct {
 }
 
 // Stored reports whether Name is that of a secret in the store.
-func (r Reference) Stored() bool { return r.Kind == Kept || r.Kind == Sealed && IsSealingKey(r.Name) }
+func (r Reference) Stored() bool { return r.Kind == Kept || (r.Kind == Sealed && IsSealingKey(r.Name)) }
 
 // HostReferences returns the References that read or run something on a host, which its user must allow.
 func HostReferences(text string) []Reference {

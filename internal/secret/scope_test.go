@@ -34,7 +34,8 @@ func TestRevisions(t *testing.T) {
 		all, failed := s.Revisions()
 		lost := value != "" && now != value
 		grew := all["api"] > revision
-		if errors.Join(err, failed) != nil || all["api"] < revision || lost && !grew || grew && !lost && next != "" {
+		if errors.Join(err, failed) != nil || all["api"] < revision ||
+			(lost && !grew) || (grew && !lost && next != "") {
 			t.Fatalf("step %d: from %q, %d to %q, %v: %v, %v", step, value, revision, now, all, err, failed)
 		}
 		value = now

@@ -47,7 +47,7 @@ func (u Use) Key() string {
 func visible(text string) string {
 	var b strings.Builder
 	for _, r := range text {
-		if r != ' ' && !unicode.IsGraphic(r) || r != ' ' && unicode.IsSpace(r) {
+		if (r != ' ' && !unicode.IsGraphic(r)) || (r != ' ' && unicode.IsSpace(r)) {
 			fmt.Fprintf(&b, "\\u%04x", r)
 		} else {
 			b.WriteRune(r)
@@ -147,7 +147,7 @@ func (s Store) Allow(folder string, uses []Use, now time.Time) error {
 // Lines returns Record.Lines of a folder; nil if it is not trusted.
 func (s Store) Lines(folder string) ([]string, error) {
 	r, err := read(s.file(folder))
-	if s.Dir == "" || errors.Is(err, fs.ErrNotExist) || err == nil && r.Folder != folder {
+	if s.Dir == "" || errors.Is(err, fs.ErrNotExist) || (err == nil && r.Folder != folder) {
 		return nil, nil
 	}
 	return r.Lines, err

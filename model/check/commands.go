@@ -50,7 +50,7 @@ func (s *subject) withoutHoles(found []diag.Problem) []diag.Problem {
 	}
 	follows := slices.ContainsFunc(found, asksGraph)
 	return slices.DeleteFunc(slices.Clone(found), func(p diag.Problem) bool {
-		return asksGraph(p) || follows && p.Code == diag.CmdNoMatchingInstance
+		return asksGraph(p) || (follows && p.Code == diag.CmdNoMatchingInstance)
 	})
 }
 
@@ -61,7 +61,7 @@ func (s *subject) followsFromModel(p diag.Problem) bool {
 	case diag.CmdCannotHaveAnyParent, diag.CmdNotAnAcceptableParent:
 		return len(p.Details) > 0 && s.meant(p.Details[0].Text)
 	case diag.CmdNoMatchingInstance:
-		return s.result.Loose || len(p.Details) > 0 && s.result.UnreadOfInstances(path.Base(p.Details[0].Text))
+		return s.result.Loose || (len(p.Details) > 0 && s.result.UnreadOfInstances(path.Base(p.Details[0].Text)))
 	}
 	return false
 }

@@ -145,7 +145,7 @@ func explosion(s *subject) (found []diag.Problem) {
 		}
 		total = min(total+times[k], math.MaxInt32)
 		cut := total > most
-		if l.copied == nil || !cut && (total <= limit || found != nil) {
+		if l.copied == nil || (!cut && (total <= limit || found != nil)) {
 			continue
 		}
 		if cut {
@@ -207,7 +207,7 @@ type givenPort struct {
 func (s *subject) machine(k int) int {
 	for {
 		l := &s.instances[k]
-		if l.parent < 0 || l.component != nil && s.graph.IsMachine(l.component) {
+		if l.parent < 0 || (l.component != nil && s.graph.IsMachine(l.component)) {
 			return k
 		}
 		k = l.parent

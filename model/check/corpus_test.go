@@ -332,7 +332,7 @@ func allowed(p diag.Problem, want []corpusFinding, also string) bool {
 			line = min(line, f.Line)
 		}
 	}
-	if p.Category() > stage || p.Category() == diag.Conversion && stage == diag.Conversion {
+	if p.Category() > stage || (p.Category() == diag.Conversion && stage == diag.Conversion) {
 		return true
 	}
 	return also == "later-lines-and-stages" && p.Range.Start.Line >= line

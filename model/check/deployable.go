@@ -64,7 +64,7 @@ func (r *recipes) unsendable(c *model.Component, dir string, size *recipeSize) (
 	if measures := c.Name + ".measures"; r.result.Has(path.Join(r.result.Base, "probes", measures)) {
 		for _, name := range size.probes {
 			if name == measures || name == measures+".json" ||
-				name == measures+".properties" && r.result.Has(path.Join(r.result.Base, "probes", name)) {
+				(name == measures+".properties" && r.result.Has(path.Join(r.result.Base, "probes", name))) {
 				names = append(names, name)
 			}
 		}

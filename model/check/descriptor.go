@@ -114,7 +114,7 @@ func number(s string) (rest string, ok bool) {
 
 // isTail accepts an empty text, or a separator followed by any text that does not start like another number.
 func isTail(s string) bool {
-	return s == "" || len(s) > 1 && (s[0] == '.' || s[0] == '-')
+	return s == "" || (len(s) > 1 && (s[0] == '.' || s[0] == '-'))
 }
 
 // filledByBuild reports whether the version is a placeholder of a build tool, in a project with a build (MOD-23).

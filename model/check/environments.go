@@ -80,7 +80,7 @@ func (s *subject) variableOwners(values *properties.Values) {
 	g := s.app.Graph
 	for _, entry := range values.File.Entries {
 		v, is := config.VariableOf(entry.Key)
-		if c := g.Component(v.Component); !is || v.Component == "" || c != nil && !g.IsMachine(c) {
+		if c := g.Component(v.Component); !is || v.Component == "" || (c != nil && !g.IsMachine(c)) {
 			continue
 		}
 		keys := modelKeys{list: func() (list []string) {

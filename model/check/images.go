@@ -16,7 +16,7 @@ import (
 // imageKeys checks the keys of an image against each other, the installer and the graph.
 func (r *recipes) imageKeys(c *model.Component, dir string, f *recipeFile) (found []diag.Problem) {
 	keys := f.keys()
-	if c.Name != dir || keys.Value(image.KeyImage) == "" && keys.Value(image.KeyBuild) == "" {
+	if c.Name != dir || (keys.Value(image.KeyImage) == "" && keys.Value(image.KeyBuild) == "") {
 		return nil
 	}
 	ignored := func(key string, reason diag.Phrase) {

@@ -46,7 +46,7 @@ func unresolvableImports(s *subject) (found []diag.Problem) {
 // doubtfulPrefix reports whether the exports of the type called prefix are not completely known.
 func (s *subject) doubtfulPrefix(prefix string) bool {
 	c := s.graph.Component(prefix)
-	return c != nil && s.unsure(c) || s.graph.Facet(prefix) != nil && (s.doubtful[prefix] || s.result.Torn(prefix))
+	return (c != nil && s.unsure(c)) || (s.graph.Facet(prefix) != nil && (s.doubtful[prefix] || s.result.Torn(prefix)))
 }
 
 func (s *subject) unresolvable(c *model.Component, i model.Import, guesses *load.Guesses) diag.Problem {

@@ -11,7 +11,7 @@ import (
 // shadowed reports variables that a component declares although it inherits them with the same value. With another
 // value, the declaration overrides the inherited one (MOD-72).
 func shadowed(s *subject, c *model.Component) (found []diag.Problem) {
-	if c.Extends.Name == "" && len(c.Facets) == 0 || len(c.Exports) == 0 {
+	if (c.Extends.Name == "" && len(c.Facets) == 0) || len(c.Exports) == 0 {
 		return nil
 	}
 	above := make([][]model.Variable, 0, 4)
@@ -94,7 +94,7 @@ func facetShadowed(s *subject, f *model.Facet) (found []diag.Problem) {
 			continue
 		}
 		same := sameValue(inherited, v)
-		if inherited.Name == v.Name && !same || same && model.IsNetworkName(v.Name) {
+		if (inherited.Name == v.Name && !same) || (same && model.IsNetworkName(v.Name)) {
 			continue
 		}
 		p := s.shadow(f.Name, f.Place(v.Span), inherited.Name, v.Name)
@@ -108,7 +108,7 @@ func facetShadowed(s *subject, f *model.Facet) (found []diag.Problem) {
 
 // ambiguousValues reports variables for which a component inherits several values under its own prefix (MOD-75).
 func ambiguousValues(s *subject, c *model.Component) (found []diag.Problem) {
-	if c.Extends.Name == "" && len(c.Facets) < 2 && !s.manyFacets(c) || s.adrift(c) {
+	if (c.Extends.Name == "" && len(c.Facets) < 2 && !s.manyFacets(c)) || s.adrift(c) {
 		return nil
 	}
 	super := s.super(c)

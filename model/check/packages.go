@@ -53,8 +53,8 @@ func (s *subject) adviseAdding(c *model.Component, i model.Import) []diag.Relate
 	}
 	f := s.graph.Facet(i.Prefix)
 	alike := func(c *model.Component) bool { return strings.EqualFold(c.Name, i.Prefix) }
-	if f == nil && slices.ContainsFunc(s.graph.Components(), alike) ||
-		f != nil && (s.result.PackageOf(f.File) == nil || !model.Answered(s.graph.FacetExports(f), i)) {
+	if (f == nil && slices.ContainsFunc(s.graph.Components(), alike)) ||
+		(f != nil && (s.result.PackageOf(f.File) == nil || !model.Answered(s.graph.FacetExports(f), i))) {
 		return nil
 	}
 	return related(s.declaration(c, i), diag.Say("to get it, run roboconf add %s; in the workbench, ^K C", i.Prefix))
@@ -63,7 +63,7 @@ func (s *subject) adviseAdding(c *model.Component, i model.Import) []diag.Relate
 // lockedPackages compares the packages with the lock file.
 func lockedPackages(s *subject) (found []diag.Problem) {
 	file := path.Join(s.result.Base, packages.LockFile)
-	if s.fsys == nil || len(s.result.Packages) == 0 && !s.result.Has(file) {
+	if s.fsys == nil || (len(s.result.Packages) == 0 && !s.result.Has(file)) {
 		return nil
 	}
 	text, _, _ := textfile.Read(s.fsys, file) // without a text, no package is locked

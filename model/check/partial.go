@@ -46,7 +46,7 @@ func (s *subject) differing(o partialOverride, component string) (details []diag
 			return e.Variable == v.Name
 		})
 		used := prefix == component || external || s.graph.Imported(prefix, o.local)
-		if used && (v.Value.Set && v.Value.Text != o.value || !v.Value.Set && v.Random) {
+		if used && ((v.Value.Set && v.Value.Text != o.value) || (!v.Value.Set && v.Random)) {
 			details = append(details, detail(diag.KindConflicting, v.Name))
 		}
 	}

@@ -81,7 +81,7 @@ func indexed(name string) bool {
 		}
 		start := at + n + 1
 		end := start
-		for end < len(name) && ('0' <= name[end] && name[end] <= '9' || name[end] == '*') {
+		for end < len(name) && (('0' <= name[end] && name[end] <= '9') || name[end] == '*') {
 			end++
 		}
 		if end > start && end < len(name)-1 && name[end] == '_' {

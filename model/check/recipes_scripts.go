@@ -31,7 +31,7 @@ func (r *recipes) scripts(c *model.Component, dir string) (found []diag.Problem)
 		case choice.File == "" && action == "update":
 			found = append(found, r.missingUpdate(c, dir)...)
 		case heir, choice.File == "" && policy.Image:
-		case choice.File == "" && (action == "start" || action == "stop" && !policy.Job) && !policy.Service():
+		case choice.File == "" && (action == "start" || (action == "stop" && !policy.Job)) && !policy.Service():
 			p := onType(diag.XMissingScript, c.Name, c.Origin, detail(diag.KindName, action))
 			p.Fixes = r.addScript(c, dir, action)
 			found = append(found, p)
@@ -78,7 +78,7 @@ func (r *recipes) addScript(c *model.Component, dir, action string) []diag.Fix {
 // Jobs and services do not need one. If the recipe belongs to a super component, the fix adds the script there.
 func (r *recipes) missingUpdate(c *model.Component, dir string) []diag.Problem {
 	if policy := r.graph.Policy(c.Name); len(r.graph.Imports(c)) == 0 || policy.Job || policy.Service() ||
-		r.toldAbove(c, dir) && len(r.graph.Imports(r.super(c))) > 0 {
+		(r.toldAbove(c, dir) && len(r.graph.Imports(r.super(c))) > 0) {
 		return nil
 	}
 	p := onType(diag.XMissingUpdateRecipe, c.Name, c.Origin, detail(diag.KindComponent, c.Name))
@@ -145,7 +145,7 @@ func lineEnds(c *model.Component, f *recipeFile) []diag.Problem {
 // scriptSeparators reports the line ends of Unicode in the first line of a script, which then is its only one. Later
 // ones may be data.
 func scriptSeparators(f *recipeFile) []diag.Problem {
-	if first := f.firstLine().Of(f.text); !f.form.Readable() || f.form.Separator == 0 && plain(first) {
+	if first := f.firstLine().Of(f.text); !f.form.Readable() || (f.form.Separator == 0 && plain(first)) {
 		return nil
 	}
 	return separators(&load.File{Name: f.name, Text: f.text, Form: f.form, Lines: source.NewLines(f.text)})
@@ -176,7 +176,7 @@ func (r *recipes) unknownVariables(c *model.Component, dir string, f *recipeFile
 		if !imported {
 			prefix, rest = r.typeOf(imports, u.Name)
 		}
-		if prefix == "" || imported && r.given(imports, prefix, rest) || !r.meant(dir, f, u) {
+		if prefix == "" || (imported && r.given(imports, prefix, rest)) || !r.meant(dir, f, u) {
 			continue
 		}
 		p := r.unknownVariable(c, f, u, prefix, rest)
@@ -227,7 +227,7 @@ func (r *recipes) fails(c *model.Component, dir string, f *recipeFile, u recipe.
 func importedName(imports []model.Import, name string) (prefix, local string, ok bool) {
 	for _, i := range imports {
 		rest, fits := strings.CutPrefix(name, recipe.Mangle(i.Prefix)+"_")
-		if !fits || ok && len(i.Prefix) <= len(prefix) {
+		if !fits || (ok && len(i.Prefix) <= len(prefix)) {
 			continue
 		}
 		index, after, cut := strings.Cut(rest, "_")

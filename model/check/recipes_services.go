@@ -160,7 +160,7 @@ func (r *recipes) processes(c *model.Component, dir string) (found []diag.Proble
 	}
 	f := r.open(dir, start)
 	for _, command := range f.commands() {
-		if command.Blocks() || !command.Detaches() && r.hasServer(dir, command.Source()) {
+		if command.Blocks() || (!command.Detaches() && r.hasServer(dir, command.Source())) {
 			p := diag.Problem{Code: diag.XStartInForeground, Place: f.place(command.Span), On: c.Name}
 			if !policy.Service() && !slices.Contains(r.files[dir], model.RunScript) {
 				p.Fixes = r.makeService(dir, f, command)

@@ -14,7 +14,7 @@ import (
 // templates of another tool there.
 func (r *recipes) templates(c *model.Component, dir string) (found []diag.Problem) {
 	if !slices.ContainsFunc(r.files[dir], recipe.IsConfig) ||
-		!r.graph.Policy(c.Name).Service() && !r.mentions(r, dir, mention{word: "ROBOCONF_CONFIG_DIR"}) {
+		(!r.graph.Policy(c.Name).Service() && !r.mentions(r, dir, mention{word: "ROBOCONF_CONFIG_DIR"})) {
 		return nil
 	}
 	var files []*recipeFile

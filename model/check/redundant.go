@@ -19,7 +19,7 @@ func (s *subject) redundant(owner, name string, at source.Place, why []diag.Rela
 // redundantFacets reports facets that a super component already has, or that another facet in the list extends.
 func redundantFacets(s *subject, c *model.Component) (found []diag.Problem) {
 	super := s.super(c)
-	if len(c.Facets) == 0 || super == nil && len(c.Facets) == 1 {
+	if len(c.Facets) == 0 || (super == nil && len(c.Facets) == 1) {
 		return nil
 	}
 	for _, ref := range c.Facets {
@@ -80,7 +80,7 @@ func redundantSuperFacets(s *subject, f *model.Facet) (found []diag.Problem) {
 
 // redundantChildren reports children that a super component, a facet or another name in the list already allows.
 func redundantChildren(s *subject, c *model.Component) (found []diag.Problem) {
-	if len(c.Children) == 0 || len(c.Children) == 1 && c.Extends.Name == "" && len(c.Facets) == 0 {
+	if len(c.Children) == 0 || (len(c.Children) == 1 && c.Extends.Name == "" && len(c.Facets) == 0) {
 		return nil
 	}
 	var above []lister
@@ -96,7 +96,7 @@ func redundantChildren(s *subject, c *model.Component) (found []diag.Problem) {
 }
 
 func redundantFacetChildren(s *subject, f *model.Facet) []diag.Problem {
-	if len(f.Children) == 0 || len(f.Children) == 1 && len(f.Extends) == 0 {
+	if len(f.Children) == 0 || (len(f.Children) == 1 && len(f.Extends) == 0) {
 		return nil
 	}
 	var above []lister

@@ -161,7 +161,7 @@ func unresolvedValues(s *subject) (found []diag.Problem) {
 	seen := map[source.Place]bool{}
 	for k := range s.instances {
 		l := &s.instances[k]
-		if l.component == nil || !referring[l.component] && !slices.ContainsFunc(l.Overrides, overrideRefers) {
+		if l.component == nil || (!referring[l.component] && !slices.ContainsFunc(l.Overrides, overrideRefers)) {
 			continue
 		}
 		if at := l.Place(l.Header); at.IsZero() || !seen[at] {

@@ -94,7 +94,7 @@ func TestResources(t *testing.T) {
 			_, found := check.Dir(files, load.Options{})
 			var listed []diag.Problem
 			for _, p := range found {
-				if p.Category() == diag.Recipes || c.folders && p.Code == diag.ProjNoResourceDirectory {
+				if p.Category() == diag.Recipes || (c.folders && p.Code == diag.ProjNoResourceDirectory) {
 					listed = append(listed, p)
 				}
 			}

@@ -138,18 +138,18 @@ func (c *rolloutChecker) contradiction(a, b *rollout.Line) diag.Phrase {
 	switch {
 	case a.Kind == rollout.AtLeast && b.Kind == rollout.AtMost:
 		sameUnit := a.Amount.Percent == b.Amount.Percent
-		if sameUnit && a.Amount.N > b.Amount.N && (t == u || !a.Amount.Percent && c.within(t, u)) {
+		if sameUnit && a.Amount.N > b.Amount.N && (t == u || (!a.Amount.Percent && c.within(t, u))) {
 			return diag.Say("more instances must serve than may run")
 		}
 	case a.Kind == rollout.NeverWith && b.Kind == rollout.NeverWithout:
-		if a.Subject == b.Subject && a.Other == b.Other || a.Subject == b.Other && a.Other == b.Subject {
+		if (a.Subject == b.Subject && a.Other == b.Other) || (a.Subject == b.Other && a.Other == b.Subject) {
 			return diag.Say("%s could never run", b.Subject.String())
 		}
 	case separatesAges(a) && orders && b.Kind != rollout.Roll:
 		if name := c.common(t, u); name != "" {
 			return diag.Say("this strategy runs old and new %s side by side", name)
 		}
-	case orders && (a.Kind == b.Kind || a.Kind == rollout.BlueGreen && b.Kind != rollout.Roll):
+	case orders && (a.Kind == b.Kind || (a.Kind == rollout.BlueGreen && b.Kind != rollout.Roll)):
 		if name := c.common(t, u); name != "" {
 			return diag.Say("both say how %s is upgraded", name)
 		}

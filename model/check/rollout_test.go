@@ -87,7 +87,7 @@ func TestRolloutLines(t *testing.T) {
 	} {
 		for _, file := range []string{model.RolloutFile, prodRollout} {
 			got, found := rolloutFindings(file, text)
-			if got != want || file == prodRollout && check.Blocked(found) {
+			if got != want || (file == prodRollout && check.Blocked(found)) {
 				t.Errorf("%s: %q: %v, want %s", file, text, found, want)
 			} else if strings.Contains(want, "UNKNOWN") || strings.Contains(want, "SHORT") {
 				if left, _ := rolloutFindings(file, source.Apply(text, found[0].Fixes[0].Edits)); left != "" {

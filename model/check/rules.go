@@ -101,7 +101,8 @@ func wrongParameters(f *rule.File, c rule.Word, known map[string]bool) (diag.Pro
 		name := c.Text[:at]
 		rest := strings.TrimSpace(c.Text[at:])
 		first, _, _ := strings.Cut(rest, " ")
-		if c.Text[at] != ' ' && c.Text[at] != '(' || !known[name] || first != "with" && !strings.Contains(rest, "=") {
+		if (c.Text[at] != ' ' && c.Text[at] != '(') || !known[name] ||
+			(first != "with" && !strings.Contains(rest, "=")) {
 			continue
 		}
 		p := onRule(diag.XRuleParameters, f, c.Span)

@@ -50,7 +50,7 @@ func ruleQuantities(s *subject) (found []diag.Problem) {
 		for _, r := range readings(f) {
 			name := r.Quantity.Text
 			component := r.Component.Text
-			measured := slices.Contains(by[name], component) || f.Rule.Scale != nil && len(by[name]) == 1
+			measured := slices.Contains(by[name], component) || (f.Rule.Scale != nil && len(by[name]) == 1)
 			if measured || !complete || s.graph.Component(component) == nil {
 				continue
 			}
@@ -243,7 +243,7 @@ func (s *subject) invariantBounds(r scaler) (found []diag.Problem) {
 	step := carried(r.machines[0], r.Component.Text)
 	for _, f := range s.readRollouts() {
 		for _, l := range f.Statements {
-			if !l.Valid || l.Amount.Percent || l.Kind != rollout.AtLeast && l.Kind != rollout.AtMost {
+			if !l.Valid || l.Amount.Percent || (l.Kind != rollout.AtLeast && l.Kind != rollout.AtMost) {
 				continue
 			}
 			each := 0 // what one copy adds to the subject of the line
@@ -304,5 +304,5 @@ func (s *subject) limitsMachines() bool {
 	}
 	const key = "autonomic.maximum.vm.number"
 	values, err := config.Preferences(s.fsys)
-	return err != nil || values.ErrOf(key) != nil || values.Map[key] != "" && !strings.HasPrefix(values.Map[key], "-")
+	return err != nil || values.ErrOf(key) != nil || (values.Map[key] != "" && !strings.HasPrefix(values.Map[key], "-"))
 }

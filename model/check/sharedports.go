@@ -120,7 +120,7 @@ func valueOf(exports []model.Variable, i *model.Instance, at int) string {
 	full := false
 	for _, o := range i.Overrides {
 		m := model.Overridden(exports, o.Name)
-		if m.Full == at || !full && m.Full < 0 && slices.Contains(m.Local, at) {
+		if m.Full == at || (!full && m.Full < 0 && slices.Contains(m.Local, at)) {
 			value = o.Value
 			full = m.Full == at
 		}

@@ -116,7 +116,7 @@ func slipsAreToldOnce(t *testing.T, dirs []string) {
 		t.Run(filepath.Base(dir), func(t *testing.T) {
 			for name, file := range files {
 				// Any edit of a package has a finding of its own.
-				if ext := filepath.Ext(name); ext != ".graph" && ext != ".instances" ||
+				if ext := filepath.Ext(name); (ext != ".graph" && ext != ".instances") ||
 					strings.HasPrefix(name, "packages/") {
 					continue
 				}

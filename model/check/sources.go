@@ -50,7 +50,7 @@ func sourceFolders(s *subject) (found []diag.Problem) {
 
 func (s *subject) sourceProblems(o *load.Overlay) (found []diag.Problem) {
 	files := s.filesOf(o.Source)
-	if _, err := fs.Stat(s.fsys, path.Join(s.result.Base, load.StoredSources)); files == nil || o.Git && err == nil {
+	if _, err := fs.Stat(s.fsys, path.Join(s.result.Base, load.StoredSources)); files == nil || (o.Git && err == nil) {
 		return nil
 	}
 	if info, err := fs.Stat(files, path.Join(s.result.Base, o.Source)); err != nil || !info.IsDir() {

@@ -70,8 +70,8 @@ func (s *subject) suspicious(value string, o *model.Origin, span source.Span) (r
 func inSingleQuotes(value string) bool {
 	const quotes = "'‘’`"
 	inner := strings.TrimLeft(value, quotes)
-	return inner != value && strings.TrimRight(inner, quotes) != inner &&
-		!strings.ContainsAny(strings.TrimRight(inner, quotes), quotes) || value == "''"
+	return (inner != value && strings.TrimRight(inner, quotes) != inner &&
+		!strings.ContainsAny(strings.TrimRight(inner, quotes), quotes)) || value == "''"
 }
 
 // ignoredExports reports the keys of an environment that set a variable which the address of the machine replaces.

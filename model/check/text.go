@@ -252,7 +252,7 @@ func otherLineEnd(text string) (line source.Span, found bool) {
 		if first == "" {
 			first = kind
 		}
-		if kind != "" && (kind != first || kind != lf && kind != crlf) {
+		if kind != "" && (kind != first || (kind != lf && kind != crlf)) {
 			start := strings.LastIndexByte(text[:end], '\n') + 1
 			return source.Span{Start: start, End: end}, true
 		}

@@ -13,7 +13,7 @@ import (
 // noRoot reports a graph without a component that can be deployed first (MOD-44).
 func noRoot(s *subject) []diag.Problem {
 	none := len(s.graph.Components()) == 0
-	if len(s.graph.Roots()) > 0 || none && (s.result.Holes || s.result.Broken) {
+	if len(s.graph.Roots()) > 0 || (none && (s.result.Holes || s.result.Broken)) {
 		return nil
 	}
 	p := diag.Problem{Code: diag.RMNoRootComponent}

@@ -223,7 +223,7 @@ func (s *subject) speaksOf(r *recipes, dir, installer, name string, start bool) 
 	if strings.EqualFold(installer, "puppet") {
 		return s.mentions(r, dir, mention{strings.ToLower(word), start})
 	}
-	return s.mentions(r, dir, mention{word, start}) || word != name && s.mentions(r, dir, mention{name, start})
+	return s.mentions(r, dir, mention{word, start}) || (word != name && s.mentions(r, dir, mention{name, start}))
 }
 
 // mention is a word to search in recipes. With start, the identifier may continue with "_", because a prefix is
@@ -328,7 +328,7 @@ func byteAfter(text string, at int) byte {
 }
 
 func isWordByte(c byte) bool {
-	return c == '_' || '0' <= c && c <= '9' || 'a' <= c && c <= 'z' || 'A' <= c && c <= 'Z'
+	return c == '_' || ('0' <= c && c <= '9') || ('a' <= c && c <= 'z') || ('A' <= c && c <= 'Z')
 }
 
 // mangled returns a name as recipes see it: each run of invalid characters becomes one underscore (PL-38).

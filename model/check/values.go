@@ -85,7 +85,7 @@ func (s *subject) unset(owner string, o *model.Origin, list []model.Variable, f 
 		s.again = true // the result depends on the instances
 		full := model.FullName(owner, v.Name)
 		local := localName(owner, v.Name)
-		if s.setSomewhere(owner, local) || f != nil && !s.openInMembers(f, full) || s.toldMissing(owner, full, f) {
+		if s.setSomewhere(owner, local) || (f != nil && !s.openInMembers(f, full)) || s.toldMissing(owner, full, f) {
 			continue
 		}
 		found = append(found, onWord(diag.XValuelessExport, owner, o.Place(v.Span), detail(diag.KindVariable, full)))

@@ -265,7 +265,7 @@ func (r *runner) execute(in *Instruction) {
 
 // changesPaths reports whether an instruction adds, moves or removes instances.
 func (in *Instruction) changesPaths() bool {
-	return in.Kind == Create || in.Kind == Replicate || in.Kind == Rename || in.Kind == Bulk && in.Verb == "delete"
+	return in.Kind == Create || in.Kind == Replicate || in.Kind == Rename || (in.Kind == Bulk && in.Verb == "delete")
 }
 
 // apply makes the change of an instruction in the simulated application.

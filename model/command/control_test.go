@@ -151,7 +151,7 @@ func TestParameters(t *testing.T) {
 		r := Run(Parse("me", "me", text), shop())
 		in := r.Instructions[len(r.Instructions)-1]
 		if got := fmt.Sprint(in.Command.Text, " ", in.Parameters()); got != want ||
-			r.Problems != nil && r.Problems[0].Code != "X_CMD_EXTENSION" {
+			(r.Problems != nil && r.Problems[0].Code != "X_CMD_EXTENSION") {
 			t.Errorf("%s: got %s, want %s; %v", text, got, want, r.Problems)
 		}
 	}

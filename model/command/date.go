@@ -21,7 +21,7 @@ func pieces(pattern string, letter func(c byte, count int), plain func(s string)
 			}
 			plain(text)
 			i += end
-		case 'a' <= c && c <= 'z' || 'A' <= c && c <= 'Z':
+		case ('a' <= c && c <= 'z') || ('A' <= c && c <= 'Z'):
 			if strings.IndexByte(letters, c) < 0 {
 				return false
 			}

@@ -72,7 +72,7 @@ func (r *runner) substitute(t text) (out text, n needs, ok bool) {
 		}
 		n.disabled = n.disabled || v.disabled
 		n.later = n.later || v.later
-		n.empty = n.empty || v.value.s == "" && v.place.Span.Len() == 0
+		n.empty = n.empty || (v.value.s == "" && v.place.Span.Len() == 0)
 		length += len(v.value.s)
 		if length > longest && v.value.s != "" {
 			full = true
@@ -251,14 +251,14 @@ type query struct {
 func parseIndex(s string) (q query, ok bool) {
 	inner, closed := strings.CutSuffix(s, ")")
 	words := strings.Fields(strings.TrimPrefix(inner, existingIndex))
-	if !closed || len(words) == 0 || words[0] != "MIN" && words[0] != "MAX" {
+	if !closed || len(words) == 0 || (words[0] != "MIN" && words[0] != "MAX") {
 		return q, false
 	}
 	q.greatest = words[0] == "MAX"
 	if len(words) == 1 {
 		return q, true
 	}
-	if len(words) != 3 || words[1] != "<" && words[1] != ">" || strings.Trim(words[2], "0123456789") != "" {
+	if len(words) != 3 || (words[1] != "<" && words[1] != ">") || strings.Trim(words[2], "0123456789") != "" {
 		return q, false
 	}
 	limit, err := strconv.Atoi(words[2])
@@ -270,7 +270,7 @@ func parseIndex(s string) (q query, ok bool) {
 // choose returns one of the sorted numbers. The bound itself is excluded.
 func (q query) choose(sorted []int) (index int, found bool) {
 	for _, i := range sorted {
-		if q.bound == '<' && i >= q.limit || q.bound == '>' && i <= q.limit {
+		if (q.bound == '<' && i >= q.limit) || (q.bound == '>' && i <= q.limit) {
 			continue
 		}
 		index = i

@@ -24,7 +24,7 @@ func EffectOf(f *File, commands map[string]*File) (e Effect) {
 func Starts(f *File, commands map[string]*File) (starts bool) {
 	visit(f, commands, map[*File]bool{}, func(in *Instruction) {
 		starts = starts || in.Verb == "deploy and start all" ||
-			in.Kind == Change && status(in.Status.Text) == "DEPLOYED_STARTED"
+			(in.Kind == Change && status(in.Status.Text) == "DEPLOYED_STARTED")
 	})
 	return starts
 }

@@ -165,7 +165,7 @@ func (p *printer) harmless(l *line, variables []source.Span, needed plainness) b
 	}
 	for _, v := range variables {
 		name := l.s[v.Start+2 : v.End-1]
-		if p.hidden || strings.Contains(name, "$(") || p.plain[name] < needed && !understood(l.s[v.Start:]) {
+		if p.hidden || strings.Contains(name, "$(") || (p.plain[name] < needed && !understood(l.s[v.Start:])) {
 			return false
 		}
 	}

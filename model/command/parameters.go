@@ -66,7 +66,7 @@ func (t text) equals() int {
 	}
 	start := i
 	for i < len(t.s) &&
-		(isLetter(t.s[i]) || i > start && (t.s[i] == '-' || t.s[i] == '.' || '0' <= t.s[i] && t.s[i] <= '9')) {
+		(isLetter(t.s[i]) || (i > start && (t.s[i] == '-' || t.s[i] == '.' || ('0' <= t.s[i] && t.s[i] <= '9')))) {
 		i++
 	}
 	named := i > start
@@ -79,7 +79,7 @@ func (t text) equals() int {
 	return i
 }
 
-func isLetter(c byte) bool { return c == '_' || 'a' <= c && c <= 'z' || 'A' <= c && c <= 'Z' }
+func isLetter(c byte) bool { return c == '_' || ('a' <= c && c <= 'z') || ('A' <= c && c <= 'Z') }
 
 // splitParameters splits at the commas before a name with an equals sign. Other commas belong to values.
 func splitParameters(t text) (list []parameter) {

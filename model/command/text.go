@@ -43,7 +43,7 @@ type Part struct {
 	Span source.Span
 }
 
-func isBlank(c byte) bool { return c == ' ' || '\t' <= c && c <= '\r' }
+func isBlank(c byte) bool { return c == ' ' || ('\t' <= c && c <= '\r') }
 
 // sub returns a part of the text.
 func (t text) sub(start, end int) text {
@@ -110,7 +110,7 @@ func (t text) word(name string) (word, rest text, ok bool) {
 		start++
 	}
 	end := start + len(name)
-	if end > len(t.s) || !strings.EqualFold(t.s[start:end], name) || end < len(t.s) && !isBlank(t.s[end]) {
+	if end > len(t.s) || !strings.EqualFold(t.s[start:end], name) || (end < len(t.s) && !isBlank(t.s[end])) {
 		return text{}, t, false
 	}
 	return t.sub(start, end), t.from(end), true

@@ -139,7 +139,7 @@ func (n notation) weekday(item string) string {
 	from, to, isRange := strings.Cut(days, "-")
 	from = n.dayName(from)
 	to = n.dayName(to)
-	if from == "" || isRange && to == "" {
+	if from == "" || (isRange && to == "") {
 		return ""
 	}
 	item = from

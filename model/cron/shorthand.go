@@ -40,7 +40,7 @@ func cutBeforeLast(day *word, weekday word) beforeLast {
 	text, last := strings.CutPrefix(strings.ToUpper(day.text), "L-")
 	text, working := strings.CutSuffix(text, "W")
 	n, err := strconv.ParseUint(text, 10, 8)
-	if !last || !working || err != nil || n < 1 || n > 30 || weekday.text != "?" && weekday.text != "*" {
+	if !last || !working || err != nil || n < 1 || n > 30 || (weekday.text != "?" && weekday.text != "*") {
 		return 0
 	}
 	day.text = "*"

@@ -16,7 +16,7 @@ var systems = map[string]string{
 func TestParseSystem(t *testing.T) {
 	for text, want := range systems {
 		s := ParseSystem(text)
-		if r, known := s.Release(); s.String() != want || known != (want == "Debian 13") || known && r != Trixie {
+		if r, known := s.Release(); s.String() != want || known != (want == "Debian 13") || (known && r != Trixie) {
 			t.Errorf("%q gives %s, %s, %t", text, s, r, known)
 		}
 	}

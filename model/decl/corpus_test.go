@@ -62,7 +62,7 @@ func TestCorpusText(t *testing.T) {
 			first := 1 << 30
 			var want []string
 			for _, d := range e.Expected.Diagnostics {
-				if d.File != "" && d.File != filepath.Base(e.Path) || !ofText(d.Code) {
+				if (d.File != "" && d.File != filepath.Base(e.Path)) || !ofText(d.Code) {
 					continue
 				}
 				want = append(want,

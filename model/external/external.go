@@ -169,7 +169,7 @@ func standInName(binding *model.Instance, values map[string]string) string {
 // asName replaces all characters other than ASCII letters, digits and underscores by hyphens.
 func asName(text string) string {
 	return strings.Map(func(r rune) rune {
-		if r == '_' || '0' <= r && r <= '9' || 'a' <= r && r <= 'z' || 'A' <= r && r <= 'Z' {
+		if r == '_' || ('0' <= r && r <= '9') || ('a' <= r && r <= 'z') || ('A' <= r && r <= 'Z') {
 			return r
 		}
 		return '-'

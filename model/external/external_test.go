@@ -135,8 +135,8 @@ func TestServerWithoutBindingsIsLeftOut(t *testing.T) {
 	} {
 		app, notes := bound(t, c.text, both)
 		said := strings.Join(notes, "\n")
-		if c.stays != "" && model.Find(app.Instances, c.stays) == nil || c.leftOut != "" &&
-			(model.Find(app.Instances, c.leftOut) != nil || !strings.Contains(said, "= "+c.leftOut+" is left out")) {
+		if (c.stays != "" && model.Find(app.Instances, c.stays) == nil) || (c.leftOut != "" &&
+			(model.Find(app.Instances, c.leftOut) != nil || !strings.Contains(said, "= "+c.leftOut+" is left out"))) {
 			t.Errorf("%s: the instances are %s, the notes\n%s", name, paths(app), said)
 		}
 		scheduled := func(file string) bool {
@@ -182,7 +182,7 @@ func TestMistakesAreReportedAndRefused(t *testing.T) {
 		path, url, _ := strings.Cut(line, " = ")
 		_, _, err := external.Bind(result.App, map[string]string{path: url})
 		if !strings.Contains(said, want) || (said == "") != (want == "") || (err == nil) != (want == "") ||
-			err != nil && strings.Contains(err.Error(), "hunter2") {
+			(err != nil && strings.Contains(err.Error(), "hunter2")) {
 			t.Errorf("%s: check says %q, want %q; the error is %v", line, said, want, err)
 		}
 	}

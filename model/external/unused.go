@@ -20,8 +20,8 @@ func unusedAbove(app *model.Application, binding string) (top string) {
 			return ""
 		}
 		isServer := top == "" && !app.Graph.IsMachine(app.Graph.Component(i.Component))
-		others := len(i.Children) > 1 || top == "" && len(i.Children) > 0
-		if others && !isServer || needed(app, at, i) {
+		others := len(i.Children) > 1 || (top == "" && len(i.Children) > 0)
+		if (others && !isServer) || needed(app, at, i) {
 			break
 		}
 		top = at

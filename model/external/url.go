@@ -41,7 +41,7 @@ func parseURL(text string, schemes []string) (values map[string]string, reason d
 	password = cmp.Or(password, u.Query().Get("password"))
 	port := cmp.Or(u.Port(), defaultPorts[u.Scheme])
 	isSecret := func(value string) bool {
-		return value == "" || slices.Contains(refs, value) && strings.HasPrefix(value, word)
+		return value == "" || (slices.Contains(refs, value) && strings.HasPrefix(value, word))
 	}
 	switch n, _ := strconv.Atoi(port); {
 	case !slices.Contains(schemes, u.Scheme):

@@ -61,7 +61,7 @@ func ParseVolume(text string) (Volume, error) {
 	if v.Source != "" && strings.ContainsAny(v.Source[:1], "/.~") {
 		v.Kind = Bind
 	}
-	if len(parts) > 3 || !path.IsAbs(v.Target) || v.Kind == Named && !volumeName.MatchString(v.Source) {
+	if len(parts) > 3 || !path.IsAbs(v.Target) || (v.Kind == Named && !volumeName.MatchString(v.Source)) {
 		return Volume{}, errVolume
 	}
 	v.Target = path.Clean(v.Target)
@@ -98,7 +98,8 @@ func ParsePorts(text string) (items []string, err error) {
 		host = "0"
 		hostOK = true
 	}
-	if !ok || !hostOK || last-first >= mostPorts || last > first && hostFirst != 0 && hostLast-hostFirst != last-first {
+	if !ok || !hostOK || last-first >= mostPorts ||
+		(last > first && hostFirst != 0 && hostLast-hostFirst != last-first) {
 		return nil, errPorts
 	}
 	for n := range int(last-first) + 1 {

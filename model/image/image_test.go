@@ -63,7 +63,7 @@ func TestParseWeb(t *testing.T) {
 		"": "", "0": "", "70000": "", "/health": "", "8000:8000": "", "8000/a b": "", "8000/%zz": "", "8000/a\r\n": "",
 	} {
 		port, path, err := ParseWeb(text)
-		if got := fmt.Sprint(port, " ", path); (err == nil) != (want != "") || err == nil && got != want {
+		if got := fmt.Sprint(port, " ", path); (err == nil) != (want != "") || (err == nil && got != want) {
 			t.Errorf("%q: %q, %v; want %q", text, got, err, want)
 		}
 	}

@@ -55,7 +55,7 @@ func Keys() []properties.Key {
 func IsKey(name string) bool {
 	return slices.ContainsFunc(Keys(), func(k properties.Key) bool {
 		prefix, _, open := strings.Cut(k.Name, "<")
-		return name == k.Name || open && strings.HasPrefix(name, prefix)
+		return name == k.Name || (open && strings.HasPrefix(name, prefix))
 	})
 }
 

@@ -192,7 +192,7 @@ func Mounts(machine map[string]string) []Volume {
 // MountIn parses a property of a machine that begins with model.DockerMountPrefix.
 func MountIn(machine map[string]string, key string) (Volume, error) {
 	v, err := ParseVolume(machine[key])
-	if err != nil || v.Kind == Anonymous || v.Kind == Bind && !path.IsAbs(v.Source) {
+	if err != nil || v.Kind == Anonymous || (v.Kind == Bind && !path.IsAbs(v.Source)) {
 		return Volume{}, i18n.Errorf("must be NAME:FOLDER, or PATH:FOLDER with an absolute path")
 	}
 	if v.Kind == Bind {

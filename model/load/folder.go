@@ -255,9 +255,9 @@ func (f folder) walk() (found []string) {
 	_ = fs.WalkDir(f.fsys, root, func(name string, d fs.DirEntry, err error) error {
 		hidden := name != root && textfile.IsHidden(d.Name())
 		switch {
-		case d == nil || err != nil && !d.IsDir():
+		case d == nil || (err != nil && !d.IsDir()):
 			return nil
-		case err != nil, d.IsDir() && (hidden || name != root && ofProject != nil && ofProject(name)):
+		case err != nil, d.IsDir() && (hidden || (name != root && ofProject != nil && ofProject(name))):
 			return fs.SkipDir
 		case !hidden && !d.IsDir():
 			found = append(found, name)

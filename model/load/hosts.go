@@ -55,7 +55,7 @@ func hostsIn(variable, value string) (hosts []string) {
 		case isOption && callerSetting.MatchString(before):
 		case address != nil:
 			hosts = append(hosts, strings.Join(address[1:], ""))
-		case (onlyHosts || isOption && hostSetting.MatchString(before)) && bareHost.MatchString(word):
+		case (onlyHosts || (isOption && hostSetting.MatchString(before))) && bareHost.MatchString(word):
 			hosts = append(hosts, word)
 		}
 		before = word

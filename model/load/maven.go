@@ -38,7 +38,7 @@ func readMaven(text string) mavenProject {
 		case xml.EndElement:
 			path = path[:len(path)-1]
 		case xml.CharData:
-			if len(path) == 2 || len(path) == 3 && (path[1] == "parent" || path[1] == "properties") {
+			if len(path) == 2 || (len(path) == 3 && (path[1] == "parent" || path[1] == "properties")) {
 				p[strings.Join(path[1:], ".")] += strings.TrimSpace(string(t))
 			}
 		}

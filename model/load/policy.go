@@ -135,7 +135,8 @@ func newRecipeSchema(ofImage, ofSource bool) properties.Schema {
 		s.Keys = append(s.Keys, k)
 	}
 	for _, k := range image.Keys() {
-		if ofImage || k.Name == image.KeyImage || k.Name == image.KeyBuild || k.Name == image.KeyEnvFiles && ofSource {
+		if ofImage || k.Name == image.KeyImage || k.Name == image.KeyBuild ||
+			(k.Name == image.KeyEnvFiles && ofSource) {
 			s.Keys = append(s.Keys, k)
 		}
 	}

@@ -71,7 +71,7 @@ func readyType(value string) (string, *properties.Invalid) {
 
 func isPort(text string) bool {
 	n, err := strconv.ParseUint(text, 10, 16)
-	return err == nil && n > 0 || variable.MatchString(text)
+	return (err == nil && n > 0) || variable.MatchString(text)
 }
 
 // signalType returns a signal as "SIGHUP".

@@ -35,7 +35,7 @@ func OutsideSource(name string) bool {
 // sourceOf returns the folder that a value of KeySource names; "" if it is no relative path.
 func sourceOf(value string) string {
 	dir := path.Clean(strings.ReplaceAll(value, `\`, "/"))
-	if value == "" || path.IsAbs(dir) || len(dir) > 1 && dir[1] == ':' {
+	if value == "" || path.IsAbs(dir) || (len(dir) > 1 && dir[1] == ':') {
 		return ""
 	}
 	return dir
@@ -82,7 +82,7 @@ func (r *Result) Owns(name string) bool {
 	case graphDir:
 		dir, _, inside := strings.Cut(rest, "/")
 		return ext == graphLanguage.ext || slices.Contains(r.Reached, full) ||
-			inside && (r.App.Graph.Component(dir) != nil || r.App.Graph.Facet(dir) != nil)
+			(inside && (r.App.Graph.Component(dir) != nil || r.App.Graph.Facet(dir) != nil))
 	case instancesDir:
 		return ext == instancesLanguage.ext || slices.Contains(r.Reached, full)
 	case probesDir:
@@ -119,7 +119,7 @@ func (r *Result) Stored() func(name string, folder bool) bool {
 	return func(name string, folder bool) bool {
 		top, rest, _ := strings.Cut(name, "/")
 		inPlain := func(dir string) bool {
-			return dir == "." && !OutsideSource(top) || model.Within(name, dir) || model.Within(dir, name)
+			return (dir == "." && !OutsideSource(top)) || model.Within(name, dir) || model.Within(dir, name)
 		}
 		switch {
 		case top == StoredSources: // it is copied by its index
@@ -141,7 +141,7 @@ func (l *loader) ofProject() func(name string) bool {
 	return func(name string) bool {
 		name = l.inModel(name)
 		return slices.ContainsFunc(git, func(dir string) bool {
-			return dir == "." && !l.Owns(name) || model.Within(name, dir)
+			return (dir == "." && !l.Owns(name)) || model.Within(name, dir)
 		})
 	}
 }

@@ -64,8 +64,8 @@ func (l *loader) traitsOf(c *model.Component, folder string) (t model.Traits) {
 func hasScript(files []string, action string) bool {
 	return slices.ContainsFunc(files, func(f string) bool {
 		dir, name := path.Split(f)
-		return dir == "scripts/" && strings.HasPrefix(name, action) ||
-			dir == "roboconf-templates/" && (name == action+".template" || name == "default.template")
+		return (dir == "scripts/" && strings.HasPrefix(name, action)) ||
+			(dir == "roboconf-templates/" && (name == action+".template" || name == "default.template"))
 	})
 }
 

@@ -114,7 +114,8 @@ func (u *unit) wordsOf(at source.Span) {
 }
 
 func isNameRune(c rune) bool {
-	return c == '_' || c == '-' || c == '.' || '0' <= c && c <= '9' || 'a' <= c && c <= 'z' || 'A' <= c && c <= 'Z'
+	return c == '_' || c == '-' || c == '.' || ('0' <= c && c <= '9') ||
+		('a' <= c && c <= 'z') || ('A' <= c && c <= 'Z')
 }
 
 // Torn reports whether a part of the type could not be parsed, so its properties are incomplete.

@@ -49,7 +49,7 @@ func after(text, words string) (rest string, ok bool) {
 	rest = text
 	for word := range strings.FieldsSeq(words) {
 		rest = strings.TrimLeft(rest, " \t")
-		if !hasPrefix(rest, word) || len(rest) > len(word) && !isBlank(rest[len(word)]) {
+		if !hasPrefix(rest, word) || (len(rest) > len(word) && !isBlank(rest[len(word)])) {
 			return text, false
 		}
 		rest = rest[len(word):]
@@ -237,7 +237,7 @@ func isAddress(s string) bool {
 		return false
 	}
 	n, err := strconv.Atoi(port)
-	return !has && port == "" || err == nil && n >= 1 && n <= 65535 || strings.Contains(s, "{{")
+	return (!has && port == "") || (err == nil && n >= 1 && n <= 65535) || strings.Contains(s, "{{")
 }
 
 // common checks the content of the handlers that only this tool has: Check SOURCE THAT CONDITION.
@@ -252,7 +252,7 @@ func (f *File) common(s *Section) bool {
 	case "prometheus", "jmx":
 		ok = f.web(s)
 	case "tcp":
-		ok = isAddress(m.Source) && strings.Contains(m.Source[strings.Index(m.Source, "]")+1:], ":") ||
+		ok = (isAddress(m.Source) && strings.Contains(m.Source[strings.Index(m.Source, "]")+1:], ":")) ||
 			f.badAddress(line, m.Source, "localhost:5432")
 	case "system":
 		what, more := cut(m.Source)
@@ -277,7 +277,7 @@ func (f *File) words(s *Section) {
 		fields := l.fields()
 		for i, w := range fields {
 			if isWord(s.Handler.Text, c.Text, i, strings.ToLower(w.Text)) ||
-				i > 0 && isOption(fields[i:min(len(fields), i+1+scalar.MaxWords)]) {
+				(i > 0 && isOption(fields[i:min(len(fields), i+1+scalar.MaxWords)])) {
 				f.canvas.Paint(w.Span, syntax.ClassKeyword)
 			}
 		}
@@ -298,7 +298,7 @@ func isWord(handler, content string, i int, word string) bool {
 	case "docker":
 		return false
 	}
-	return i == 0 && word == "check" || i > 1 && word == "that"
+	return (i == 0 && word == "check") || (i > 1 && word == "that")
 }
 
 // isOption reports whether words begin with an option of a condition.

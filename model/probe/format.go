@@ -44,7 +44,7 @@ func (p *printer) row(i int) {
 		p.blank = true
 		return
 	}
-	if opens := p.opens(i); len(p.out) > 0 && (p.blank && !p.fresh || opens) {
+	if opens := p.opens(i); len(p.out) > 0 && ((p.blank && !p.fresh) || opens) {
 		p.out = append(p.out, p.eol...)
 	}
 	p.blank = false
@@ -73,7 +73,7 @@ func (p *printer) opens(i int) bool {
 	if i > 0 && p.rows[i-1].Kind == Comment && p.rows[i].Kind != Blank && p.touches(i-1) {
 		return false
 	}
-	return p.rows[i].Kind == Header || p.rows[i].Kind == Comment && p.touches(i)
+	return p.rows[i].Kind == Header || (p.rows[i].Kind == Comment && p.touches(i))
 }
 
 // touches reports whether a comment is directly above a header; other comments may be between them.
@@ -129,7 +129,7 @@ func (p *printer) form(text string) string {
 			return line
 		}
 	}
-	if slices.Contains(ourHandlers, p.handler) || p.handler == "rest" && strings.Contains(text, " insecure") {
+	if slices.Contains(ourHandlers, p.handler) || (p.handler == "rest" && strings.Contains(text, " insecure")) {
 		return check(text)
 	}
 	return text

@@ -120,9 +120,9 @@ func clears(c Condition) bool {
 	}
 	switch {
 	case strings.HasPrefix(c.Operator, ">") && strings.HasPrefix(c.Clear.Operator, "<"):
-		return low < high || low == high && (c.Operator == ">" || c.Clear.Operator == "<")
+		return low < high || (low == high && (c.Operator == ">" || c.Clear.Operator == "<"))
 	case strings.HasPrefix(c.Operator, "<") && strings.HasPrefix(c.Clear.Operator, ">"):
-		return low > high || low == high && (c.Operator == "<" || c.Clear.Operator == ">")
+		return low > high || (low == high && (c.Operator == "<" || c.Clear.Operator == ">"))
 	}
 	return false
 }

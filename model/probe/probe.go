@@ -132,7 +132,7 @@ func (l line) fields() (words []Word) {
 	return words
 }
 
-func isBlank(c byte) bool { return c == ' ' || '\t' <= c && c <= '\r' }
+func isBlank(c byte) bool { return c == ' ' || ('\t' <= c && c <= '\r') }
 
 // Parse parses a probe file. parameters are those of the file beside it, nil if there is none (PRB-15). It returns a
 // file for any text.

@@ -49,7 +49,7 @@ func (f *File) inRange(check measure.Check, c Comparison, line Word) {
 		return
 	}
 	most, reason := highest(check)
-	if n < 0 || n > most || n == 0 && c.Operator == "<" || n == most && c.Operator == ">" {
+	if n < 0 || n > most || (n == 0 && c.Operator == "<") || (n == most && c.Operator == ">") {
 		at := Word{c.Value, f.valueSpan(c, line)}
 		f.report(diag.XProbeRange, at, diag.Detail{
 			Kind: diag.KindValue,

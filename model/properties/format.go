@@ -117,7 +117,7 @@ func Set(text, key, value string) string {
 			continue
 		}
 		sep := skipBlanks(text, end)
-		if sep >= len(text) || text[sep] != '=' && text[sep] != ':' {
+		if sep >= len(text) || (text[sep] != '=' && text[sep] != ':') {
 			continue
 		}
 		stop := sep

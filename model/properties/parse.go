@@ -178,7 +178,7 @@ func (d *decoded) trimRight() {
 
 // plain removes the characters that textfile.Trim removes, written as escape sequences too.
 func (d *decoded) plain() {
-	if !d.escaped && textfile.Clean(d.source[d.start:d.end]) || d.escaped && textfile.Clean(string(d.bytes)) {
+	if (!d.escaped && textfile.Clean(d.source[d.start:d.end])) || (d.escaped && textfile.Clean(string(d.bytes))) {
 		return
 	}
 	d.escape()

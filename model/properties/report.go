@@ -180,7 +180,7 @@ func commentIn(written string) int {
 func numberOrColour(text string) bool {
 	word, _, _ := strings.Cut(text, " ")
 	isColour := (len(word) == 3 || len(word) == 6) && strings.Trim(word, "0123456789abcdefABCDEF") == ""
-	return isColour || word != "" && '0' <= word[0] && word[0] <= '9'
+	return isColour || (word != "" && '0' <= word[0] && word[0] <= '9')
 }
 
 const quotes = "\"'“”„‘’«»"

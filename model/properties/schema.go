@@ -168,7 +168,7 @@ func (s Schema) value(v *Values, k Key, e Entry) string {
 			return e.Value
 		}
 	}
-	if k.Type == nil || e.Value == "" && !s.Filled || s.References && strings.Contains(e.Value, "${") {
+	if k.Type == nil || (e.Value == "" && !s.Filled) || (s.References && strings.Contains(e.Value, "${")) {
 		return e.Value
 	}
 	value, invalid := k.Type(e.Value)

@@ -103,7 +103,7 @@ func hasPathBackslash(written string) bool {
 	}
 	for _, s := range escapeSequence.FindAllString(written, -1) {
 		c := s[1]
-		if len(s) == 2 && c != 'u' && ('a' <= c && c <= 'z' || 'A' <= c && c <= 'Z' || '0' <= c && c <= '9') {
+		if len(s) == 2 && c != 'u' && (('a' <= c && c <= 'z') || ('A' <= c && c <= 'Z') || ('0' <= c && c <= '9')) {
 			return true
 		}
 	}

@@ -25,7 +25,7 @@ func Choose(files []string, action string) Choice {
 		dir, base := path.Split(f)
 		rest, named := strings.CutPrefix(base, action)
 		switch {
-		case dir == Templates+"/" && (named && rest == ".template" || base == defaultTemplate && served == ""):
+		case dir == Templates+"/" && ((named && rest == ".template") || (base == defaultTemplate && served == "")):
 			served = f
 		case dir != Scripts+"/" || !named:
 		case rest == ".sh":

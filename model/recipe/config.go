@@ -38,7 +38,7 @@ func (n Names) DecodeTag(name string, sections []string) Meaning {
 		return slices.Contains(contextNames, first)
 	}
 	switch {
-	case name == "." || inContext(name) || loop != "" && slices.Contains(LoopNames, name):
+	case name == "." || inContext(name) || (loop != "" && slices.Contains(LoopNames, name)):
 		return Meaning{Role: Context, Local: name, Known: true}
 	case slices.Contains(n.Imports[loop], name):
 		return Meaning{Role: Imported, Prefix: loop, Index: Any, Local: name, Known: true}

@@ -100,7 +100,7 @@ func readList(fsys fs.FS, dir string) (Ignore, error) {
 // a pattern keeps them.
 func (list Ignore) Skips(name string, folder bool) bool {
 	base := path.Base(name)
-	if folder && slices.Contains(versionControl, base) || base == IgnoreFile {
+	if (folder && slices.Contains(versionControl, base)) || base == IgnoreFile {
 		return true
 	}
 	out := textfile.IsStray(base)

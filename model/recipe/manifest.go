@@ -47,7 +47,7 @@ func ReadClass(text string) (Class, bool) {
 
 // classAt parses the text after the word class at [start, end).
 func classAt(text string, start, end int) (c Class, ok bool) {
-	if start > 0 && !isSpace(text[start-1]) || end >= len(text) || !isSpace(text[end]) || commented(text, start) {
+	if (start > 0 && !isSpace(text[start-1])) || end >= len(text) || !isSpace(text[end]) || commented(text, start) {
 		return c, false
 	}
 	c.NameSpan.Start = skipSpace(text, end)

@@ -128,7 +128,8 @@ func (n Names) exports(name string) bool {
 func (n Names) imported(name string) (best Meaning, found bool) {
 	for prefix, locals := range n.Imports { // the longest match, then the first by name: in any order
 		rest, ok := strings.CutPrefix(name, Mangle(prefix)+"_")
-		if !ok || found && (len(prefix) < len(best.Prefix) || len(prefix) == len(best.Prefix) && prefix > best.Prefix) {
+		if !ok || (found &&
+			(len(prefix) < len(best.Prefix) || (len(prefix) == len(best.Prefix) && prefix > best.Prefix))) {
 			continue
 		}
 		if m, ok := afterPrefix(rest, locals); ok {
@@ -146,7 +147,7 @@ func afterPrefix(rest string, locals []string) (Meaning, bool) {
 		return Meaning{Role: Size, Known: true}, true
 	}
 	index, local, ok := strings.Cut(rest, "_")
-	if !ok || local == "" || index != Any && (index == "" || strings.Trim(index, "0123456789") != "") {
+	if !ok || local == "" || (index != Any && (index == "" || strings.Trim(index, "0123456789") != "")) {
 		return Meaning{}, false
 	}
 	if local == "name" {
@@ -164,7 +165,7 @@ func (n Names) ancestor(rest string) Meaning {
 	best := Meaning{Role: Ancestor, Local: rest}
 	for component, locals := range n.Ancestors { // the longest match, then the first by name: in any order
 		written, ok := strings.CutPrefix(rest, Mangle(component)+"_")
-		if !ok || len(component) < len(best.Prefix) || len(component) == len(best.Prefix) && component > best.Prefix {
+		if !ok || len(component) < len(best.Prefix) || (len(component) == len(best.Prefix) && component > best.Prefix) {
 			continue
 		}
 		local, known := find(locals, written)

@@ -110,10 +110,11 @@ func (r *requiredReader) options(words []string) {
 		words = words[:end]
 	}
 	for i, word := range words {
-		if len(word) < 2 || word[0] != '-' && word[0] != '+' || word[1] == '-' {
+		if len(word) < 2 || (word[0] != '-' && word[0] != '+') || word[1] == '-' {
 			continue
 		}
-		if strings.Contains(word, "u") || strings.HasSuffix(word, "o") && i+1 < len(words) && words[i+1] == "nounset" {
+		if strings.Contains(word, "u") ||
+			(strings.HasSuffix(word, "o") && i+1 < len(words) && words[i+1] == "nounset") {
 			r.nounset = word[0] == '-'
 		}
 	}

@@ -112,14 +112,15 @@ func (c Command) Detaches() bool {
 	line := c.line()
 	initScript := strings.HasPrefix(c.Words[0], "/etc/init.d/")
 	return c.Ampersand.Len() > 0 || initScript ||
-		!stays.MatchString(line) && (daemons.MatchString(line) || forks.MatchString(line) && !oneShot.MatchString(line))
+		(!stays.MatchString(line) &&
+			(daemons.MatchString(line) || (forks.MatchString(line) && !oneShot.MatchString(line))))
 }
 
 // Blocks reports whether the command is a known server that does not end by itself.
 func (c Command) Blocks() bool {
 	line := c.line()
 	return !c.Detaches() && !oneShot.MatchString(line) &&
-		(servers.MatchString(line) || forks.MatchString(line) && stays.MatchString(line))
+		(servers.MatchString(line) || (forks.MatchString(line) && stays.MatchString(line)))
 }
 
 // serverWords are parts of every command for which Blocks is true or Source has a result.

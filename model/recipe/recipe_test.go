@@ -268,7 +268,7 @@ func TestReadClass(t *testing.T) {
 		for _, p := range class.Parameters {
 			got = append(got, p.Span.Of(c.text))
 		}
-		if ok != (c.name != "") || ok && (class.Name != c.name || !slices.Equal(got, c.want)) {
+		if ok != (c.name != "") || (ok && (class.Name != c.name || !slices.Equal(got, c.want))) {
 			t.Errorf("%q: %v %q %q, want %q %q", c.text, ok, class.Name, got, c.name, c.want)
 		}
 	}
@@ -359,8 +359,8 @@ func FuzzRead(f *testing.F) {
 			for _, u := range recipe.Read(lang, text).Uses {
 				first, last, built := strings.Cut(u.Name, "*")
 				written := u.Span.Of(text)
-				if !built && written != u.Name ||
-					built && (!strings.HasPrefix(written, first) || !strings.HasSuffix(written, last)) {
+				if (!built && written != u.Name) ||
+					(built && (!strings.HasPrefix(written, first) || !strings.HasSuffix(written, last))) {
 					t.Fatalf("%q: %s stands at %q", text, u.Name, written)
 				}
 				recipe.Names{Own: []string{"a"}, Imports: map[string][]string{"a": {"b"}}}.Decode(u.Name)
@@ -505,7 +505,7 @@ func TestInstructions(t *testing.T) {
 		`deploy\u002e1.rename = x`:                    {recipe.NoVerb, `deploy\u002e1.rename`},
 	} {
 		i := recipe.ReadInstructions(properties.Parse(line))[0]
-		if i.Flaw != want.flaw || i.Flaw != recipe.Sound && i.At.Of(line) != want.at {
+		if i.Flaw != want.flaw || (i.Flaw != recipe.Sound && i.At.Of(line) != want.at) {
 			t.Errorf("%s: got %d at %q, want %d at %q", line, i.Flaw, i.At.Of(line), want.flaw, want.at)
 		}
 	}

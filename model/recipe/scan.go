@@ -108,7 +108,7 @@ func wordEnd(text string, at int) int {
 }
 
 func isWord(c byte) bool {
-	return c == '_' || 'a' <= c && c <= 'z' || 'A' <= c && c <= 'Z' || isDigit(c)
+	return c == '_' || ('a' <= c && c <= 'z') || ('A' <= c && c <= 'Z') || isDigit(c)
 }
 
 func isDigit(c byte) bool { return '0' <= c && c <= '9' }

@@ -42,7 +42,7 @@ func Gone(before, after *model.Application) func(Line) bool {
 	has := CensusOf(after)
 	declares := func(g *model.Graph, typ string) bool { return g.Component(typ) != nil || g.Facet(typ) != nil }
 	gone := func(typ string) bool {
-		return had.Of(typ) > 0 && has.Of(typ) == 0 || declares(before.Graph, typ) && !declares(after.Graph, typ)
+		return (had.Of(typ) > 0 && has.Of(typ) == 0) || (declares(before.Graph, typ) && !declares(after.Graph, typ))
 	}
 	return func(l Line) bool { return gone(l.Subject.Type) || gone(l.Other.Type) }
 }

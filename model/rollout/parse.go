@@ -221,7 +221,8 @@ func (p *parser) stages() {
 		first := p.at
 		a := p.amount(1, 0, 100)
 		for _, before := range slices.Backward(p.Stages) {
-			if p.Valid && (before.Percent == a.Percent && before.N >= a.N || before == Amount{100, true} || a.N == 0) {
+			if p.Valid &&
+				((before.Percent == a.Percent && before.N >= a.N) || before == Amount{100, true} || a.N == 0) {
 				p.at = first
 				p.fail(diag.Say("stages must rise, but %s comes after %s", a.String(), before.String()))
 			}

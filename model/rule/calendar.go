@@ -45,7 +45,7 @@ func (l *line) clock() int {
 	if len(w.Text) <= 2 && !strings.HasSuffix(w.Text, "h") && minutes <= minutesPerDay/2 {
 		right = "" // "from 9 to 5" does not end at 05:00
 	}
-	if right == "" || w.Text != right && "0"+w.Text != right {
+	if right == "" || (w.Text != right && "0"+w.Text != right) {
 		l.fail(w, diag.Say(`expected a time of day from 00:00 to 24:00, not "%s"`, w.Text), right)
 	}
 	l.formatAs(right)

@@ -73,10 +73,10 @@ func (c Condition) Holds(value float64) bool {
 	if value == c.Threshold {
 		return strings.HasSuffix(c.Operator, "=")
 	}
-	return c.Below() && value < c.Threshold || !c.Below() && value > c.Threshold
+	return (c.Below() && value < c.Threshold) || (!c.Below() && value > c.Threshold)
 }
 
 // OneSuffices reports whether the condition holds as soon as it does for one instance.
 func (c Condition) OneSuffices() bool {
-	return c.Aggregation == Max && !c.Below() || c.Aggregation == Min && c.Below()
+	return (c.Aggregation == Max && !c.Below()) || (c.Aggregation == Min && c.Below())
 }

@@ -32,8 +32,8 @@ func (p *parser) event(e Word) {
 		meant = first
 	}
 	compares := meant == Mean || strings.ContainsAny(e.Text, "<>") ||
-		(meant == Max || meant == Min) && l.until("of") > 0
-	if len(l.left) < 2 || strings.Contains(l.peek(0), "(") && isOurs(e.Text) || meant != All && !compares {
+		((meant == Max || meant == Min) && l.until("of") > 0)
+	if len(l.left) < 2 || (strings.Contains(l.peek(0), "(") && isOurs(e.Text)) || (meant != All && !compares) {
 		p.paint(e.Span, syntax.ClassVariable)
 		p.part(Event, e.Span, "")
 		p.Awaited = append(p.Awaited, e)

@@ -37,7 +37,7 @@ func (p *parser) events(when source.Span, to int) {
 	p.Rule.Any = strings.EqualFold(joints, or)
 	for i, e := range p.Rule.Events {
 		_, condition := ConditionOf(e.Text)
-		if i > 0 || len(p.Rule.Events) == 1 && (condition || isOurs(e.Text)) {
+		if i > 0 || (len(p.Rule.Events) == 1 && (condition || isOurs(e.Text))) {
 			p.report(diag.XRuleExtension, e.Span, diag.Detail{Kind: diag.KindValue, Text: e.Text})
 		}
 	}
@@ -74,7 +74,7 @@ func (p *parser) joined(at, to int) (by string, ok bool) {
 			continue
 		}
 		flush()
-		if len(p.Rule.Events) == 0 || joint.Len() > 0 || by != "" && by != word {
+		if len(p.Rule.Events) == 0 || joint.Len() > 0 || (by != "" && by != word) {
 			p.broken(s)
 			return by, false
 		}
@@ -93,7 +93,7 @@ func (p *parser) joined(at, to int) (by string, ok bool) {
 
 // isOurs reports whether only this tool can raise the event: @name, or name(text).
 func isOurs(event string) bool {
-	return strings.HasPrefix(event, "@") || strings.Contains(event, "(") && strings.HasSuffix(event, ")")
+	return strings.HasPrefix(event, "@") || (strings.Contains(event, "(") && strings.HasSuffix(event, ")"))
 }
 
 // timing compares the periods of a rule (RUL-20).

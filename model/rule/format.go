@@ -22,7 +22,7 @@ func Format(text string) string {
 			return text
 		}
 	}
-	if scales := f.Rule.Scale != nil; scales && !f.Loadable() || !scales && !whole {
+	if scales := f.Rule.Scale != nil; (scales && !f.Loadable()) || (!scales && !whole) {
 		return text
 	}
 	p := printer{source: text, eol: source.LineEnd(text), tail: f.rest >= 0}
@@ -111,7 +111,7 @@ func (p *printer) gap(x *Part) {
 	}
 	between := p.source[p.last.Span.End:x.Span.Start]
 	lines := strings.Count(between, "\n")
-	if lines == 0 && !p.breaks(x) || x.Kind == Name && p.last.Kind == KeywordRule {
+	if (lines == 0 && !p.breaks(x)) || (x.Kind == Name && p.last.Kind == KeywordRule) {
 		p.out.WriteByte(' ')
 		return
 	}

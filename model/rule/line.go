@@ -97,7 +97,7 @@ func (l *line) expect(keyword string, mistaken ...string) {
 	w := l.take(1, syntax.ClassKeyword)
 	if got != keyword {
 		correction := ""
-		if slices.Contains(mistaken, got) || len(keyword) > 3 && similar(got, keyword) != "" {
+		if slices.Contains(mistaken, got) || (len(keyword) > 3 && similar(got, keyword) != "") {
 			correction = keyword
 		}
 		l.fail(w, diag.Say(`expected "%s", not "%s", as in "%s"`, keyword, w.Text, l.form), correction)

@@ -107,7 +107,7 @@ func (p *parser) scale(from, to int) {
 		case first == "when" || first == "then":
 			l.fail(whole, diag.Say("a scale rule has no events or commands; write those in another file"), "")
 			return
-		case key == "" || key == KeyMinimum && l.peek(1) == "most":
+		case key == "" || (key == KeyMinimum && l.peek(1) == "most"):
 			l.fail(whole, diag.Say(`expected "scale", "at least" or "shrink after", not "%s"`, whole.Text), "")
 		case key == KeyMinimum:
 			minimums = append(minimums, l)

@@ -8,7 +8,7 @@ import (
 	"github.com/roboconf/workbench/model/textfile"
 )
 
-func isBlank(c byte) bool { return c == ' ' || '\t' <= c && c <= '\r' }
+func isBlank(c byte) bool { return c == ' ' || ('\t' <= c && c <= '\r') }
 
 // valid replaces invalid UTF-8 in names and removes ignored characters.
 func valid(s string) string { return strings.ToValidUTF8(syntax.Clean(s), "?") }

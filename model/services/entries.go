@@ -97,7 +97,7 @@ func outermost(app *model.Application) map[string]bool {
 	called := map[string]bool{}
 	for path, i := range model.Walk(app.Instances) {
 		c := g.Component(i.Component)
-		if !Callable(g, i) || !found[model.Parent(path)] && !slices.ContainsFunc(g.Exports(c), isPort) {
+		if !Callable(g, i) || (!found[model.Parent(path)] && !slices.ContainsFunc(g.Exports(c), isPort)) {
 			continue
 		}
 		found[path] = true
@@ -112,7 +112,7 @@ func outermost(app *model.Application) map[string]bool {
 	behind := map[string]bool{}
 	for path, i := range model.Walk(app.Instances) {
 		if !found[path] ||
-			!behind[model.Parent(path)] && !slices.ContainsFunc(g.Exports(g.Component(i.Component)), isCalled) {
+			(!behind[model.Parent(path)] && !slices.ContainsFunc(g.Exports(g.Component(i.Component)), isCalled)) {
 			continue
 		}
 		for behind[path] = true; path != ""; path = model.Parent(path) {

@@ -33,7 +33,7 @@ func fold(app *model.Application, m *Map) *folder {
 		first := ""
 		for _, child := range i.Children {
 			if f.isApplication(child) {
-				f.shared[i.Component] = f.shared[i.Component] || first != "" && first != child.Component
+				f.shared[i.Component] = f.shared[i.Component] || (first != "" && first != child.Component)
 				first = child.Component
 			}
 		}
@@ -96,7 +96,7 @@ func (f *folder) isApplication(i *model.Instance) bool {
 
 // standsAlone reports whether an instance on a server is no part of it.
 func (f *folder) standsAlone(server, i *model.Instance) bool {
-	return f.isMachine(i) || f.shared[server.Component] && f.isApplication(i)
+	return f.isMachine(i) || (f.shared[server.Component] && f.isApplication(i))
 }
 
 // serviceOf returns the service of which an instance is a copy, which may be new.

@@ -37,7 +37,7 @@ func usualName(g *model.Graph, s *Service) string {
 	}
 	for _, name := range []string{own, stem(own)} {
 		l := letters(name)
-		if whole == l || whole == family+l || g.Policy(s.Component).Image && strings.Contains(whole, l) {
+		if whole == l || whole == family+l || (g.Policy(s.Component).Image && strings.Contains(whole, l)) {
 			return name
 		}
 	}

@@ -115,7 +115,7 @@ func (f storeFinder) isStore(component string) bool {
 		return v.Name == component+".folder" && strings.HasPrefix(v.Value.Text, "/") // as the packages of servers do
 	})
 
-	f.byComponent[component] = kind != "" && kind != Cache || exportsFolder || LooksStateful(g, c)
+	f.byComponent[component] = (kind != "" && kind != Cache) || exportsFolder || LooksStateful(g, c)
 	return f.byComponent[component]
 }
 

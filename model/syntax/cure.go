@@ -268,7 +268,7 @@ func (t *Tree) mixes(part *Tree, edits []source.Edit) bool {
 	has := kindsOf(t.entries)
 	more := kindsOf(part.entries)
 	graph := has[Component] || has[Facet] || more[Component] || more[Facet]
-	if !graph || !has[Instance] && !more[Instance] {
+	if !graph || (!has[Instance] && !more[Instance]) {
 		return false
 	}
 	return mixture(t.Reparse(withEdits(t.text, 0, edits))) && !mixture(t)

@@ -80,7 +80,7 @@ func TestDIA52FixesMakeNothingWorse(t *testing.T) {
 func TestCureOfManyOpenBlocks(t *testing.T) {
 	for open, want := range map[int]bool{mostOpen: true, mostOpen + 1: false} {
 		text := strings.Repeat("instance of A {\n", open)
-		if after := fixed(text); (after != "") != want || want && len(Parse(after).Errors()) > 0 {
+		if after := fixed(text); (after != "") != want || (want && len(Parse(after).Errors()) > 0) {
 			t.Errorf("%d open blocks: %d bytes after the cure", open, len(after))
 		}
 	}

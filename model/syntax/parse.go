@@ -285,7 +285,7 @@ func (p *parser) giveBack() {
 	at := p.line
 	for last := len(p.nodes) - 1; last > p.stack[len(p.stack)-1]; last-- {
 		n := p.nodes[last]
-		if n.kind != Blank && n.kind != Comment || p.base+int(n.limit) != at {
+		if (n.kind != Blank && n.kind != Comment) || p.base+int(n.limit) != at {
 			break
 		}
 		at = p.base + int(n.start)

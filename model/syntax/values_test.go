@@ -137,7 +137,7 @@ func exportsText(t *testing.T, value string, exports []Export) string {
 		case e.HasValue:
 			text += "=" + e.Value
 		}
-		if e.Span.Of(value) != e.Name || e.HasValue && e.ValueSpan.Of(value) != e.Value {
+		if e.Span.Of(value) != e.Name || (e.HasValue && e.ValueSpan.Of(value) != e.Value) {
 			t.Errorf("%s: %s stands at %v, its value at %v", value, e.Name, e.Span, e.ValueSpan)
 		}
 		all = append(all, text)

@@ -154,7 +154,7 @@ func decodeUTF16(data []byte) (string, Form, bool) {
 	units := make([]uint16, len(data)/2-1)
 	for i := range units {
 		units[i] = order.Uint16(data[2*i+2:])
-		if units[i] == 0 || i == 0 && units[i] == 0xFEFF {
+		if units[i] == 0 || (i == 0 && units[i] == 0xFEFF) {
 			return "", Form{}, false // UTF-32, or not a text
 		}
 	}

@@ -82,7 +82,7 @@ func TestEncodeWhatDoesNotFit(t *testing.T) {
 		{mac, "one line", "one line", textfile.Form{}},
 		{textfile.Form{Encoding: textfile.UTF16LE}, "a\x00", "a\x00", textfile.Form{}},
 	} {
-		if data, as := c.form.Encode(c.text); string(data) != c.data || as != c.form && as != c.as {
+		if data, as := c.form.Encode(c.text); string(data) != c.data || (as != c.form && as != c.as) {
 			t.Errorf("%q as %+v: %q %+v, want %q %+v", c.text, c.form, data, as, c.data, c.as)
 		} else if as != c.as {
 			t.Errorf("%q: written as %+v, want %+v", c.text, as, c.as)
@@ -107,7 +107,7 @@ func FuzzForm(f *testing.F) {
 			t.Fatalf("%q reads as %q %+v, comes back as %q %+v", data, text, form, back, as)
 		}
 		if again, clean := textfile.Decode([]byte(text)); again != text ||
-			clean.Readable() && clean != (textfile.Form{}) {
+			(clean.Readable() && clean != (textfile.Form{})) {
 			t.Fatalf("%q reads as %q, then as %q %+v", data, text, again, clean)
 		}
 		if form == (textfile.Form{}) || !form.Readable() || !utf8.ValidString(more) || strings.Contains(more, "\r") {

@@ -55,7 +55,7 @@ func WordEnd(text string, at int) int {
 		for next < len(text) && text[next] == '\r' {
 			next++
 		}
-		if next == len(text) || text[next] == ' ' || '\t' <= text[next] && text[next] <= '\r' {
+		if next == len(text) || text[next] == ' ' || ('\t' <= text[next] && text[next] <= '\r') {
 			return at
 		}
 		at = next + 1

@@ -21,7 +21,7 @@ func separatedLines(text string) (lines string, separator rune, finalLF bool) {
 		return text, 0, false
 	}
 	separator, size := utf8.DecodeRuneInString(body[at:])
-	if rest := body[at+size:]; rest != "" && !strings.ContainsRune(rest, separator) || rest == "" && at == 0 {
+	if rest := body[at+size:]; (rest != "" && !strings.ContainsRune(rest, separator)) || (rest == "" && at == 0) {
 		return text, 0, false
 	}
 	return strings.ReplaceAll(text, string(separator), "\n"), separator, finalLF

@@ -22,8 +22,8 @@ var strayPatterns = []string{
 func IsStray(name string) bool {
 	for _, pattern := range strayPatterns {
 		start, end, wild := strings.Cut(pattern, "*")
-		if name == pattern || wild && len(name) > len(start)+len(end) && strings.HasPrefix(name, start) &&
-			strings.HasSuffix(name, end) {
+		if name == pattern || (wild && len(name) > len(start)+len(end) && strings.HasPrefix(name, start) &&
+			strings.HasSuffix(name, end)) {
 			return true
 		}
 	}
@@ -36,7 +36,7 @@ func IsStray(name string) bool {
 		}
 	}
 	// Vim names its swap files .NAME.swp, then .swo, .swn and so on; it also tries .swx and .swpx.
-	return strings.HasPrefix(name, ".") && (len(ext) == 4 && strings.HasPrefix(ext, ".sw") || ext == ".swpx")
+	return strings.HasPrefix(name, ".") && ((len(ext) == 4 && strings.HasPrefix(ext, ".sw")) || ext == ".swpx")
 }
 
 // isSource reports whether a name is that of a script or of a file of the model.

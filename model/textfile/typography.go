@@ -277,7 +277,7 @@ func closing(before, after string, quote rune) int {
 	if quote == '"' {
 		straight = strings.IndexByte(after, '"')
 	}
-	if quote == '"' && straight < 0 || quote != '"' || strings.ContainsAny(after[:straight], "“”„‟") {
+	if (quote == '"' && straight < 0) || quote != '"' || strings.ContainsAny(after[:straight], "“”„‟") {
 		if opensValue(before) {
 			for i, r := range after {
 				if i == straight {
@@ -313,14 +313,14 @@ func closesValue(after string) bool {
 
 // isBlank reports whether a character is a typographic space.
 func isBlank(r rune) bool {
-	return r == '\u00A0' || r == '\u202F' || r >= '\u2000' && r <= '\u200A' ||
+	return r == '\u00A0' || r == '\u202F' || (r >= '\u2000' && r <= '\u200A') ||
 		r == '\u205F' || r == '\u3000' || r == '\u1680'
 }
 
 // isInvisible reports whether a character is invisible: zero-width characters, soft hyphens, direction marks.
 func isInvisible(r rune) bool {
-	return r == '\u00AD' || r >= '\u200B' && r <= '\u200F' ||
-		r >= '\u202A' && r <= '\u202E' || r >= '\u2060' && r <= '\u2069' || r == '\uFEFF'
+	return r == '\u00AD' || (r >= '\u200B' && r <= '\u200F') ||
+		(r >= '\u202A' && r <= '\u202E') || (r >= '\u2060' && r <= '\u2069') || r == '\uFEFF'
 }
 
 // joins reports whether an invisible character is needed between two others, as in Persian words and in emoji.

@@ -30,7 +30,7 @@ func encode1252(text string) []byte {
 	data := make([]byte, 0, len(text))
 	for _, r := range text {
 		switch {
-		case r < 0x80 || r >= 0xA0 && r <= 0xFF:
+		case r < 0x80 || (r >= 0xA0 && r <= 0xFF):
 			data = append(data, byte(r))
 		default:
 			data = append(data, highByte(r))
@@ -111,9 +111,10 @@ func isWord(data []byte, start, at, end int) bool {
 func isLetter(c byte) bool { return isUpper(c) || isLower(c) }
 
 func isUpper(c byte) bool {
-	return c >= 'A' && c <= 'Z' || c >= 0xC0 && c <= 0xDE && c != 0xD7 || strings.IndexByte("\x8A\x8C\x8E\x9F", c) >= 0
+	return (c >= 'A' && c <= 'Z') || (c >= 0xC0 && c <= 0xDE && c != 0xD7) ||
+		strings.IndexByte("\x8A\x8C\x8E\x9F", c) >= 0
 }
 
 func isLower(c byte) bool {
-	return c >= 'a' && c <= 'z' || c >= 0xDF && c != 0xF7 || strings.IndexByte("\x9A\x9C\x9E", c) >= 0
+	return (c >= 'a' && c <= 'z') || (c >= 0xDF && c != 0xF7) || strings.IndexByte("\x9A\x9C\x9E", c) >= 0
 }

@@ -96,7 +96,7 @@ func TestStoredSentencesAreStillWritten(t *testing.T) {
 func FuzzRestore(f *testing.F) {
 	f.Add("return to release 2: apply 3 steps, plan %d")
 	f.Fuzz(func(t *testing.T, english string) {
-		if text := Restore(english); text.String() != english || english != "" && In(diag.French, text) == "" {
+		if text := Restore(english); text.String() != english || (english != "" && In(diag.French, text) == "") {
 			t.Errorf("%q became %q", english, text)
 		}
 	})

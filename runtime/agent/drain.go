@@ -48,7 +48,7 @@ func (a *Agent) publishBelow(i int32) {
 // hidden reports whether a started instance must not publish: it is drained, or a service above it does not serve.
 func (a *Agent) hidden(i int32) bool {
 	for p := a.insts[i].parent; p >= 0; p = a.insts[p].parent {
-		if above := &a.insts[p]; above.followUp && above.state != lifecycle.DeployedStarted ||
+		if above := &a.insts[p]; (above.followUp && above.state != lifecycle.DeployedStarted) ||
 			above.withdrawnForRestart() {
 			return true
 		}

@@ -97,8 +97,8 @@ func (a *Agent) beginEnding() {
 func (a *Agent) pushStops() {
 	list := slices.DeleteFunc(slices.Clone(a.order), func(i int32) bool {
 		in := &a.insts[i]
-		return in.parent < 0 || !in.active() && in.process == noProcess &&
-			in.state != lifecycle.Starting && in.state != lifecycle.Stopping
+		return in.parent < 0 || (!in.active() && in.process == noProcess &&
+			in.state != lifecycle.Starting && in.state != lifecycle.Stopping)
 	})
 	for _, i := range a.exportersFirst(list) { // the last one is performed first
 		stops := a.running.id != 0 && a.running.inst == i && a.running.op == lifecycle.Stop

@@ -239,7 +239,7 @@ func walkSeen(c *jsoncodec.Coder, name, resultsName string, seen *map[string]*me
 	jsoncodec.Map(c, resultsName, &results, omitempty, func(id string, r **message.RequestResult) {
 		c.Object(id, jsoncodec.Required, func() { walkResult(c, jsoncodec.New(c, r)) })
 	})
-	if !c.Reading || bare == "" && len(results) == 0 {
+	if !c.Reading || (bare == "" && len(results) == 0) {
 		return
 	}
 	for _, id := range strings.Fields(bare) {

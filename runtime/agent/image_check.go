@@ -31,7 +31,7 @@ func (m *memory) coherent() error {
 			m.nextRetry = at
 		}
 	}
-	if len(m.paths) != used || used > 0 && (root < 0 || m.model == nil) || used == 0 && m.model != nil {
+	if len(m.paths) != used || (used > 0 && (root < 0 || m.model == nil)) || (used == 0 && m.model != nil) {
 		return errTree
 	}
 	if len(m.kinds) == 0 && m.model != nil {

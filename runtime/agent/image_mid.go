@@ -106,8 +106,8 @@ func (a *Agent) coherentWith(m *memory) error {
 			return fmt.Errorf("the recipe that runs: %w", err)
 		}
 	}
-	if p := a.pause; p.id != 0 && (m.current == nil && p.what == forFiles || p.what > forReading ||
-		p.what == forScripts && len(m.order) == 0) {
+	if p := a.pause; p.id != 0 && ((m.current == nil && p.what == forFiles) || p.what > forReading ||
+		(p.what == forScripts && len(m.order) == 0)) {
 		return errors.New("a pause has nothing to wait for")
 	}
 	return nil

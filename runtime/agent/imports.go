@@ -30,7 +30,7 @@ func (a *Agent) importAdded(m *message.ImportAdd) {
 	}
 	if last, known := a.heard[from]; known {
 		c := compareVersions(m.Gen, m.Seq, last.gen, last.seq)
-		if c < 0 || c == 0 && last.gone || last.final && m.Gen <= last.gen {
+		if c < 0 || (c == 0 && last.gone) || (last.final && m.Gen <= last.gen) {
 			return
 		}
 	}
@@ -45,7 +45,7 @@ func (a *Agent) importAdded(m *message.ImportAdd) {
 func (a *Agent) importRemoved(m *message.ImportRemove) {
 	from := source{m.App, m.Prefix, m.Path}
 	last, known := a.heard[from]
-	if known && !newer(m, last) || a.outdatedRemoval(m) {
+	if (known && !newer(m, last)) || a.outdatedRemoval(m) {
 		return
 	}
 	if a.heard == nil {
@@ -81,7 +81,7 @@ func (a *Agent) outdatedRemoval(m *message.ImportRemove) bool {
 
 func newer(m *message.ImportRemove, last heard) bool {
 	if m.Final || last.final {
-		return m.Gen > last.gen || m.Gen == last.gen && !last.final
+		return m.Gen > last.gen || (m.Gen == last.gen && !last.final)
 	}
 	return compareVersions(m.Gen, m.Seq, last.gen, last.seq) > 0
 }
@@ -142,7 +142,7 @@ func (a *Agent) reacts(i int32) bool {
 	if in.kind.machine || a.done(i) {
 		return false
 	}
-	return in.active() || in.state == lifecycle.Unresolved && a.missing(i) == "" && !in.pausing()
+	return in.active() || (in.state == lifecycle.Unresolved && a.missing(i) == "" && !in.pausing())
 }
 
 // react starts, updates or stops an instance because of a changed import (LC-58).
@@ -170,7 +170,7 @@ func (a *Agent) react(i int32, n *news, change message.Import, why message.Why) 
 // outlivesImports is Policy.OutlivesImports. Older agents knew only images.
 func (a *Agent) outlivesImports(i int32) bool {
 	p := a.policy(i)
-	return p.Image || p.KeepRunning && a.coordinated()
+	return p.Image || (p.KeepRunning && a.coordinated())
 }
 
 // record stores the news in the imports of an instance. did reports whether something changed (LC-53 to LC-56).

@@ -68,5 +68,5 @@ func (a *Agent) sparesJob(m *message.Envelope, by supersession) bool {
 	_, resets := m.Body.(*message.AgentReset)
 	crossed := !resets && a.current == nil && m.Time.Sub(a.running.since) < sentTogether
 	return a.coordinated() && a.running.op == lifecycle.Start && a.policy(a.running.inst).Job &&
-		(by != byStop || crossed || request != nil && request.KeepExports)
+		(by != byStop || crossed || (request != nil && request.KeepExports))
 }

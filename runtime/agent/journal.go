@@ -22,7 +22,7 @@ func (a *Agent) Journal() *Journal { return &Journal{kept: a.memory.clone()} }
 
 // Empty reports whether the journal contains nothing, because the agent has no model or was reset.
 func (j *Journal) Empty() bool {
-	return j == nil || j.kept.model == nil && len(j.kept.queue) == 0 && !j.kept.replaced
+	return j == nil || (j.kept.model == nil && len(j.kept.queue) == 0 && !j.kept.replaced)
 }
 
 // restore continues with the state saved by an earlier process (LC-104).
@@ -32,7 +32,7 @@ func (a *Agent) restore(j *Journal) {
 		return
 	}
 	a.restored = a.model != nil
-	reboot := a.bootID != a.cfg.BootID && a.cfg.OnReboot == Restart || a.bootID == allStopped
+	reboot := (a.bootID != a.cfg.BootID && a.cfg.OnReboot == Restart) || a.bootID == allStopped
 	a.distrustImports()
 	if a.fetching {
 		a.queue = append([]item{{msg: a.current}}, a.queue...)
@@ -139,8 +139,8 @@ func (a *Agent) normalise(i int32, reboot bool) {
 	if p.followUp && !reboot {
 		return // followUp stops the children
 	}
-	if (in.state == lifecycle.Unresolved || in.active()) && p.state != lifecycle.DeployedStarted ||
-		in.state == lifecycle.WaitingForAncestor && !p.state.Waits() && !p.active() {
+	if ((in.state == lifecycle.Unresolved || in.active()) && p.state != lifecycle.DeployedStarted) ||
+		(in.state == lifecycle.WaitingForAncestor && !p.state.Waits() && !p.active()) {
 		in.state = lifecycle.DeployedStopped // LC-43: an instance does not wait below a stopped parent
 	}
 }

@@ -27,7 +27,7 @@ func (a *Agent) awaitsBroker() bool { return a.restored && len(a.again) > 0 }
 // reboot, or services to restart.
 func (a *Agent) worksOffline() bool {
 	service := func(i int32) bool { return a.insts[i].state != lifecycle.NotDeployed && a.policy(i).Service() }
-	return a.awaitsBroker() || a.restored && slices.ContainsFunc(a.order, service)
+	return a.awaitsBroker() || (a.restored && slices.ContainsFunc(a.order, service))
 }
 
 // startOffline goes on without a broker. Instances that ran before a reboot start with the imports of that time.

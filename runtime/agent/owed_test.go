@@ -75,8 +75,8 @@ func TestUpdateInterrupted(t *testing.T) {
 					}
 				}
 				for _, change := range sent[*message.InstanceChanged](x) {
-					notified = notified || change.Path == run.View.Path &&
-						change.Why == message.Why{Kind: message.WhyInterrupted, Detail: "update"}
+					notified = notified || (change.Path == run.View.Path &&
+						change.Why == message.Why{Kind: message.WhyInterrupted, Detail: "update"})
 				}
 				if !test.again {
 					if len(updates) != 0 || notified {

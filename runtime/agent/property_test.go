@@ -412,7 +412,7 @@ func (p *storyGenerator) invariants() {
 		}
 		up := p.a.insts[in.parent].state
 		switch s := in.state; {
-		case s.Transitive() && (s != lifecycle.Starting || in.process == noProcess) || s == lifecycle.Problem:
+		case (s.Transitive() && (s != lifecycle.Starting || in.process == noProcess)) || s == lifecycle.Problem:
 			p.t.Errorf("LC-5: %s rests in %s", in.path, s)
 		case (in.active() || s == lifecycle.Unresolved) && up != lifecycle.DeployedStarted:
 			p.t.Errorf("LC-43: %s is %s under %s", in.path, s, up)

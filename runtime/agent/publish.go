@@ -91,7 +91,7 @@ func (a *Agent) publish(i int32, only string) {
 	switch groups := a.currentGroups(i); {
 	case in.keepsExports: // the values of its next run count only when that has succeeded
 	case a.servesFailing(i):
-	case len(groups) == 0 || !in.live && (a.hidden(i) || a.stopsSoon(i)):
+	case len(groups) == 0 || (!in.live && (a.hidden(i) || a.stopsSoon(i))):
 		return
 	case !in.live || !sameGroups(in.sent, groups):
 		a.renew(in, groups)
@@ -181,7 +181,7 @@ func (a *Agent) renewKept(i int32) {
 
 // publishes reports whether importers can get the exports of an instance, unless it is drained.
 func (in *instance) publishes() bool {
-	return in.state == lifecycle.DeployedStarted || in.keepsExports || in.state == lifecycle.Starting && in.live
+	return in.state == lifecycle.DeployedStarted || in.keepsExports || (in.state == lifecycle.Starting && in.live)
 }
 
 func (a *Agent) withdrawAll(i int32, published []publication) {

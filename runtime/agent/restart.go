@@ -153,5 +153,5 @@ func (a *Agent) mayRespawn(i int32) bool {
 			return false
 		}
 	}
-	return a.running.id != 0 || a.pause.id != 0 && a.result.Path != in.path
+	return a.running.id != 0 || (a.pause.id != 0 && a.result.Path != in.path)
 }

@@ -116,7 +116,7 @@ func size(node *model.Instance) int {
 // addNode adds the tree recursively, and appends the new instances to added.
 func (a *Agent) addNode(added *[]int32, node *model.Instance, parent int32, path string) {
 	k := a.kindOf(node.Component)
-	if k == nil || parent >= 0 && k.machine {
+	if k == nil || (parent >= 0 && k.machine) {
 		return
 	}
 	i, there := a.paths[path]

@@ -249,7 +249,7 @@ func (a *Agent) usesLostImport(i int32) bool {
 	in := &a.insts[i]
 	lost := func(c Change) bool { return c.Status == lifecycle.DeployedStopped }
 	return in.followUp && !in.live && a.coordinated() &&
-		(slices.ContainsFunc(in.missed, lost) || in.owed != nil && lost(*in.owed))
+		(slices.ContainsFunc(in.missed, lost) || (in.owed != nil && lost(*in.owed)))
 }
 
 // cleanUp schedules the stop recipe for a process that is left.
@@ -273,7 +273,7 @@ func (a *Agent) suspendChildren(i int32) {
 		case in.active():
 			in.resumes = true
 			a.beginStop(d, why)
-			if a.stopsAlone(d) || in.parent == i && a.insts[i].process == processUnready {
+			if a.stopsAlone(d) || (in.parent == i && a.insts[i].process == processUnready) {
 				steps = append(steps, step{what: stepRun, inst: d, op: lifecycle.Stop})
 			}
 		}

@@ -169,7 +169,7 @@ func (p *storyGenerator) serviceInvariants() {
 		in := &p.a.insts[i]
 		ready, exists := p.services.processes[in.path]
 		if exists != (in.active() && p.a.policy(i).Service()) ||
-			exists && ready != (in.state == lifecycle.DeployedStarted) {
+			(exists && ready != (in.state == lifecycle.DeployedStarted)) {
 			p.t.Errorf("%s is %s; its process exists: %v, is ready: %v", in.path, in.state, exists, ready)
 		}
 		if in.state == lifecycle.NotDeployed && !in.version.IsZero() {

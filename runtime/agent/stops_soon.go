@@ -12,7 +12,7 @@ func (a *Agent) stopsSoon(i int32) bool {
 	}
 	for ; i >= 0; i = a.insts[i].parent { // an instance stops with its parents
 		in := &a.insts[i]
-		if a.done(i) || a.coordinated() && a.outlivesImports(i) {
+		if a.done(i) || (a.coordinated() && a.outlivesImports(i)) {
 			continue
 		}
 		for k := range in.kind.prefixes {

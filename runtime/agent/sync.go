@@ -57,7 +57,7 @@ func (a *Agent) holds(v message.ExportVersion) bool {
 	from := source{v.App, v.Prefix, v.Path}
 	last := a.heard[from]
 	age := compareVersions(last.gen, last.seq, v.Gen, v.Seq)
-	if age > 0 || last.final && last.gen == v.Gen || v.Withdrawn && a.jobDone(from) {
+	if age > 0 || (last.final && last.gen == v.Gen) || (v.Withdrawn && a.jobDone(from)) {
 		return true
 	}
 	for _, i := range a.byPref[v.Prefix] {
@@ -71,7 +71,7 @@ func (a *Agent) holds(v message.ExportVersion) bool {
 		has := slices.ContainsFunc(in.imports[k], func(held message.Import) bool {
 			return held.Path == v.Path && held.App == v.App
 		})
-		if wants && !has || has && age < 0 {
+		if (wants && !has) || (has && age < 0) {
 			return false
 		}
 	}

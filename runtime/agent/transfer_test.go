@@ -228,7 +228,7 @@ func TestFilesAfterACut(t *testing.T) {
 			x.taken()
 			x.do(e)
 		}
-		if w := waitFor(x, timerFiles); w > 0 || !late && w == 0 {
+		if w := waitFor(x, timerFiles); w > 0 || (!late && w == 0) {
 			t.Errorf("late %t: the time counts: %v", late, w)
 		}
 		x.taken()

@@ -9,7 +9,7 @@ import (
 // upgrades reports whether a request upgrades a deployed instance. Any start completes an upgrade that has failed.
 func (in *instance) upgrades(r *message.InstanceRequest) bool {
 	return r.Status == lifecycle.DeployedStarted && in.state != lifecycle.NotDeployed &&
-		(r.Upgrade || in.halfUpgraded && !r.Version.IsZero())
+		(r.Upgrade || (in.halfUpgraded && !r.Version.IsZero()))
 }
 
 // need returns the version that an instance has, and what brings it to that of a request.

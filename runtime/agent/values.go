@@ -103,10 +103,10 @@ func (a *Agent) keepValues(started []*message.Values) {
 		}
 		i := int32(slot)
 		in := &a.insts[i]
-		if in.policy == nil && !a.model.KeepValues || values.Digest() == a.modelValues(i).Digest() {
+		if (in.policy == nil && !a.model.KeepValues) || values.Digest() == a.modelValues(i).Digest() {
 			values = nil
 		}
-		if in.former != values || values != nil && !a.holdsValues(i) {
+		if in.former != values || (values != nil && !a.holdsValues(i)) {
 			in.former = values
 			a.notify(i, message.Why{Kind: message.WhyModel})
 		}
@@ -131,7 +131,7 @@ func (a *Agent) outdatedDigest(i int32) string {
 func (a *Agent) holdsValues(i int32) bool {
 	in := &a.insts[i]
 	return in.state == lifecycle.DeployedStarted || in.state == lifecycle.Stopping ||
-		in.state != lifecycle.NotDeployed && (in.failedIn(lifecycle.Stop.String()) || a.keeps(i, a.model))
+		(in.state != lifecycle.NotDeployed && (in.failedIn(lifecycle.Stop.String()) || a.keeps(i, a.model)))
 }
 
 func (a *Agent) dropValues(i int32) {

@@ -158,7 +158,7 @@ func (a *Agent) perform(s step) {
 
 // delivered handles a message from the bus. A few are answered immediately (LC-131), the others are queued (LC-130).
 func (a *Agent) delivered(m *message.Envelope) {
-	if m.Domain != a.cfg.Domain || m.Expired(a.now) || m.Disk != "" && m.Disk != message.DiskOf(a.cfg.Epoch) {
+	if m.Domain != a.cfg.Domain || m.Expired(a.now) || (m.Disk != "" && m.Disk != message.DiskOf(a.cfg.Epoch)) {
 		return
 	}
 	switch b := m.Body.(type) {
@@ -426,7 +426,7 @@ func (a *Agent) updateFailure(r running, e Ended) (cleared bool) {
 			return false // a copy does not repeat the update for an import
 		}
 		restarted := p != nil && p.Operation == lifecycle.Update.String() && r.op == lifecycle.Start // with all imports
-		if restarted || p != nil && sameKind(p.Operation, r.op) {
+		if restarted || (p != nil && sameKind(p.Operation, r.op)) {
 			in.problem = nil
 			return true
 		}
@@ -475,7 +475,7 @@ func failureOf(path string, f *lifecycle.Failure) i18n.Text {
 }
 
 func sameKind(failed string, op lifecycle.Operation) bool {
-	return failed == op.String() || op == lifecycle.Deploy && failed == lifecycle.Initialize.String()
+	return failed == op.String() || (op == lifecycle.Deploy && failed == lifecycle.Initialize.String())
 }
 
 func words(r running, e Ended) i18n.Text {

@@ -55,7 +55,7 @@ func (h *effectHandler) servePatches(ctx context.Context) error {
 
 // undoPatches restores the directory of an instance before a recipe replaces or removes its files.
 func (h *effectHandler) undoPatches(dir string, r agent.Run) error {
-	if h.patches == nil || !r.Replace && r.Op != lifecycle.Initialize && r.Op != lifecycle.Undeploy {
+	if h.patches == nil || (!r.Replace && r.Op != lifecycle.Initialize && r.Op != lifecycle.Undeploy) {
 		return nil
 	}
 	return h.patches.Reset(dir)

@@ -200,8 +200,8 @@ func (p *patient) judge(t *testing.T, b *agentdtest.Manager) {
 	case p.Error != "":
 		want = message.Failed
 	}
-	if r.Outcome != want || r.ExitCode != p.Code && p.outer == "" ||
-		want == message.Failed && !strings.Contains(r.Reason, p.Error) {
+	if r.Outcome != want || (r.ExitCode != p.Code && p.outer == "") ||
+		(want == message.Failed && !strings.Contains(r.Reason, p.Error)) {
 		t.Errorf("%s: ended %+v, want %v, code %d, %q", p.Name, r, want, p.Code, p.Error)
 	}
 	state := lifecycle.DeployedStopped

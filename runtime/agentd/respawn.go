@@ -35,7 +35,7 @@ func (h *effectHandler) startAgain(ctx context.Context, v agent.View) plugin.Res
 	r := agent.Run{Op: lifecycle.Start, View: v}
 	p, served := h.c.find(v.Installer)
 	_, simulated := p.(*mock.Plugin)
-	if !served || !simulated && len(h.secrets.kept.missing(secretsOf(h.c.App, r))) > 0 {
+	if !served || (!simulated && len(h.secrets.kept.missing(secretsOf(h.c.App, r))) > 0) {
 		return plugin.Fail("it can only start after the running recipe")
 	}
 	c := h.newCall(r)

@@ -76,7 +76,7 @@ func (h *effectHandler) fetchSecrets(
 		return nil, err
 	}
 	ends := r.Op == lifecycle.Stop || r.Op == lifecycle.Undeploy ||
-		r.Change != nil && r.Change.Status != lifecycle.DeployedStarted
+		(r.Change != nil && r.Change.Status != lifecycle.DeployedStarted)
 	for _, id := range kept.missing(ids) {
 		problem := fmt.Sprintf("the manager refuses the secret %s: %s", id.Ref, refused[id])
 		if !ends {
@@ -129,7 +129,7 @@ func (h *effectHandler) askForSecrets(
 	s := &h.secrets
 	began := time.Now()
 	missing := refsOf(s.kept.missing(want.Secrets))
-	if missing == "" && !h.online.Load() || h.bus == nil { // a replaced agent has no bus
+	if (missing == "" && !h.online.Load()) || h.bus == nil { // a replaced agent has no bus
 		return nil, nil
 	}
 	request := &secretRequest{corr: rand.Text(), answer: make(chan *message.SecretGive, 1)}

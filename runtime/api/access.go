@@ -26,7 +26,7 @@ func Roles() []Role { return []Role{Reader, Operator, Author, Admin} }
 // Includes reports whether a role allows all that another one does.
 func (r Role) Includes(other Role) bool {
 	needed := slices.Index(Roles(), other)
-	return other == Anyone || needed >= 0 && slices.Index(Roles(), r) >= needed
+	return other == Anyone || (needed >= 0 && slices.Index(Roles(), r) >= needed)
 }
 
 // Grant is what a token allows.

@@ -31,7 +31,7 @@ type Contents struct{ Body }
 // ListFiles returns the files and folders of a file system, sorted.
 func ListFiles(fsys fs.FS) (list FileList, err error) {
 	err = fs.WalkDir(fsys, ".", func(name string, d fs.DirEntry, err error) error {
-		if err != nil || name == "." || !d.IsDir() && !d.Type().IsRegular() {
+		if err != nil || name == "." || (!d.IsDir() && !d.Type().IsRegular()) {
 			return err
 		}
 		file := File{Path: name}

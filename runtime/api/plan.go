@@ -134,7 +134,7 @@ func (p Plan) Blocked() error {
 }
 
 // RestartsManager reports whether the manager is restarted for the plan. A newer program alone is no reason.
-func (p Plan) RestartsManager() bool { return p.Retargeted || p.Outdated && (!p.Empty || p.Settings) }
+func (p Plan) RestartsManager() bool { return p.Retargeted || (p.Outdated && (!p.Empty || p.Settings)) }
 
 // Losses returns a line for each step that can lose data.
 func (p Plan) Losses() (lines []i18n.Text) {

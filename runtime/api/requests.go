@@ -88,7 +88,7 @@ func (q OperationRequest) Op() (operation.Op, error) {
 	switch {
 	case q.Add == nil && q.Execute == nil:
 		return operation.Read(q.Operation)
-	case q.Operation != "" || q.Add != nil && q.Execute != nil:
+	case q.Operation != "" || (q.Add != nil && q.Execute != nil):
 		return nil, i18n.Errorf("give only one of operation, add and execute")
 	case q.Execute != nil:
 		return operation.RunCommand(*q.Execute), nil

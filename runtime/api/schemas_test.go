@@ -66,7 +66,7 @@ func capital(text string) string {
 
 // scalarSchema is textSchema, and marks large integers such as revisions, for which generators may take 32 bits.
 func scalarSchema(t reflect.Type) *jsonschema.Schema {
-	if text := textSchema(t); text != nil || t.Kind() != reflect.Int64 && t.Kind() != reflect.Uint64 {
+	if text := textSchema(t); text != nil || (t.Kind() != reflect.Int64 && t.Kind() != reflect.Uint64) {
 		return text
 	}
 	return &jsonschema.Schema{Type: "integer", Format: "int64"}

@@ -127,7 +127,7 @@ func FuzzUnmarshal(f *testing.F) {
 		if b.UnmarshalJSON(data) != nil {
 			return
 		}
-		if again, err := b.MarshalJSON(); err != nil || bytes.Equal(data, seed) && !bytes.Equal(again, seed) {
+		if again, err := b.MarshalJSON(); err != nil || (bytes.Equal(data, seed) && !bytes.Equal(again, seed)) {
 			t.Errorf("%v: %s", err, again)
 		}
 		publish(&b, 2)

@@ -134,5 +134,5 @@ func (i *Instance) starts(lastStart func() time.Time) bool {
 		return i.State.Transitive()
 	}
 	endless := i.State == lifecycle.Starting && i.Image
-	return i.State.Transitive() && !endless || f.Retried() || lastStart().After(f.Time.Add(-time.Second))
+	return (i.State.Transitive() && !endless) || f.Retried() || lastStart().After(f.Time.Add(-time.Second))
 }

@@ -45,7 +45,7 @@ func (b *Broker) setAlarm(q *mailbox) {
 			at = end
 		}
 	}
-	if at == 0 || q.alarm != 0 && q.alarm <= at {
+	if at == 0 || (q.alarm != 0 && q.alarm <= at) {
 		return
 	}
 	q.alarm = at

@@ -62,7 +62,7 @@ func (c *consumer) CanTake() bool {
 	if ch.conn.paused || ch.stopped || ch.ended {
 		return false
 	}
-	return c.noAck || (c.prefetch == 0 || c.out < c.prefetch) && (ch.prefetch == 0 || ch.out < int(ch.prefetch))
+	return c.noAck || ((c.prefetch == 0 || c.out < c.prefetch) && (ch.prefetch == 0 || ch.out < int(ch.prefetch)))
 }
 
 // Priority returns the argument x-priority.

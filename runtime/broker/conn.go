@@ -335,7 +335,7 @@ func (c *conn) relieve() {
 // tellBlocked informs a publisher that it is blocked, or no longer. The broker's lock is held.
 func (c *conn) tellBlocked(reason string) {
 	switch {
-	case !c.able.blocked || c.over || reason != "" && !c.publisher || c.toldBlock == (reason != ""):
+	case !c.able.blocked || c.over || (reason != "" && !c.publisher) || c.toldBlock == (reason != ""):
 		return
 	case reason != "":
 		c.send(0, &wire.ConnectionBlocked{Reason: short(reason)})

@@ -167,7 +167,7 @@ func (ch *channel) newConsumer(m *wire.BasicConsume, q *mailbox) (*consumer, err
 	if ch.consumers[m.ConsumerTag] != nil {
 		return nil, wire.Errorf(wire.NotAllowed, "attempt to reuse consumer tag '%s'", m.ConsumerTag)
 	}
-	if q.only != nil || m.Exclusive && len(q.ready.Consumers()) > 0 {
+	if q.only != nil || (m.Exclusive && len(q.ready.Consumers()) > 0) {
 		return nil, wire.Errorf(wire.AccessRefused, "queue '%s' in vhost '/' in exclusive use", q.name)
 	}
 	c := &consumer{channel: ch, tag: m.ConsumerTag, queue: q, noAck: m.NoAck, prefetch: int(ch.each)}

@@ -49,7 +49,7 @@ func (b *Broker) deadLetter(q *mailbox, e *entry, reason string, now int64) {
 	var to []*mailbox
 	for _, name := range b.router.Route(x, key, func() wire.Table { return props.Headers }) {
 		target := b.queues[name]
-		if target == nil || reason != rejected && circles(name, deaths) {
+		if target == nil || (reason != rejected && circles(name, deaths)) {
 			continue
 		}
 		to = append(to, target)

@@ -132,7 +132,7 @@ func (ch *channel) route(msg *message, mandatory bool, now int64) error {
 // isUser checks the property user-id. It must be the name of the publishing user.
 func (c *conn) isUser(props []byte) error {
 	d, err := wire.Scan(props)
-	if err != nil || d.HasUserID && string(d.UserID) != c.userName {
+	if err != nil || (d.HasUserID && string(d.UserID) != c.userName) {
 		return wire.Errorf(wire.PreconditionFailed, "user_id property set to '%s' but authenticated user was '%s'",
 			d.UserID, c.userName)
 	}

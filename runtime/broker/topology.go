@@ -181,7 +181,7 @@ func (ch *channel) ends(to *binding, needed bool) (found bool, err error) {
 		to.destination = name
 		there = b.queues[name] != nil
 	}
-	if to.source == "" || to.toExchange && to.destination == "" {
+	if to.source == "" || (to.toExchange && to.destination == "") {
 		return false, wire.Errorf(wire.AccessRefused, "operation not permitted on the default exchange")
 	}
 	if err := ch.conn.may(write, what, to.destination); err != nil {

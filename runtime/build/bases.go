@@ -34,7 +34,7 @@ func (j *job) chooseBases(ctx context.Context) error {
 			return err
 		}
 		missing[b.Image] = !there
-		language = language || !there && len(b.Fallback) > 0
+		language = language || (!there && len(b.Fallback) > 0)
 	}
 	replaced := map[int]string{}
 	for _, b := range bases {

@@ -107,7 +107,7 @@ func (c *component) readOptions() {
 		c.build.Program = builder
 		c.options = options{git: true}
 		for _, key := range slices.Sorted(maps.Keys(c.spec.Values)) {
-			if key == image.KeyTarget || key == image.KeyBuildNetwork && builder == image.BuilderRailpack ||
+			if key == image.KeyTarget || (key == image.KeyBuildNetwork && builder == image.BuilderRailpack) ||
 				strings.HasPrefix(key, image.KeyBuildSecret) || strings.HasPrefix(key, image.KeyBuildContext) {
 				c.fail(key, "%s cannot use this key; remove it", builder)
 			}

@@ -22,7 +22,7 @@ func isLabDatabase(f gitfiles.File) bool { return !f.Tracked && databaseFile.Mat
 
 // isLabData reports whether a folder with some files has data of the lab. All that mount it get the same answer.
 func (p *project) isLabData(source string, files []gitfiles.File) bool {
-	isOfProject := func(f gitfiles.File) bool { return f.Tracked && hasContent(f) || sourceFile.MatchString(f.Name) }
+	isOfProject := func(f gitfiles.File) bool { return (f.Tracked && hasContent(f)) || sourceFile.MatchString(f.Name) }
 	if source == p.Project || slices.ContainsFunc(files, isOfProject) {
 		return false
 	}

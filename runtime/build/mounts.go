@@ -37,7 +37,7 @@ type mountLayer struct {
 // replaceMounts copies the mounted files of the project into the images, on request or if the engine does not see them.
 func (p *project) replaceMounts(ctx context.Context, e Engine) error {
 	mounting := slices.DeleteFunc(p.sorted(), func(c *component) bool { return c.projectMounts() == nil })
-	if len(mounting) == 0 || p.SeesFiles == nil && !p.CopiesMounts {
+	if len(mounting) == 0 || (p.SeesFiles == nil && !p.CopiesMounts) {
 		return nil
 	}
 	if !p.CopiesMounts {
@@ -79,8 +79,8 @@ func (c *component) projectMounts() (list []image.Volume) {
 func (p *project) filesAt(source string, all []gitfiles.File) []gitfiles.File {
 	return slices.DeleteFunc(slices.Clone(all), func(f gitfiles.File) bool {
 		file := filepath.Join(p.tree, f.Name)
-		return !isBelow(source, file) || path.Base(f.Name) == ".env" && !f.Tracked || isBelow(p.Cache, file) ||
-			p.Source != p.Project && isBelow(p.Source, file) && !isBelow(p.Source, source)
+		return !isBelow(source, file) || (path.Base(f.Name) == ".env" && !f.Tracked) || isBelow(p.Cache, file) ||
+			(p.Source != p.Project && isBelow(p.Source, file) && !isBelow(p.Source, source))
 	})
 }
 
@@ -109,7 +109,7 @@ func (c *component) planLayer(ctx context.Context, all []gitfiles.File) mountLay
 		case isFile && len(files) == 0:
 			c.fail(image.KeyVolumes, "the engine does not see %s, and it is not copied because git lacks it; "+
 				"share the project with the engine, or pass the file with a key file.PATH", c.shown(v.Source))
-		case !isFile && (!slices.ContainsFunc(files, hasContent) || c.CopiesMounts && c.isLabData(v.Source, files)):
+		case !isFile && (!slices.ContainsFunc(files, hasContent) || (c.CopiesMounts && c.isLabData(v.Source, files))):
 			c.copied[v.Target] = false
 			volume := "project-" + slug(name)
 			_, rest, _ := strings.Cut(c.container[key], ":")

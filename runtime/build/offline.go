@@ -51,7 +51,7 @@ func (c *component) plan(ctx context.Context, e Engine) (*job, *dockerfile.Steps
 // pulls returns the images that a builder would pull. The frontend has no line.
 func (j *job) pulls(steps *dockerfile.Steps) []dockerfile.Base {
 	list := slices.DeleteFunc(dockerfile.Bases(j.Text, j.Args), func(b dockerfile.Base) bool {
-		return j.varies(b.Image) || !steps.Needs(b.Line) && b.Fallback == nil
+		return j.varies(b.Image) || (!steps.Needs(b.Line) && b.Fallback == nil)
 	})
 	if name := dockersyntax.Frontend(j.Text); name != "" {
 		list = append(list, dockerfile.Base{Image: name})

@@ -65,5 +65,5 @@ func (c *component) asksFor(files *dockerfile.Context, file string) bool {
 	named, _ := regexp.MatchString(`(^|\W)`+regexp.QuoteMeta(filepath.Base(file))+`($|[^\w.-])`, all)
 	values, _ := readText(file)
 	return named || strictLoader.MatchString(all) ||
-		scriptsIn(files.Dir)["build"] != "" && image.PublicAssignment.MatchString(values)
+		(scriptsIn(files.Dir)["build"] != "" && image.PublicAssignment.MatchString(values))
 }

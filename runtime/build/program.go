@@ -279,12 +279,12 @@ func (c *component) args() []string {
 // runsUsualProgram reports whether the EXPOSE of the image can be trusted. A built image may have it from its base, and
 // another command may be a client or a worker.
 func (c *component) runsUsualProgram() bool {
-	if c.built || c.entrypoint != nil && !slices.Equal(c.entrypoint, c.config.Entrypoint) {
+	if c.built || (c.entrypoint != nil && !slices.Equal(c.entrypoint, c.config.Entrypoint)) {
 		return false
 	}
 	own := c.config.Cmd
 	return len(c.command) == 0 || strings.HasPrefix(c.command[0], "-") ||
-		len(own) > 0 && path.Base(c.command[0]) == path.Base(own[0])
+		(len(own) > 0 && path.Base(c.command[0]) == path.Base(own[0]))
 }
 
 // mergedHealth returns the health check; nil for none. Each empty field comes from the image, as in merge of moby.

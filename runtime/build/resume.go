@@ -159,7 +159,7 @@ func (j *job) resume(ctx context.Context) {
 	}
 	r := j.resumed(ctx, steps)
 	j.offline = sync.OnceValue(func() bool { return j.project.Online != nil && !j.project.Online(ctx, j.sources(ctx)) })
-	if r.Text != j.Text && (r.Inexact || j.project.Environment != "" && j.project.Environment != labCompiler) {
+	if r.Text != j.Text && (r.Inexact || (j.project.Environment != "" && j.project.Environment != labCompiler)) {
 		if !j.offline() {
 			return
 		}

@@ -181,8 +181,8 @@ func (c *component) routeProgram(r *route.Route) {
 		m.Use = c.useOf(v, hasDir)
 		named := strings.Contains(strings.Join(slices.Concat(c.entrypoint, c.command), " "), m.Target)
 		if info, err := os.Stat(m.Dir); err != nil || !info.IsDir() || !isBelow(c.tree, m.Dir) ||
-			!copied && (unseen || r.Context == "" && !hasDir && !named && !c.isJob()) {
-			if copied || err == nil && info.Mode().IsRegular() && c.isInputFile(v) {
+			(!copied && (unseen || (r.Context == "" && !hasDir && !named && !c.isJob()))) {
+			if copied || (err == nil && info.Mode().IsRegular() && c.isInputFile(v)) {
 				r.Files = append(r.Files, m.Dir)
 			}
 			continue

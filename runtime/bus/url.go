@@ -29,7 +29,7 @@ const (
 // and cacertfile, certfile and keyfile, whose files are read immediately. Errors never contain the password.
 func ParseURL(text string) (Settings, error) {
 	scheme, _, found := strings.Cut(text, "://")
-	if !found || scheme != "amqp" && scheme != "amqps" {
+	if !found || (scheme != "amqp" && scheme != "amqps") {
 		return Settings{}, fmt.Errorf(
 			"read the address of a broker: %q is not a supported scheme: write amqp://host or amqps://host", scheme)
 	}

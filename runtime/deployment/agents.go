@@ -31,7 +31,7 @@ import (
 
 // hasOldAgent reports whether the agent that was heard last from a machine is of an earlier release.
 func hasOldAgent(st manager.Status) bool {
-	heard := st.State == lifecycle.DeployedStarted || st.State == lifecycle.Problem && st.Address != ""
+	heard := st.State == lifecycle.DeployedStarted || (st.State == lifecycle.Problem && st.Address != "")
 	return st.Machine && heard && st.Protocol < message.Protocol
 }
 

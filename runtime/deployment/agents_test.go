@@ -126,7 +126,7 @@ func TestPlanWithOldAgents(t *testing.T) {
 			c := Plan{from: files, Diff: plan.Plan{Steps: tt.steps}}
 			checkAgents(&c, api.App{Statuses: []manager.Status{tt.machine}}, canUpgrade)
 			said := strings.Join(planline.Strings(slices.Concat(c.Notes, c.refusals())), "\n")
-			if !strings.Contains(said, want) || want == "" && said != "" || canUpgrade && c.refuse() != nil ||
+			if !strings.Contains(said, want) || (want == "" && said != "") || (canUpgrade && c.refuse() != nil) ||
 				(len(c.oldAgents) == 1) != (canUpgrade && want != "") {
 				t.Errorf("%s, can upgrade %t: %q, upgrades %q; want %q", name, canUpgrade, said, c.oldAgents, want)
 			}

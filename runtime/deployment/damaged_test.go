@@ -131,7 +131,7 @@ func TestDownOfAWrongFolder(t *testing.T) {
 		for _, what := range names {
 			err := down(t, root, what)
 			if !errors.Is(err, want) ||
-				want == api.ErrMistaken && !strings.Contains(err.Error(), "roboconf down "+source) {
+				(want == api.ErrMistaken && !strings.Contains(err.Error(), "roboconf down "+source)) {
 				t.Errorf("down %s: %v; want %v", what, err, want)
 			}
 		}

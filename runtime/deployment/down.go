@@ -138,7 +138,7 @@ func (h Host) Down(
 // NeedsManagerToEnd reports whether a manager should be started for the removal of an environment, because only then do
 // stop and undeploy recipes run: on hosts that stay, and on machines that it connects to, unless their time is over.
 func (f Record) NeedsManagerToEnd(now time.Time) bool {
-	return f.Environment != "" && (f.Platform().HostsStay || f.connectsOut() && !f.isOver(now))
+	return f.Environment != "" && (f.Platform().HostsStay || (f.connectsOut() && !f.isOver(now)))
 }
 
 // exitTimeout is how long another process may take to end.

@@ -76,7 +76,7 @@ func (f Record) recordActiveAutomation(backedUp status.Automation, withoutMachin
 		return err
 	}
 
-	held.Rules = held.Rules || len(backedUp.Rules) > 0 && !backedUp.Frozen
+	held.Rules = held.Rules || (len(backedUp.Rules) > 0 && !backedUp.Frozen)
 	for _, job := range backedUp.Jobs {
 		if !job.Suspended && !slices.Contains(held.Jobs, job.Name) {
 			held.Jobs = append(held.Jobs, job.Name)

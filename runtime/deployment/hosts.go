@@ -161,7 +161,7 @@ func (f Record) hostVolumes(ctx context.Context, always bool) (list []removal.Cl
 	here := f.openProvider(nil)
 	defer here.Close()
 	keeper, is := here.(platform.HostKeeper)
-	if !is || !always && !keeper.Hosts().HasVolumes(f.Name) {
+	if !is || (!always && !keeper.Hosts().HasVolumes(f.Name)) {
 		return nil, nil
 	}
 	free, err := keeper.Hosts().FreeVolumes(ctx, f.Name)

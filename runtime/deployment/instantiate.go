@@ -182,7 +182,7 @@ func (s *Running) CheckStart(ctx context.Context, path string) error {
 	creates := false
 	for _, st := range app.Statuses {
 		exists[st.Path] = st.State != lifecycle.NotDeployed && st.State != lifecycle.Undeploying
-		creates = creates || st.Machine && !exists[st.Path] && strings.HasPrefix(st.Path+"/", path+"/")
+		creates = creates || (st.Machine && !exists[st.Path] && strings.HasPrefix(st.Path+"/", path+"/"))
 	}
 	if !creates {
 		return nil

@@ -22,7 +22,7 @@ type wantedPaths map[[2]string]bool
 
 // add adds the machines of an application. A rollout may remove one and add it again, so it keeps all.
 func (w wantedPaths) add(name string, app managerd.App) {
-	if app.Name == "" || app.Damaged != "" || app.Rollout.ID != 0 && app.Rollout.State == manager.RolloutRunning {
+	if app.Name == "" || app.Damaged != "" || (app.Rollout.ID != 0 && app.Rollout.State == manager.RolloutRunning) {
 		w[[2]string{name, ""}] = true
 		return
 	}

@@ -41,7 +41,7 @@ func listenersOn(t *template.Template, machine string) (list []listener) {
 		for _, v := range exports {
 			n, err := strconv.ParseUint(v.Value.Text, 10, 16)
 			random := err != nil && slices.ContainsFunc(exports, model.Variable.RandomPort)
-			if !v.RandomPort() && (!portVariable.MatchString(v.Name) || !random && (err != nil || n == 0)) {
+			if !v.RandomPort() && (!portVariable.MatchString(v.Name) || (!random && (err != nil || n == 0))) {
 				continue
 			}
 			at := slices.IndexFunc(list, func(l listener) bool {
@@ -53,9 +53,9 @@ func listenersOn(t *template.Template, machine string) (list []listener) {
 				list = append(list, listener{path: path, port: uint16(n)})
 			}
 			prefix, local := model.SplitName(v.Name)
-			named := prefix == i.Component && slices.Contains(names, recipe.Mangle(local)) ||
+			named := (prefix == i.Component && slices.Contains(names, recipe.Mangle(local))) ||
 				slices.Contains(names, recipe.Mangle(v.Name))
-			list[at].confined = list[at].confined || named && list[at].path == path
+			list[at].confined = list[at].confined || (named && list[at].path == path)
 		}
 	}
 	return list
@@ -106,5 +106,5 @@ func processIsConfined(t *template.Template, component string, exports []model.V
 	const options = "GUNICORN_CMD_ARGS"
 	line := lines[len(lines)-1]
 	own := cmp.Or(t.App.Graph.Policy(component).Variables.Values()[options], values[component+"."+options])
-	return listen.Names(line) != nil || gunicorn.Match(line) && !bindOption.MatchString(string(line)+" "+own)
+	return listen.Names(line) != nil || (gunicorn.Match(line) && !bindOption.MatchString(string(line)+" "+own))
 }

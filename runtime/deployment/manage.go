@@ -95,7 +95,7 @@ func (s *Running) deployed() (there, deployed bool) {
 	for _, a := range s.Current().Applications() {
 		app, known := s.manager.App(a.Name)
 		there = there || known
-		deployed = deployed || known && !app.All(lifecycle.NotDeployed)
+		deployed = deployed || (known && !app.All(lifecycle.NotDeployed))
 	}
 	return there, deployed
 }

@@ -168,7 +168,7 @@ func (f Record) Vanished(ctx context.Context, err error) bool {
 // IsRemoved reports whether the application has left the deployment, or the deployment was removed or replaced.
 func (f Record) IsRemoved() bool {
 	now, err := readFolder(f.Dir)
-	return errors.Is(err, fs.ErrNotExist) || err == nil && (!now.has(f.Source) || !now.Created.Equal(f.Created))
+	return errors.Is(err, fs.ErrNotExist) || (err == nil && (!now.has(f.Source) || !now.Created.Equal(f.Created)))
 }
 
 // answers reports whether a process manages the deployment in this folder.

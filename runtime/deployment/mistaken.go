@@ -60,9 +60,9 @@ func mistakenFor(root, what string, list []Record) []Record {
 	return slices.DeleteFunc(list, func(f Record) bool {
 		switch moved := isMissing(f.Source); {
 		case f.Environment != environment:
-			return again || f.Source != source && f.Name != dir || !mayMean(environment, f)
+			return again || (f.Source != source && f.Name != dir) || !mayMean(environment, f)
 		case name != "": // the folder was renamed, or is a copy
-			return f.Name != name || again && !moved
+			return f.Name != name || (again && !moved)
 		case again:
 			return true
 		}
@@ -76,14 +76,14 @@ func mistakenFor(root, what string, list []Record) []Record {
 // misspelt.
 func mayMean(name string, f Record) bool {
 	similar := len(near.Names(name, []string{f.Environment})) > 0
-	return name == "" || similar && !slices.Contains(environment.List(f.Source), name)
+	return name == "" || (similar && !slices.Contains(environment.List(f.Source), name))
 }
 
 // duplicateNotes returns the warnings for a first plan if the application is deployed in the same place from another
 // folder. others are the deployments of this host.
 func (f *Record) duplicateNotes(others []Record) (notes []i18n.Text) {
 	for _, other := range others {
-		itself := other.Source == f.Source || f.Environment != "" && other.Dir == f.Dir // the source may be a draft
+		itself := other.Source == f.Source || (f.Environment != "" && other.Dir == f.Dir) // the source may be a draft
 		if other.Name != f.Name || other.Environment != f.Environment || itself {
 			continue
 		}

@@ -34,7 +34,7 @@ func (s *Running) MachineFacts(ctx context.Context, statuses []manager.Status) m
 	requested := s.Present().Requested
 	containers := s.Current().Platform().Containers
 	for path, one := range facts {
-		one.KeepsVolume = one.KeepsVolume || containers && len(platform.LeftVolumes(requested[path], nil)) > 0
+		one.KeepsVolume = one.KeepsVolume || (containers && len(platform.LeftVolumes(requested[path], nil)) > 0)
 		facts[path] = one
 	}
 	return facts

@@ -67,7 +67,7 @@ func (s *Running) sendBackupAlarms(ctx context.Context) {
 		var st api.Status
 		now := time.Now()
 		s.Current().addBackups(&st, now)
-		if len(st.Alarms) > sent || len(st.Alarms) > 0 && now.After(next) {
+		if len(st.Alarms) > sent || (len(st.Alarms) > 0 && now.After(next)) {
 			next = now.Add(24 * time.Hour)
 			if err := s.manager.SendAlarm(ctx, s.Name, rand.Text(), i18n.Join("; ", st.Alarms...)); err != nil {
 				s.log.Warn("send an alarm about backups", "error", err)

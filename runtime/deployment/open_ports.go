@@ -34,7 +34,7 @@ type openHost struct {
 // which of them get another address.
 func (f *Record) openHostNotes(ctx context.Context, where platform.Provider, c *Plan) (notes []planline.Line) {
 	addresser, is := where.(platform.HostAddresser)
-	if !is || len(c.hosts) == 0 || f.Recipes != Run || c.Empty() && !f.retargeted {
+	if !is || len(c.hosts) == 0 || f.Recipes != Run || (c.Empty() && !f.retargeted) {
 		return nil
 	}
 	const parallel = 16
@@ -47,7 +47,7 @@ func (f *Record) openHostNotes(ctx context.Context, where platform.Provider, c *
 		m.MachineID = c.hosts[m.Path]
 		h := openHost{id: m.MachineID, alone: len(machines) == 1, listeners: listenersOn(c.named, m.Path)}
 		h.published, h.wanted = openPorts(m.Properties), openPorts(m.Properties)
-		if h.id == "" || h.listeners == nil && (st.MachineID != h.id || !f.retargeted) {
+		if h.id == "" || (h.listeners == nil && (st.MachineID != h.id || !f.retargeted)) {
 			continue
 		}
 		if st.MachineID == h.id {

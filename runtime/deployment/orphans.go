@@ -160,7 +160,7 @@ func (o Orphan) isKnown(now []manager.Status) bool {
 		case st.State == lifecycle.Deploying:
 			return at || o.key.Scope == "" // what several machines share
 		default:
-			return at && st.Gen == o.key.Gen || st.MachineID == o.ID
+			return (at && st.Gen == o.key.Gen) || st.MachineID == o.ID
 		}
 	})
 }

@@ -77,7 +77,7 @@ func (c Plan) removedLate() map[string]bool {
 	late := map[string]bool{}
 	added := false
 	for _, s := range c.Diff.Steps {
-		added = added || s.Kind == plan.Start && model.Parent(s.Path) == "" && c.Diff.Ordered()
+		added = added || (s.Kind == plan.Start && model.Parent(s.Path) == "" && c.Diff.Ordered())
 		if added && s.Kind == plan.Undeploy {
 			late[s.Path] = true
 		}

@@ -110,7 +110,7 @@ func (f *Record) findData(
 		mountsOldData := slices.Contains(slices.Collect(maps.Values(next.mounts)), location.storage)
 		startsBeside := next.HasVersionedDataDir() && deployed.Product == next.Product && mountsOldData
 
-		if location == nextLocation && !knownEmpty || location != nextLocation && startsBeside {
+		if (location == nextLocation && !knownEmpty) || (location != nextLocation && startsBeside) {
 			return existingData{version: deployed.Version, certain: hasStarted(c.Before, path, files)}, true
 		}
 	}

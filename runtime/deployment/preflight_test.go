@@ -180,7 +180,7 @@ func TestPreflightOfDatabases(t *testing.T) {
 		c := replacing(tt.former, tt.next, state)
 		got := preflightResult(t, tt.where, &c, release.Choice{}, false)
 
-		if !strings.HasPrefix(got, tt.want) || tt.want == "" && got != "" {
+		if !strings.HasPrefix(got, tt.want) || (tt.want == "" && got != "") {
 			t.Errorf("%s: got %q, want %q", name, got, tt.want)
 		}
 	}
@@ -237,7 +237,7 @@ func TestPreflightOfDiskSpace(t *testing.T) {
 		files := release.Choice{Wanted: release.Wanted{Back: tt.back}}
 		got := preflightResult(t, checkedEngine{free: tt.megabytes << 20}, &c, files, false)
 
-		if !strings.HasPrefix(got, tt.want) || tt.want == "" && got != "" {
+		if !strings.HasPrefix(got, tt.want) || (tt.want == "" && got != "") {
 			t.Errorf("%+v: got %q", tt, got)
 		}
 	}

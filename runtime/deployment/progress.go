@@ -99,7 +99,7 @@ const bootTime = 3 * time.Minute
 
 // boots reports whether the manager has just started a machine with connect = ssh, whose agent is not heard yet.
 func (s *Running) boots(app managerd.App, st manager.Status, now time.Time) bool {
-	if !st.Machine || !st.Unknown && st.State != lifecycle.Problem {
+	if !st.Machine || (!st.Unknown && st.State != lifecycle.Problem) {
 		return false
 	}
 	f := s.Current()

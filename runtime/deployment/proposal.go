@@ -55,8 +55,8 @@ func (s *Running) Propose(ctx context.Context, w release.Wanted) (Plan, error) {
 		return c, err
 	}
 	own := s.Current()
-	c.settings = s.draft != "" && !w.Foreign && own.settings() != f.settings() ||
-		w.BringsSettings() && !c.New && own.lacksSettings(f.Source)
+	c.settings = (s.draft != "" && !w.Foreign && own.settings() != f.settings()) ||
+		(w.BringsSettings() && !c.New && own.lacksSettings(f.Source))
 	err = f.complete(ctx, &c, s.opt.Trust, s.Source, files)
 	s.proposed.Store(&proposal{c, inputs, time.Now()})
 	return c, err

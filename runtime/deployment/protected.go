@@ -19,7 +19,7 @@ func (f Record) Protected() bool {
 	if !f.hasEnvironmentFile() {
 		return f.wasProtected()
 	}
-	return environment.IsProtected(f.Source, f.Environment) || !f.pushing && f.wasProtected()
+	return environment.IsProtected(f.Source, f.Environment) || (!f.pushing && f.wasProtected())
 }
 
 // hasEnvironmentFile reports whether the folder of the application defines the environment. That of an uploaded one
@@ -32,7 +32,7 @@ func (f Record) hasEnvironmentFile() bool {
 func (f Record) wasProtected() bool {
 	_, err := os.Stat(f.path(protectedFile))
 	f.pushing = false
-	return err == nil || !f.Uploaded() && environment.IsProtected(f.settingsDir(), f.Environment)
+	return err == nil || (!f.Uploaded() && environment.IsProtected(f.settingsDir(), f.Environment))
 }
 
 // keepProtection stores the protection of a push, and logs its end.

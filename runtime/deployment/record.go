@@ -199,7 +199,7 @@ func folderOf(source string) string { return readableName(source, source) }
 func readableName(source string, apart ...string) string {
 	sum := sha256.Sum256([]byte(strings.Join(apart, "\x00")))
 	plain := strings.Map(func(r rune) rune {
-		if r >= 'a' && r <= 'z' || r >= '0' && r <= '9' {
+		if (r >= 'a' && r <= 'z') || (r >= '0' && r <= '9') {
 			return r
 		}
 		return '-'

@@ -36,7 +36,7 @@ func (f *Record) replacements(
 		old := model.Find(app.Instances, st.Path)
 		now := model.Find(t.App.Instances, st.Path)
 		if !known || st.Surge || st.State == lifecycle.Undeploying || model.Parent(st.Path) != "" ||
-			!g.IsMachine(g.Component(st.Component)) || now != nil && now.Component != st.Component {
+			!g.IsMachine(g.Component(st.Component)) || (now != nil && now.Component != st.Component) {
 			continue
 		}
 		secrets := revisions[st.Path]

@@ -73,7 +73,7 @@ func (list requests) progress(st manager.Status) (fulfilled, stale, failed bool)
 		}
 		f := st.Failure
 		fulfilled = ok
-		stale = stale || !ok && !st.Since.After(r.at)
+		stale = stale || (!ok && !st.Since.After(r.at))
 		recent := f != nil && f.Time.After(r.at) && st.Since.After(r.at) // the clock of an agent can be ahead
 		failed = !ok && recent && !f.Retried() && !st.State.Transitive()
 	}

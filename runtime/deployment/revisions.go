@@ -71,7 +71,7 @@ func (f *Record) wantedRevisions(app api.App, all manager.Revisions) plan.Revisi
 	})
 	has := plan.RevisionsOf(app.Instances)
 	for _, st := range app.Statuses {
-		if (st.Job || st.Surge || st.Machine && app.Requested[st.Path] == nil) && len(wanted)+len(has) > 0 {
+		if (st.Job || st.Surge || (st.Machine && app.Requested[st.Path] == nil)) && len(wanted)+len(has) > 0 {
 			wanted[st.Path] = has[st.Path]
 		}
 	}

@@ -44,7 +44,7 @@ func (s *Running) beginRollout(ctx context.Context, c Plan, release int, orBack 
 		return 0, err
 	}
 	op, err := s.prepareRollout(ctx, c)
-	if err != nil || len(op.Steps) == 0 && release == 0 {
+	if err != nil || (len(op.Steps) == 0 && release == 0) {
 		return 0, err
 	}
 	op.Release = release
@@ -108,7 +108,7 @@ func (s *Running) Follow(ctx context.Context, rolloutID int, progress func(api.A
 			waited = r.Reason
 			report(api.PartGate, i18n.Textf("rollout %d is at a gate: %s", r.ID, cmp.Or(r.ReasonText, r.StageText)))
 		}
-		return r.ID != rolloutID || r.State != manager.RolloutRunning || r.Settling() && r.ID == 1 && r.Release <= 1
+		return r.ID != rolloutID || r.State != manager.RolloutRunning || (r.Settling() && r.ID == 1 && r.Release <= 1)
 	}
 	err := context.DeadlineExceeded
 	for errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil {

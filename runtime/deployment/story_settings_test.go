@@ -209,7 +209,7 @@ func (d keyTrial) reacts(key string) bool {
 		return slices.ContainsFunc(p.Steps, func(s api.Step) bool { return s.Path == "/vm/server" })
 	}
 	return !p.Empty || p.Retargeted ||
-		p.ChangedSettings != nil && strings.Contains(strings.Join(planline.Strings(p.Lines), "\n"), key)
+		(p.ChangedSettings != nil && strings.Contains(strings.Join(planline.Strings(p.Lines), "\n"), key))
 }
 
 // try deploys the keys that go together, then changes and removes each. It returns the others.

@@ -162,7 +162,7 @@ func (s *Running) planAndBegin(ctx context.Context, w release.Wanted, agree func
 		return 0, err
 	case c.release.Resumes:
 		return s.resume(ctx, c)
-	case c.Doable() == 0 && (c.release.Same || !c.Before.Rollout.Open() && !w.Automatic()):
+	case c.Doable() == 0 && (c.release.Same || (!c.Before.Rollout.Open() && !w.Automatic())):
 		return s.applyNothing(ctx, c)
 	}
 	if err := s.upgradeAgents(ctx, c); err != nil {
@@ -208,7 +208,7 @@ func (s *Running) resume(ctx context.Context, c Plan) (number int, err error) {
 func (s *Running) applyNothing(ctx context.Context, c Plan) (number int, err error) {
 	// The files may also differ in a container that does not exist yet, such as one that a command creates.
 	current := s.Current()
-	changed := c.settingsPlan.changed != nil || !c.release.Same && current.runsImages()
+	changed := c.settingsPlan.changed != nil || (!c.release.Same && current.runsImages())
 	if c.Empty() && (changed || preferences.In(current.settingsDir())) { // they are no steps
 		if err = s.checkTrust(c); err == nil && changed {
 			_, err = s.defineTargets(ctx, c, true)

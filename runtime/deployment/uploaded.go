@@ -90,7 +90,7 @@ func (f Record) Confine(u Upload, to string) error {
 	if err := cmp.Or(f.checkEnvironment(u), f.checkSame(u, kept...)); err != nil {
 		return err
 	}
-	if !u.Admin || !u.Copy && !u.Joins {
+	if !u.Admin || (!u.Copy && !u.Joins) {
 		if err := f.checkSame(u, config.PreferencesFile); err != nil {
 			return err
 		}

@@ -66,7 +66,7 @@ func (f *Record) findVolumes(
 		if !m.exists {
 			notes = appendNew(notes, f.descriptionNotes(where, own))
 		}
-		if !keeps || m.exists && !f.platforms.ForTarget(where.Properties(own, nil)).ModelTarget {
+		if !keeps || (m.exists && !f.platforms.ForTarget(where.Properties(own, nil)).ModelTarget) {
 			continue
 		}
 
@@ -125,7 +125,7 @@ func writtenStorage(app managerd.App) map[string]bool {
 	for machine, claims := range heldClaims(app) {
 		runs := slices.ContainsFunc(app.Statuses, func(st manager.Status) bool {
 			isIdle := st.Job || st.State == lifecycle.NotDeployed ||
-				st.State == lifecycle.DeployedStopped && st.Failure == nil
+				(st.State == lifecycle.DeployedStopped && st.Failure == nil)
 			return model.Parent(st.Path) == machine && !isIdle
 		})
 		if !runs {
@@ -203,7 +203,7 @@ func describeVolumes(machines []machineVolumes, inModel func(path string) bool) 
 			if w.Existing != nil {
 				told[w.Existing.ID] = true
 			}
-			if w.Transient || m.exists && w.Existing != nil {
+			if w.Transient || (m.exists && w.Existing != nil) {
 				continue
 			}
 

@@ -186,8 +186,8 @@ func TestThePlanSaysWhetherAFolderOutlivesItsMachine(t *testing.T) {
 		notes := f.descriptionNotes(where, m)
 		where.Close()
 		if len(notes) != min(len(want), 2) ||
-			notes != nil &&
-				(!strings.HasPrefix(notes[0].String(), unused) || !strings.HasPrefix(notes[1].String(), want)) {
+			(notes != nil &&
+				(!strings.HasPrefix(notes[0].String(), unused) || !strings.HasPrefix(notes[1].String(), want))) {
 			t.Errorf("%s: got %q", handler, notes)
 		}
 	}

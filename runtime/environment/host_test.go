@@ -17,7 +17,7 @@ func TestParseHost(t *testing.T) {
 		"ssh://a@b@c":            "",
 	} {
 		got, err := ParseHost(address)
-		if (err == nil) != (want != "") || err == nil && got.String() != want {
+		if (err == nil) != (want != "") || (err == nil && got.String() != want) {
 			t.Errorf("%s: %q, %v", address, got, err)
 		}
 	}

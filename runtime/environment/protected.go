@@ -11,5 +11,5 @@ func IsProtected(dir, name string) bool {
 
 func isProtected(file config.Environment) bool {
 	value, has := file.Map[config.KeyProtected]
-	return has && value != "false" || file.Wrong(config.KeyProtected) || file.Misspelt(config.KeyProtected)
+	return (has && value != "false") || file.Wrong(config.KeyProtected) || file.Misspelt(config.KeyProtected)
 }

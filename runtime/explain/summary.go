@@ -159,7 +159,7 @@ func (s Summary) String() string { return s.Words().String() }
 func (p *Present) Summary(s manager.Status) Summary {
 	sum := Summary{Word: Word(s)}
 	switch {
-	case s.Unknown || s.Unreachable != nil && !s.Machine:
+	case s.Unknown || (s.Unreachable != nil && !s.Machine):
 		sum.Reasons = []i18n.Text{Doubt(s)}
 	case Failing(s) && s.Failure != nil:
 		sum.Reasons = p.failureWords(s)

@@ -142,5 +142,5 @@ func (f *Failure) Retry(now time.Time) i18n.Text {
 // retries counts as failed, so that callers do not wait for it forever.
 func (f *Failure) Retried() bool {
 	const often = 8
-	return f != nil && !f.Next.IsZero() && (f.Most > 0 || f.Tries <= often && !f.Persistent)
+	return f != nil && !f.Next.IsZero() && (f.Most > 0 || (f.Tries <= often && !f.Persistent))
 }

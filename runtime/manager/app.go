@@ -330,7 +330,7 @@ func (a *app) tree(i int32, forAgent bool) *model.Instance {
 	n := &a.nodes[i]
 	var children []*model.Instance
 	for _, c := range n.children {
-		if !forAgent || !a.nodes[c].machine && !a.nodes[c].removing {
+		if !forAgent || (!a.nodes[c].machine && !a.nodes[c].removing) {
 			children = append(children, a.tree(c, forAgent))
 		}
 	}

@@ -149,7 +149,7 @@ func (t instanceTree) Started(component string) iter.Seq2[int32, automation.Star
 	return func(yield func(int32, automation.Started) bool) {
 		for i := range t.a.nodes {
 			n := &t.a.nodes[i]
-			if n.state != lifecycle.DeployedStarted || component != "" && n.decl.Component != component {
+			if n.state != lifecycle.DeployedStarted || (component != "" && n.decl.Component != component) {
 				continue
 			}
 			if !yield(int32(i), automation.Started{

@@ -435,7 +435,7 @@ func (a *app) soundNode(i int32, todo *[]int32) error {
 	case n.path != above+"/"+n.decl.Name || n.depth != depth:
 		return fmt.Errorf("%s has a path that differs from its position", n.path)
 	case n.host < 0 || int(n.host) >= len(a.hosts) ||
-		!n.machine && n.host != host || n.machine && a.hosts[n.host].node != i:
+		(!n.machine && n.host != host) || (n.machine && a.hosts[n.host].node != i):
 		return fmt.Errorf("the machine of %s is missing", n.path)
 	}
 	*todo = append(*todo, n.children...)
@@ -464,7 +464,7 @@ func (a *app) soundRest(queued uint64) error {
 		}
 		h.spoken = max(i, 0)
 		for at, w := range h.waiting {
-			if w.order == 0 || w.order > queued || at > 0 && w.order <= h.waiting[at-1].order {
+			if w.order == 0 || w.order > queued || (at > 0 && w.order <= h.waiting[at-1].order) {
 				return errors.New("the waiting messages are not in order")
 			}
 		}

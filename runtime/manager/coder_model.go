@@ -70,7 +70,7 @@ func (c *coder) policy(p *model.Policy) {
 		c.Flags(&p.Image, &p.KeepRunning)
 		c.Text(&p.EarlyFor)
 	}
-	if c.Format >= 16 || c.Format == DigestFormat && p.Variables != "" { // digests without variables stay
+	if c.Format >= 16 || (c.Format == DigestFormat && p.Variables != "") { // digests without variables stay
 		c.Text((*string)(&p.Variables))
 	}
 }

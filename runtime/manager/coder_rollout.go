@@ -173,7 +173,7 @@ func (c *coder) version(v *message.InstanceVersion) {
 func (a *app) soundRollout() error {
 	for k := range a.hosts {
 		h := &a.hosts[k]
-		if h.drain != nil && (h.node < 0 || len(h.waiting) == 0 && a.nodes[h.node].state != lifecycle.Undeploying) {
+		if h.drain != nil && (h.node < 0 || (len(h.waiting) == 0 && a.nodes[h.node].state != lifecycle.Undeploying)) {
 			return fmt.Errorf("machine number %d is drained without a reason", k)
 		}
 	}

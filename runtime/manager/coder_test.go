@@ -268,7 +268,7 @@ func TestDamagedApplicationIsKeptAside(t *testing.T) {
 	d.step(m.Restored())
 	for _, e := range d.last {
 		c, ok := e.(manager.AppChanged)
-		told = told || ok && c.App == "app" && c.Kind == manager.Damaged && c.Reason != ""
+		told = told || (ok && c.App == "app" && c.Kind == manager.Damaged && c.Reason != "")
 	}
 	if !told {
 		t.Error("MG-53: nobody is told of the damage")

@@ -115,7 +115,7 @@ func (a *app) durable(i int32) bool {
 	}
 	h := a.hostOf(i)
 	return model.IsStandIn(a.nodes[i].decl) || hasVolume(a.nodes[h.node].decl.Data) ||
-		h.choice != nil && hasVolume(h.choice.properties)
+		(h.choice != nil && hasVolume(h.choice.properties))
 }
 
 // hasDatabases reports whether a job still has one of its databases, and one for each of their prefixes that it

@@ -61,8 +61,8 @@ func (m *Manager) importers(a *app, top int32) (list []appNode) {
 	outside := false
 	for _, i := range a.below(top) {
 		n := &a.nodes[i]
-		exports := a.mayExport(i) || m.settings.since(formatLookahead) && a.aboutToStart(i)
-		if exports && a.graph.Policy(n.decl.Component).Drain != model.NoDrain || i == top && n.machine {
+		exports := a.mayExport(i) || (m.settings.since(formatLookahead) && a.aboutToStart(i))
+		if (exports && a.graph.Policy(n.decl.Component).Drain != model.NoDrain) || (i == top && n.machine) {
 			o, external := a.offerOf(i)
 			offers = append(offers, o)
 			outside = outside || external
@@ -133,7 +133,7 @@ func (m *Manager) appendImporters(
 	for i := range a.nodes {
 		n := &a.nodes[i]
 		uses := n.state == lifecycle.DeployedStarted ||
-			n.state == lifecycle.Stopping && m.settings.since(formatBarriers)
+			(n.state == lifecycle.Stopping && m.settings.since(formatBarriers))
 		if n.used && uses && slices.Contains(components, n.decl.Component) &&
 			a.reachable(n.host) && (except == "" || !model.Within(n.path, except)) {
 			list = append(list, appNode{a, int32(i)})
@@ -333,13 +333,14 @@ func (m *Manager) drainAwaitsJob(a *app, k int32) bool {
 	}
 	top, there := a.paths[h.drain.path]
 	ends := a.nodes[h.node].state == lifecycle.Undeploying && h.corr == a.rollout.Correlation()
-	if !there || !ends && (len(h.waiting) == 0 || !a.drainsForRollout(k)) {
+	if !there || (!ends && (len(h.waiting) == 0 || !a.drainsForRollout(k))) {
 		return false
 	}
 	runs := func(i int32) bool {
 		return a.nodes[i].state == lifecycle.Starting && a.isJob(i) && m.now.Sub(a.nodes[i].since) < longestJob
 	}
-	return ends && slices.ContainsFunc(a.below(top), runs) || h.drain.phase <= updating && m.rolling(a).AwaitsJob(top)
+	return (ends && slices.ContainsFunc(a.below(top), runs)) ||
+		(h.drain.phase <= updating && m.rolling(a).AwaitsJob(top))
 }
 
 // endDrain does what the drain of a machine held back. If there is a problem, a rollout pauses instead.

@@ -14,7 +14,7 @@ func (a *app) setGoal(i int32, wanted lifecycle.State) {
 		return
 	}
 	for _, d := range a.below(i) {
-		if n := &a.nodes[d]; wanted == lifecycle.NotDeployed || n.goal == lifecycle.DeployedStarted && !n.machine {
+		if n := &a.nodes[d]; wanted == lifecycle.NotDeployed || (n.goal == lifecycle.DeployedStarted && !n.machine) {
 			n.goal = wanted
 		}
 	}
@@ -41,7 +41,7 @@ func (a *app) serves(i int32) bool {
 func (a *app) leaving(i int32) bool {
 	for ; i >= 0; i = a.nodes[i].parent {
 		n := &a.nodes[i]
-		if state, open := a.requested(i); open && state != lifecycle.DeployedStarted ||
+		if state, open := a.requested(i); (open && state != lifecycle.DeployedStarted) ||
 			n.dying || n.state == lifecycle.Undeploying || a.descends(n.path) {
 			return true
 		}

@@ -149,7 +149,7 @@ func (m *Manager) delayed(a *app, k int32, text i18n.Text) {
 		lifecycle.Undeploying: EndMachine,
 		lifecycle.Problem:     StartMachine,
 	}[n.state]
-	if operation == "" || h.setupFailed() || n.failure != nil && n.failure.Message == text.String() {
+	if operation == "" || h.setupFailed() || (n.failure != nil && n.failure.Message == text.String()) {
 		return
 	}
 	m.corr = h.corr

@@ -156,7 +156,7 @@ func (m *Manager) alive(a *app, k int32, epoch string, b *message.AgentHeartbeat
 		m.corr = ""
 	}
 	if b.ModelRequired || back ||
-		(fresh || h.unsure) && (b.ModelRevision < h.revision || b.ModelDigest != a.digest(k)) {
+		((fresh || h.unsure) && (b.ModelRevision < h.revision || b.ModelDigest != a.digest(k))) {
 		m.sendModel(a, k, false)
 	} else if h.unsure {
 		m.remind(a, k)

@@ -83,7 +83,7 @@ func local(full string) string {
 func override(d *model.Instance, name string) string {
 	value := ""
 	for _, o := range d.Overrides {
-		if o.Name == name || local(o.Name) == name && value == "" {
+		if o.Name == name || (local(o.Name) == name && value == "") {
 			value = o.Value
 		}
 	}
@@ -97,7 +97,7 @@ func (a *app) acknowledge(i int32, used map[int]bool) {
 	for _, name := range a.randoms(i) {
 		value := override(n.decl, name)
 		port, err := strconv.Atoi(value)
-		kept := value != "" && (err != nil || !used[port]) || slices.Contains(n.drawn, name)
+		kept := (value != "" && (err != nil || !used[port])) || slices.Contains(n.drawn, name)
 		if kept && err == nil {
 			used[port] = true
 		} else if value != "" && !kept {

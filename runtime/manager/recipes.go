@@ -118,7 +118,7 @@ func (a *app) addChangedFiles(set *message.ProbesSet, i int32, before []message.
 	}
 	fresh := changedFiles(a.files(n.decl.Component), before, set.Files)
 	set.Files = slices.Concat(set.Files, fresh)
-	if n.machine || versioned && n.version.Files == a.wantedVersion(i).Files {
+	if n.machine || (versioned && n.version.Files == a.wantedVersion(i).Files) {
 		return len(fresh) > 0
 	}
 	if versioned {

@@ -48,7 +48,7 @@ func (a *app) runsProgram(i int32) bool {
 // that no other instance serves in its place.
 func (m *Manager) recovers(a *app, i int32, alone bool, exporters map[string]int) bool {
 	n := &a.nodes[i]
-	if n.regained || n.turn != nil && (alone || n.turn.phase == undrained) {
+	if n.regained || (n.turn != nil && (alone || n.turn.phase == undrained)) {
 		return true
 	}
 	g := a.graph
@@ -62,7 +62,8 @@ func (m *Manager) recovers(a *app, i int32, alone bool, exporters map[string]int
 		if imp.External || exporters[imp.Prefix] == 0 {
 			return false
 		}
-		return !holdsPrefix(n.imports, imp.Prefix) || restarts && !m.hasApplied(a, i, imp.Prefix, exporters[imp.Prefix])
+		return !holdsPrefix(n.imports, imp.Prefix) ||
+			(restarts && !m.hasApplied(a, i, imp.Prefix, exporters[imp.Prefix]))
 	})
 }
 
@@ -82,7 +83,7 @@ func holdsPrefix(imports []Import, prefix string) bool {
 
 // noteRegained compares a report with the one before. An agent reports an import before it applies it.
 func (n *node) noteRegained(state lifecycle.State, imports []Import) {
-	if n.state != lifecycle.DeployedStarted && n.state != lifecycle.Starting || !running(state) {
+	if (n.state != lifecycle.DeployedStarted && n.state != lifecycle.Starting) || !running(state) {
 		n.regained = false
 		return
 	}

@@ -129,7 +129,7 @@ func (m *Manager) recheck(a *app, handler string) {
 	for k := range a.hosts {
 		h := &a.hosts[k]
 		if h.node >= 0 && h.machineID != "" && !h.ending &&
-			(handler == "" || h.choice != nil && h.choice.handler == handler) {
+			(handler == "" || (h.choice != nil && h.choice.handler == handler)) {
 			m.look(a, int32(k))
 		}
 	}

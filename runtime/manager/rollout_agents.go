@@ -92,7 +92,7 @@ func (m *Manager) prepareStart(a *app, k int32, request *message.InstanceRequest
 	}
 	former := r.Former()
 	if !n.pinned || h.former || corr == r.Correlation() ||
-		r.Returning() || former.Graph == a.graph && len(former.Decls) == 0 {
+		r.Returning() || (former.Graph == a.graph && len(former.Decls) == 0) {
 		return
 	}
 	isNew := func(d int32) bool {

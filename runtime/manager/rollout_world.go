@@ -82,12 +82,12 @@ func (w *rolloutWorld) Count(count func(i int32, age spec.Age, serves, runs bool
 			n := &a.nodes[i]
 			r, open := requests[n.path]
 			starts := open && r.state == lifecycle.DeployedStarted
-			ends := ending && !n.machine || open && !starts ||
-				n.restarting && open && !a.keepsExports(i) || a.descends(n.path)
+			ends := (ending && !n.machine) || (open && !starts) ||
+				(n.restarting && open && !a.keepsExports(i)) || a.descends(n.path)
 			serves := n.state == lifecycle.DeployedStarted && !ends &&
 				a.reachable(n.host) && (n.weight == nil || *n.weight > 0)
 			runs := starts || running(n.state) || n.state == lifecycle.Stopping ||
-				n.state != lifecycle.NotDeployed && (n.machine || failedAt(n.failure, lifecycle.Stop))
+				(n.state != lifecycle.NotDeployed && (n.machine || failedAt(n.failure, lifecycle.Stop)))
 			count(i, a.age(i), serves, runs)
 			visit(n.children, ends)
 		}

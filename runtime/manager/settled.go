@@ -79,14 +79,14 @@ func (m *Manager) facts(a *app, i int32, earlier bool) barrier.Instance {
 		f.Link = barrier.Unheard
 	case n.machine:
 		agent := a.member(n.host)
-		f.Requested = len(h.waiting) > 0 && !h.replays.held ||
+		f.Requested = (len(h.waiting) > 0 && !h.replays.held) ||
 			slices.ContainsFunc(a.askedOf(n.host), func(id string) bool { return id != m.barrier.Question(agent) })
 		f.Expected = h.replays.held
 		f.Updating = m.confirms(a) && !m.barrier.Current(agent)
 		f.Lacks = m.barrier.Lacks(agent)
 	case n.state != lifecycle.DeployedStarted:
 		f.Image = n.failure != nil && a.graph.Policy(n.decl.Component).Image
-		f.Expected = earlier && a.aboutToStart(i) || a.auto.Busy()
+		f.Expected = (earlier && a.aboutToStart(i)) || a.auto.Busy()
 	}
 	return f
 }
@@ -168,5 +168,5 @@ func (m *Manager) timedOut(w wait) bool {
 // waitsLimited reports whether an application has a wait.
 func (a *app) waitsLimited() bool {
 	return a.rollout.WaitsLimited() ||
-		a.turns && slices.ContainsFunc(a.nodes, func(n node) bool { return n.turn != nil && n.turn.phase > queued })
+		(a.turns && slices.ContainsFunc(a.nodes, func(n node) bool { return n.turn != nil && n.turn.phase > queued }))
 }

@@ -56,7 +56,7 @@ func (m *Manager) status(a *app, i int32, troubled bool) Status {
 	s.Version, s.Upgrade = a.upgradeOf(i)
 	s.Surge, s.Age, s.Weight = n.surge, a.age(i), n.weight
 	s.For = model.Consumers(a.graph, n.decl)
-	s.Service = s.Version.Run != 0 || s.Version.IsZero() && a.graph.Policy(n.decl.Component).Service()
+	s.Service = s.Version.Run != 0 || (s.Version.IsZero() && a.graph.Policy(n.decl.Component).Service())
 	if troubled {
 		s.Unreachable = a.unreachable(i)
 		s.UsesUnreachable = m.usesUnreachable(a, i)

@@ -291,7 +291,8 @@ func (m *Manager) sendJobs(a *app, k int32) {
 	var list []message.Import
 	for _, path := range a.doneJobs {
 		s := a.successes[path]
-		if h.image() != "" && !slices.Contains(s.images, h.image()) || s.diskLost && a.nodes[a.paths[path]].host == k {
+		if (h.image() != "" && !slices.Contains(s.images, h.image())) ||
+			(s.diskLost && a.nodes[a.paths[path]].host == k) {
 			continue
 		}
 		for _, t := range topics {

@@ -81,7 +81,7 @@ func (m *Manager) lastUnanswered(checks []check) string {
 func (m *Manager) unanswered(c check) bool {
 	_, open := m.barrier.Open(c.ID)
 	a := m.apps[c.App]
-	return open || a != nil && a.asked[c.ID].own
+	return open || (a != nil && a.asked[c.ID].own)
 }
 
 // question returns the id of the open question to an agent, which it asks if there is none. An agent of an earlier

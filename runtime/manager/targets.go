@@ -147,7 +147,7 @@ func (m *Manager) hint(op Hint) error {
 	switch {
 	case m.targets[op.Target] == nil:
 		return i18n.Errorf("hint the target %s: there is no such target", op.Target)
-	case op.App != "" && op.Template != (TemplateID{}) || o == owner{}:
+	case (op.App != "" && op.Template != (TemplateID{})) || o == owner{}:
 		return i18n.Errorf("hint the target %s: name an application or a template", op.Target)
 	case op.App != "" && m.apps[op.App] == nil:
 		return i18n.Errorf("hint the target %s: there is no application %q", op.Target, op.App)

@@ -29,7 +29,7 @@ func (m *Manager) loadTemplate(op LoadTemplate) []error {
 			errs = append(errs, err)
 		}
 		known := m.targets[t.ID]
-		if known != nil && known.Creator.Name != op.ID.Name || seen[t.ID] {
+		if (known != nil && known.Creator.Name != op.ID.Name) || seen[t.ID] {
 			errs = append(errs, i18n.Errorf("define the target %s: a target with that id exists already "+
 				"(%s); choose another id", t.ID, "REC_TARGET_CONFLICTING_ID"))
 		}

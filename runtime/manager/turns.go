@@ -146,7 +146,7 @@ func (m *Manager) beginTurns(a *app) {
 		}
 		c := counts[n.decl.Component]
 		serves := a.inService(i)
-		room := c.turns < max(1, c.all/turnShare) && (c.serving > c.least || !serves && !a.isDrained(i))
+		room := c.turns < max(1, c.all/turnShare) && (c.serving > c.least || (!serves && !a.isDrained(i)))
 		switch {
 		case n.state == lifecycle.DeployedStarted && !room && c.turns+c.returning > 0:
 			if n.turn.phase == reported {
@@ -241,7 +241,7 @@ func (a *app) importsItself(top int32) bool {
 				return true
 			}
 			p := g.Policy(c.Name)
-			follows := imports && p.Service() && p.Reload == "" || slices.Contains(g.Ancestors(c), withdrawn[k])
+			follows := (imports && p.Service() && p.Reload == "") || slices.Contains(g.Ancestors(c), withdrawn[k])
 			if follows && !slices.Contains(withdrawn, c) {
 				withdrawn = append(withdrawn, c)
 			}

@@ -101,7 +101,7 @@ func (a *app) keepsAllLost(k int32) bool {
 // count it as dead, or continue an ordered stop, a drain, a replay, a rollout or a command.
 func (m *Manager) Undecided() bool {
 	for _, a := range m.apps { // whether there is one does not depend on the order
-		if len(a.descents) > 0 || m.drains > 0 || m.online && a.waitsLimited() || a.rollout.HasTimer(m.now) ||
+		if len(a.descents) > 0 || m.drains > 0 || (m.online && a.waitsLimited()) || a.rollout.HasTimer(m.now) ||
 			a.auto.Busy() ||
 			!m.engine(a).NextDeath().IsZero() {
 			return true
@@ -124,7 +124,7 @@ func (m *Manager) Undecided() bool {
 func (a *app) unreachable(i int32) *Unreachable {
 	h := a.hostOf(i)
 	n := &a.nodes[h.node]
-	silent := n.state == lifecycle.Problem || i != h.node && a.endsUnheard(h)
+	silent := n.state == lifecycle.Problem || (i != h.node && a.endsUnheard(h))
 	if !silent || h.model == "" || a.nodes[i].state == lifecycle.NotDeployed {
 		return nil
 	}

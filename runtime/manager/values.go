@@ -16,7 +16,7 @@ func running(s lifecycle.State) bool {
 
 // holdsValues reports whether an instance in a state keeps its values when the model gets others.
 func (a *app) holdsValues(i int32, s lifecycle.State) bool {
-	return running(s) || s != lifecycle.NotDeployed && a.keepsVersion(i)
+	return running(s) || (s != lifecycle.NotDeployed && a.keepsVersion(i))
 }
 
 // valuesDigest returns the digest of the values that the model gives to an instance that is no machine.
@@ -146,7 +146,7 @@ func (a *app) restarted(top int32) []int32 {
 	return slices.DeleteFunc(a.below(top), func(i int32) bool {
 		n := &a.nodes[i]
 		_, open := a.requested(i)
-		return n.host != a.nodes[top].host || !a.meantToRun(i) && (open || !Broken(n.state, n.failure))
+		return n.host != a.nodes[top].host || (!a.meantToRun(i) && (open || !Broken(n.state, n.failure)))
 	})
 }
 

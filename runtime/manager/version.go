@@ -123,7 +123,7 @@ const (
 // serves reports whether a file may be the script of an operation (PL-30).
 func serves(file string, op lifecycle.Operation) bool {
 	name, is := strings.CutPrefix(file, "scripts/"+op.String())
-	return is && !strings.Contains(name, "/") || file == "roboconf-templates/"+op.String()+".template"
+	return (is && !strings.Contains(name, "/")) || file == "roboconf-templates/"+op.String()+".template"
 }
 
 // runsLater reports whether a file is a script of another operation than deploy, which is taken not to read it.
@@ -200,7 +200,7 @@ func (a *app) pinVersions(list []int32) {
 func (a *app) reportVersion(i int32, b *message.InstanceChanged) {
 	n := &a.nodes[i]
 	starts := b.Status == lifecycle.Starting && n.state != lifecycle.Starting
-	if !b.Version.IsZero() || b.Status == lifecycle.NotDeployed || starts && !a.keepsVersion(i) {
+	if !b.Version.IsZero() || b.Status == lifecycle.NotDeployed || (starts && !a.keepsVersion(i)) {
 		n.version = b.Version
 	}
 	n.crashes = int32(min(b.Crashes, model.Unlimited))

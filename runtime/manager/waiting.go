@@ -239,7 +239,7 @@ func (a *app) complete(b message.Body) message.Body {
 		return b
 	}
 	i, ok := a.paths[r.Path]
-	if !ok || len(a.recipes) == 0 && !a.keepsVersion(i) {
+	if !ok || (len(a.recipes) == 0 && !a.keepsVersion(i)) {
 		return a.withSkip(b)
 	}
 	full := *r
@@ -336,7 +336,7 @@ func (m *Manager) cancel(a *app, op Cancel) error {
 		h := &a.hosts[k]
 		kept := h.waiting[:0:0]
 		for _, w := range h.waiting {
-			if w.corr != op.ID || !w.asks() || op.Path != "" && op.Path != w.about() {
+			if w.corr != op.ID || !w.asks() || (op.Path != "" && op.Path != w.about()) {
 				kept = append(kept, w)
 				continue
 			}
@@ -470,7 +470,8 @@ func (m *Manager) sendNow(a *app, path string, body message.Body) []error {
 	sent := false
 	for k := range a.hosts {
 		h := &a.hosts[k]
-		if h.node < 0 || path != "" && a.nodes[h.node].path != path || a.nodes[h.node].state == lifecycle.NotDeployed {
+		if h.node < 0 || (path != "" && a.nodes[h.node].path != path) ||
+			a.nodes[h.node].state == lifecycle.NotDeployed {
 			continue
 		}
 		sent = true

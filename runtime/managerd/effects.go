@@ -147,7 +147,7 @@ func (m *Manager) send(s manager.Supply, digest string) error {
 			Data: &message.BlobChunk{SHA256: digest, Offset: offset, Total: total, Data: piece},
 		})
 		offset += int64(len(piece))
-		if offset >= total || s.Length > 0 && offset-s.Offset >= s.Length {
+		if offset >= total || (s.Length > 0 && offset-s.Offset >= s.Length) {
 			return nil
 		}
 		if len(piece) == 0 {

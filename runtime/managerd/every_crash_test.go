@@ -158,7 +158,7 @@ func live(t *testing.T, source string, plan []death) (deaths int) {
 		deaths++
 	}
 	o.judge(t, words)
-	if left, err := os.ReadDir(filepath.Join(dir, "applications")); err != nil && !errors.Is(err, fs.ErrNotExist) ||
+	if left, err := os.ReadDir(filepath.Join(dir, "applications")); (err != nil && !errors.Is(err, fs.ErrNotExist)) ||
 		len(left) > 0 {
 		t.Errorf("%s: readable copies are left: %v, %v", words, left, err)
 	}

@@ -447,7 +447,7 @@ func TestScriptsOfTargets(t *testing.T) {
 			}
 			err := w.configure(t.Context(), vm("/a", 1),
 				target.Spec{UserData: "user data"}, target.Machine{Address: "10.0.0.1"})
-			if (err == nil) != (c.want == "") || err != nil && !strings.Contains(err.Error(), c.want) {
+			if (err == nil) != (c.want == "") || (err != nil && !strings.Contains(err.Error(), c.want)) {
 				t.Errorf("%v, want %q", err, c.want)
 			}
 			if !strings.Contains(log.String(), c.print) || strings.Contains(log.String(), "of the manager") {

@@ -82,7 +82,7 @@ func (u *usageQueries) expire() {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	maps.DeleteFunc(u.last, func(_ message.Target, q *usageQuery) bool {
-		return time.Since(q.sent) >= usageRetry || q.report != nil && time.Since(q.sent) >= usageShared
+		return time.Since(q.sent) >= usageRetry || (q.report != nil && time.Since(q.sent) >= usageShared)
 	})
 }
 

@@ -63,8 +63,8 @@ func isID(s string) bool {
 	for i := 0; i < len(s); i++ {
 		c := s[i]
 		hyphen := i == 8 || i == 13 || i == 18 || i == 23
-		digit := c >= '0' && c <= '9' || c >= 'a' && c <= 'f' || c >= 'A' && c <= 'F'
-		if hyphen != (c == '-') || !hyphen && !digit {
+		digit := (c >= '0' && c <= '9') || (c >= 'a' && c <= 'f') || (c >= 'A' && c <= 'F')
+		if hyphen != (c == '-') || (!hyphen && !digit) {
 			return false
 		}
 	}

@@ -9,7 +9,7 @@ import (
 
 // InferInterrupted completes a result that was just read. Earlier agents said it only in their reason.
 func (r *RequestResult) InferInterrupted() {
-	r.Interrupted = r.Interrupted || r.Text == "" && strings.HasPrefix(r.Reason, "interrupted")
+	r.Interrupted = r.Interrupted || (r.Text == "" && strings.HasPrefix(r.Reason, "interrupted"))
 }
 
 // readyNote returns the note of a ready service, which agents send in English.

@@ -109,7 +109,7 @@ func TestWhyInWords(t *testing.T) {
 	seen := map[string]bool{"": true}
 	for _, k := range kinds {
 		words := Why{Kind: k, Prefix: "P", Path: "/p", Detail: "start"}.String()
-		if seen[words] || words == string(k) && k != WhyModel {
+		if seen[words] || (words == string(k) && k != WhyModel) {
 			t.Errorf("%s is said as %q", k, words)
 		}
 		seen[words] = true

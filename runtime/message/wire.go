@@ -197,7 +197,7 @@ func (f *From) walk(c *coder) {
 func isType(s string) bool {
 	for i, part := range strings.Split(s, ".") {
 		if part == "" || strings.Trim(part, "abcdefghijklmnopqrstuvwxyz-") != "" ||
-			i == 0 && strings.Contains(part, "-") {
+			(i == 0 && strings.Contains(part, "-")) {
 			return false
 		}
 	}

@@ -35,7 +35,7 @@ func (m *maker) rebound(g gone) bool {
 
 // predecessors returns the numbers of the removals whose bindings or ports a new instance takes over.
 func (m *maker) predecessors(n added) (numbers []int) {
-	if len(m.gone) == 0 || bindings(m.want.App.Graph, n.decl) == nil && m.chosenPorts(n.decl) == nil {
+	if len(m.gone) == 0 || (bindings(m.want.App.Graph, n.decl) == nil && m.chosenPorts(n.decl) == nil) {
 		return nil
 	}
 	for _, g := range m.gone {

@@ -146,8 +146,8 @@ func (o *orderer) irreversible(parts []part) (job string, line *rollout.Line) {
 		}
 		for _, l := range o.problem.Lines {
 			l = o.written(l)
-			if l.Kind == rollout.NeverWith && (excludes(l.Subject, l.Other) || excludes(l.Other, l.Subject)) ||
-				l.Kind == rollout.NeverWithout && isJob(l.Other) && l.Other.Age == rollout.Old && former(l.Subject) {
+			if (l.Kind == rollout.NeverWith && (excludes(l.Subject, l.Other) || excludes(l.Other, l.Subject))) ||
+				(l.Kind == rollout.NeverWithout && isJob(l.Other) && l.Other.Age == rollout.Old && former(l.Subject)) {
 				return p.path, &l
 			}
 		}

@@ -50,7 +50,7 @@ func (o *orderer) floorOf(members []int) int {
 	for _, k := range members {
 		m := o.members[k]
 		stays := !m.group.Temporary && (m.after || m.group.Change == search.Keep)
-		changes = changes || m.group.Change != search.Keep && !m.after
+		changes = changes || (m.group.Change != search.Keep && !m.after)
 		for _, u := range m.group.units {
 			p := m.in(u)
 			if !p.idle {
@@ -113,7 +113,7 @@ func (o *orderer) awaited(s *manager.Status) i18n.Text {
 	waits := i18n.Textf("the others of %s wait until it runs", s.Component)
 	succeedsAll := o.serving[s.Component] > 0 && o.staying[s.Component] == 0 && s.Failure == nil
 	switch {
-	case o.rolling[s.Component] == 0 && !succeedsAll || o.upgraded[s.Path]:
+	case (o.rolling[s.Component] == 0 && !succeedsAll) || o.upgraded[s.Path]:
 	case !o.want.Live && !o.hasDefaults(s.Component) && (o.want.AtOnce || s.Failure != nil):
 	case retrying(*s):
 		return i18n.Join("; ", "it keeps failing", waits)

@@ -84,7 +84,7 @@ func newPuzzle(chance *rand.Rand) (z puzzle) {
 	return z
 }
 
-func (p piece) is(typ string) bool { return p.component == typ || typ == "F" && p.facet }
+func (p piece) is(typ string) bool { return p.component == typ || (typ == "F" && p.facet) }
 
 func (z puzzle) all(release int) (at position) {
 	for k, p := range z.pieces {
@@ -99,7 +99,7 @@ func (z puzzle) all(release int) (at position) {
 func (z puzzle) count(at position, s rollout.Subject) (n int) {
 	for k, p := range z.pieces {
 		if at[k].runs && p.is(s.Type) &&
-			(s.Age == rollout.AnyAge || p.changes && (s.Age == rollout.New) == (at[k].release == 1)) {
+			(s.Age == rollout.AnyAge || (p.changes && (s.Age == rollout.New) == (at[k].release == 1))) {
 			n++
 		}
 	}
@@ -109,7 +109,8 @@ func (z puzzle) count(at position, s rollout.Subject) (n int) {
 func (z puzzle) valid(at position, lines []rollout.Line) bool {
 	for k, p := range z.pieces {
 		needed := p.imports[at[k].release]
-		if at[k].runs && (!p.exists[at[k].release] || needed != "" && z.count(at, rollout.Subject{Type: needed}) == 0) {
+		if at[k].runs &&
+			(!p.exists[at[k].release] || (needed != "" && z.count(at, rollout.Subject{Type: needed}) == 0)) {
 			return false
 		}
 	}
@@ -141,7 +142,7 @@ func (z puzzle) solvable(lines []rollout.Line) bool {
 			upgraded := at
 			toggled[k].runs = !at[k].runs
 			upgraded[k].release = 1
-			if at == z.all(1) || p.changes && !at[k].runs && visit(upgraded) || visit(toggled) {
+			if at == z.all(1) || (p.changes && !at[k].runs && visit(upgraded)) || visit(toggled) {
 				return true
 			}
 		}

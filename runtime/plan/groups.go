@@ -180,7 +180,7 @@ func (o *orderer) linkImports() map[*group][]*group {
 		waits := !g.IsMachine(c) && (moves || !g.Policy(p.decl.Component).Image || o.runsAgain(p.path))
 		for _, need := range bind.Needs(g, c) {
 			from := slices.DeleteFunc(slices.Clone(exporters[need.Prefix]), func(e int) bool {
-				return !g.Admits(consumers[e], c.Name) || moves && consumers[e] != nil && o.members[e].example().old
+				return !g.Admits(consumers[e], c.Name) || (moves && consumers[e] != nil && o.members[e].example().old)
 			})
 			// It serves although the plan starts no exporter: that is in another application, or its exports are kept.
 			given := o.serving[c.Name] > 0 && !slices.ContainsFunc(from, mayServe)

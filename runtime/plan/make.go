@@ -26,7 +26,7 @@ func Make(want Want, have Have) Plan {
 		return want.App.Graph.Policy(s.Component).Service() || have.Graph.Policy(s.Component).Service()
 	}
 	unfinished := func(s manager.Status) bool { return s.Surge || s.Weight != nil }
-	want.phased = len(lines) > 0 && !want.Live || want.AtOnce || len(want.Replace)+len(want.First) > 0 ||
+	want.phased = (len(lines) > 0 && !want.Live) || want.AtOnce || len(want.Replace)+len(want.First) > 0 ||
 		slices.ContainsFunc(have.Statuses, unfinished)
 	want.Restart = want.Restart || want.phased || secretsNeedRestart(want, have)
 	if !want.Restart && !want.App.Rollout && !slices.ContainsFunc(have.Statuses, isService) {
@@ -218,7 +218,7 @@ func (m *maker) level(above string, parent *model.Component, have, want, files [
 			delete(there, old.Name)
 		case now == nil && m.atWork(path) && m.fits(parent, old):
 			m.kept = append(m.kept, path)
-		case now == nil && (copied || (m.have.Files == nil || said != nil) && old.Data[manager.ByRule] == ""):
+		case now == nil && (copied || ((m.have.Files == nil || said != nil) && old.Data[manager.ByRule] == "")):
 			m.gone = append(m.gone, gone{path, "not in the files", old, parent})
 		case now == nil && !m.fits(parent, old):
 			m.gone = append(m.gone, gone{
@@ -264,7 +264,7 @@ func (m *maker) both(path string, parent *model.Component, old, now, said *model
 	}
 	machine := m.want.App.Graph.IsMachine(m.want.App.Graph.Component(now.Component))
 	switch {
-	case another == "" && settings != "" && (m.replaces(path) || !machine && m.staysInPlace(path, old)):
+	case another == "" && settings != "" && (m.replaces(path) || (!machine && m.staysInPlace(path, old))):
 		decl = m.withDrawnPorts(path, old, now)
 		decl.Data = now.Data
 		m.revalue(path, stored, decl)

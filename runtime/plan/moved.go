@@ -19,7 +19,7 @@ func (o *orderer) stopBeforeMoves(moved []part) {
 	for _, u := range o.units {
 		holdsRerun := u.replaces &&
 			slices.ContainsFunc(o.reruns, func(r rerun) bool { return model.Within(r.path, u.top().path) })
-		if holdsRerun || !u.keeps && slices.ContainsFunc(u.before, moves) {
+		if holdsRerun || (!u.keeps && slices.ContainsFunc(u.before, moves)) {
 			u.first = true
 			u.moves = true
 			u.restart = nil
@@ -45,8 +45,8 @@ func (m *maker) movedBindings() (moved []part) {
 		}
 		replaced := func(g gone) bool { return model.Within(path, g.path) && m.rebound(g) }
 		if slices.ContainsFunc(m.reruns, left) ||
-			slices.ContainsFunc(m.gone, replaced) || m.upgraded[path] && !m.goes(path) &&
-			manager.DataOf(m.have.Graph, path, before) != manager.DataOf(m.want.App.Graph, path, after) {
+			slices.ContainsFunc(m.gone, replaced) || (m.upgraded[path] && !m.goes(path) &&
+			manager.DataOf(m.have.Graph, path, before) != manager.DataOf(m.want.App.Graph, path, after)) {
 			moved = append(moved, part{path: path, decl: i})
 		}
 	}

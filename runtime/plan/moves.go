@@ -71,7 +71,7 @@ func (w *writer) batch(add func()) {
 	}
 	s := &w.steps[first]
 	for s.After = nil; w.awaited < first; w.awaited++ {
-		if w.want.phased || w.steps[w.awaited].Kind != Files && w.steps[w.awaited].Kind != Scripts {
+		if w.want.phased || (w.steps[w.awaited].Kind != Files && w.steps[w.awaited].Kind != Scripts) {
 			s.After = append(s.After, w.awaited+1)
 		}
 	}

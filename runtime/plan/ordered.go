@@ -111,7 +111,7 @@ func (o *orderer) needsOrder() bool {
 	starts := slices.ContainsFunc(o.units, func(u *unit) bool { return len(u.after) > 0 })
 	moves := slices.ContainsFunc(o.steps, func(s Step) bool { return s.Kind == Rename }) ||
 		slices.ContainsFunc(o.gone, func(g gone) bool { return o.deployed(g.path) })
-	return starts && (stops || moves) || o.want.phased && (stops || starts)
+	return (starts && (stops || moves)) || (o.want.phased && (stops || starts))
 }
 
 // solve searches an order in which changed jobs run before their importers move. If there is none, any order will do.
@@ -212,7 +212,7 @@ func (o *orderer) findAges() {
 	has := map[string]bool{}
 	for _, s := range o.have.Statuses {
 		had[s.Component] = true
-		if o.upgraded[s.Path] || o.stale[s.Path] || o.want.Back && s.Age != rollout.AnyAge || s.Weight != nil {
+		if o.upgraded[s.Path] || o.stale[s.Path] || (o.want.Back && s.Age != rollout.AnyAge) || s.Weight != nil {
 			o.changing[s.Component] = true
 		}
 	}

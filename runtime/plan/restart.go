@@ -137,7 +137,7 @@ func (f restartFinder) check(path, machine string, i *model.Instance) (r restart
 	inPlace := f.inPlace(i.Component)
 	started := state == lifecycle.DeployedStarted
 	active := f.active(path)
-	if started || inPlace && active || f.working[machine] || state.Waits() && len(f.working) > 0 {
+	if started || (inPlace && active) || f.working[machine] || (state.Waits() && len(f.working) > 0) {
 		r.reason, r.changed = f.otherValues(path, i)
 	}
 	need := message.UpToDate
@@ -153,7 +153,7 @@ func (f restartFinder) check(path, machine string, i *model.Instance) (r restart
 	case state == lifecycle.Deploying && !onlyProbes(f.changedFiles[i.Component]): // the new files end its recipe
 		r.reason = f.changeOf(i.Component, f.changedFiles[i.Component])
 		r.detail = withRecipes
-	case started && (need == message.Redeploy || need == message.Restart && r.reason == "" && !f.behind[path]):
+	case started && (need == message.Redeploy || (need == message.Restart && r.reason == "" && !f.behind[path])):
 		f.maker.outdated = append(f.maker.outdated, path)
 	}
 	if r.reason == "" && f.behind[path] {

@@ -152,15 +152,15 @@ func (o *orderer) takeOverWeights() {
 	}
 	silenced := map[string]bool{}
 	for _, c := range slices.Sorted(maps.Keys(weighed)) {
-		if staying[c] == 0 || !o.want.Back && o.hasStages(c) {
+		if staying[c] == 0 || (!o.want.Back && o.hasStages(c)) {
 			continue
 		}
 		o.reweigh = append(o.reweigh, manager.Weigh{Subject: newOf(c), Weight: fullWeight})
 		silenced[c] = o.want.Back && !slices.ContainsFunc(o.problem.Lines, func(l rollout.Line) bool {
-			return l.Kind == rollout.AtLeast && l.Amount.N > staying[c] &&
-				slices.Contains(o.typesOf(c), l.Subject.Type) ||
-				l.Kind == rollout.NeverWithout && l.Other.Age == rollout.Old &&
-					slices.Contains(o.typesOf(c), l.Other.Type)
+			return (l.Kind == rollout.AtLeast && l.Amount.N > staying[c] &&
+				slices.Contains(o.typesOf(c), l.Subject.Type)) ||
+				(l.Kind == rollout.NeverWithout && l.Other.Age == rollout.Old &&
+					slices.Contains(o.typesOf(c), l.Other.Type))
 		})
 		if silenced[c] {
 			o.reweigh = append(o.reweigh, manager.Weigh{Subject: oldOf(c)})
@@ -168,7 +168,7 @@ func (o *orderer) takeOverWeights() {
 	}
 	for _, u := range o.units {
 		for k, p := range u.before {
-			if w := o.status[p.path].Weight; p.old && (silenced[p.decl.Component] || w != nil && *w == 0) {
+			if w := o.status[p.path].Weight; p.old && (silenced[p.decl.Component] || (w != nil && *w == 0)) {
 				u.before[k].idle = true
 			}
 		}

@@ -143,7 +143,7 @@ func (m *maker) undeploy(g gone, after ...int) []int {
 	}
 	for _, path := range append(inner, g.path) {
 		switch state := m.state[path]; {
-		case state == lifecycle.Undeploying || state == lifecycle.NotDeployed && !m.arrives(path):
+		case state == lifecycle.Undeploying || (state == lifecycle.NotDeployed && !m.arrives(path)):
 		default:
 			reason := g.reason
 			if state == lifecycle.Problem {

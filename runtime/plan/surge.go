@@ -71,7 +71,7 @@ func (o *orderer) branch(i *model.Instance, typ string, inside bool) *model.Inst
 	if !g.IsMachine(g.Component(i.Component)) {
 		c.Data = i.Data
 	}
-	inside = inside && !g.Policy(i.Component).Job || slices.Contains(o.typesOf(i.Component), typ)
+	inside = (inside && !g.Policy(i.Component).Job) || slices.Contains(o.typesOf(i.Component), typ)
 	needed := inside
 	for _, child := range i.Children {
 		if copied := o.branch(child, typ, inside); copied != nil {
@@ -90,7 +90,7 @@ func (o *orderer) branch(i *model.Instance, typ string, inside bool) *model.Inst
 // surgesFor returns the groups of copies that must run before a group is upgraded.
 func (o *orderer) surgesFor(g *group) (numbers []int) {
 	staged := func(p part) bool { return !o.want.Back && o.hasStages(p.decl.Component) }
-	waits := g.rank == rankUpgrade || g.rank == rankBroken && slices.ContainsFunc(g.units[0].before, staged)
+	waits := g.rank == rankUpgrade || (g.rank == rankBroken && slices.ContainsFunc(g.units[0].before, staged))
 	if !waits || g.Change == search.Keep {
 		return nil
 	}

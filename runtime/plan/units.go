@@ -184,7 +184,7 @@ func (f unitFinder) existing(path string, i *model.Instance, u *unit) {
 			reason:  f.upgrades[path].reason,
 		})
 	default:
-		is.idle = silent || s.State != lifecycle.DeployedStarted && s.Failure != nil
+		is.idle = silent || (s.State != lifecycle.DeployedStarted && s.Failure != nil)
 		is.waiting = !is.idle && s.State.Waits()
 		f.newUnit(unit{before: []part{is}, keeps: true})
 	}
@@ -201,7 +201,7 @@ func (m *maker) serves(path string) bool {
 // ends reports whether an instance is requested to stop, or its machine is being undeployed.
 func (m *maker) ends(path string) bool {
 	requested := m.status[path].Requested
-	return requested != nil && *requested != lifecycle.DeployedStarted ||
+	return (requested != nil && *requested != lifecycle.DeployedStarted) ||
 		m.state[m.machineOf(path)] == lifecycle.Undeploying
 }
 
@@ -222,7 +222,7 @@ func (f unitFinder) removal(g gone, u *unit) {
 	}
 	wider := f.widened(f.bridge, g)
 	first := wider == nil || slices.ContainsFunc(f.reruns, used) || f.blocksReplacement(g) ||
-		slices.Contains(f.want.First, g.path) || bindings(f.have.Graph, g.old) != nil && f.rebound(g)
+		slices.Contains(f.want.First, g.path) || (bindings(f.have.Graph, g.old) != nil && f.rebound(g))
 	if !first {
 		f.bridge = wider
 	}

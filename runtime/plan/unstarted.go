@@ -89,7 +89,7 @@ func (m *maker) holdsUpRestarts(s manager.Status) bool {
 // retrying reports whether an instance has failed, and its agent keeps trying to start it.
 func retrying(s manager.Status) bool {
 	return s.Failure != nil &&
-		(s.State == lifecycle.Starting || manager.Broken(s.State, s.Failure) && !s.Failure.Next.IsZero())
+		(s.State == lifecycle.Starting || (manager.Broken(s.State, s.Failure) && !s.Failure.Next.IsZero()))
 }
 
 // adds reports whether a step adds an instance at a path.

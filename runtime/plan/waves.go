@@ -122,8 +122,8 @@ type turn struct {
 
 // follows reports whether a turn imports from another one, or stands on it.
 func (t *turn) follows(other *turn) bool {
-	return uses(t.imported, other.exported) || t.added != nil &&
-		slices.ContainsFunc(other.restarts, func(r restart) bool { return model.Within(t.added.parent, r.path) })
+	return uses(t.imported, other.exported) || (t.added != nil &&
+		slices.ContainsFunc(other.restarts, func(r restart) bool { return model.Within(t.added.parent, r.path) }))
 }
 
 // turns returns the restarts by component. It moves the new instances that follow them to that list, because they may
@@ -170,7 +170,7 @@ func (m *maker) restartInWaves(turns []*turn) {
 	silent := func(r restart) bool { return m.unreachable(r.path) }
 	serving := func(r restart) bool {
 		s := m.status[r.path]
-		return s == nil || m.serves(r.path) && !s.UpdateFailed()
+		return s == nil || (m.serves(r.path) && !s.UpdateFailed())
 	}
 	m.restartSome(m.restarts, 1, func(r restart) bool { return !serving(r) && !silent(r) })
 	seen := map[*turn]bool{}

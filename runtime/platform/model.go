@@ -34,7 +34,7 @@ func ModelKeys(properties map[string]string) map[string]string {
 		own[model.DockerPackages] = packages
 	}
 	for key, value := range model.WithDockerNames(properties) {
-		if strings.HasPrefix(key, "docker.") && !slices.Contains(reserved, key) || strings.HasPrefix(key, "wait.") {
+		if (strings.HasPrefix(key, "docker.") && !slices.Contains(reserved, key)) || strings.HasPrefix(key, "wait.") {
 			own[key] = value
 		}
 	}

@@ -104,7 +104,7 @@ func (r Registry) mixed(environment map[string]string) Platform {
 				included[handler] = true
 			}
 		}
-		if own && len(included) > 0 || len(included) > 1 {
+		if (own && len(included) > 0) || len(included) > 1 {
 			return p
 		}
 	}

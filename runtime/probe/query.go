@@ -28,7 +28,7 @@ func (w *Watch) Reading(value string) Reading {
 func Combine(event string, all []Reading) Reading {
 	first := Reading{Reason: i18n.Textf("it has no check for the event %s", event)}
 	for k, r := range all {
-		if k == 0 || r.Holds && !first.Holds || r.Measured && !first.Measured {
+		if k == 0 || (r.Holds && !first.Holds) || (r.Measured && !first.Measured) {
 			first = r
 		}
 	}

@@ -24,7 +24,7 @@ func (c *Check) ComparesText() bool { return c.Operator != "" && !c.raise.numeri
 // AcceptsTooLow reports whether a value that is too low cannot raise the event by mistake, such as a count over a part
 // of its period.
 func (c *Check) AcceptsTooLow() bool {
-	return !c.Gauge && (c.Operator == "" || c.Operator[0] == '>' || c.Operator == "!=" && c.raise.number == 0)
+	return !c.Gauge && (c.Operator == "" || c.Operator[0] == '>' || (c.Operator == "!=" && c.raise.number == 0))
 }
 
 // usable reports whether the check can compare a value (PRB-30).

@@ -22,7 +22,7 @@ type Event struct{ Name, Info, Value string }
 // while the condition holds (AU-4), or only when it begins and ends, if the check asks for changes. A value that
 // cannot be compared counts as a failed check.
 func (w *Watch) Step(now time.Time, m Measurement) (e Event, raised bool) {
-	if w.Check.Gauge || m.Name != "" && m.Name != w.Check.Name {
+	if w.Check.Gauge || (m.Name != "" && m.Name != w.Check.Name) {
 		return e, false
 	}
 	if !w.Check.usable(m.value) {

@@ -71,7 +71,7 @@ func (s source) walkPlain() (names []string, size int64, found []diag.Problem) {
 			return nil
 		case len(names) > recipe.MaxApplicationEntries:
 			return fs.SkipAll
-		case rules.Skips(name, d.IsDir()) || s.name == "." && load.OutsideSource(name):
+		case rules.Skips(name, d.IsDir()) || (s.name == "." && load.OutsideSource(name)):
 			if d.IsDir() {
 				return fs.SkipDir
 			}

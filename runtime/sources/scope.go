@@ -109,7 +109,7 @@ func (s *Scope) InSource(path string, created bool) bool {
 // InModel reports whether a path may be a file or folder of the model. Those of the project are not.
 func (s *Scope) InModel(path string, folder bool) bool {
 	name, inside := below(s.model, path)
-	return inside && (name == "." || s.stored(name, folder)) || !inside && folder && s.above(path)
+	return (inside && (name == "." || s.stored(name, folder))) || (!inside && folder && s.above(path))
 }
 
 // above reports whether the model is below a folder, as in a Maven project.

@@ -122,8 +122,8 @@ func storeContents(ctx context.Context, parts []Part, dir, former string) error 
 	done := map[string]bool{}
 	parts = slices.DeleteFunc(parts, func(p Part) bool {
 		there := done[p.SHA256] ||
-			former != "" &&
-				os.Link(filepath.Join(former, load.StoredSources, p.SHA256), filepath.Join(dir, p.SHA256)) == nil
+			(former != "" &&
+				os.Link(filepath.Join(former, load.StoredSources, p.SHA256), filepath.Join(dir, p.SHA256)) == nil)
 		done[p.SHA256] = true
 		return there
 	})

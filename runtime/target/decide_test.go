@@ -167,7 +167,7 @@ func TestDecide(t *testing.T) {
 		{"quota", target.ConvergeState{}, failing(target.ActCreate, target.Quota), target.ActGiveUp, target.Quota},
 	} {
 		d := target.Decide(start, c.course, c.result, l, never)
-		if d.Act != c.want || d.Act == target.ActGiveUp && target.ClassOf(d.Err) != c.class ||
+		if d.Act != c.want || (d.Act == target.ActGiveUp && target.ClassOf(d.Err) != c.class) ||
 			d.Why == "" || (d.Err != nil) != (d.Act == target.ActGiveUp) {
 			t.Errorf("%s: %s (%s, %v), want %s (class %s)", c.name, d.Act, d.Why, d.Err, c.want, c.class)
 		}
@@ -334,7 +334,7 @@ func TestNames(t *testing.T) {
 	}
 }
 
-func odd(r rune) bool { return !(r >= 'a' && r <= 'z' || r >= '0' && r <= '9' || r == '-') }
+func odd(r rune) bool { return !((r >= 'a' && r <= 'z') || (r >= '0' && r <= '9') || r == '-') }
 
 // TG-140: the key of a machine can be read from its labels. Labels of other programs are not accepted.
 func TestLabels(t *testing.T) {
@@ -356,7 +356,7 @@ func FuzzLabels(f *testing.F) {
 	f.Add("a", "", "/", -1)
 	f.Fuzz(func(t *testing.T, domain, app, scope string, gen int) {
 		k := target.Key{Domain: domain, App: app, Scope: scope, Gen: gen}
-		if got, ours := target.KeyOf(k.Labels()); ours != (app != "" && scope != "") || ours && got != k {
+		if got, ours := target.KeyOf(k.Labels()); ours != (app != "" && scope != "") || (ours && got != k) {
 			t.Errorf("%q is read back as %q, %v", k, got, ours)
 		}
 		for _, limit := range []int{9, 20, 63} {

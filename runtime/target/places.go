@@ -75,7 +75,7 @@ func NetworkOf(h Handler, properties map[string]string) Network {
 		n.Closed = false
 		n.Far = false
 	}
-	n.Public = n.Public || properties[AddressKey] == AddressPublic && !n.Inner
+	n.Public = n.Public || (properties[AddressKey] == AddressPublic && !n.Inner)
 	return n
 }
 

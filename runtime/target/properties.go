@@ -223,7 +223,7 @@ func (d Description) find(key string) (Property, bool) {
 	for _, p := range d.Properties {
 		prefix := family(p.Key)
 		if p.Key == key || slices.Contains(p.Aliases, key) ||
-			prefix != "" && strings.HasPrefix(key, prefix) && len(key) > len(prefix) {
+			(prefix != "" && strings.HasPrefix(key, prefix) && len(key) > len(prefix)) {
 			return p, true
 		}
 	}

@@ -178,7 +178,7 @@ func TestMayRetry(t *testing.T) {
 		for _, says := range []bool{false, true} {
 			err := fmt.Errorf("somewhere: %w", &target.Error{Class: class, Retry: says, Err: errors.New("x")})
 			never := class == target.Credentials || class == target.Invalid || class == target.NotFound
-			if got := target.MayRetry(err); got != (want || says && !never) {
+			if got := target.MayRetry(err); got != (want || (says && !never)) {
 				t.Errorf("%s, retry=%v: %v", class, says, got)
 			}
 		}

@@ -208,7 +208,7 @@ func (s *Store) List() []api.Token {
 	list := []api.Token{}
 	for _, e := range s.without(func(e entry) bool { return e.Kind != token && e.expired() }) {
 		at := slices.IndexFunc(list, func(t api.Token) bool {
-			return t.Name == e.Name && (!t.Link || t.Role == e.Role && t.Application == e.Application)
+			return t.Name == e.Name && (!t.Link || (t.Role == e.Role && t.Application == e.Application))
 		})
 		if at < 0 {
 			at = len(list)

@@ -32,7 +32,7 @@ func (e entry) grant() api.Grant {
 }
 
 func (e entry) expired() bool {
-	return !time.Now().Before(e.Expires) || e.Kind == link && time.Since(e.Created) >= LinkLife
+	return !time.Now().Before(e.Expires) || (e.Kind == link && time.Since(e.Created) >= LinkLife)
 }
 
 // Open reads the store in a file, which need not exist. Only one process may use it at a time.

@@ -149,7 +149,7 @@ func (p presenter) applications() []api.Section {
 	var all api.Section
 	for _, a := range p.Current().Applications() {
 		d, err := p.Of(a.Name)
-		if err != nil || p.grant.Application != "" && p.grant.Application != a.Name { // an error: it was just removed
+		if err != nil || (p.grant.Application != "" && p.grant.Application != a.Name) { // an error: it was just removed
 			continue
 		}
 		other, app := p, d.Present()

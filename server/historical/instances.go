@@ -154,7 +154,7 @@ func listInstances(c *call, a application) (list []instanceForm) {
 	parent := c.instancePath()
 	all := c.flag("all-children")
 	for _, path := range slices.Sorted(maps.Keys(x.instances)) {
-		if model.Parent(path) == parent || all && strings.HasPrefix(path, parent+"/") {
+		if model.Parent(path) == parent || (all && strings.HasPrefix(path, parent+"/")) {
 			list = append(list, x.form(path))
 		}
 	}
@@ -248,7 +248,7 @@ func (f instanceForm) instance(g *model.Graph) (*model.Instance, error) {
 			return nil, fmt.Errorf("add %s: %q cannot be the name of a variable", f.Name, name)
 		}
 		at := model.Referred(c.Name, exports, name)
-		if at < 0 || exports[at].Value.Text != f.Exports[name] && !model.IsAddress(exports[at].Name) {
+		if at < 0 || (exports[at].Value.Text != f.Exports[name] && !model.IsAddress(exports[at].Name)) {
 			i.Overrides = append(i.Overrides, model.Override{Name: name, Value: f.Exports[name]})
 		}
 	}

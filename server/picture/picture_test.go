@@ -42,7 +42,7 @@ func TestArrowsPointFromImportersIntoExporters(t *testing.T) {
 				[]string{to.Path}, to.Hidden); !slices.Equal(got, want) {
 				t.Errorf("the wire connects %q, want %q", got, want)
 			}
-			if inwards := head.Angle == 90 && head.X == to.X || head.Angle == 180 && head.Y == to.Y; !inwards {
+			if inwards := (head.Angle == 90 && head.X == to.X) || (head.Angle == 180 && head.Y == to.Y); !inwards {
 				t.Errorf("%+v does not point into %+v", head, to)
 			}
 		}

@@ -136,8 +136,8 @@ func (p *port) checkOrigin(req *http.Request) error {
 	}
 	origin := req.Header.Get("Origin")
 	site := req.Header.Get("Sec-Fetch-Site")
-	if origin != "" && !strings.EqualFold(origin, own) && !strings.EqualFold(origin, p.Address) ||
-		(site == "cross-site" || site == "same-site") && req.URL.Path != "/" {
+	if (origin != "" && !strings.EqualFold(origin, own) && !strings.EqualFold(origin, p.Address)) ||
+		((site == "cross-site" || site == "same-site") && req.URL.Path != "/") {
 		return api.ErrForeign
 	}
 	return nil

@@ -116,7 +116,7 @@ func FuzzAReaderReachesOnlyItsRoutes(f *testing.F) {
 			for _, e := range api.Routes() {
 				if e.Method == req.Method &&
 					body == fmt.Sprintf("api %q %s", application, e.Path) && e.Role != api.Anyone &&
-					(e.Role != api.Reader || s == one && application != "shop") {
+					(e.Role != api.Reader || (s == one && application != "shop")) {
 					t.Errorf("%s reaches %s", path, body)
 				}
 			}

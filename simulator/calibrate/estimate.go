@@ -31,7 +31,7 @@ func Estimate(g *model.Graph, measured []Line) (lines []Line) {
 				return m.Subject == c.Name &&
 					m.What == op.String()
 			})
-			if known || op == lifecycle.Update && len(g.Imports(c)) == 0 {
+			if known || (op == lifecycle.Update && len(g.Imports(c)) == 0) {
 				continue
 			}
 			usual := defaults.Recipe("", nil, op)

@@ -18,7 +18,7 @@ func Started(events []Event) (time.Duration, bool) {
 	open := map[string]bool{}
 	for i, e := range events {
 		// An instance that waits may be started by something else, such as an import or a report of its whole state.
-		if e.What != Moved || e.From == e.To || first != nil && e.Operation != first.Operation && !open[e.Path] {
+		if e.What != Moved || e.From == e.To || (first != nil && e.Operation != first.Operation && !open[e.Path]) {
 			continue
 		}
 		if first == nil {

@@ -52,7 +52,7 @@ func (s *subject) singleRunStories() (list []story) {
 		at, some := j.Schedule.Next(simulator.Epoch.Add(s.start + time.Hour))
 		first := at.Sub(simulator.Epoch)
 		if !j.Enabled || !some || first > scenario.Longest ||
-			len(s.rareJobs) > 1 && slices.Contains(s.rareJobs, j.Name) ||
+			(len(s.rareJobs) > 1 && slices.Contains(s.rareJobs, j.Name)) ||
 			slices.ContainsFunc(s.jobs, func(o timedJob) bool { return o.ID == j.ID }) {
 			continue
 		}

@@ -60,7 +60,7 @@ func (r *run) convict(kind Kind, d simulator.Defect, check ...scenario.Step) {
 func (r *run) fair() bool { return r.blocked == "" && !r.abandoned && !r.world.Unlucky() }
 
 func (r *run) inexcusable(d simulator.Defect) bool {
-	return d.Text != "" && r.fair() && (!r.story.disturbed() || d.Inherent && len(r.story.episodes) == 1)
+	return d.Text != "" && r.fair() && (!r.story.disturbed() || (d.Inherent && len(r.story.episodes) == 1))
 }
 
 // judgeCommands looks for a command that has failed without a fault.
@@ -132,8 +132,8 @@ func (r *run) judgeConflict() {
 // judgeRollout blames the rollout file for a push that has come to a halt without a fault.
 func (r *run) judgeRollout() {
 	state := r.world.Rollout().State
-	if r.story.pushed == "" || !r.fair() || state != manager.RolloutPaused && state != manager.RolloutAborted &&
-		state != manager.RolloutStalled {
+	if r.story.pushed == "" || !r.fair() || (state != manager.RolloutPaused && state != manager.RolloutAborted &&
+		state != manager.RolloutStalled) {
 		return
 	}
 	r.convict(Release, simulator.Defect{
@@ -165,7 +165,7 @@ var usualCures = map[Kind]i18n.Text{
 // suspects returns the files that may have caused a harm.
 func (r *run) suspects(kind Kind) []string {
 	files := r.world.ActiveFiles()
-	if kind == Invariant || kind == Data && r.world.Rollout().ID > 0 {
+	if kind == Invariant || (kind == Data && r.world.Rollout().ID > 0) {
 		files = union(files, r.rolloutFiles()...)
 	}
 	for _, rule := range r.rules {

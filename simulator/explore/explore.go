@@ -160,7 +160,7 @@ func (s *search) enough() bool {
 
 func (s *search) over() bool {
 	o := s.options
-	return o.Stories > 0 && s.begun >= o.Stories || s.enough() || len(s.report.Findings) == len(o.Kinds)
+	return (o.Stories > 0 && s.begun >= o.Stories) || s.enough() || len(s.report.Findings) == len(o.Kinds)
 }
 
 // playAll plays stories until the search is over, and counts those that were possible.

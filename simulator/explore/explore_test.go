@@ -313,7 +313,7 @@ func TestSlowStoriesComeLast(t *testing.T) {
 	monthly := files{ownJob: jobText("own", "0 3 15 * *"), ownCommand: "stop all /edge\ndeploy and start all /edge\n"}
 	slow := 0
 	for _, st := range survey(appOf(site, elastic, healing, monthly), Options{}).directed() {
-		if st.long && len(st.episodes) > 0 || st.duration() > week {
+		if (st.long && len(st.episodes) > 0) || st.duration() > week {
 			slow++
 		} else if slow > 0 {
 			t.Fatalf("%v comes after %d slow stories", st.steps(), slow)

@@ -53,7 +53,7 @@ func (s *subject) covers(r reaction, path string) bool {
 func (s *subject) repaired(path string, events ...string) bool {
 	awaited := func(e rule.Word) bool {
 		_, dead := rule.DeadFor(e.Text)
-		return slices.Contains(events, e.Text) || dead && slices.Contains(events, rule.MachineDead)
+		return slices.Contains(events, e.Text) || (dead && slices.Contains(events, rule.MachineDead))
 	}
 	return slices.ContainsFunc(s.rules, func(r reaction) bool {
 		return slices.ContainsFunc(r.Events, awaited) && s.covers(r, path)
@@ -162,7 +162,7 @@ func (s *subject) illness(r reaction, path string) (e episode) {
 			raised++
 		}
 	}
-	e.hopeless = r.restarts() && !s.covers(r, path) || raised == 0 || !r.Any && raised < len(r.Events)
+	e.hopeless = (r.restarts() && !s.covers(r, path)) || raised == 0 || (!r.Any && raised < len(r.Events))
 	return e
 }
 

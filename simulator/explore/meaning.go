@@ -82,7 +82,7 @@ func (q *quantity) mixed() bool {
 func (q *quantity) alias(o *quantity) bool {
 	a := q.checks[0]
 	b := o.checks[0]
-	return q == o || q.component == o.component && a.Source == b.Source && (a.Name == b.Name || q.resource() != "")
+	return q == o || (q.component == o.component && a.Source == b.Source && (a.Name == b.Name || q.resource() != ""))
 }
 
 // healthy returns the value of a quantity at an instance that works, if its handler or its name tells it.

@@ -226,7 +226,7 @@ func (r *run) over() bool {
 			r.blame(Data, r.world.LostDataWords(component), wait, check)
 		}
 	}
-	r.abandoned = r.abandoned || r.enough != nil && r.enough()
+	r.abandoned = r.abandoned || (r.enough != nil && r.enough())
 	return r.abandoned || r.impossible != nil || r.world.Runaway() || r.still() || r.decided()
 }
 
@@ -239,7 +239,7 @@ func (r *run) decided() bool {
 func (r *run) still() bool {
 	t := r.world.Trace()
 	trial := r.story.claim != nil && r.story.claim.kind != Command // it waits for no job
-	return (r.ended > 0 && !r.story.long || trial) &&
+	return ((r.ended > 0 && !r.story.long) || trial) &&
 		r.world.Now()-max(r.ended, r.paused, t.At(t.Len()-1).At) > 30*time.Minute+2*r.pace
 }
 
@@ -273,7 +273,7 @@ func (r *run) judge() {
 	rollout := w.Rollout() // one that has failed waits for a user
 	r.unlucky = w.Unlucky()
 	if r.unlucky || join(r.story.episodes...).hopeless ||
-		rollout.ID > 0 && rollout.State != manager.RolloutDone {
+		(rollout.ID > 0 && rollout.State != manager.RolloutDone) {
 		return
 	}
 	r.blame(Recovery, broken, wait, scenario.ExpectRecovered{For: observe})

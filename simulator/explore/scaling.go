@@ -62,7 +62,7 @@ func (s *subject) floor(component string) int {
 
 // together reports whether two components are copied with one machine.
 func (s *subject) together(a, b string) bool {
-	return a == b || slices.Contains(s.software, a) && s.beside(s.paths[a][0], b)
+	return a == b || (slices.Contains(s.software, a) && s.beside(s.paths[a][0], b))
 }
 
 // carries reports whether the instances of a component do the work that a quantity measures.
@@ -78,7 +78,7 @@ func (s *subject) inverted(r reaction) (cause, bool) {
 		return c, false
 	}
 	direction := c.triggers[0].side() * c.triggers[0].strain()
-	return c, r.grows() && direction < 0 || r.shrinks() && !r.follows && direction > 0
+	return c, (r.grows() && direction < 0) || (r.shrinks() && !r.follows && direction > 0)
 }
 
 // directionStories leave out other work that rules start in quiet times, or stop in busy ones.
@@ -89,7 +89,7 @@ func (s *subject) directionStories(r reaction) []story {
 	}
 	q := c.triggers[0].quantity
 	if q.sharer == "" || s.app.Graph.Policy(q.sharer).Job ||
-		!s.carries(q.sharer, q) && !s.together(r.copies, q.sharer) {
+		(!s.carries(q.sharer, q) && !s.together(r.copies, q.sharer)) {
 		return nil
 	}
 	wrong := claim{

@@ -49,7 +49,7 @@ func (st story) simpler(kind Kind) iter.Seq[story] {
 		}
 		for k, e := range st.episodes {
 			lasts := storyOf(e).duration() // what follows may depend on its time
-			if !replace(k) || len(e.steps) > 1 && lasts > 0 && !replace(k, pause(lasts)) {
+			if !replace(k) || (len(e.steps) > 1 && lasts > 0 && !replace(k, pause(lasts))) {
 				return
 			}
 		}

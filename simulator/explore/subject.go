@@ -140,7 +140,7 @@ func (s *subject) addEffects(e *effects, name string) {
 			continue
 		}
 		starts := strings.Contains(strings.ToLower(in.Verb+in.Status.Text), "start")
-		e.stops = e.stops || !starts && in.Kind != command.Replicate
+		e.stops = e.stops || (!starts && in.Kind != command.Replicate)
 		e.follows = e.follows || strings.Contains(in.Path.Text, "$(EVENT_")
 		e.named = union(e.named, s.paths[in.Component.Text]...)
 		if s.instance(in.Path.Text) != nil {

@@ -123,7 +123,7 @@ func (s *subject) silentStories(ran []string) (list []story) {
 		meant, wrong, right := s.respelled(r)
 		c, ok := s.causeOf(meant)
 		byChance := c.contradictory && (r.grows() || r.shrinks()) // while a load jumped
-		if slices.Contains(ran, r.Name.Text) && !byChance || !ok && !rule.IsPlatform(wrong) || s.dependent(r, c) {
+		if (slices.Contains(ran, r.Name.Text) && !byChance) || (!ok && !rule.IsPlatform(wrong)) || s.dependent(r, c) {
 			continue
 		}
 		silent.text = i18n.Textf("rule %s never reacts to its events", r.Name.Text)
@@ -166,8 +166,8 @@ func (s *subject) dependent(r reaction, c cause) bool {
 		_, is := rule.ConditionOf(e.Text)
 		return is
 	}
-	return r.shrinks() && all.adds && len(s.scaling()) == 0 ||
-		r.restarts() && slices.ContainsFunc(r.Events, aboutAll) ||
+	return (r.shrinks() && all.adds && len(s.scaling()) == 0) ||
+		(r.restarts() && slices.ContainsFunc(r.Events, aboutAll)) ||
 		slices.ContainsFunc(c.triggers, func(t trigger) bool {
 			return len(s.paths[t.component]) == 0 && slices.Contains(all.creates, t.component)
 		})

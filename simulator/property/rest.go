@@ -75,7 +75,7 @@ type exports map[string]map[string][]model.Variable
 func (s *System) published() exports {
 	all := exports{}
 	for _, i := range s.Instances {
-		if !i.started() && i.Kept == nil || i.Declared == nil || !s.reached(i) {
+		if (!i.started() && i.Kept == nil) || i.Declared == nil || !s.reached(i) {
 			continue
 		}
 		for _, v := range s.exported(i) {
@@ -164,7 +164,7 @@ func (s *System) held(imports []message.Import, prefix string) []string {
 		from := s.find(imp.Path)
 		kept := from != nil && !s.reached(from) && from.Declared != nil &&
 			s.Graph.Policy(from.Declared.Component).KeepLost
-		stored := from != nil && from.Succeeded && (!from.started() && from.Kept == nil || !s.reached(from))
+		stored := from != nil && from.Succeeded && ((!from.started() && from.Kept == nil) || !s.reached(from))
 		if imp.Prefix == prefix && !kept && !stored {
 			all = append(all, text(imp.Path, imp.Vars))
 		}

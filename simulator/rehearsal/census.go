@@ -143,7 +143,7 @@ func (c *census) update(p property.Presence) (was property.Presence) {
 	c.now[p.Path] = p
 	c.add(was, -1)
 	c.add(p, 1)
-	if p.Gone || p.Machine == "" && c.images[p.Component] {
+	if p.Gone || (p.Machine == "" && c.images[p.Component]) {
 		c.removed[p.Path] = true
 	}
 	return was

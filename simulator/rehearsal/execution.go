@@ -91,7 +91,7 @@ func (x *execution) reach(step int) bool {
 		begun, before := len(x.begins), x.Now()
 		x.passGate()
 		x.runFor(time.Second, func() bool { return len(x.begins) > begun })
-		x.abandoned = x.Abandoned() || x.enough != nil && x.enough()
+		x.abandoned = x.Abandoned() || (x.enough != nil && x.enough())
 		switch {
 		case x.abandoned:
 			return false

@@ -136,7 +136,7 @@ func servesNobody(g *model.Graph, typ string) bool {
 	isImage := func(c *model.Component) bool { return g.Policy(c.Name).Image }
 	c := g.Component(typ)
 	return c != nil &&
-		(isImage(c) && g.Policy(typ).Job || g.IsMachine(c) && slices.ContainsFunc(g.Children(c), isImage))
+		((isImage(c) && g.Policy(typ).Job) || (g.IsMachine(c) && slices.ContainsFunc(g.Children(c), isImage)))
 }
 
 // Refusal returns why a plan must not be applied; nil if it may. That is its conflict, with the cures whose simulation

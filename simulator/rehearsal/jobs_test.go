@@ -192,7 +192,7 @@ func TestJobRunsAgainWithAnotherBinding(t *testing.T) {
 			ran := slices.Index(changes, "DEPLOYED_STARTED "+job)
 			for _, path := range []string{job, web, worker} {
 				if w.Runs(path, lifecycle.Start) != 2 || w.Runs(path, lifecycle.Update) != 0 ||
-					path != job && slices.Index(changes, "STARTING "+path) < ran {
+					(path != job && slices.Index(changes, "STARTING "+path) < ran) {
 					t.Fatalf("%s did not start once, in its turn: %q\n%s", path, changes, p)
 				}
 			}

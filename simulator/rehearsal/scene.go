@@ -176,7 +176,7 @@ func failStarts(w World, statuses []manager.Status) {
 	broken := map[string]bool{}
 	for _, st := range statuses {
 		if !st.Machine && !st.Job &&
-			(manager.Broken(st.State, st.Failure) || st.State == lifecycle.Starting && st.Failure != nil) {
+			(manager.Broken(st.State, st.Failure) || (st.State == lifecycle.Starting && st.Failure != nil)) {
 			broken[st.Path] = true
 			_ = w.Break(fault.Fail{Path: st.Path, Op: lifecycle.Start, Times: 1}) // it exists
 			w.Do(manager.Request{Path: st.Path, State: lifecycle.DeployedStopped})
@@ -195,7 +195,7 @@ func failStarts(w World, statuses []manager.Status) {
 func repeatStarts(w World, statuses []manager.Status) {
 	var paths []string
 	for _, st := range statuses {
-		steady := st.Machine || st.Job || st.State == lifecycle.DeployedStarted && !st.Restarting
+		steady := st.Machine || st.Job || (st.State == lifecycle.DeployedStarted && !st.Restarting)
 		if !steady && w.Status(st.Path).State == lifecycle.DeployedStarted {
 			paths = append(paths, st.Path)
 			w.Do(manager.Request{Path: st.Path, State: lifecycle.DeployedStopped})

@@ -191,7 +191,7 @@ func checkValues(t *testing.T, w *simulator.World, app *model.Application, appli
 	}
 	for _, i := range system.Instances {
 		decl := model.Find(app.Instances, i.Path)
-		if i.Machine || decl == nil && !strings.HasPrefix(i.Path, "/copy/") {
+		if i.Machine || (decl == nil && !strings.HasPrefix(i.Path, "/copy/")) {
 			continue
 		}
 		if decl == nil {

@@ -206,7 +206,7 @@ func TestAbandonedSimulation(t *testing.T) {
 		}
 		s.Enough = func() bool { return left < 0 }
 		r := Rehearse(s)
-		if r.Abandoned != (r.Visitor == nil) || left < -2 || r.Unsafe != nil || !planned && !r.Abandoned {
+		if r.Abandoned != (r.Visitor == nil) || left < -2 || r.Unsafe != nil || (!planned && !r.Abandoned) {
 			t.Fatalf("%d of %d are left: %+v", left, budget, r)
 		}
 		planned = true

@@ -159,7 +159,7 @@ func (s *story) grown(t *testing.T, status lifecycle.State, size int) {
 		update.Variables["ROBOCONF_IMPORT_CHANGED_port"] != "8080" {
 		t.Errorf("HAProxy is told of %s %s: %v", third, status, update.Variables)
 	}
-	if ip, there := known["/app3/tomcat/guestbook"]; there != (size == 3) || there && ip != third {
+	if ip, there := known["/app3/tomcat/guestbook"]; there != (size == 3) || (there && ip != third) {
 		t.Errorf("HAProxy knows %v after %s", known, status)
 	}
 }

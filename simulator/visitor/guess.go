@@ -45,7 +45,7 @@ func Unconnected(g *model.Graph, m *services.Map, proxied []string, hasCommand f
 		open := service.Listens && !called[service.Name]
 		if g.Policy(service.Component).Image { // its own command may have a port that no file names
 			open = service.Listens || called[service.Name] ||
-				!hasCommand(service.Component) && !background.MatchString(service.Name)
+				(!hasCommand(service.Component) && !background.MatchString(service.Name))
 		}
 		if open && !reached[service.Name] && !service.Job && !service.External {
 			names = append(names, service.Name)

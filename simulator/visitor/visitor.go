@@ -91,8 +91,8 @@ func (v *Visitor) node(path string) *node {
 func (n *node) answers(at Address) bool {
 	return n.Up && !slices.ContainsFunc(n.Exports, func(v model.Variable) bool {
 		local, own := strings.CutPrefix(v.Name, at.Prefix)
-		return own && (local == ".ip" && at.IP != "" && at.IP != v.Value.Text ||
-			local == ".port" && at.Port != "" && at.Port != v.Value.Text)
+		return own && ((local == ".ip" && at.IP != "" && at.IP != v.Value.Text) ||
+			(local == ".port" && at.Port != "" && at.Port != v.Value.Text))
 	})
 }
 
@@ -311,7 +311,7 @@ func (v *Visitor) mayServe(n *node) bool {
 	for k, c := range n.Calls {
 		some := false
 		for j, callee := range n.calls[k] {
-			some = some || callee.answers(c.To[j].Address) && v.mayServe(callee)
+			some = some || (callee.answers(c.To[j].Address) && v.mayServe(callee))
 		}
 		n.serves = n.serves && some
 	}

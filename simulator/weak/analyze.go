@@ -148,7 +148,7 @@ func (b bench) try(ctx context.Context, l *Loss) (err error) {
 	for _, r := range b.rules {
 		repairs := slices.ContainsFunc(r.Commands, func(c rule.Word) bool { return c.Text == rule.Repair })
 		// The manager ends with the server, and a silent host must be given up before its repair.
-		if l.Kind == Server || repairs && b.hosting[l.Path] == onHost {
+		if l.Kind == Server || (repairs && b.hosting[l.Path] == onHost) {
 			continue
 		}
 		all = append(all, r.Name.Text)

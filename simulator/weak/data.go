@@ -55,7 +55,7 @@ func (s *Subject) findStores(files fs.FS, r *load.Result, disposable []string) {
 			return services.Exports(g, service.Component, i.Prefix)
 		})
 		hinted := slices.Contains(stateful, service.Component) ||
-			service.Kind != "" && service.Kind != services.Cache ||
+			(service.Kind != "" && service.Kind != services.Cache) ||
 			mentions(files, r, g.Component(service.Component), "scripts", dataOption)
 		for _, c := range service.Copies {
 			machine := model.Find(s.App.Instances, c.Machine)
@@ -128,7 +128,7 @@ func namedData(spec *image.Spec, volumes []string) (some, bare bool) {
 	mounts := append(spec.List(image.KeyVolumes), volumes...)
 	for _, key := range slices.Sorted(maps.Keys(spec.Values)) {
 		found := dataFile.FindStringSubmatch(key + "=" + spec.Values[key])
-		if found == nil || key != image.KeyCommand && !strings.HasPrefix(key, image.KeyEnv) ||
+		if found == nil || (key != image.KeyCommand && !strings.HasPrefix(key, image.KeyEnv)) ||
 			strings.Contains(spec.Values[key], ":memory:") {
 			continue
 		}
@@ -136,7 +136,7 @@ func namedData(spec *image.Spec, volumes []string) (some, bare bool) {
 		some = true
 		bare = bare || !slices.ContainsFunc(mounts, func(mount string) bool {
 			v, err := parseMount(mount)
-			return err == nil && (model.Within(file, v.Target) || !path.IsAbs(file) && holdsData(mount))
+			return err == nil && (model.Within(file, v.Target) || (!path.IsAbs(file) && holdsData(mount)))
 		})
 	}
 	return some, bare

@@ -85,7 +85,7 @@ func (s *Subject) isBackend(service string) bool {
 
 // CanBeBalanced reports whether a service is behind a balancer, or is an entry that could get one.
 func (s *Subject) CanBeBalanced(service *services.Service) bool {
-	return s.isBackend(service.Name) || service.Entry && !slices.Contains(s.balancers, service.Component)
+	return s.isBackend(service.Name) || (service.Entry && !slices.Contains(s.balancers, service.Component))
 }
 
 // victims returns the paths of the instances whose faults cause a loss.

@@ -130,7 +130,7 @@ func (l Loss) Same(other Loss) bool { return l.Kind == other.Kind && l.Path == o
 
 // Better reports whether a loss does less harm than another one, now or once the rules are accepted.
 func (l Loss) Better(than Loss) bool {
-	return l.harm() < than.harm() || l.OnceAccepted != nil && than.OnceAccepted == nil && l.harm() == than.harm() ||
+	return l.harm() < than.harm() || (l.OnceAccepted != nil && than.OnceAccepted == nil && l.harm() == than.harm()) ||
 		l.saves(than)
 }
 

@@ -14,7 +14,7 @@ import (
 // faults, then crashes the machines that are lost for another reason. faults are lines of a scenario.
 func Bring(w World, statuses []manager.Status, faults []string) {
 	for _, s := range statuses {
-		if s.Restarting || s.Requested != nil && *s.Requested == lifecycle.DeployedStarted {
+		if s.Restarting || (s.Requested != nil && *s.Requested == lifecycle.DeployedStarted) {
 			s.State = lifecycle.DeployedStarted
 		}
 		if want := wanted(s.State); want != lifecycle.NotDeployed {

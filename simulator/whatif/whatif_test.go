@@ -112,7 +112,7 @@ refused: stop /back: it is a machine, which is never stopped; stop what is on it
 				t.Errorf("%s\nwant%s", got, tt.want)
 			}
 			for _, e := range o.Effects {
-				if e.Away > o.Lasts || e.Back > o.Lasts || e.Kind == Recovers && e.Back <= e.Away {
+				if e.Away > o.Lasts || e.Back > o.Lasts || (e.Kind == Recovers && e.Back <= e.Away) {
 					t.Errorf("%s is away from %v to %v, all lasts %v", e.Path, e.Away, e.Back, o.Lasts)
 				}
 			}

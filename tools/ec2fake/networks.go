@@ -37,7 +37,7 @@ var routeTables = []struct{ vpc, subnet, member, gateway string }{
 
 func (a *account) vpcs() []string {
 	return slices.DeleteFunc([]string{defaultVPC, otherVPC}, func(id string) bool {
-		return id == defaultVPC && a.NoDefaultVPC || id == otherVPC && a.NoOtherVPC
+		return (id == defaultVPC && a.NoDefaultVPC) || (id == otherVPC && a.NoOtherVPC)
 	})
 }
 
@@ -90,7 +90,7 @@ func (a *account) cardOf(in runInstances) (c card, err error) {
 	if zone != "" && zone != c.subnet.zone {
 		return c, refuse("InvalidParameterValue", "Value (%s) for parameter availabilityZone is invalid", zone)
 	}
-	c.hasPublic = public == nil && c.subnet.vpc == defaultVPC || public != nil && *public
+	c.hasPublic = (public == nil && c.subnet.vpc == defaultVPC) || (public != nil && *public)
 	c.groups, err = a.groupsOf(c.subnet, in.SecurityGroups, groupIDs)
 	return c, err
 }

@@ -148,7 +148,7 @@ func (s *server) act(a *account, r *http.Request, body []byte, id string) (strin
 		return "", refuse("InvalidAction", "The action %s is not valid for this web service.", action)
 	}
 	// Tags of something new need their own right (user guide, "Grant permission to tag resources during creation").
-	if !a.allows(action) || parameters.Has("TagSpecification.1.ResourceType") && !a.allows("CreateTags") {
+	if !a.allows(action) || (parameters.Has("TagSpecification.1.ResourceType") && !a.allows("CreateTags")) {
 		return "", &refusal{
 			403, "UnauthorizedOperation",
 			"You are not authorized to perform this operation. Encoded authorization failure message: " +

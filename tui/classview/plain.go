@@ -83,7 +83,7 @@ func news(before, now []class.Row) (lines []i18n.Text) {
 		return slices.IndexFunc(rows, func(r class.Row) bool { return r.ID == id })
 	}
 	for _, r := range now {
-		if i := find(before, r.ID); i < 0 || r.State != before[i].State && (notable(r) || notable(before[i])) {
+		if i := find(before, r.ID); i < 0 || (r.State != before[i].State && (notable(r) || notable(before[i]))) {
 			lines = append(lines, sentence(r))
 		}
 	}

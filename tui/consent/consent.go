@@ -69,7 +69,7 @@ func (r *Review) Agreed() *Approval {
 	if r.state != computed || r.request.Back || !harmless(r.plan) {
 		return nil
 	}
-	if r.place.Kind == live.Simulation && !r.plan.Ordered || r.isSeen() || r.isFirstStart() {
+	if (r.place.Kind == live.Simulation && !r.plan.Ordered) || r.isSeen() || r.isFirstStart() {
 		return r.approve("")
 	}
 	return nil

@@ -77,8 +77,8 @@ func (t *Recording) Take(v *live.View) {
 		t.apps = append(t.apps, given{from: t.read, app: v.App})
 	}
 	for ; t.read < v.Len; t.read++ {
-		if last := len(t.kept) - 1; last < 0 && t.read >= apart ||
-			last >= 0 && t.read-t.kept[last].read >= max(apart, len(t.lives)) {
+		if last := len(t.kept) - 1; (last < 0 && t.read >= apart) ||
+			(last >= 0 && t.read-t.kept[last].read >= max(apart, len(t.lives))) {
 			t.kept = append(t.kept, checkpoint{t.read, append([]mark(nil), t.now...)})
 		}
 		t.fold(t.trace.At(t.read))
@@ -87,8 +87,8 @@ func (t *Recording) Take(v *live.View) {
 }
 
 func sameApp(a, b *model.Application) bool {
-	return a == b || a.Graph == b.Graph && len(a.Instances) == len(b.Instances) &&
-		(len(a.Instances) == 0 || a.Instances[0] == b.Instances[0])
+	return a == b || (a.Graph == b.Graph && len(a.Instances) == len(b.Instances) &&
+		(len(a.Instances) == 0 || a.Instances[0] == b.Instances[0]))
 }
 
 // enter adds an instance, and its parents if they are missing, and returns its index in lives.

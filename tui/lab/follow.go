@@ -87,7 +87,7 @@ func entryOf(e feed.Event) (trace.Entry, bool) {
 		}
 		alarm := e.What == feed.Alarm
 		return trace.Entry{Kind: trace.Note, Words: e.Text, Problem: alarm}, alarm ||
-			e.What == feed.Said && e.Machine == ""
+			(e.What == feed.Said && e.Machine == "")
 	case e.What == feed.Finished:
 		words := i18n.Textf("refused: %s", e.Text)
 		return trace.Entry{

@@ -141,7 +141,7 @@ func (r *Run) planOf(p api.Plan, q api.PlanQuery) live.Plan {
 	if first, has := present.ManagerStep(p); has {
 		plan.Steps = slices.Concat([]planline.Line{first}, plan.Steps)
 		plan.Doable = p.Doable + 1
-	} else if p.Empty || p.Rollout != nil && p.Rollout.State == status.RolloutRunning { // that needs no step
+	} else if p.Empty || (p.Rollout != nil && p.Rollout.State == status.RolloutRunning) { // that needs no step
 		return live.Plan{}
 	}
 	if p.RestartsManager() {

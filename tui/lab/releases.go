@@ -35,7 +35,7 @@ func (r *Run) Diff(ctx context.Context, release int) (api.Diff, error) {
 // IsBehind reports whether the saved files are known to differ from the last release. It builds and changes nothing.
 func (r *Run) IsBehind(ctx context.Context) bool {
 	p, err := client.Get(ctx, r.c, api.GetPlan, api.PlanQuery{Restart: true, Live: true})
-	if api.Arg(err, api.ArgUnbuilt) != "" || err == nil && !p.Same && !p.Empty {
+	if api.Arg(err, api.ArgUnbuilt) != "" || (err == nil && !p.Same && !p.Empty) {
 		return true
 	}
 	list, _ := client.Get(ctx, r.c, api.GetReleases, api.None{}) // an earlier manager has none

@@ -24,7 +24,7 @@ func (r *Run) ProposeReload(ctx context.Context) (live.Plan, error) {
 	reload := r.planOf(p, q)
 	reload.Same = p.Same
 	reload.Undeploys = slices.ContainsFunc(p.Steps, func(s api.Step) bool {
-		return s.Loss != "" || s.Destroy && s.Do != plan.Stop.String() && upgradeOf(s) == message.UpToDate
+		return s.Loss != "" || (s.Destroy && s.Do != plan.Stop.String() && upgradeOf(s) == message.UpToDate)
 	})
 	if p.Destroys > 0 {
 		r.rehearse(ctx, p, &reload, true)
@@ -87,7 +87,7 @@ func (r *Run) marked(app api.App) []manager.Status {
 // followClock renews the view each second while it shows a duration or the time until a next try or stage.
 func (r *Run) followClock(ctx context.Context) {
 	timed := func(s manager.Status) bool {
-		return s.State.Transitive() || s.Failure != nil && !s.Failure.Next.IsZero()
+		return s.State.Transitive() || (s.Failure != nil && !s.Failure.Next.IsZero())
 	}
 	for {
 		select {

@@ -58,7 +58,7 @@ func (r *Run) followUsage(ctx context.Context) {
 func (r *Run) setUsage(usage api.Usage, gate api.Gate) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if len(usage)+len(r.usage) > 0 && !reflect.DeepEqual(usage, r.usage) || !reflect.DeepEqual(gate, r.gate) {
+	if (len(usage)+len(r.usage) > 0 && !reflect.DeepEqual(usage, r.usage)) || !reflect.DeepEqual(gate, r.gate) {
 		r.usage = usage
 		r.gate = gate
 		r.notify()

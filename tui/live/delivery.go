@@ -16,7 +16,7 @@ type Delivery struct {
 
 // Deliveries returns the messages between two views of the same run. It derives them from the changed imports.
 func Deliveries(before, after []manager.Status) []Delivery {
-	if len(before) == 0 || len(before) == len(after) && &before[0] == &after[0] {
+	if len(before) == 0 || (len(before) == len(after) && &before[0] == &after[0]) {
 		return nil
 	}
 	old := make(map[string][]manager.Import, len(before))
@@ -28,7 +28,7 @@ func Deliveries(before, after []manager.Status) []Delivery {
 		to := after[i].Path
 		had := old[to]
 		has := after[i].Imports
-		if len(had) == 0 && len(has) == 0 || len(had) == len(has) && len(had) > 0 && &had[0] == &has[0] {
+		if (len(had) == 0 && len(has) == 0) || (len(had) == len(has) && len(had) > 0 && &had[0] == &has[0]) {
 			continue // both views share the list
 		}
 		for _, now := range has {

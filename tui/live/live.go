@@ -325,7 +325,7 @@ func (v *View) MachineOf(path string) string {
 	}
 	for _, s := range v.Statuses {
 		if s.Machine && len(s.Path) > len(best) &&
-			(path == s.Path || len(path) > len(s.Path) && path[:len(s.Path)+1] == s.Path+"/") {
+			(path == s.Path || (len(path) > len(s.Path) && path[:len(s.Path)+1] == s.Path+"/")) {
 			best = s.Path
 		}
 	}

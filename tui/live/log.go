@@ -48,7 +48,7 @@ func (l *Log) Add(line Line) {
 		line.Cut = true
 	}
 	line.Text = strings.Clone(line.Text) // it may be a slice of a much larger string
-	for l.Len() == Most || l.Len() > 0 && l.bytes+len(line.Text) > mostBytes {
+	for l.Len() == Most || (l.Len() > 0 && l.bytes+len(line.Text) > mostBytes) {
 		l.drop()
 	}
 	line.Role = l.scan(line)

@@ -252,7 +252,7 @@ func (f *Form) commit(value string) {
 	at := f.list.At
 	value = f.edit.completed(value)
 	f.edit = nil
-	same := value == field.Value || field.Secret && value == ""
+	same := value == field.Value || (field.Secret && value == "")
 	switch {
 	case !same:
 		if !field.Secret {

@@ -55,7 +55,7 @@ func Answer(l Overlay, line string) (intents []pane.Intent, done bool) {
 func Chosen(t *theme.Theme, options []pane.Action, line string) int {
 	for i, o := range options {
 		titled := strings.EqualFold(t.Say(o.Title), line) || strings.EqualFold(o.Title.String(), line)
-		if titled || o.Key != "" && strings.EqualFold(o.Key, line) {
+		if titled || (o.Key != "" && strings.EqualFold(o.Key, line)) {
 			return i
 		}
 	}

@@ -135,7 +135,7 @@ func (r Recipe) Named(output string) (Open, bool) {
 		for _, file := range r.files {
 			_, inner, _ := strings.Cut(file, "/") // services run in files/, and templates are rendered elsewhere
 			if strings.HasSuffix(named, "/"+file) || named == "/"+inner ||
-				strings.HasPrefix(file, "templates/") && strings.HasSuffix(named, "/"+inner) {
+				(strings.HasPrefix(file, "templates/") && strings.HasSuffix(named, "/"+inner)) {
 				best = file
 			}
 		}

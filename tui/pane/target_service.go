@@ -44,7 +44,7 @@ func (t Target) forService() map[string]Intent {
 		}
 		if s.Machine {
 			machine = s
-		} else if own, member := isCopy[s.Path]; own || member && !s.Job { // a job on it may restore a backup
+		} else if own, member := isCopy[s.Path]; own || (member && !s.Job) { // a job on it may restore a backup
 			request("start", explain.NotStartable(s.State), lifecycle.DeployedStarted)
 		}
 		if !isCopy[s.Path] {
@@ -70,7 +70,7 @@ func (t Target) forService() map[string]Intent {
 
 func (t Target) serviceIntents(ops map[string][]manager.Op, restarted, omitted []string) map[string]Intent {
 	intents := map[string]Intent{}
-	if len(restarted) > 1 || len(restarted) == 1 && omitted != nil {
+	if len(restarted) > 1 || (len(restarted) == 1 && omitted != nil) {
 		intents["restart"] = RestartInTurn{t.Service.Name, restarted, omitted}
 	} else if len(restarted) == 1 {
 		ops["restart"] = []manager.Op{manager.Restart{Path: restarted[0]}}

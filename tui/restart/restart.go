@@ -33,7 +33,7 @@ func (t *Turns) Next(v *live.View) (path string) {
 	t.Waiting = t.Waiting[1:]
 	t.awaited = map[string]time.Time{}
 	for _, s := range v.Statuses {
-		if s.Path == path || strings.HasPrefix(s.Path, path+"/") && pane.Works(s) {
+		if s.Path == path || (strings.HasPrefix(s.Path, path+"/") && pane.Works(s)) {
 			t.awaited[s.Path] = s.Since
 		}
 	}

@@ -53,7 +53,7 @@ type compared struct {
 
 // Compare stores the newest text, so that views can report whether the run is outdated.
 func (s *Session) Compare(want *model.Application) {
-	now := compared{want: want, idle: s.rest && !s.waitsForUser() || s.over()}
+	now := compared{want: want, idle: (s.rest && !s.waitsForUser()) || s.over()}
 	if list := s.world.Statuses(); len(list) > 0 {
 		now.have = &list[0]
 		now.len = len(list)
@@ -143,7 +143,7 @@ func (s *Session) over() bool {
 
 // Applied returns once how the steps of the last accepted plan ended; over is false while they are in progress.
 func (s *Session) Applied() (steps int, over bool, err error) {
-	if s.doing.want == nil || s.doing.told || !s.over() && !s.world.Rollout().Settling() {
+	if s.doing.want == nil || s.doing.told || (!s.over() && !s.world.Rollout().Settling()) {
 		return 0, false, nil
 	}
 	s.doing.told = true

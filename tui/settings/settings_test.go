@@ -146,7 +146,7 @@ func TestBind(t *testing.T) {
 	} {
 		s, _ := Read(tt.file)
 		k, problems := Bind(bench, s.Keys)
-		if got := told(problems); !strings.HasPrefix(got, tt.problems) || tt.problems == "" && got != "" {
+		if got := told(problems); !strings.HasPrefix(got, tt.problems) || (tt.problems == "" && got != "") {
 			t.Errorf("%s: told %q", tt.file, got)
 		}
 		for _, pair := range strings.Fields(tt.keys) {

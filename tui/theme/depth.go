@@ -50,7 +50,7 @@ func in256(c color.Color, lighter bool) color.Color {
 	best := 0
 	least := math.Inf(1)
 	for i, s := range shades() {
-		if s.light < want.light && lighter || s.light > want.light && !lighter {
+		if (s.light < want.light && lighter) || (s.light > want.light && !lighter) {
 			continue
 		}
 		r := s.r - want.r

@@ -86,7 +86,7 @@ var standardGo = strings.Fields("runtime net sync reflect database encoding io o
 func (f Frame) inLibrary() bool {
 	first, _, _ := strings.Cut(f.File, "/")
 	return slices.ContainsFunc(libraries, func(dir string) bool { return strings.Contains("/"+f.File, dir) }) ||
-		path.Ext(f.File) == ".go" && (slices.Contains(standardGo, first) || strings.Contains(f.File, "@v"))
+		(path.Ext(f.File) == ".go" && (slices.Contains(standardGo, first) || strings.Contains(f.File, "@v")))
 }
 
 // Short returns the place as NAME:LINE. own is the name of the file in the project; "" for another file.

@@ -93,7 +93,7 @@ func (s *Scanner) roleOf(text string) Role {
 	case strings.HasSuffix(text, "Traceback (most recent call last):"):
 		s.traceback = true
 		s.awaits = false
-		return continuesIf(awaited || s.open && indented)
+		return continuesIf(awaited || (s.open && indented))
 	case s.traceback:
 		s.traceback = indented || text == ""
 		return Continues
@@ -110,7 +110,7 @@ func (s *Scanner) roleOf(text string) Role {
 		// a SyntaxError has no heading
 		s.awaits = false
 		s.traceback = frame.syntax == python
-		return continuesIf(awaited || s.open && !s.traceback)
+		return continuesIf(awaited || (s.open && !s.traceback))
 	case s.open && s.gap == 0 && (text == "" || slices.ContainsFunc(sequels, starts)):
 		return Continues
 	}

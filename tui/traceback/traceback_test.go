@@ -71,7 +71,7 @@ func TestErrorsAndTheirPlaces(t *testing.T) {
 			for k, line := range strings.Split(o.text, "\n") {
 				role := s.Scan(line, time.Time{})
 				f, named := Find(line)
-				if role == Begins != (k == 0) || named && role == None {
+				if role == Begins != (k == 0) || (named && role == None) {
 					t.Errorf("%s: %q has the role %d", name, line, role)
 				}
 				if own := NewIndex(project).Resolve(f, "."); named && own != "" {
@@ -125,7 +125,8 @@ func FuzzOutput(f *testing.F) {
 			}
 			if frame, named := Find(line); named {
 				own := index.Resolve(frame, ".")
-				if line[frame.Start:frame.End] == "" || frame.Line < 1 || own != "" && !slices.Contains(project, own) {
+				if line[frame.Start:frame.End] == "" || frame.Line < 1 ||
+					(own != "" && !slices.Contains(project, own)) {
 					t.Errorf("%q: %+v is %s", line, frame, frame.Short(own))
 				}
 			}

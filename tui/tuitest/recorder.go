@@ -67,7 +67,7 @@ func (r *Recorder) cells(x, y, n int, clip cell.Rect) []int {
 }
 
 // isLineOrBlank reports whether a character is a blank or in the Unicode block "Box Drawing".
-func isLineOrBlank(c rune) bool { return c == ' ' || c >= 0x2500 && c <= 0x257f }
+func isLineOrBlank(c rune) bool { return c == ' ' || (c >= 0x2500 && c <= 0x257f) }
 
 // Fill frees the cells of an area, because a dialog or a popup may cover what is below it.
 func (r *Recorder) Fill(area cell.Rect) {

@@ -86,7 +86,7 @@ func TestListNeverPointsOutside(t *testing.T) {
 					l.Key(key)
 					l.Scroll(3)
 					from, to := l.Fit(height)
-					if from < 0 || to > n || from > to || to-from > height || n > 0 && (l.At < 0 || l.At >= n) {
+					if from < 0 || to > n || from > to || to-from > height || (n > 0 && (l.At < 0 || l.At >= n)) {
 						t.Fatalf("%d rows, height %d, after %s: row %d, in sight %d to %d",
 							n, height, key, l.At, from, to)
 					}

@@ -145,7 +145,7 @@ var (
 // hint returns the hint for one executed instruction.
 func (p *scriptPage) hint(did *command.Instruction) (langquery.Hint, bool) {
 	l, ok := p.LineAt(did.Line.Start)
-	if !ok || l.Instruction == nil || did.Later || len(l.Variables) == 0 && !did.Disabled {
+	if !ok || l.Instruction == nil || did.Later || (len(l.Variables) == 0 && !did.Disabled) {
 		return langquery.Hint{}, false
 	}
 	at := l.Text.End

@@ -210,7 +210,7 @@ func (w *scriptWriter) paths(at int, ok func(path string) bool) {
 	for _, v := range w.state.Variables {
 		path := "/" + v.Value
 		switch {
-		case v.Later && (v.Name == "EVENT_SCOPE" || v.Name == "EVENT_INSTANCE" && ok == nil):
+		case v.Later && (v.Name == "EVENT_SCOPE" || (v.Name == "EVENT_INSTANCE" && ok == nil)):
 			w.Word(0, langquery.KindVariable, "$("+v.Name+")", "", w.laterText(v.Name))
 		case !v.Disabled && !v.Later && w.knows(path) && (ok == nil || ok(path)):
 			w.Word(0, langquery.KindVariable, "/$("+v.Name+")", path, "")

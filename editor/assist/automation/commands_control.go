@@ -153,7 +153,7 @@ func (w *scriptWriter) parameters(rest string, at int) bool {
 	name, right, with := divide(rest, "with", false)
 	if !with {
 		name = strings.TrimSpace(rest)
-		if name == "" || !render.IsBlank(w.before[len(w.before)-1]) && w.word() == at {
+		if name == "" || (!render.IsBlank(w.before[len(w.before)-1]) && w.word() == at) {
 			return false
 		}
 		if _, known := w.command(name); !known {

@@ -51,7 +51,7 @@ func (Commands) Hover(g langquery.Snapshot, file string, at int) (langquery.Hove
 	}
 	at = render.Clamp(p.text, at)
 	l, ok := p.LineAt(at)
-	if !ok || l.Instruction == nil || l.Comment.Len() > 0 && at >= l.Comment.Start {
+	if !ok || l.Instruction == nil || (l.Comment.Len() > 0 && at >= l.Comment.Start) {
 		return langquery.Hover{}, false
 	}
 	h := &scriptHover{scriptPage: p, line: l, at: at}

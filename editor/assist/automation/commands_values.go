@@ -27,7 +27,7 @@ func (w *scriptWriter) variables(open int) {
 }
 
 func isNameByte(c byte) bool {
-	return c == '_' || '0' <= c && c <= '9' || 'a' <= c && c <= 'z' || 'A' <= c && c <= 'Z'
+	return c == '_' || ('0' <= c && c <= '9') || ('a' <= c && c <= 'z') || ('A' <= c && c <= 'Z')
 }
 
 // variableItems offers the variables defined above.
@@ -50,7 +50,7 @@ func (w *scriptWriter) variableItems() {
 // its value is empty so far.
 func (w *scriptWriter) generators(define, empty bool) {
 	for rank, g := range generators {
-		if g.define && !define || g.whole && (!empty || w.after != "" && w.after != ")") {
+		if (g.define && !define) || (g.whole && (!empty || (w.after != "" && w.after != ")"))) {
 			continue
 		}
 		w.Snippet(rank+1, langquery.KindVariable, g.text, locale.In(w.Language, g.does), g.snippet)

@@ -96,7 +96,7 @@ func (p *project) continueLine(items *render.Items, before string) {
 	switch graph := p.Result.App.Graph; next.Role {
 	case rollout.TypeName:
 		for _, c := range graph.Components() {
-			if line.Kind < rollout.Roll || !graph.IsMachine(c) && !graph.Policy(c.Name).Job {
+			if line.Kind < rollout.Roll || (!graph.IsMachine(c) && !graph.Policy(c.Name).Job) {
 				items.Word(1, langquery.KindComponent, c.Name, graph.Installer(c), render.Prose(c.Doc))
 			}
 		}

@@ -189,7 +189,7 @@ func (w *ruleWriter) inCondition() bool {
 		return false
 	}
 	switch a := rule.Aggregation(strings.ToLower(words[0])); {
-	case aggregations[a] == "" || a == rule.All && len(words) > 1 || len(words) > 5:
+	case aggregations[a] == "" || (a == rule.All && len(words) > 1) || len(words) > 5:
 		return false
 	case a == rule.All:
 		for name, by := range w.raised() {

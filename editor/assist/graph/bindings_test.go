@@ -55,7 +55,7 @@ func TestCompletionInBindings(t *testing.T) {
 		{"random[secret] password", "ran|", "random[secret]", ""},
 	} {
 		got := labels(graph.Language{}.Complete(withBinding(c.old, c.marked)))
-		if c.want != "" && !slices.Contains(got, c.want) || slices.Contains(got, c.not) {
+		if (c.want != "" && !slices.Contains(got, c.want)) || slices.Contains(got, c.not) {
 			t.Errorf("%s: got %v; want %q, and not %q", c.marked, got, c.want, c.not)
 		}
 	}

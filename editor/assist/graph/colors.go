@@ -57,7 +57,7 @@ func (c *colorist) take(t syntax.Token) {
 	case syntax.ClassProperty:
 		c.named = syntax.Clean(word)
 	case syntax.ClassType:
-		declared = fresh || c.first && c.facet
+		declared = fresh || (c.first && c.facet)
 	case syntax.ClassVariable:
 		declared = !fresh && c.named == "exports"
 	case syntax.ClassName:

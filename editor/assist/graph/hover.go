@@ -98,7 +98,7 @@ func (l *look) value() (string, source.Span) {
 		if !l.on(here.word) {
 			return "", here.word
 		}
-		facets := name == "facets" || name == "extends" && owner.Kind() == syntax.Facet
+		facets := name == "facets" || (name == "extends" && owner.Kind() == syntax.Facet)
 		return l.typ(syntax.Clean(here.word.Of(l.text)), facets), here.word
 	case "exports":
 		return l.export(owner, value)

@@ -226,7 +226,7 @@ func (l *look) published(s *render.Sheet, exporters []*model.Component, owner, l
 	for _, c := range exporters {
 		for _, v := range l.types.Exports(c) {
 			prefix, name := model.SplitName(v.Name)
-			if name != local || model.IsNetworkName(v.Name) && prefix != owner {
+			if name != local || (model.IsNetworkName(v.Name) && prefix != owner) {
 				continue
 			}
 			line := l.equation(v)
@@ -298,7 +298,7 @@ func (l *look) answers(s *render.Sheet, i model.Import, by []*model.Component) {
 	for _, c := range by {
 		for _, v := range under(l.types.Exports(c), i.Prefix) {
 			line := l.equation(v)
-			if i.Name != "*" && v.Name != i.Full() || told[line] {
+			if (i.Name != "*" && v.Name != i.Full()) || told[line] {
 				continue
 			}
 			if len(told) == render.Most {

@@ -271,7 +271,7 @@ func (w *writer) overrides(owner syntax.Node, there map[string]bool) {
 			}
 			w.override(rank, v.Name, v, w.valueText(v))
 		}
-		if told[local] || there[local] || syntax.IsInstanceProperty(local) || inherited && prefix != nameOf(owner) {
+		if told[local] || there[local] || syntax.IsInstanceProperty(local) || (inherited && prefix != nameOf(owner)) {
 			continue
 		}
 		told[local] = true

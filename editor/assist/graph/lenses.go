@@ -32,7 +32,7 @@ func (p *page) counts() []langquery.Lens {
 	var out []langquery.Lens
 	for start, c := range p.tree.Chunks() {
 		n := c.Item()
-		if n.Kind() != syntax.Component && n.Kind() != syntax.Facet || n.Name().Len() == 0 {
+		if (n.Kind() != syntax.Component && n.Kind() != syntax.Facet) || n.Name().Len() == 0 {
 			continue
 		}
 		name := nameOf(n)

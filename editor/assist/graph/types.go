@@ -50,7 +50,7 @@ func (w *writer) inType(owner syntax.Node) {
 // startsLine sets the first word of the line as the span to replace; false if no property can start there.
 func (w *writer) startsLine() bool {
 	s := w.wordAround()
-	if rest := w.rest(s.End); syntax.Trim(w.text[w.line.Start:s.Start]) != "" || rest != "" && rest[0] != ':' {
+	if rest := w.rest(s.End); syntax.Trim(w.text[w.line.Start:s.Start]) != "" || (rest != "" && rest[0] != ':') {
 		return false
 	}
 	w.word(s)

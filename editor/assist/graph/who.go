@@ -127,7 +127,7 @@ func (p *page) variables(name string) []model.Variable {
 // under returns the part of sorted exports with a prefix.
 func under(exports []model.Variable, prefix string) []model.Variable {
 	n := len(exports)
-	if n == 0 || bears(exports[0].Name, prefix) && bears(exports[n-1].Name, prefix) {
+	if n == 0 || (bears(exports[0].Name, prefix) && bears(exports[n-1].Name, prefix)) {
 		return exports
 	}
 	start, _ := slices.BinarySearchFunc(exports, prefix+".", func(v model.Variable, want string) int {

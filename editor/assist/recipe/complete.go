@@ -54,7 +54,7 @@ func (p *page) variables(at int) langquery.Completion {
 	word := render.Word(p.text, at, isName)
 	before := p.text[:word.Start]
 	for _, m := range mentions[p.lang] {
-		if !strings.HasSuffix(before, m.before) || m.before == "$" && strings.HasSuffix(before, `\$`) {
+		if !strings.HasSuffix(before, m.before) || (m.before == "$" && strings.HasSuffix(before, `\$`)) {
 			continue
 		}
 		if m.after != "" && strings.HasPrefix(p.text[word.End:], m.after) {

@@ -159,7 +159,7 @@ func (p *page) worth(at, prefix, local string) (string, bool) {
 		if name != local || !v.Value.Set {
 			continue
 		}
-		if owner == prefix || prefix == "" && owner == i.Component {
+		if owner == prefix || (prefix == "" && owner == i.Component) {
 			return v.Value.Text, true
 		}
 		if found == "" {
@@ -246,7 +246,7 @@ func (p *page) constant(name string) string {
 // clean converts a path for the use in file names (PL-37).
 func clean(segments []string) string {
 	return strings.Map(func(c rune) rune {
-		if c == '_' || '0' <= c && c <= '9' || 'a' <= c && c <= 'z' || 'A' <= c && c <= 'Z' {
+		if c == '_' || ('0' <= c && c <= '9') || ('a' <= c && c <= 'z') || ('A' <= c && c <= 'Z') {
 			return c
 		}
 		return '_'

@@ -176,7 +176,7 @@ func (p *page) tagHover(at int) (langquery.Hover, bool) {
 		if does, ok := tags[name]; ok {
 			s.Add(render.Named(p.Language, name, does))
 		}
-		if name == "vars" && rest != "" || tags[name] == "" {
+		if (name == "vars" && rest != "") || tags[name] == "" {
 			s.Add(p.importedBy(strings.TrimPrefix(t.Name, "vars.")))
 		}
 		return s.Hover(t.Span)
@@ -252,5 +252,5 @@ func (p *page) parameterHover(at int) (langquery.Hover, bool) {
 }
 
 func isName(c byte) bool {
-	return c == '_' || '0' <= c && c <= '9' || 'a' <= c && c <= 'z' || 'A' <= c && c <= 'Z'
+	return c == '_' || ('0' <= c && c <= '9') || ('a' <= c && c <= 'z') || ('A' <= c && c <= 'Z')
 }

@@ -161,7 +161,7 @@ func TestComplete(t *testing.T) {
 			last := -1
 			for _, want := range strings.FieldsFunc(c.want, func(r rune) bool { return r == ',' }) {
 				n := slices.Index(labels(got), want)
-				if n <= last && c.name != "parameters of a class" || n < 0 {
+				if (n <= last && c.name != "parameters of a class") || n < 0 {
 					t.Errorf("%s is missing, or too early, among %q", want, labels(got))
 				}
 				last = n

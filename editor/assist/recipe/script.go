@@ -246,7 +246,7 @@ var (
 // Lenses shows the component of the recipe, and its number of instances.
 func (Script) Lenses(g langquery.Snapshot, file string) []langquery.Lens {
 	p, ok := open(g, file)
-	if !ok || p.component == nil || !recipe.IsScript(p.relative()) && p.lang != recipe.Manifest {
+	if !ok || p.component == nil || (!recipe.IsScript(p.relative()) && p.lang != recipe.Manifest) {
 		return nil
 	}
 	n := len(p.instances())

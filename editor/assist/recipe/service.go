@@ -60,7 +60,7 @@ var sectionText i18n.Text = "The section is repeated for each instance that answ
 func (p *page) configNames(items *render.Items, around []string, sigil string) {
 	for i, name := range p.names.TagNames(around) {
 		m := p.names.DecodeTag(name, around)
-		opens := m.Role == recipe.Section || m.Role == recipe.Context && slices.Contains(sections, name)
+		opens := m.Role == recipe.Section || (m.Role == recipe.Context && slices.Contains(sections, name))
 		if opens != (sigil == "#" || sigil == "^") {
 			continue
 		}

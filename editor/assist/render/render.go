@@ -146,7 +146,7 @@ func Line(text string, at int) source.Span {
 }
 
 // IsBlank reports whether a character separates words.
-func IsBlank(c byte) bool { return c == ' ' || '\t' <= c && c <= '\r' }
+func IsBlank(c byte) bool { return c == ' ' || ('\t' <= c && c <= '\r') }
 
 // Tokens returns the coloured pieces of a text, plain ones left out. declared says which of them declare what they
 // name.

@@ -129,7 +129,7 @@ func (s *sheet) prefix() string {
 	var b strings.Builder
 	for _, c := range load.PlainName(s.Result.App.Descriptor.DisplayName) {
 		if c < 128 &&
-			(c == '_' || '0' <= c && c <= '9' && b.Len() > 0 || 'a' <= c && c <= 'z' || 'A' <= c && c <= 'Z') {
+			(c == '_' || ('0' <= c && c <= '9' && b.Len() > 0) || ('a' <= c && c <= 'z') || ('A' <= c && c <= 'Z')) {
 			b.WriteRune(c)
 		}
 	}

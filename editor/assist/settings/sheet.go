@@ -115,7 +115,7 @@ func (s spot) place() source.Span {
 func (s *sheet) spotAt(at int) (spot, bool) {
 	found := spot{sheet: s, at: at, inKey: true, replace: source.Span{Start: at, End: at}}
 	line, ok := s.At(at)
-	if !ok || at == len(s.text) && at > 0 && (s.text[at-1] == '\n' || s.text[at-1] == '\r') ||
+	if !ok || (at == len(s.text) && at > 0 && (s.text[at-1] == '\n' || s.text[at-1] == '\r')) ||
 		line.Kind == properties.Blank {
 		return found, true
 	}
@@ -143,7 +143,7 @@ func (s *sheet) spotAt(at int) (spot, bool) {
 
 // bare reports whether the line has a key without separator and value, which is probably being typed.
 func (s spot) bare() bool {
-	return !s.there || s.entry.Separator.Len() == 0 && s.entry.ValueSpan.Len() == 0
+	return !s.there || (s.entry.Separator.Len() == 0 && s.entry.ValueSpan.Len() == 0)
 }
 
 // items returns an empty collection for the position.
@@ -170,12 +170,12 @@ func (s spot) keyItem(items *render.Items, rank int, k key) {
 func (s spot) keys(items *render.Items, list []key) {
 	if s.there && !s.bare() && slices.ContainsFunc(list, func(k key) bool {
 		return k.name == s.entry.Key ||
-			k.legacy == s.entry.Key && k.legacy != ""
+			(k.legacy == s.entry.Key && k.legacy != "")
 	}) {
 		return
 	}
 	for n, k := range list {
-		if s.taken(k.name) || k.legacy != "" && s.taken(k.legacy) {
+		if s.taken(k.name) || (k.legacy != "" && s.taken(k.legacy)) {
 			continue
 		}
 		rank := n + 1
@@ -359,7 +359,7 @@ func (s spot) values(items *render.Items, k key) {
 // find returns the key with a current or older name.
 func find(list []key, name string) (key, bool) {
 	for _, k := range list {
-		if k.name == name || k.legacy == name && name != "" {
+		if k.name == name || (k.legacy == name && name != "") {
 			return k, true
 		}
 	}

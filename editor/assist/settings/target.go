@@ -161,7 +161,7 @@ func (s *sheet) targetKey(name string) (key, bool) {
 	}
 	for _, h := range targetkeys.Handlers {
 		for _, k := range keysOf(h.Name) {
-			if k.name == name || strings.HasSuffix(k.name, ".") && strings.HasPrefix(name, k.name) {
+			if k.name == name || (strings.HasSuffix(k.name, ".") && strings.HasPrefix(name, k.name)) {
 				return k, true
 			}
 		}

@@ -45,11 +45,11 @@ func Describe(p *detect.Project) *detect.Description {
 	outputs, runsGo := namedOutputs(p, programs, p.Commands()...)
 	d := &detect.Description{Summary: []string{"Go " + v.name()}, Installs: true}
 	if ofWeb, _ := namedOutputs(p, programs, web); len(outputs) == 0 ||
-		len(ofWeb) == 0 && (web != "" || !p.HasProcess()) {
+		(len(ofWeb) == 0 && (web != "" || !p.HasProcess())) {
 		unnamed := slices.DeleteFunc(slices.Clone(programs), func(pr program) bool {
 			return slices.ContainsFunc(outputs, func(o output) bool { return o.program == pr })
 		})
-		if len(unnamed) > 0 && programs[0].serves != surely || slices.Contains(unnamed, programs[0]) {
+		if (len(unnamed) > 0 && programs[0].serves != surely) || slices.Contains(unnamed, programs[0]) {
 			programs = unnamed
 		}
 		names := make([]string, len(programs))
@@ -130,7 +130,8 @@ var word = regexp.MustCompile(`[\w./-]+`)
 // bare name is built into bin, as Heroku's buildpack does.
 func namedOutputs(p *detect.Project, programs []program, lines ...string) (outputs []output, runsGo bool) {
 	for _, w := range word.FindAllString(strings.Join(lines, " "), -1) {
-		if name := path.Clean(w); strings.HasSuffix(name, ".sh") || path.Ext(name) == "" && p.Interpreter(name) != "" {
+		if name := path.Clean(w); strings.HasSuffix(name, ".sh") ||
+			(path.Ext(name) == "" && p.Interpreter(name) != "") {
 			lines = append(lines, p.Text(name))
 		}
 	}

@@ -162,7 +162,7 @@ func (s source) load(dir string) goPackage {
 	for _, name := range s.files[dir] {
 		if declared, imports := s.header(name); declared != "" {
 			text := s.project.Code(name)
-			found.isMain = found.isMain || declared == "main" && mainFunction.MatchString(text)
+			found.isMain = found.isMain || (declared == "main" && mainFunction.MatchString(text))
 			found.listens = found.listens || listens.MatchString(text)
 			found.imports = append(found.imports, imports...)
 		}

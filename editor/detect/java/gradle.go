@@ -86,8 +86,8 @@ func (g *gradle) read(file string) {
 			dependency{found[1] + strings.ReplaceAll(found[2], ".", "-"), g.project.Find(file, found[0])})
 	}
 	// The script of the root may apply Spring's plugin to all projects.
-	hasSpring := springPlugin.MatchString(text) || m.framework.name == spring.name &&
-		springPlugin.MatchString(g.text(g.project.First("build.gradle", "build.gradle.kts")))
+	hasSpring := springPlugin.MatchString(text) || (m.framework.name == spring.name &&
+		springPlugin.MatchString(g.text(g.project.First("build.gradle", "build.gradle.kts"))))
 	switch {
 	case !g.project.HasDir(path.Join(m.dir, "src")):
 	case quarkusPlugin.MatchString(text):

@@ -78,7 +78,7 @@ func describe(p *detect.Project) *detect.Description {
 		From: fmt.Sprintf("eclipse-temurin:%d-jre", java), Fallback: []string{"openjdk-17-jre-headless"},
 		Steps: []detect.Step{detect.AsAppUser(), detect.CopyFrom("build", detect.AppDir, ".")},
 	}
-	if p.Start == "" && p.HasProcess() || m.form == library { // the commands name the files of any module
+	if (p.Start == "" && p.HasProcess()) || m.form == library { // the commands name the files of any module
 		d.Stages = []detect.Stage{t.stage(nil, java), run}
 		checkCommands(p, d, m)
 		return d

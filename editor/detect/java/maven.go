@@ -91,7 +91,7 @@ func (m *maven) read(file string, in inherited) {
 	}
 	in.plugins = slices.Concat(own.Plugins, in.plugins)
 	in.managed = slices.Concat(own.Managed, in.managed)
-	in.hasParent = in.hasParent || file == pomFile && own.Parent != ""
+	in.hasParent = in.hasParent || (file == pomFile && own.Parent != "")
 	in.springParent = in.springParent || own.Parent == "spring-boot-starter-parent"
 	for _, d := range own.Dependencies {
 		if d.Scope != "test" {
@@ -120,7 +120,7 @@ func (m *maven) read(file string, in inherited) {
 func (m *maven) readVersion(file string, in inherited) {
 	compiler := in.plugin("maven-compiler-plugin")
 	source := cmp.Or(compiler.Source, in.properties["maven.compiler.source"])
-	m.bare = m.bare || file == pomFile && !in.hasParent && compiler.Version == "" && source == ""
+	m.bare = m.bare || (file == pomFile && !in.hasParent && compiler.Version == "" && source == "")
 	text := in.expand(cmp.Or(compiler.Release, in.properties["maven.compiler.release"], source,
 		in.properties["java.version"]))
 	if text != "" && !strings.Contains(text, "${") {
@@ -144,7 +144,7 @@ func (in inherited) plugin(artifact string) (all plugin) {
 // packs reports whether the build runs a goal of a plugin.
 func (in inherited) packs(artifact, goal string) bool {
 	return slices.ContainsFunc(in.plugins, func(p plugin) bool { return p.Artifact == artifact }) &&
-		(slices.Contains(in.plugin(artifact).Goals, goal) || goal == "repackage" && in.springParent)
+		(slices.Contains(in.plugin(artifact).Goals, goal) || (goal == "repackage" && in.springParent))
 }
 
 var reference = regexp.MustCompile(`\$\{[^}]+\}`)
@@ -187,8 +187,8 @@ func (m *maven) module(file string, own pom, in inherited) module {
 	case own.Packaging == "war":
 		found.form = webArchive
 	case hasMain("maven-shade-plugin", "shade") ||
-		hasMain("maven-assembly-plugin", "single") &&
-			strings.Contains(in.plugin("maven-assembly-plugin").Text, "jar-with-dependencies"):
+		(hasMain("maven-assembly-plugin", "single") &&
+			strings.Contains(in.plugin("maven-assembly-plugin").Text, "jar-with-dependencies")):
 		found.form = archive
 	case found.mainClass != "":
 		found.form = classes

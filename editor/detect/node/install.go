@@ -51,7 +51,7 @@ func (p *project) planInstallation() (i installation) {
 				continue
 			}
 			all := p.commands(m, m.Scripts[name])
-			if m != p.root || !removable || name == "preinstall" && !only(all, developerHook) {
+			if m != p.root || !removable || (name == "preinstall" && !only(all, developerHook)) {
 				i.sourceFirst = true
 				i.hooked = true
 				continue
@@ -63,7 +63,7 @@ func (p *project) planInstallation() (i installation) {
 			}
 		}
 		// A manager links only the programs that exist.
-		i.sourceFirst = p.hasLocalPath(m) || i.sourceFirst || m != p.root && m.Bin != nil ||
+		i.sourceFirst = p.hasLocalPath(m) || i.sourceFirst || (m != p.root && m.Bin != nil) ||
 			p.Has(m.path("binding.gyp")) ||
 			strings.Contains(p.Text(m.file), `"injected"`)
 	}
@@ -224,7 +224,7 @@ func (p *project) needsDevDependencies(commands []command, built bool) bool {
 			program = name
 		}
 		// An unknown program may come from any package. ts-node also needs the compiler, and the types.
-		if !slices.Contains(systemPrograms, program) && c.in.needs(program)+p.root.needs(program) == "" ||
+		if (!slices.Contains(systemPrograms, program) && c.in.needs(program)+p.root.needs(program) == "") ||
 			program == "ts-node" ||
 			slices.ContainsFunc(c.words[1:],
 				func(word string) bool { return onlyDev(word) || onlyDev(path.Dir(word)) }) {
@@ -241,7 +241,7 @@ func (p *project) needsDevDependencies(commands []command, built bool) bool {
 	}
 	return slices.ContainsFunc(topImport.FindAllStringSubmatch(text, -1),
 		func(found []string) bool { return onlyDev(found[1]) }) ||
-		!built && slices.ContainsFunc(p.Search(topImport, ".js", ".mjs", ".cjs"), func(m detect.Match) bool {
+		(!built && slices.ContainsFunc(p.Search(topImport, ".js", ".mjs", ".cjs"), func(m detect.Match) bool {
 			return !toolFile.MatchString(m.At.File) && onlyDev(m.Groups[1])
-		})
+		}))
 }

@@ -26,7 +26,7 @@ func (p *project) lockAgrees(pm manager) bool {
 		want := m.all()
 		have := read(m)
 		for _, name := range slices.Sorted(maps.Keys(want)) {
-			if got, has := have[name]; !has || got != want[name] && !p.overridden(name) {
+			if got, has := have[name]; !has || (got != want[name] && !p.overridden(name)) {
 				p.Note(p.at(m, name), "%s lacks %s %s, so versions may change with each build; run %s install, "+
 					"and commit the result", pm.lock, name, want[name], pm.tool)
 				return false
@@ -65,7 +65,7 @@ func (p *project) npmLock(name string) locked {
 			entry, has := lock.Dependencies[name]
 			allowed, badRange := semver.NewConstraint(wanted)
 			got, badVersion := semver.NewVersion(entry.Version)
-			return !has || badRange == nil && badVersion == nil && !allowed.Check(got)
+			return !has || (badRange == nil && badVersion == nil && !allowed.Check(got))
 		})
 		return have
 	}

@@ -80,7 +80,7 @@ func (p *project) chooseManager() manager {
 	}
 	_, inexact := semver.StrictNewVersion(wanted)
 	switch {
-	case t == npm && (m.major == usual && inexact != nil || m.major < 6):
+	case t == npm && ((m.major == usual && inexact != nil) || m.major < 6):
 		m.major = usual
 	case m.berry() && yarnPath.MatchString(p.Text(".yarnrc.yml")):
 		m.install = "yarn@1" // it starts the release that the project has
@@ -161,7 +161,7 @@ func (p *project) usualMajor(m manager) uint64 {
 	if major, known := majorOf(group(yarnPath, p.Text(".yarnrc.yml"))); known {
 		return major
 	}
-	if format := group(yarnFormat, p.Text(m.lock)); format != "" || m.lock == "" && p.Has(".yarnrc.yml") {
+	if format := group(yarnFormat, p.Text(m.lock)); format != "" || (m.lock == "" && p.Has(".yarnrc.yml")) {
 		return cmp.Or(yarnFormats[format], 4)
 	}
 	return 1

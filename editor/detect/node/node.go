@@ -119,7 +119,7 @@ func (p *project) describeProgram() *detect.Description {
 	d.Stages = p.programStages(lines, commands, build, d.Env["NODE_ENV"] != "")
 	d.Installs = len(build) > 0 || len(p.members) > 0 || p.manager.tool != npm || p.planInstallation().hooked ||
 		len(p.root.Dependencies)+len(p.root.OptionalDependencies) > 0 ||
-		p.hasDevDependencies() && p.needsDevDependencies(commands, false)
+		(p.hasDevDependencies() && p.needsDevDependencies(commands, false))
 	return d
 }
 

@@ -111,7 +111,7 @@ func (p *project) programStages(lines []string, commands []command, build []stri
 
 	prisma, _ := p.prismaSchema() // its client is generated into node_modules
 	s := production
-	if !p.hasDevDependencies() || p.manager.berry() || i.hooked || prisma != nil || builds && i.sourceFirst ||
+	if !p.hasDevDependencies() || p.manager.berry() || i.hooked || prisma != nil || (builds && i.sourceFirst) ||
 		development || p.needsDevDependencies(commands, builds) {
 		s = everything
 	}

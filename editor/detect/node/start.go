@@ -58,7 +58,7 @@ func (p *project) chooseApp() {
 	p.entry = p.root
 	last := p.lastCommand(p.root)
 	runner := len(last.words) > 0 && slices.Contains(taskRunners, last.words[0])
-	if p.App == "" && (len(p.Commands()) > 0 || len(last.words) > 0 && !runner) {
+	if p.App == "" && (len(p.Commands()) > 0 || (len(last.words) > 0 && !runner)) {
 		if slices.Contains(p.members, last.in) {
 			p.app = last.in
 		}
@@ -68,9 +68,9 @@ func (p *project) chooseApp() {
 	for _, m := range p.members {
 		imported := slices.ContainsFunc(p.members, func(other *manifest) bool { return other.uses(m.Name) != "" })
 		starts := m.Scripts["start"] != "" || p.frameworkOf(m).name != "" ||
-			m.needs(servers...) != "" && p.mainFile(m) != ""
+			(m.needs(servers...) != "" && p.mainFile(m) != "")
 		switch {
-		case !starts || imported && m.dir != p.App:
+		case !starts || (imported && m.dir != p.App):
 		case sideFolder.MatchString(m.dir):
 			examples = append(examples, m.dir)
 		default:
@@ -105,10 +105,10 @@ func (p *project) site() *static.Site {
 		root, _ := static.Root(p.Project)
 		site.Dir = cmp.Or(root, p.app.path(site.Dir))
 		return &site
-	case p.framework.name != "" || serves && p.app.needs(last.words[0]) != "":
+	case p.framework.name != "" || (serves && p.app.needs(last.words[0]) != ""):
 		return nil
 	case serves && len(last.words) > 1:
-		single := slices.Contains(last.words, "-s") && last.words[0] != "http-server" ||
+		single := (slices.Contains(last.words, "-s") && last.words[0] != "http-server") ||
 			slices.Contains(last.words, "--single")
 		for _, word := range last.words[1:] {
 			if dir := last.in.path(word); dir == "." || p.HasDir(dir) || buildFolder.MatchString(dir) {
@@ -124,7 +124,7 @@ func (p *project) site() *static.Site {
 	// The main file is a program unless the page loads it.
 	program := main != "" && !strings.Contains(p.Code(path.Join(dir, "index.html")), path.Base(main)) &&
 		(len(p.app.Dependencies) > 0 || listens.MatchString(p.Code(main)))
-	if dir == "" || len(last.words) == 0 && program {
+	if dir == "" || (len(last.words) == 0 && program) {
 		return nil
 	}
 	if script := p.buildScript(p.entry); script != "" {

@@ -89,7 +89,7 @@ func findExtensions(p *detect.Project, c composer, d *detect.Description) map[st
 	// A framework does not declare the driver of a service, because its settings choose one.
 	services := slices.Clone(p.Needs)
 	for _, n := range d.Needs {
-		if p.Needs == nil && n.Driver != "mysqli" && n.Driver != "pgsql" || hasChosen {
+		if (p.Needs == nil && n.Driver != "mysqli" && n.Driver != "pgsql") || hasChosen {
 			services = append(services, n.Service)
 		}
 	}

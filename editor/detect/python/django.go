@@ -32,7 +32,7 @@ func (p *project) findDjango() bool {
 	search := func(pattern *regexp.Regexp) []detect.Match {
 		return slices.DeleteFunc(p.Search(pattern, ".py"), func(m detect.Match) bool {
 			line := p.LineAt(m.At)
-			return dir != "." && !strings.HasPrefix(m.At.File, dir+"/") ||
+			return (dir != "." && !strings.HasPrefix(m.At.File, dir+"/")) ||
 				strings.HasPrefix(strings.TrimSpace(line), "#")
 		})
 	}
@@ -135,7 +135,7 @@ func manageInBuild(manage string, reads []detect.Match) string {
 		value := "1"
 		optional := strings.Contains(m.Groups[0], "get")
 		switch {
-		case !strings.Contains(m.At.File, "settings") || optional && !strings.Contains(name, "SECRET_KEY"):
+		case !strings.Contains(m.At.File, "settings") || (optional && !strings.Contains(name, "SECRET_KEY")):
 			continue
 		case strings.Contains(name, "DATABASE_URL"):
 			value = "sqlite://:memory:"

@@ -54,7 +54,7 @@ func (p *project) chooseInstaller(m manifest) {
 		p.useUV(m)
 	case p.Has("poetry.lock") && p.Has(pyproject):
 		p.usePoetry(m)
-	case p.Has(pipfile) && (file == "" || p.Has("Pipfile.lock") || p.Chosen && p.Manifest == pipfile):
+	case p.Has(pipfile) && (file == "" || p.Has("Pipfile.lock") || (p.Chosen && p.Manifest == pipfile)):
 		p.usePipenv()
 	case file != "" && !(p.Chosen && p.Manifest == pyproject):
 		p.usePip(file)
@@ -116,9 +116,9 @@ func (p *project) useUV(m manifest) {
 	uv := m.Tool.UV
 	frozen := strings.HasSuffix(sync, "--frozen")
 	i.needsSource = local ||
-		!frozen && (len(m.Project.Dynamic) > 0 || uv != nil && (uv.Workspace != nil || len(uv.Sources) > 0))
+		(!frozen && (len(m.Project.Dynamic) > 0 || (uv != nil && (uv.Workspace != nil || len(uv.Sources) > 0))))
 	i.lines = []string{sync + " --no-install-project"}
-	if m.BuildSystem != nil || uv != nil && uv.Package {
+	if m.BuildSystem != nil || (uv != nil && uv.Package) {
 		i.own = sync + " --inexact"
 	} else if len(m.Project.Dependencies)+len(m.Project.Dynamic) == 0 {
 		i.lines = []string{createVenv}

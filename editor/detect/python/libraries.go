@@ -163,7 +163,7 @@ func (p *project) proposeServices() {
 	} else if l != nil {
 		p.d.Need(detect.RabbitMQ, l.name, l.at)
 	}
-	if p.uses("flask-sqlalchemy") && !p.HasDir("instance") || len(p.Search(instancePath, ".py")) > 0 {
+	if (p.uses("flask-sqlalchemy") && !p.HasDir("instance")) || len(p.Search(instancePath, ".py")) > 0 {
 		p.d.Data = append(p.d.Data, "instance/") // Flask's manual, "Instance Folders"
 	} else if p.uses("flask-sqlalchemy") {
 		for _, m := range p.Search(relativeDatabase, ".py") {

@@ -172,7 +172,7 @@ func (p *project) readLock(file string) (local bool) {
 		p.lock(file, l.Name, l.Version)
 		p.installer.git = p.installer.git || l.Source.Git != "" || l.Source.Type == "git"
 		dir := cmp.Or(l.Source.Editable, l.Source.Directory, l.Source.Path)
-		local = local || dir != "" && dir != "." || l.Source.Type == "directory" || l.Source.Type == "file"
+		local = local || (dir != "" && dir != ".") || l.Source.Type == "directory" || l.Source.Type == "file"
 	}
 	return local
 }
@@ -222,7 +222,7 @@ func (p *project) readRequirements(file string, r *requirements) {
 		case inFolder.MatchString(line):
 			r.local = true
 		case line == "" || line[0] == '-' || line[0] == ';' ||
-			strings.Contains(line, "://") && !strings.Contains(line, " @ "):
+			(strings.Contains(line, "://") && !strings.Contains(line, " @ ")):
 		case !p.declare(line, at):
 			p.Fail(at, "%q is no requirement; write NAME or NAME==VERSION", line)
 		default:

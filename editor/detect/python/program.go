@@ -43,7 +43,7 @@ var (
 
 // choose returns one of several programs. If the user wrote the command, there is nothing to choose.
 func (p *project) choose(names []string) string {
-	if p.Start != "" || len(p.Processes) > 0 && p.App == "" {
+	if p.Start != "" || (len(p.Processes) > 0 && p.App == "") {
 		return names[0]
 	}
 	return p.ChooseApp(detect.Place{File: p.Manifest}, names)
@@ -132,8 +132,8 @@ func (p *project) findApplication() bool {
 	file, object, _ := strings.Cut(p.choose(targets), ":")
 	dir, module := p.moduleOf(file)
 	script := p.Text(file)
-	if at := mainGuard.FindStringIndex(script); at != nil && setsUp.MatchString(script[at[1]:]) &&
-		runsItself.MatchString(script[at[1]:]) ||
+	if at := mainGuard.FindStringIndex(script); (at != nil && setsUp.MatchString(script[at[1]:]) &&
+		runsItself.MatchString(script[at[1]:])) ||
 		unguardedRun.MatchString(script) {
 		p.d.Start = detect.Line("python %s", file)
 		if p.Start == "" && len(p.Processes) == 0 {
@@ -179,7 +179,7 @@ func (p *project) targets(created []detect.Match) (targets []string) {
 	for _, m := range p.Search(fromFactory, ".py") {
 		name := strings.TrimSuffix(path.Base(m.At.File), ".py")
 		entry := slices.Contains(usualNames, name) || m.Groups[1] != "" ||
-			mainGuard.MatchString(p.Text(m.At.File)) && !strings.Contains(m.At.File, "/")
+			(mainGuard.MatchString(p.Text(m.At.File)) && !strings.Contains(m.At.File, "/"))
 		if entry && (m.Groups[1] != "" || runsItself.MatchString(p.Text(m.At.File)) || strings.HasSuffix(name, "sgi")) {
 			targets = append(targets, m.At.File+":"+m.Groups[1]+m.Groups[2])
 		}

@@ -40,7 +40,7 @@ func (p *project) chooseVersion(m manifest) {
 	case parts != nil && (parts[1] != "3" || parts[2] != ""):
 		p.version.major, _ = strconv.Atoi(parts[1])
 		p.version.minor, _ = strconv.Atoi(parts[2])
-		if v := p.version; v.major == 2 || v.major == 3 && v.minor < oldest {
+		if v := p.version; v.major == 2 || (v.major == 3 && v.minor < oldest) {
 			p.Fail(at, "Python %s is too old to be built; name 3.%d or later", v, oldest)
 		} else if v.major != 3 || v.minor > latestAccepted {
 			p.Fail(at, "Python %s does not exist; name a version from 3.%d to 3.%d", v, oldest, newest)

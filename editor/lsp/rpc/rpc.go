@@ -121,7 +121,7 @@ func readID(raw json.RawMessage) (ID, bool) {
 		}
 		text, err := json.Marshal(s) // one form for each id, independent of escapes
 		return ID(text), err == nil
-	case c == '-' || '0' <= c && c <= '9':
+	case c == '-' || ('0' <= c && c <= '9'):
 		return ID(raw), true
 	}
 	return "", false

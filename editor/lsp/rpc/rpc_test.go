@@ -122,7 +122,7 @@ func TestDecodeRefusesWhatIsNoMessage(t *testing.T) {
 		if diff := cmp.Diff(c.want, got); diff != "" {
 			t.Errorf("%s\n%s", c.text, diff)
 		}
-		if err == nil && c.code != 0 || err != nil && err.Code != c.code {
+		if (err == nil && c.code != 0) || (err != nil && err.Code != c.code) {
 			t.Errorf("%s: %v, want the code %d", c.text, err, c.code)
 		}
 	}

@@ -51,7 +51,7 @@ func TestDecode(t *testing.T) {
 			got = append(got, fmt.Sprintf("%d %s=%s", e.Line, e.Key, e.Value))
 		}
 		if !slices.Equal(got, c.want) || (err != nil) != (c.err != "") ||
-			err != nil && !strings.HasPrefix(err.Error(), c.err) {
+			(err != nil && !strings.HasPrefix(err.Error(), c.err)) {
 			t.Errorf("%s: %q, %v", c.name, got, err)
 		}
 	}

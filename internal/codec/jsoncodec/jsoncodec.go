@@ -408,7 +408,7 @@ func (c *Coder) Time(name string, t *time.Time, n Need) {
 	if c.Reading {
 		if v := c.find(name, isString, n); v != nil {
 			at, err := time.Parse(time.RFC3339Nano, v.text)
-			if err != nil || !c.rules.Lenient && !strings.HasSuffix(v.text, "Z") {
+			if err != nil || (!c.rules.Lenient && !strings.HasSuffix(v.text, "Z")) {
 				c.Fail(name, "%q is not a UTC time of the form 2006-01-02T15:04:05Z", v.text)
 				return
 			}
@@ -457,7 +457,7 @@ func (c *Coder) Any(name string, v any) {
 	var err error
 	e := reflect.ValueOf(v).Elem()
 	if empty := e.IsZero() ||
-		(e.Kind() == reflect.Slice || e.Kind() == reflect.Map) && e.Len() == 0; !c.Reading && !empty {
+		((e.Kind() == reflect.Slice || e.Kind() == reflect.Map) && e.Len() == 0); !c.Reading && !empty {
 		if text, err = i18n.Marshal(v); err != nil {
 			c.Refuse(err)
 		}

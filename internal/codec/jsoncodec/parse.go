@@ -96,7 +96,7 @@ func (p *parser) value() (value, error) {
 	case c == '"':
 		s, err := p.str()
 		return value{kind: isString, text: s}, err
-	case c == '-' || c >= '0' && c <= '9':
+	case c == '-' || (c >= '0' && c <= '9'):
 		return p.number()
 	}
 	for _, word := range []string{"null", "true", "false"} {
@@ -240,7 +240,7 @@ func wellFormed(s string) bool {
 	if s[0] == '-' {
 		s = s[1:]
 	}
-	if s == "" || s[0] < '0' || s[0] > '9' || len(s) > 1 && s[0] == '0' && s[1] >= '0' && s[1] <= '9' {
+	if s == "" || s[0] < '0' || s[0] > '9' || (len(s) > 1 && s[0] == '0' && s[1] >= '0' && s[1] <= '9') {
 		return false
 	}
 	for i := 0; i < len(s); i++ {

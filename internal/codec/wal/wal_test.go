@@ -22,8 +22,8 @@ func FuzzNext(f *testing.F) {
 	f.Add([]byte("\xff\xff\xff\xff\x00\x00\x00\x00x"))
 	f.Fuzz(func(t *testing.T, b []byte) {
 		record, rest, ok := Next(b)
-		if !ok && (record != nil || !bytes.Equal(rest, b)) ||
-			ok && !bytes.Equal(append(Append(nil, record), rest...), b) {
+		if (!ok && (record != nil || !bytes.Equal(rest, b))) ||
+			(ok && !bytes.Equal(append(Append(nil, record), rest...), b)) {
 			t.Errorf("%q is read as %q and %q, %v", b, record, rest, ok)
 		}
 	})

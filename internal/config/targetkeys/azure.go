@@ -167,7 +167,7 @@ func azureVolumeRules(t *target) {
 	volumes := Items(t.text(list))
 	for i, id := range volumes {
 		for _, other := range volumes[:i] {
-			if own := t.properties[name+id]; id == other || own != "" && own == t.properties[name+other] {
+			if own := t.properties[name+id]; id == other || (own != "" && own == t.properties[name+other]) {
 				t.refuse(list, diag.Say("it has two volumes with the name %s", strconv.Quote(cmp.Or(own, id))),
 					name+id, name+other)
 			}

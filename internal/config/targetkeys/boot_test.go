@@ -29,7 +29,7 @@ func TestBootMistakes(t *testing.T) {
 		for _, m := range targetkeys.BootMistakes(properties) {
 			got += m.Key + " " + m.Text()
 		}
-		if !strings.Contains(got, want) || want == "" && got != "" {
+		if !strings.Contains(got, want) || (want == "" && got != "") {
 			t.Errorf("%s: %q, want %q", settings, got, want)
 		}
 	}

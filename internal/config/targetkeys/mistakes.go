@@ -108,7 +108,7 @@ func (t *target) require(keys []string, reason diag.Phrase, with ...string) {
 // webAddress reports a value that is not an address of HTTP or HTTPS.
 func (t *target) webAddress(key string, with ...string) {
 	u, err := url.Parse(t.text(key))
-	if t.has(key) && (err != nil || u.Host == "" || u.Scheme != "https" && u.Scheme != "http") {
+	if t.has(key) && (err != nil || u.Host == "" || (u.Scheme != "https" && u.Scheme != "http")) {
 		k, _ := Known(t.keys, key)
 		t.refuse(key, diag.Say("it must be an address such as %s", k.Example), with...)
 	}

@@ -179,7 +179,7 @@ func parseRestartPolicy(text string) (any, error) {
 	name, times, _ := strings.Cut(strings.Join(Items(text), ","), ":")
 	n, err := strconv.Atoi(cmp.Or(times, "0"))
 	plain := n == 0 && slices.Contains([]string{"no", "always", "unless-stopped"}, name)
-	if err != nil || !plain && name != "" && (name != "on-failure" || n < 0) {
+	if err != nil || (!plain && name != "" && (name != "on-failure" || n < 0)) {
 		return nil, refusal(diag.Say("it must be no, always, unless-stopped or on-failure[:TIMES], not %s",
 			strconv.Quote(text)))
 	}

@@ -88,7 +88,7 @@ func (k Key) TypeName() string {
 // Find returns a handler by its name or its alias. Letter case does not matter (TG-1).
 func Find(name string) (Handler, bool) {
 	for _, h := range Handlers {
-		if strings.EqualFold(h.Name, name) || name != "" && strings.EqualFold(h.Alias, name) {
+		if strings.EqualFold(h.Name, name) || (name != "" && strings.EqualFold(h.Alias, name)) {
 			return h, true
 		}
 	}
@@ -391,8 +391,8 @@ func Default(list []Key, name string) string {
 func Known(list []Key, name string) (Key, bool) {
 	for _, k := range list {
 		prefix, open := k.Prefix()
-		if name == k.Name || name == k.Legacy && name != "" ||
-			open && len(name) > len(prefix) && strings.HasPrefix(name, prefix) {
+		if name == k.Name || (name == k.Legacy && name != "") ||
+			(open && len(name) > len(prefix) && strings.HasPrefix(name, prefix)) {
 			return k, true
 		}
 	}

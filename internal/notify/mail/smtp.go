@@ -101,7 +101,7 @@ func (s SMTP) deliver(ctx context.Context, address string, d *delivery) error {
 // temporary reports whether the server has replied with 4xx, or has closed the connection as it does after 421.
 func temporary(err error) bool {
 	reply, is := errors.AsType[*smtp.SMTPError](err)
-	return is && reply.Temporary() || errors.Is(err, io.EOF)
+	return (is && reply.Temporary()) || errors.Is(err, io.EOF)
 }
 
 func (s SMTP) attempt(ctx context.Context, address string, d *delivery) error {

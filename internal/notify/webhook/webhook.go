@@ -69,7 +69,7 @@ func (h Hook) Send(ctx context.Context, m Message) error {
 // post makes one attempt. It returns the pause before the next one, at least backoff; 0 if none can help.
 func (h Hook) post(ctx context.Context, m Message, backoff time.Duration) (time.Duration, error) {
 	r, err := http.NewRequestWithContext(ctx, http.MethodPost, strings.TrimSpace(h.URL), bytes.NewReader(h.body(m)))
-	if err != nil || r.URL.Scheme != "https" && r.URL.Scheme != "http" || r.URL.Hostname() == "" {
+	if err != nil || (r.URL.Scheme != "https" && r.URL.Scheme != "http") || r.URL.Hostname() == "" {
 		return 0, errors.New("it is not a URL such as https://chat.example.org/hooks/KEY")
 	}
 	r.Close = true // messages are rare

@@ -142,7 +142,7 @@ func Check(file, processor string) error {
 	}
 	defer in.Close()
 	program, err := elf.NewFile(in)
-	if err != nil || program.OSABI != elf.ELFOSABI_NONE && program.OSABI != elf.ELFOSABI_LINUX {
+	if err != nil || (program.OSABI != elf.ELFOSABI_NONE && program.OSABI != elf.ELFOSABI_LINUX) {
 		return i18n.Errorf("%s is not a Linux program", file)
 	}
 	if wanted, known := machines[processor]; known && wanted != program.Machine {

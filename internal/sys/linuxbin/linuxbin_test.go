@@ -48,7 +48,7 @@ func TestWhichAgentAMachineGets(t *testing.T) {
 		f, dir := install(t, c.files)
 		command, err := f.Agent(t.Context(), "amd64")
 		if got := strings.TrimPrefix(strings.Join(command, " "), dir+"/"); got != c.want ||
-			c.want == "" && !strings.Contains(fmt.Sprint(err), user) {
+			(c.want == "" && !strings.Contains(fmt.Sprint(err), user)) {
 			t.Errorf("%s: %q, %v; want %q", name, got, err, c.want)
 		}
 	}

@@ -107,7 +107,7 @@ func loadProgram(t *testing.T) *program {
 	p := &program{t, exportsOf(t, "./"+commandsPackage), map[string]checked{}, map[string][]types.Object{}}
 	for _, one := range ours(t) {
 		sends := hasCommands(one.Name) || slices.Contains(one.Imports, module+"/"+clientPackage)
-		if one.Name == clientPackage || sends && !isForTests(one) {
+		if one.Name == clientPackage || (sends && !isForTests(one)) {
 			p.packages[one.Name] = p.check(one)
 		}
 	}

@@ -206,7 +206,7 @@ func unsteady(n ast.Node, info *types.Info, excused bool) string {
 		if advice := forbidden[from+"."+name]; advice != "" {
 			return from + "." + name + ": " + advice
 		}
-		if from == "crypto/rand" || strings.HasPrefix(from, "math/rand") && !slices.Contains(seeded, name) {
+		if from == "crypto/rand" || (strings.HasPrefix(from, "math/rand") && !slices.Contains(seeded, name)) {
 			return from + "." + name + " draws from a global source: use the one that is handed down"
 		}
 	}
@@ -235,8 +235,8 @@ func sorts(s ast.Stmt) (found bool) {
 	ast.Inspect(s, func(n ast.Node) bool {
 		if sel, ok := n.(*ast.SelectorExpr); ok {
 			on, _ := sel.X.(*ast.Ident)
-			found = found || on != nil && (on.Name == "slices" || on.Name == "sort" || on.Name == "diag") &&
-				strings.HasPrefix(sel.Sel.Name, "Sort")
+			found = found || (on != nil && (on.Name == "slices" || on.Name == "sort" || on.Name == "diag") &&
+				strings.HasPrefix(sel.Sel.Name, "Sort"))
 		}
 		return true
 	})

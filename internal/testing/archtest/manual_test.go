@@ -71,7 +71,7 @@ func linksOf(file, line string) (links []string) {
 // resolves reports whether a link leads to a section, a file or a folder.
 func (m manual) resolves(link string) bool {
 	_, err := os.Stat(path.Join(root, link))
-	return m[link] != nil || err == nil && fs.ValidPath(link)
+	return m[link] != nil || (err == nil && fs.ValidPath(link))
 }
 
 // reaches reports whether a section with a text is at most n links away, beginning with one of links.

@@ -65,7 +65,7 @@ func (v vocabulary) isEnglish(cell string) bool {
 	for _, written := range words(code.ReplaceAllString(cell, " _ ")) {
 		word := strings.ToLower(written)
 		switch {
-		case v.frenchPairs[[2]string{before, word}] || keywords[word] && !v.english[before]:
+		case v.frenchPairs[[2]string{before, word}] || (keywords[word] && !v.english[before]):
 		case grammar[word] && (len(word) > 2 || len(cell) > 2), participle.MatchString(written) && !v.french[word]:
 			return true
 		case v.english[word] && (v.english[before] || before == "a"):

@@ -110,7 +110,7 @@ func (rs *results) countPassed() int {
 	return len(slices.DeleteFunc(rs.tests(passed), func(r *result) bool {
 		pkg := rs.byName[[2]string{r.pkg, ""}]
 		return strings.Contains(r.test, "/") ||
-			pkg != nil && bytes.Contains(pkg.output, []byte("warning: no tests to run"))
+			(pkg != nil && bytes.Contains(pkg.output, []byte("warning: no tests to run")))
 	}))
 }
 

@@ -128,7 +128,7 @@ func (rs *results) slowest() []*result {
 	list := slices.DeleteFunc(slices.Clone(rs.list), func(r *result) bool {
 		top, _, isSubtest := strings.Cut(r.test, "/")
 		parent := rs.byName[[2]string{r.pkg, top}]
-		return r.test == "" || isSubtest && parent != nil && r.seconds <= parent.seconds
+		return r.test == "" || (isSubtest && parent != nil && r.seconds <= parent.seconds)
 	})
 	slices.SortStableFunc(list, slowestFirst)
 	return list[:min(len(list), slowestShown)]

@@ -237,7 +237,7 @@ func (j *Journal) Confirmed(m *message.Envelope) { j.outbox.confirm(m) }
 // Heavy reports whether the log is large enough for a new image: from Options.Compact on if the agent is idle,
 // otherwise from four times that size on.
 func (j *Journal) Heavy(idle bool) bool {
-	return !j.image.set && (j.size > 4*j.o.Compact || idle && j.size > j.o.Compact)
+	return !j.image.set && (j.size > 4*j.o.Compact || (idle && j.size > j.o.Compact))
 }
 
 // TakeImage is an event for the event loop, not for the agent. Its step takes an image. Compact gets the image after
@@ -355,7 +355,7 @@ func (j *Journal) sweep() error {
 	keep := filepath.Base(j.logPath(j.about.Generation))
 	for _, e := range entries {
 		name := e.Name()
-		if strings.HasPrefix(name, "log.") && name != keep ||
+		if (strings.HasPrefix(name, "log.") && name != keep) ||
 			strings.HasPrefix(name, atomicfile.Prefix) || name == "snapshot.new" {
 			err = errors.Join(err, os.Remove(filepath.Join(j.dir, name)))
 		}

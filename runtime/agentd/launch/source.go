@@ -100,7 +100,7 @@ func (s *source) read(ctx context.Context) (t machineData, err error) {
 func (s *source) file(name string) (machineData, error) {
 	if strings.HasPrefix(name, "file:") {
 		u, err := url.Parse(name)
-		if err != nil || u.Path == "" || u.Host != "" && u.Host != "localhost" {
+		if err != nil || u.Path == "" || (u.Host != "" && u.Host != "localhost") {
 			return machineData{}, fmt.Errorf("%q is not a file of this machine", name)
 		}
 		name = filepath.FromSlash(u.Path)

@@ -42,7 +42,7 @@ func findServers() (list []server, _ error) {
 		s := server{name: p["Name"], title: string(title), checkRoom: p.checkRoom}
 		isChild := strings.Contains(s.title, "-rdb-") || strings.Contains(s.title, "-aof-")
 		if s.title == "" || strings.Contains(s.title, "[sentinel]") ||
-			isChild && readProcess(p["PPid"])["Name"] == s.name {
+			(isChild && readProcess(p["PPid"])["Name"] == s.name) {
 			continue
 		}
 		p.asOwner(func() { // if this is refused, the server is asked

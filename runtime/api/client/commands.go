@@ -78,7 +78,7 @@ func (c *Client) RunCommand(ctx context.Context, op operation.RunCommand) (run C
 func (c *Client) PastCommands(ctx context.Context, app string, most, page int) ([]api.Record, error) {
 	all, err := List(ctx, c, api.GetHistory, api.HistoryQuery{})
 	all = slices.DeleteFunc(all, func(r api.Record) bool {
-		return r.App != app || r.Kind != ruleKind && r.Kind != commandKind && r.Kind != instructionKind
+		return r.App != app || (r.Kind != ruleKind && r.Kind != commandKind && r.Kind != instructionKind)
 	})
 	for ; page > 1 && len(all) > 0; page-- {
 		all = all[:startOfLast(all, most)]

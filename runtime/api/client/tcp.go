@@ -29,7 +29,7 @@ type Login struct {
 // ParseAddress reads the address of a manager. It refuses one to which a token would travel unencrypted.
 func ParseAddress(address string) (*url.URL, error) {
 	u, err := url.Parse(strings.TrimSuffix(address, "/"))
-	if err != nil || u.Scheme != "https" && u.Scheme != "http" || u.Hostname() == "" ||
+	if err != nil || (u.Scheme != "https" && u.Scheme != "http") || u.Hostname() == "" ||
 		*u != (url.URL{Scheme: u.Scheme, Host: u.Host}) {
 		// The text is not repeated, because it may be a token or a link.
 		return nil, i18n.Errorf("the address of a manager is written https://HOST:PORT, with nothing before or after it")

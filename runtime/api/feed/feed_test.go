@@ -188,7 +188,7 @@ func TestOrderOfManyWriters(t *testing.T) { // order per instance
 	at := map[string]lifecycle.State{}
 	rev := uint64(0)
 	for e := range s.Events {
-		if was, known := at[e.Path]; known && was != e.From || e.Rev <= rev {
+		if was, known := at[e.Path]; (known && was != e.From) || e.Rev <= rev {
 			t.Fatalf("event %+v after revision %d, the instance was %s", e, rev, was)
 		}
 		at[e.Path] = e.To

@@ -188,7 +188,7 @@ func (l *Log) push(fresh bool) {
 // ring wakes the writer: immediately if a caller waits or much data is pending, otherwise soon.
 func (l *Log) ring(wait bool) {
 	to := l.soon
-	if wait && !l.urgent || l.waiting > 1<<20 {
+	if (wait && !l.urgent) || l.waiting > 1<<20 {
 		to = l.wake
 	}
 	l.urgent = l.urgent || wait

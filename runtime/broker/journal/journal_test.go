@@ -87,7 +87,7 @@ func TestTornTailIsLeftOut(t *testing.T) {
 			}
 			l, got := open(t, dir, Options{})
 			if len(got) > len(want) || !slices.Equal(got, want[:len(got)]) ||
-				cut == len(whole) && len(got) != len(want) {
+				(cut == len(whole) && len(got) != len(want)) {
 				t.Fatalf("cut at %d: %q", cut, got)
 			}
 			l.Append([]byte("next"), true)

@@ -62,7 +62,8 @@ func (q *Queue[M, C]) Bytes() int64 { return q.bytes }
 // not matter.
 func (q *Queue[M, C]) Full() bool {
 	s := q.Settings
-	return s.Reject && (s.MaxLength >= 0 && int64(q.Len()) >= s.MaxLength || s.MaxBytes >= 0 && q.bytes >= s.MaxBytes)
+	return s.Reject &&
+		((s.MaxLength >= 0 && int64(q.Len()) >= s.MaxLength) || (s.MaxBytes >= 0 && q.bytes >= s.MaxBytes))
 }
 
 // Push adds a message at the end. expires is the message's own expiry time, 0 for none; the TTL of the queue may be
@@ -107,7 +108,7 @@ func (q *Queue[M, C]) Requeue(e *Entry[M]) (ok bool) {
 // Overflow removes the oldest message if the queue exceeds its limits; nil otherwise.
 func (q *Queue[M, C]) Overflow() *Entry[M] {
 	s := q.Settings
-	over := s.MaxLength >= 0 && int64(q.Len()) > s.MaxLength || s.MaxBytes >= 0 && q.bytes > s.MaxBytes
+	over := (s.MaxLength >= 0 && int64(q.Len()) > s.MaxLength) || (s.MaxBytes >= 0 && q.bytes > s.MaxBytes)
 	if s.Reject || !over {
 		return nil
 	}

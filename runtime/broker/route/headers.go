@@ -33,7 +33,7 @@ func newMatcher(arguments wire.Table) matcher {
 	m.any = mode == "any" || mode == "any-with-x"
 	withX := mode == "all-with-x" || mode == "any-with-x"
 	for _, f := range arguments {
-		if f.Name == "x-match" || !withX && strings.HasPrefix(f.Name, "x-") {
+		if f.Name == "x-match" || (!withX && strings.HasPrefix(f.Name, "x-")) {
 			continue
 		}
 		m.want = append(m.want, f)

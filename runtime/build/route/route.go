@@ -191,7 +191,7 @@ func (r *Route) byMounts(file string, e Effect) Effect {
 	}
 	for _, m := range r.Mounts {
 		name, is := Inside(m.Dir, file)
-		if !is || path.Base(name) == ".env" || (e.Rebuild || e.Compiled != nil) && r.Reloads == Nothing {
+		if !is || path.Base(name) == ".env" || ((e.Rebuild || e.Compiled != nil) && r.Reloads == Nothing) {
 			continue
 		}
 		place := dockerfile.Place{Path: path.Join(m.Target, name)}
@@ -216,7 +216,7 @@ func (r *Route) byMounts(file string, e Effect) Effect {
 
 func (r *Route) byBuild(file string) Effect {
 	name, is := Inside(r.Context, file)
-	if !is || r.Recipe != nil && r.Recipe.Lacks(name) {
+	if !is || (r.Recipe != nil && r.Recipe.Lacks(name)) {
 		return Effect{}
 	}
 	fate := dockerfile.Fate{Read: true}
@@ -241,7 +241,7 @@ func (r *Route) byBuild(file string) Effect {
 func (r *Route) byRules(file string, built Effect) (e Effect, has bool) {
 	for _, rule := range r.Rules {
 		name, is := Inside(rule.Path, file)
-		if !is || rule.Include != nil && !matches(rule.Include, name) {
+		if !is || (rule.Include != nil && !matches(rule.Include, name)) {
 			continue
 		}
 		has = true

@@ -119,7 +119,7 @@ func TestSourceOfAPlace(t *testing.T) {
 		"/app/shop/migrations/1.py": "p/src/shop/migrations/1.py", "/app/run.sh": "p/run.sh",
 		"/app/db.sqlite3": "", "/app/dump.sql": "", "/srv/a.py": "",
 	} {
-		if got, is := r.SourceOf(place); is != (want != "") || is && filepath.ToSlash(got) != want {
+		if got, is := r.SourceOf(place); is != (want != "") || (is && filepath.ToSlash(got) != want) {
 			t.Errorf("%s: %q, %v", place, got, is)
 		}
 	}

@@ -28,7 +28,7 @@ var (
 // that a word of the command names; "" if there is none.
 func SetupOf(args []string, scripts map[string]string, read func(word string) string) (s Setup) {
 	add := func(name, text string) {
-		if deletes := deletion.MatchString(text); s.Name == "" || deletes && !s.Deletes {
+		if deletes := deletion.MatchString(text); s.Name == "" || (deletes && !s.Deletes) {
 			s = Setup{name, deletes}
 		}
 	}
@@ -48,7 +48,7 @@ func SetupOf(args []string, scripts map[string]string, read func(word string) st
 		}
 	}
 	for word := range strings.FieldsSeq(sequence.ReplaceAllString(line+" "+shell, " ")) {
-		if text := read(word); shellScript.MatchString(text) || text != "" && strings.HasSuffix(word, ".sh") {
+		if text := read(word); shellScript.MatchString(text) || (text != "" && strings.HasSuffix(word, ".sh")) {
 			add(word, comment.ReplaceAllString(text, ""))
 		}
 	}
@@ -74,4 +74,6 @@ func (r *Route) KeepsRunning() bool {
 }
 
 // withholds reports whether a restart is left to the user. Compose never runs the setup again for a mounted file.
-func (r *Route) withholds(mounted bool) bool { return r.Setup.Deletes || mounted && r.Setup.Name != "" }
+func (r *Route) withholds(mounted bool) bool {
+	return r.Setup.Deletes || (mounted && r.Setup.Name != "")
+}

@@ -122,7 +122,7 @@ func RemoveUnused(root string) error {
 		dir := filepath.Join(root, e.Name())
 		used, unknown := os.Stat(filepath.Join(dir, sourceFile))
 		source, _ := os.ReadFile(filepath.Join(dir, sourceFile)) // then it counts as gone
-		if _, gone := os.Stat(string(source)); unknown != nil || gone == nil && time.Since(used.ModTime()) < keptFor {
+		if _, gone := os.Stat(string(source)); unknown != nil || (gone == nil && time.Since(used.ModTime()) < keptFor) {
 			continue
 		}
 		if lock, inUse := filelock.Open(filepath.Join(dir, lockFile)); inUse == nil {

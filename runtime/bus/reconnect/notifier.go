@@ -143,7 +143,7 @@ func (t *notifier) take(old []event) []event {
 func (t *notifier) one(e *event) {
 	t.mu.Lock()
 	t.busy--
-	skip := t.dead || t.muted && e.kind == deliveredEvent
+	skip := t.dead || (t.muted && e.kind == deliveredEvent)
 	t.mu.Unlock()
 	if skip {
 		return

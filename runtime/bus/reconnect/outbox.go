@@ -276,7 +276,7 @@ func (o *outbox) again(e *entry, now time.Time, first, longest time.Duration) {
 		p = &pause{}
 		o.parked[e.to] = p
 	}
-	if p.probe != nil && p.probe != e || now.Before(p.until) {
+	if (p.probe != nil && p.probe != e) || now.Before(p.until) {
 		return // several returned messages cause only one pause
 	}
 	p.probe = nil

@@ -204,7 +204,7 @@ func read(r io.Reader, take func(h *tar.Header, content func(io.Writer) error) e
 
 func readManifest(in *tar.Reader, all *tally) (m Manifest, err error) {
 	h, err := in.Next()
-	if errors.Is(err, tar.ErrHeader) || err == nil && (h.Name != manifestName || h.Size > maxManifest) {
+	if errors.Is(err, tar.ErrHeader) || (err == nil && (h.Name != manifestName || h.Size > maxManifest)) {
 		return m, ErrForeign
 	}
 	var text bytes.Buffer

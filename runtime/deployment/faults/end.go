@@ -29,7 +29,7 @@ func (s *Injector) heal(ctx context.Context, at place) error {
 	for _, what := range endOrder {
 		for _, a := range held {
 			if a.what == what &&
-				(at.path != "" && a.in(at) || at.path == "" && (at.app == a.app || a.place == (place{}))) {
+				((at.path != "" && a.in(at)) || (at.path == "" && (at.app == a.app || a.place == (place{})))) {
 				wrong = errors.Join(wrong, s.endFault(ctx, a))
 			}
 		}

@@ -267,7 +267,7 @@ func (s *Injector) Silenced() (silent bool, back time.Time) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for about := range s.active {
-		silent = silent || about.path != "" && (about.what == down || about.what == paused || about.what == cut)
+		silent = silent || (about.path != "" && (about.what == down || about.what == paused || about.what == cut))
 	}
 	return silent || slices.ContainsFunc(all, func(m Machine) bool { return s.gone[m.Key] }), s.back
 }

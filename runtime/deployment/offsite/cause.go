@@ -46,7 +46,7 @@ func (e resticError) Words() i18n.Text {
 	for _, line := range e.failed.Lines {
 		text := noise.ReplaceAllString(line, "")
 		fatal := strings.HasPrefix(line, "Fatal: ")
-		if text != "" && (kept == nil || fatal && !strings.Contains(text, kept[0])) {
+		if text != "" && (kept == nil || (fatal && !strings.Contains(text, kept[0]))) {
 			kept = append(kept, text)
 		}
 		if fatal { // advice follows

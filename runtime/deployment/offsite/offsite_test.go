@@ -21,7 +21,7 @@ func TestParsePlace(t *testing.T) {
 	for address, want := range places {
 		p, err := ParsePlace(address)
 		if p.Kind != want || (err != nil) != (want == Nowhere) ||
-			err != nil && strings.Contains(err.Error(), "hidden") {
+			(err != nil && strings.Contains(err.Error(), "hidden")) {
 			t.Errorf("%s: %+v, %v", address, p, err)
 		}
 	}

@@ -233,7 +233,7 @@ const Service = "run"
 func Last(file, path, op string, n int) []api.LogLine {
 	var last []api.LogLine
 	for l := range tail(file) {
-		belongs := l.Op == op || l.Op == Service && (op == "start" || op == "ready")
+		belongs := l.Op == op || (l.Op == Service && (op == "start" || op == "ready"))
 		if l.Path != path || !belongs || strings.TrimSpace(l.Text) == "" {
 			continue
 		}

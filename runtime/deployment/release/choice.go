@@ -79,7 +79,7 @@ func (p *Choice) Compare(t *template.Template, app api.App) {
 	now := p.Kept.Current()
 	rollout := app.Rollout
 	p.Content = contentOf(t)
-	p.Same = p.Content == now.Content || p.Target != nil && p.Target.sameFiles(now)
+	p.Same = p.Content == now.Content || (p.Target != nil && p.Target.sameFiles(now))
 	if !p.Same || !rollout.Open() || rollout.Release != now.Number {
 		return
 	}
@@ -116,7 +116,7 @@ func (p Choice) ForeignNote(uploader api.Caller) planline.Line {
 	if restored, kept := p.Kept.find(now.Returns); kept && !now.fromOther(uploader) && restored.fromOther(uploader) {
 		now = restored
 	}
-	if !p.Same && (now.Foreign && !p.Foreign || now.fromOther(uploader)) {
+	if !p.Same && ((now.Foreign && !p.Foreign) || now.fromOther(uploader)) {
 		return planline.Warningf("%s has sent release %d from another folder; "+
 			"this undoes its changes unless your files have them", now.By, now.Number)
 	}

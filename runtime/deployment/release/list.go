@@ -51,7 +51,7 @@ type Release struct {
 }
 
 func (r Release) sameFiles(other Release) bool {
-	return r.Folder == other.Folder || r.Content != "" && r.Content == other.Content
+	return r.Folder == other.Folder || (r.Content != "" && r.Content == other.Content)
 }
 
 // unproven reports whether an instance without a version has not been started since it got the files of the release.
@@ -62,7 +62,7 @@ func (r Release) unproven(st manager.Status) bool {
 // reopen makes a release pending again, unless it is good.
 func (r *Release) reopen(orBack bool) {
 	if r.Result != api.ReleaseGood {
-		r.OrBack = orBack || r.OrBack && r.Result == api.ReleasePending
+		r.OrBack = orBack || (r.OrBack && r.Result == api.ReleasePending)
 		r.Result = api.ReleasePending
 		r.Reason = ""
 		r.Relapsed = false

@@ -105,7 +105,7 @@ func (r Release) Outcome() i18n.Text {
 func (r Release) wantsBack(app api.App) bool {
 	asked := app.Rollout.Back && app.Rollout.Release == r.Number && r.Result != api.ReleaseGood
 	noReturn := app.Rollout.NoReturn != "" && app.Rollout.Release == r.Number
-	return asked || r.OrBack && r.Result == api.ReleaseFailed && !noReturn
+	return asked || (r.OrBack && r.Result == api.ReleaseFailed && !noReturn)
 }
 
 func settled(app api.App) bool { return app.Barrier.State == barrier.Settled }

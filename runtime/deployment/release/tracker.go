@@ -181,7 +181,7 @@ func (t *Tracker[P]) review(stuck bool) (now Release, err error) {
 		r.Result = result
 		r.Reason = reason
 	})
-	if result == api.ReleaseFailed || result == api.ReleaseAborted && reason.String() != now.Reason.String() {
+	if result == api.ReleaseFailed || (result == api.ReleaseAborted && reason.String() != now.Reason.String()) {
 		t.hooks.Failed(list.Current())
 	}
 	if err := t.save(list); err != nil {

@@ -116,7 +116,7 @@ func Rebuilt(old, next *template.Template) []string {
 		was := old.Lock.Components[c].Properties
 		is := next.Lock.Components[c].Properties
 		return next.Images[c].Values[image.KeyBuild] == "" ||
-			was[model.DockerImageID] == is[model.DockerImageID] && was[model.DockerImage] == is[model.DockerImage]
+			(was[model.DockerImageID] == is[model.DockerImageID] && was[model.DockerImage] == is[model.DockerImage])
 	})
 }
 
@@ -132,7 +132,7 @@ func (list List) Pair(q api.DiffQuery) (from, to Release, err error) {
 		to = list.Current()
 	}
 	for _, r := range list {
-		if r.Number == q.From || q.From == 0 && (q.Digest != "" || r.Number < to.Number) {
+		if r.Number == q.From || (q.From == 0 && (q.Digest != "" || r.Number < to.Number)) {
 			from = r
 		}
 	}

@@ -237,7 +237,7 @@ func (u Undeployment) describePending(pending func(manager.Status) bool) i18n.Te
 	all := u.statuses()
 	busy := slices.ContainsFunc(all, func(st manager.Status) bool { return st.State.Transitive() })
 	for _, st := range all {
-		if st.State.Transitive() || !busy && pending(st) { // an agent does one thing at a time, so others wait for it
+		if st.State.Transitive() || (!busy && pending(st)) { // an agent does one thing at a time, so others wait for it
 			words = append(words, i18n.Textf("%s (%s)", st.Path, st.State))
 		}
 	}

@@ -182,7 +182,7 @@ func (s *stream) followMachines(ctx context.Context) {
 		s.mu.Unlock()
 		followed = s.followAgents(ctx, followed, app.Statuses)
 		changing := app.Version != version || inProgress(facts)
-		if since := time.Since(read); since >= factsAtRest || changing && since >= factsEvery {
+		if since := time.Since(read); since >= factsAtRest || (changing && since >= factsEvery) {
 			read = time.Now()
 			version = app.Version
 			if now := s.Facts(ctx, app.Statuses); inProgress(now) || !maps.EqualFunc(now, facts, alike) {

@@ -150,7 +150,7 @@ func (m *Manager) answer(ctx context.Context, request client.Request, take clien
 	err = m.transport(ctx, request, take)
 	logs, _ := request.Parameters.(*api.LogQuery)
 	cut := errors.Is(err, api.ErrRefused) && strings.HasSuffix(err.Error(), context.Canceled.Error())
-	if cut || err == nil && logs != nil && logs.Follow { // the next request says why it has ended
+	if cut || (err == nil && logs != nil && logs.Follow) { // the next request says why it has ended
 		err = cmp.Or(ping(ctx, c), err)
 	}
 	return err

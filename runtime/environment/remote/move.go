@@ -183,7 +183,7 @@ func (g moveGuard) remove(ctx context.Context, lost bool, send func() error) err
 	switch absent := errors.Is(err, api.ErrNoDeployment); {
 	case absent && !now.is(g.last):
 		return g.Last.elsewhere(g.last, g.environment)
-	case absent, err == nil && (now.is(g.last) || now.App == g.last.App && now.Host == g.last.Host):
+	case absent, err == nil && (now.is(g.last) || (now.App == g.last.App && now.Host == g.last.Host)):
 		return cmp.Or(g.Last.forget(), err)
 	}
 	return err

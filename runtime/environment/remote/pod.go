@@ -96,6 +96,6 @@ func (r *Application) removePod(ctx context.Context, all bool) error {
 	}
 	_ = r.tunnel.close() // it has answered
 	r.tunnel = nil
-	keep := has["generated"] != "" || has["typed"] != "" || has["secrets"] != "" && !all
+	keep := has["generated"] != "" || has["typed"] != "" || (has["secrets"] != "" && !all)
 	return r.Pod.Remove(ctx, keep, r.Progress)
 }

@@ -58,7 +58,7 @@ func (r *Application) look(ctx context.Context) (_ stage, err error) {
 	}
 	r.survey = nil
 	r.inspected = true
-	if !r.state.Deployed || r.Machine != nil && !r.state.Unit {
+	if !r.state.Deployed || (r.Machine != nil && !r.state.Unit) {
 		said, err := r.conn.call(ctx, r.sudoPassword(), "survey")
 		if err != nil {
 			return unseen, err
@@ -96,7 +96,7 @@ func (r *Application) beforeServer(
 ) (done bool, err error) {
 	removal, removes := request.Parameters.(*api.RemovalRequest)
 	stage, err := r.look(ctx)
-	if removes && r.Machine != nil && (err == nil && stage != prepared || err != nil && len(removal.Lost) > 0) {
+	if removes && r.Machine != nil && ((err == nil && stage != prepared) || (err != nil && len(removal.Lost) > 0)) {
 		return true, r.removeSilentMachine(ctx, removal.Volumes, err != nil, take)
 	} else if err != nil {
 		return true, err
@@ -217,7 +217,7 @@ func (r *Application) review(ctx context.Context) (all MachineReview, err error)
 		own := s.review(r.conn.String(), target.ServerSettings(r.env.Target)[targetkeys.Domain] != "")
 		all.Lines = append(all.Lines, own.Lines...)
 		all.Blockers = append(all.Blockers, own.Blockers...)
-		boots = boots || s.root && s.systemd
+		boots = boots || (s.root && s.systemd)
 	}
 	if !boots {
 		all.Lines = append(all.Lines, planline.Warningf("the manager will not start with %s, so backups, repairs and "+

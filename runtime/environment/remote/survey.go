@@ -77,7 +77,7 @@ func (s survey) review(host string, https bool) (r MachineReview) {
 	case !s.root:
 		refuse("%s cannot use Docker on the server, and has no sudo to change that; if sudo needs a password, write "+
 			"embedded.sudo.password = ${secret:sudo} in the target, and run roboconf secret set sudo", s.account)
-	case !s.systemd || s.engine == engineAbsent && !s.apt:
+	case !s.systemd || (s.engine == engineAbsent && !s.apt):
 		refuse("Docker is only set up on servers with apt and systemd; install and start it, and add %s to its group",
 			s.account)
 	case s.engine == engineClosed:

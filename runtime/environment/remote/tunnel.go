@@ -111,11 +111,11 @@ func (r *Application) prepare(ctx context.Context, request client.Request) (*tun
 	}
 	lent := r.lent && r.tunnel == nil
 	if r.tunnel == nil {
-		if err := r.openPod(ctx, lent || manages && !manager.Known, manages && !manager.Keep); err != nil {
+		if err := r.openPod(ctx, lent || (manages && !manager.Known), manages && !manager.Keep); err != nil {
 			return nil, err
 		}
 	}
-	err := r.open(ctx, lent || plans || manages && !manager.Known)
+	err := r.open(ctx, lent || plans || (manages && !manager.Known))
 	switch _, applies := request.Parameters.(*api.ApplyRequest); {
 	case err != nil:
 	case lent:
@@ -155,7 +155,7 @@ func (r *Application) open(ctx context.Context, installs bool) (err error) {
 	if err := r.install(ctx); err != nil {
 		return err
 	}
-	if r.env.OneServer() && installs || r.Machine != nil { // a machine may have another address after each start
+	if (r.env.OneServer() && installs) || r.Machine != nil { // a machine may have another address after each start
 		if address := r.ssh.address(ctx); address != r.state.Address {
 			if _, err := r.conn.call(ctx, nil, "address", address); err != nil {
 				return err

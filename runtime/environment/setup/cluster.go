@@ -35,7 +35,7 @@ func (a Application) clusterImages(k Kind) (some, built bool) {
 
 // clusterQuestions returns the question for the registry. It is optional, because scripts add the key afterwards.
 func (a Application) clusterQuestions(k Kind, own target.Answers) []target.Question {
-	if some, _ := a.clusterImages(k); some || k.isCluster() && own[TopicRegistry] != "" {
+	if some, _ := a.clusterImages(k); some || (k.isCluster() && own[TopicRegistry] != "") {
 		return []target.Question{{Topic: TopicRegistry, Optional: true}}
 	}
 	return nil

@@ -66,7 +66,7 @@ func layoutOf(k Kind, n demand, own target.Answers, hostList string) string {
 		return OneServer
 	case !k.offersServer():
 		return ""
-	case own[TopicManager] == "" && (n.images > 0 || len(hosts) == 1 && n.machines > 1):
+	case own[TopicManager] == "" && (n.images > 0 || (len(hosts) == 1 && n.machines > 1)):
 		return OneServer
 	}
 	return MachineEach

@@ -215,7 +215,7 @@ func TestPricesThatCannotBeReadStopNothing(t *testing.T) {
 		own := u.files()[priceFile]
 		contains(t, strings.Join(u.propose(nil).Summary, "\n"), want)
 		u.add(nil)
-		if u.files()[environmentFile] == "" || own != "" && u.files()[priceFile] != own {
+		if u.files()[environmentFile] == "" || (own != "" && u.files()[priceFile] != own) {
 			t.Errorf("%s: %v", want, u.files())
 		}
 	}

@@ -65,7 +65,7 @@ func (p *scripts) lastingCheck(component, event string) *measure.Check {
 	checks := p.checks[component]
 	for k := range checks {
 		if c := &checks[k]; !c.Gauge && !c.Delete &&
-			(c.Event == event || c.OnChange && c.Event+measure.Cleared == event) {
+			(c.Event == event || (c.OnChange && c.Event+measure.Cleared == event)) {
 			return c
 		}
 	}
@@ -99,7 +99,7 @@ func (n *Started) holding(check *measure.Check, files *scripts, event string, no
 		return checks
 	case event != check.Event: // the end of a condition
 		return 1 - n.holding(files.lastingCheck(n.Component, check.Event), files, check.Event, now)
-	case raised && (check.OnChange || !at.Before(n.Since) && now.Sub(at) <= max(time.Minute, 3*check.Every)):
+	case raised && (check.OnChange || (!at.Before(n.Since) && now.Sub(at) <= max(time.Minute, 3*check.Every))):
 		return 1
 	}
 	return 0
@@ -172,7 +172,7 @@ func (x *Engine) checkConditions(component string, s sample) {
 		last, held := x.held[c.text]
 		period := cmp.Or(s.Every, c.every, measure.DefaultEvery)
 		switch own, _ := s.number(); {
-		case holds && (s.Failure != "" || c.OneSuffices() && !c.Holds(own)): // this check does not confirm it
+		case holds && (s.Failure != "" || (c.OneSuffices() && !c.Holds(own))): // this check does not confirm it
 		case holds && x.Now.Sub(last) >= period-period/10: // messages are not equally fast
 			if x.held == nil {
 				x.held = map[string]time.Time{}
@@ -198,7 +198,7 @@ func (x *Engine) evaluate(c *condition, now time.Time) (o reaction.Occurrence, h
 	} else {
 		g := x.aggregate(c.Component, c.Quantity, now)
 		value := c.Select(g.mean, g.min, g.max)
-		if g.count == 0 || g.missing > 0 && c.Below() || !c.Holds(value) {
+		if g.count == 0 || (g.missing > 0 && c.Below()) || !c.Holds(value) {
 			return o, false
 		}
 		o.Value = strconv.FormatFloat(math.Round(value*1e6)/1e6, 'f', -1, 64)

@@ -24,7 +24,7 @@ func (x *Engine) countAt(component, path string) int {
 func (x *Engine) withinLimits(key string, op operation.Op) error {
 	name, _ := reaction.Split(key)
 	r := x.files().rule(name)
-	if r == nil || r.Effect == reaction.Repaired || !r.Most.Set() && !r.Least.Set() {
+	if r == nil || r.Effect == reaction.Repaired || (!r.Most.Set() && !r.Least.Set()) {
 		return nil
 	}
 	most := r.Most.Component.Text
@@ -95,7 +95,7 @@ func (x *Engine) protects(r *reaction.Rule, path string) (reason i18n.Text) {
 	for _, i := range x.subtree(path) {
 		component := x.Tree.At(i).Component
 		limited := component == r.Least.Component.Text
-		if !limited && r.Effect != reaction.Shrinks || !x.healthy(i, x.Now) {
+		if (!limited && r.Effect != reaction.Shrinks) || !x.healthy(i, x.Now) {
 			continue
 		}
 		switch healthy, broken := x.healthBeside(path, component, x.Now); {

@@ -17,7 +17,7 @@ func (x *Engine) SetJob(op operation.SetJob) error {
 	found := op.Name == ""
 	for _, j := range x.files().jobs {
 		meant := op.Name == "" || op.Name == j.Name || op.Name == j.ID
-		if meant && op.Suspend || !meant && slices.Contains(x.suspended, j.ID) {
+		if (meant && op.Suspend) || (!meant && slices.Contains(x.suspended, j.ID)) {
 			suspended = append(suspended, j.ID)
 		}
 		found = found || meant

@@ -162,7 +162,7 @@ func (x *Engine) repeatEvents() {
 
 // nextLook returns when to look for events of the platform again; zero if there is nothing to see.
 func (x *Engine) nextLook() (next time.Time) {
-	if len(x.files().platform) == 0 || len(x.dead) == 0 && !x.Tree.Troubled() {
+	if len(x.files().platform) == 0 || (len(x.dead) == 0 && !x.Tree.Troubled()) {
 		return next
 	}
 	next = x.looked.Add(lookEvery)

@@ -80,7 +80,7 @@ func (x *Engine) mayBegin(i int) bool {
 	}
 	for j := range runs {
 		other := &runs[j]
-		if j < i && other.key == r.key || !other.begun.IsZero() && other.command == r.command {
+		if (j < i && other.key == r.key) || (!other.begun.IsZero() && other.command == r.command) {
 			return false
 		}
 	}
@@ -116,7 +116,7 @@ func (x *Engine) obsoleteForRule(r *run) i18n.Text {
 	}
 	for _, cause := range r.causes {
 		// A rule with on-sleep: defer asks for events that have ended, but what is well again needs no repair.
-		repairs := of.Effect == reaction.Repaired || of.Urgent && rule.IsPlatform(cause.Event)
+		repairs := of.Effect == reaction.Repaired || (of.Urgent && rule.IsPlatform(cause.Event))
 		if (of.OnSleep != rule.Defer || repairs) && !x.lasts(of, cause) {
 			return i18n.Textf("its event %s has ended", cause.Event)
 		}
@@ -164,7 +164,7 @@ func (x *Engine) causesOf(f reaction.Firing) (causes []reaction.Occurrence) {
 	}
 	for _, o := range slices.Backward(f.Cause) {
 		known := slices.ContainsFunc(causes, func(c reaction.Occurrence) bool { return c.Event == o.Event })
-		if len(causes) == 0 || !f.Rule.Any && !known && x.lasts(f.Rule, o) {
+		if len(causes) == 0 || (!f.Rule.Any && !known && x.lasts(f.Rule, o)) {
 			causes = append(causes, o)
 		}
 	}
@@ -232,7 +232,7 @@ func (x *State) discard(id string) {
 			kept = append(kept, r)
 			continue
 		}
-		if r.origin == status.FromRule && r.begun.IsZero() && (first && !r.follows || r.command == rule.Repair) {
+		if r.origin == status.FromRule && r.begun.IsZero() && ((first && !r.follows) || r.command == rule.Repair) {
 			uncounted = &r
 		}
 		first = false

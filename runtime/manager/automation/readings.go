@@ -188,7 +188,7 @@ func countSample(p *status.ProbeStatus, s *sample, failing *time.Time) {
 			Min:   min(n.Min, v),
 			Max:   max(n.Max, v),
 		}
-	case p.Text == "" || s.Holds && p.Holding == 1:
+	case p.Text == "" || (s.Holds && p.Holding == 1):
 		p.Text = oneLine(s.Value)
 	}
 }

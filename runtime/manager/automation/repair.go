@@ -100,7 +100,7 @@ func (x *Engine) withRepairState(r status.Result) status.Result {
 			continue
 		}
 		ofTarget := f.Operation == lifecycle.TerminateMachine || f.Operation == lifecycle.CreateMachine
-		if ofTarget || n.gaveUpSince(r.At) && f.Time.Sub(r.At) < reaction.RepairTime {
+		if ofTarget || (n.gaveUpSince(r.At) && f.Time.Sub(r.At) < reaction.RepairTime) {
 			r.ReasonText = i18n.FromError(n.failureError())
 			r.Ending = status.CommandFailed
 			r.Reason = r.ReasonText.String()

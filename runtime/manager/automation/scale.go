@@ -31,7 +31,7 @@ func (x *Engine) Reconsider(quantity string) {
 	rules := x.files().rules
 	for i := range rules {
 		r := &rules[i]
-		if r.Scale != nil && (quantity == r.Scale.Quantity.Text || quantity == "" && x.rules.Accepted[r.Name.Text]) {
+		if r.Scale != nil && (quantity == r.Scale.Quantity.Text || (quantity == "" && x.rules.Accepted[r.Name.Text])) {
 			x.rules.Reconsider(r, x.Now)
 			x.Host.Mark(Stored | Timed)
 		}
@@ -91,7 +91,7 @@ func (x world) Progress(path string) reaction.Progress {
 // progress returns the worst health among some instances, since the last of them has it.
 func (x world) progress(nodes []int32) (worst reaction.Progress) {
 	for _, i := range nodes {
-		if p := x.health(i); p.Health > worst.Health || p.Health == worst.Health && p.Since.After(worst.Since) {
+		if p := x.health(i); p.Health > worst.Health || (p.Health == worst.Health && p.Since.After(worst.Since)) {
 			worst = p
 		}
 	}

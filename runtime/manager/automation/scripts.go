@@ -97,7 +97,7 @@ func parseScripts(list []model.Script) *scripts {
 
 // deadDelay returns how long a machine must be silent before a rule reacts to an event; false for other events.
 func deadDelay(r *reaction.Rule, event string) (time.Duration, bool) {
-	if event == rule.MachineDead || event == rule.Problem && r.Effect == reaction.Repaired {
+	if event == rule.MachineDead || (event == rule.Problem && r.Effect == reaction.Repaired) {
 		return rule.DeadAfter, true
 	}
 	return rule.DeadFor(event)

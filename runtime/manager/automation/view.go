@@ -62,7 +62,7 @@ func (x *Engine) ruleStatus(r *reaction.Rule, now time.Time, w world) status.Rul
 			s.Last = rec.Last
 			s.Observed = !s.Accepted && !slices.ContainsFunc(rec.Recent, rec.Last.Equal)
 		}
-		if rec.Latest.After(s.Event) || rec.Latest.Equal(s.Event) && of < instance {
+		if rec.Latest.After(s.Event) || (rec.Latest.Equal(s.Event) && of < instance) {
 			s.Event = rec.Latest
 			instance = of
 		}

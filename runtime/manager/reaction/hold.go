@@ -124,7 +124,7 @@ func until(at, now time.Time, format i18n.Text, args ...any) Hold {
 
 // tooEarly reports whether an event comes from a new instance, whose load says nothing yet about the need.
 func (r *Rule) tooEarly(o Occurrence, w World) bool {
-	if r.Paced() || r.Effect != Grows && r.Effect != Shrinks || rule.IsPlatform(o.Event) {
+	if r.Paced() || (r.Effect != Grows && r.Effect != Shrinks) || rule.IsPlatform(o.Event) {
 		return false
 	}
 	instance, machine := w.Started(o.Instance)

@@ -227,7 +227,7 @@ func (s *State) Occur(rules []Rule, o Occurrence, w World) (fired []Firing) {
 		if text := cmp.Or(s.sickAlarm(r, hold), s.alarm(r, &rec, o.Instance, hold)); text != "" {
 			fired = append(fired, Firing{Rule: r, Cause: []Occurrence{o}, Alarm: text})
 		}
-		if hold.Reason != "" && r.OnSleep != rule.Defer || hold.void || s.Frozen {
+		if (hold.Reason != "" && r.OnSleep != rule.Defer) || hold.void || s.Frozen {
 			rec.Unused = nil // AU-22: an event during a pause is over when the pause ends
 			s.put(key, rec)
 			continue

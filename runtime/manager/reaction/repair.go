@@ -49,7 +49,7 @@ func holdRepair(instance string, rec Record, now time.Time, w World) Hold {
 	}
 	hour := now.Add(-time.Hour)
 	if len(since(rec.Recent, hour)) >= restarts+replacements ||
-		rec.replaces() && len(since(rec.Replaced, hour)) >= replacements {
+		(rec.replaces() && len(since(rec.Replaced, hour)) >= replacements) {
 		return Hold{Reason: "the repairs of the last hour did not help; answer to let it continue", question: true}
 	}
 	return holdTurn(instance, true, now, w)
@@ -86,7 +86,7 @@ func holdOutage(w World) Hold {
 // holdCommonCause holds the repair of an instance while most of its kind are sick. One that does not run may still be
 // started, because that interrupts nothing and loses no data.
 func holdCommonCause(instance string, replaces bool, w World) Hold {
-	if started, _ := w.Started(instance); !w.Brakes() || started.IsZero() && !replaces {
+	if started, _ := w.Started(instance); !w.Brakes() || (started.IsZero() && !replaces) {
 		return Hold{}
 	}
 	return holdSick(w.Component(instance), w)

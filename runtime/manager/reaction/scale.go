@@ -249,7 +249,7 @@ func (c *scaler) decide() Resize {
 // is answered twice.
 func (c *scaler) grow() Resize {
 	coming := c.count(func(m Member) bool {
-		return m.Health == Serving || m.Health == Starting && !m.broken(c.now) ||
+		return m.Health == Serving || (m.Health == Starting && !m.broken(c.now)) ||
 			slices.ContainsFunc(c.growth.Pending, func(a Addition) bool { return a.Path == m.Path })
 	})
 	least := c.Least(c.now)

@@ -45,7 +45,7 @@ func (s *State) Ended(rules []Rule, instance string, w World) {
 				}
 				return r.Effect != Shrinks && w.Holding(e.Text)
 			}
-			if len(r.Events) > 1 && !r.Any || !slices.ContainsFunc(r.Events, holds) {
+			if (len(r.Events) > 1 && !r.Any) || !slices.ContainsFunc(r.Events, holds) {
 				s.endSeries(r, key)
 			}
 		}

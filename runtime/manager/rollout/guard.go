@@ -116,7 +116,7 @@ func (r *Run) awaitOthers(top int32) progress {
 	if r.others.until.IsZero() {
 		r.others.until = r.Now.Add(model.DefaultDrain)
 	}
-	if awaited == "" || r.Online && !r.Now.Before(r.others.until) && !r.Restarts(r.others.checks) {
+	if awaited == "" || (r.Online && !r.Now.Before(r.others.until) && !r.Restarts(r.others.checks)) {
 		return progress{} // after the timeout, the drain names the importer
 	}
 	return importsAreApplied

@@ -58,7 +58,7 @@ func (p progress) reason() reason {
 
 // outlasts reports whether a wait is shown in place of an earlier one, because only it can last for ever.
 func (p progress) outlasts(first progress) bool {
-	return p.state == waiting && (first.state == done || first.timeout > 0 && p.timeout == 0)
+	return p.state == waiting && (first.state == done || (first.timeout > 0 && p.timeout == 0))
 }
 
 func (p progress) interruptedIf(agentEnded bool) progress {
@@ -294,7 +294,7 @@ func (r *Run) progressOfInstance(i int32, serves bool) progress {
 		return r.waitsFor(i, "%s failed, and is tried again")
 	case f != nil && (!n.State.Waits() || f.Tries > 0 || f.Operation == lifecycle.Crashed):
 		return failureOf(n).interruptedIf(f.Kind == lifecycle.Interrupted)
-	case !n.State.Waits() || !serves && (!r.hasBarrier() || !r.aboutToStart(i)):
+	case !n.State.Waits() || (!serves && (!r.hasBarrier() || !r.aboutToStart(i))):
 		return progress{}
 	}
 	now := r.waitsToStart(i)

@@ -56,7 +56,7 @@ func (f requestFailure) quotes(own *lifecycle.Failure) bool {
 
 // NoteResult keeps the failure of a request of the rollout, because not every one shows in the state of the instance.
 func (s *State) NoteResult(corr string, b *message.RequestResult) {
-	if corr != s.corr || b.Outcome != message.Failed && b.Outcome != message.Rejected {
+	if corr != s.corr || (b.Outcome != message.Failed && b.Outcome != message.Rejected) {
 		return
 	}
 	for k := range s.open {
@@ -247,7 +247,7 @@ func (r *Run) closeSteps() (first progress) {
 	quick := r.order != nil && len(r.open) > largeBatch && r.Sender != nil
 	for k := 0; k < len(r.open); k++ {
 		o := &r.open[k]
-		if o.failed || quick && first.state == waiting && !model.Within(o.path, *r.Sender) {
+		if o.failed || (quick && first.state == waiting && !model.Within(o.path, *r.Sender)) {
 			continue
 		}
 		now := r.progressOf(o)

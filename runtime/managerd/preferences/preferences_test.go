@@ -93,8 +93,8 @@ func TestMail(t *testing.T) {
 			}
 			return "the value of " + text, nil
 		})
-		if test.problem != "" && (err == nil || !strings.Contains(err.Error(), test.problem)) ||
-			test.problem == "" && (err != nil || by.Transport != test.want) {
+		if (test.problem != "" && (err == nil || !strings.Contains(err.Error(), test.problem))) ||
+			(test.problem == "" && (err != nil || by.Transport != test.want)) {
 			t.Errorf("%s: got %+v, %v", test.name, by.Transport, err)
 		}
 	}

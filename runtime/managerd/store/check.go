@@ -254,8 +254,8 @@ func elements(id uint64, p []byte, keys span) ([]element, error) {
 			return nil, damaged("an entry of page %d exceeds the page", id)
 		}
 		key := p[from : from+size]
-		if i > 0 && bytes.Compare(list[i-1].key, key) >= 0 || bytes.Compare(key, keys.from) < 0 ||
-			keys.before != nil && bytes.Compare(key, keys.before) >= 0 {
+		if (i > 0 && bytes.Compare(list[i-1].key, key) >= 0) || bytes.Compare(key, keys.from) < 0 ||
+			(keys.before != nil && bytes.Compare(key, keys.before) >= 0) {
 			return nil, damaged("the entries of page %d are not in order", id)
 		}
 		list[i] = element{head, key, p[from+size : from+size+more]}

@@ -190,7 +190,7 @@ func carries(value string) bool { return !strings.ContainsAny(value, "\r\n;#{}\x
 
 // quoted adds quotes to a value that would otherwise change when it is read (DSL-63, DSL-64).
 func quoted(value string) string {
-	if value != strings.TrimSpace(value) || len(value) >= 2 && value[0] == '"' && value[len(value)-1] == '"' {
+	if value != strings.TrimSpace(value) || (len(value) >= 2 && value[0] == '"' && value[len(value)-1] == '"') {
 		return `"` + value + `"`
 	}
 	return value
@@ -256,7 +256,7 @@ func (s *Store) export(f File) error {
 // exported returns the path of an exported file, or an error if it is outside of the export folders.
 func (s *Store) exported(name string) (string, error) {
 	if !filepath.IsLocal(filepath.FromSlash(name)) || path.Clean(name) != name ||
-		!strings.HasPrefix(name, "applications/") && !strings.HasPrefix(name, "targets/") {
+		(!strings.HasPrefix(name, "applications/") && !strings.HasPrefix(name, "targets/")) {
 		return "", i18n.Errorf("%q is not a name for an export", name)
 	}
 	return filepath.Join(s.dir, filepath.FromSlash(name)), nil

@@ -76,12 +76,12 @@ func CopyModel(ctx context.Context, from, to string, more ...string) error {
 		within := func(other string) bool {
 			above := strings.HasPrefix(other, name+"/")
 			below := strings.HasPrefix(name, other+"/")
-			return name == other || above || below && !hidden(other, name)
+			return name == other || above || (below && !hidden(other, name))
 		}
 		inner, inModel := strings.CutPrefix(name, loaded.Base+"/")
 		ofProject := (inModel || loaded.Base == "") && !stored(inner, folder)
 		return name == recipe.IgnoreFile || name == projectFile ||
-			!ofProject && slices.ContainsFunc(folders, within) || slices.ContainsFunc(more, within)
+			(!ofProject && slices.ContainsFunc(folders, within)) || slices.ContainsFunc(more, within)
 	})
 	if err != nil {
 		return err

@@ -116,8 +116,8 @@ func TestWhatIsRefusedIsAFindingFirst(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			usual, _, _ := deploy(t, nil)
 			codes, _, err := deploy(t, c.files)
-			if c.code == "" && (err != nil || !slices.Equal(codes, usual)) ||
-				c.code != "" && (err == nil || !slices.Contains(codes, c.code)) {
+			if (c.code == "" && (err != nil || !slices.Equal(codes, usual))) ||
+				(c.code != "" && (err == nil || !slices.Contains(codes, c.code))) {
 				t.Errorf("findings %v, error %v", codes, err)
 			}
 		})

@@ -151,7 +151,7 @@ func withoutKey(file *properties.File, key string) string {
 
 // ValidID reports whether a text can be the id of a target. It is also used as a folder name (D-17).
 func ValidID(id string) bool {
-	plain := func(c byte) bool { return c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z' || c >= '0' && c <= '9' }
+	plain := func(c byte) bool { return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') }
 	for i := range len(id) {
 		if !plain(id[i]) && (i == 0 || !strings.ContainsRune("._- ", rune(id[i]))) {
 			return false

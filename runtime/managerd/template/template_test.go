@@ -403,7 +403,7 @@ func TestArchivesThatAttack(t *testing.T) { // MG-14
 	} {
 		dir := t.TempDir()
 		err := unpack(archive(t, c.entries...), dir, 5, 4_500)
-		if (err == nil) != (c.want == "") || err != nil && !strings.Contains(err.Error(), c.want) {
+		if (err == nil) != (c.want == "") || (err != nil && !strings.Contains(err.Error(), c.want)) {
 			t.Errorf("%q: %v, want %q", c.entries, err, c.want)
 		}
 	}

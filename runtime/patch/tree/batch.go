@@ -93,7 +93,7 @@ func (b *batch) remove(name string) error {
 	switch {
 	case b.mounted(name):
 		return errMounted
-	case old == nil || old.IsDir() && b.needs(name):
+	case old == nil || (old.IsDir() && b.needs(name)):
 		return errEqual
 	}
 	if err := b.check(name); err != nil {
@@ -112,8 +112,8 @@ func (b *batch) needs(dir string) bool {
 	}
 	defer f.Close()
 	names, _ := f.Readdirnames(2) // io.EOF for none
-	return len(names) > 1 || len(names) == 1 && names[0] != pythonCache || dir == source ||
-		slices.Contains(b.o.Keep, dir) || path.Dir(dir) == "/" && b.ledger.entries[dir].Origin != added
+	return len(names) > 1 || (len(names) == 1 && names[0] != pythonCache) || dir == source ||
+		slices.Contains(b.o.Keep, dir) || (path.Dir(dir) == "/" && b.ledger.entries[dir].Origin != added)
 }
 
 // delete removes a checked path with all that is below it.

@@ -72,7 +72,7 @@ func (r *run) replace(from state, g, n int) (path, bool) {
 		return first, false
 	}
 	second, ok := r.up(first.state, g, n)
-	if !ok || n > 1 && r.overlaps(from, second.state, g) {
+	if !ok || (n > 1 && r.overlaps(from, second.state, g)) {
 		return first.then(second), ok
 	}
 	first.moves[0].Up = true
@@ -94,7 +94,7 @@ func (r *run) reload(from state, g, n int) (path, bool) {
 	s.up[after] = true
 	stops, byLine := r.lower(from, s)
 	stops, ok := r.dependentsFirst(from, stops)
-	if !ok || !from.up[before] || r.goal.up[after] && !r.mayRun(s, after) || !r.allows(from, s, move) {
+	if !ok || !from.up[before] || (r.goal.up[after] && !r.mayRun(s, after)) || !r.allows(from, s, move) {
 		return path{}, false
 	}
 	s.up[after] = r.resolved(s, after)

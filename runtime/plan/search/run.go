@@ -73,12 +73,12 @@ func (r *run) visit(p path) bool {
 
 func (r *run) changed(s state, g int) bool {
 	group := &r.Groups[g]
-	return r.ignored[g] || group.Change == Keep || s.old[g] == 0 && (group.Change == Remove || s.new[g] == group.Size)
+	return r.ignored[g] || group.Change == Keep || (s.old[g] == 0 && (group.Change == Remove || s.new[g] == group.Size))
 }
 
 func (r *run) reached(s state) bool {
 	for m, g := range r.group {
-		if !r.changed(s, g) || r.goal.up[m] && !s.up[m] && !r.ignored[g] {
+		if !r.changed(s, g) || (r.goal.up[m] && !s.up[m] && !r.ignored[g]) {
 			return false
 		}
 	}
@@ -109,7 +109,7 @@ func (r *run) successors(s state) iter.Seq[path] {
 				}
 				next := try(s, g)
 				useful := len(next.moves) > 0 && !(r.rolling[g] && r.leavesWaiting(next, g))
-				if r.work <= 0 || useful && !yield(next) {
+				if r.work <= 0 || (useful && !yield(next)) {
 					return
 				}
 			}

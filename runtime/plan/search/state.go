@@ -95,7 +95,7 @@ func (x *space) start() state {
 		}
 	}
 	for m, member := range x.Members {
-		s.up[m] = x.ignored[x.group[m]] || !x.after[m] && !member.Waiting
+		s.up[m] = x.ignored[x.group[m]] || (!x.after[m] && !member.Waiting)
 	}
 	x.raise(s, nil)
 	return s
@@ -111,7 +111,7 @@ func end(p *Problem) state {
 			s.old[g] = group.Size
 			for _, m := range group.Before {
 				member := p.Members[m]
-				s.up[m] = member.Idle || (member.Job || member.Outlives) && !member.Waiting
+				s.up[m] = member.Idle || ((member.Job || member.Outlives) && !member.Waiting)
 			}
 		case !group.Temporary:
 			s.new[g] = group.Size
@@ -187,7 +187,7 @@ func (x *space) hosted(s state, m int) bool {
 				n += x.span(s, p).len()
 			}
 		}
-		if n == 0 || g != x.group[m] && n < x.Groups[g].Size {
+		if n == 0 || (g != x.group[m] && n < x.Groups[g].Size) {
 			return false
 		}
 	}
@@ -231,7 +231,7 @@ func (x *space) lower(from, s state) (stops []Action, byLine bool) {
 			if x.Members[m].Outlives {
 				lost = !x.hosted(s, m) && x.hosted(from, m)
 			}
-			if lost || !x.served(s, x.guards[m]) && x.served(from, x.guards[m]) {
+			if lost || (!x.served(s, x.guards[m]) && x.served(from, x.guards[m])) {
 				s.up[m] = false
 				more = true
 				byLine = byLine || !lost

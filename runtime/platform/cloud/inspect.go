@@ -180,7 +180,7 @@ func (i *inspection) checkOutsiders(publicMembers bool) {
 		if to == nil || l.From == l.To || to[target.PortsKey] != "" {
 			continue
 		}
-		if to[target.AddressKey] == target.AddressPublic && !publicMembers || place(others[l.From]) != place(to) {
+		if (to[target.AddressKey] == target.AddressPublic && !publicMembers) || place(others[l.From]) != place(to) {
 			i.blockers = append(i.blockers, i18n.Textf("%s imports from %s, but does not come from a private address "+
 				"of its network, so the firewall keeps it out: publish the port with %s, or name a security group of your own",
 				l.From, l.To, target.PortsKey))

@@ -40,7 +40,7 @@ func (g *guest) login(p map[string]string, do func()) error {
 		g.first = g.booted()
 	}
 	_, address, _ := strings.Cut(strings.TrimSuffix(p["embedded.ip"], ":22"), "@")
-	if key := p["hostkey."+address]; key == "" || key != g.first && key != g.own {
+	if key := p["hostkey."+address]; key == "" || (key != g.first && key != g.own) {
 		return &target.Error{Class: target.Credentials, Err: errors.New("it has another key")}
 	}
 	do()

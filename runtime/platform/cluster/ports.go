@@ -24,7 +24,7 @@ func portName(p model.PublishedPort) string {
 func isWeb(p model.PublishedPort) bool {
 	usual := func(port uint16) bool { return strings.HasPrefix(api.EndpointAt("", 0, int(port), "tcp"), "http") }
 	hasVisitors := len(program.HeldPortsFor([]uint16{p.Machine})) > 0
-	return p.Protocol == "tcp" && (usual(p.Machine) || usual(p.Host) && hasVisitors)
+	return p.Protocol == "tcp" && (usual(p.Machine) || (usual(p.Host) && hasVisitors))
 }
 
 // allowedPorts parses targetkeys.ClusterPorts. With an error it returns the valid items.
@@ -52,7 +52,7 @@ func limitPorts(all map[string]string) (closed []string) {
 	var open []string
 	for _, item := range targetkeys.Items(all[target.PortsKey]) {
 		p, _ := model.ParsePublishedPort(item) // platform.Description has only valid ones
-		if slices.Contains(allowed, portName(p)) || slices.Contains(allowed, targetkeys.WebPorts) && isWeb(p) {
+		if slices.Contains(allowed, portName(p)) || (slices.Contains(allowed, targetkeys.WebPorts) && isWeb(p)) {
 			open = append(open, item)
 		} else {
 			closed = append(closed, portName(p))

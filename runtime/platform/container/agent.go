@@ -36,7 +36,7 @@ func (p *Provider) probe(ctx context.Context, e *docker.Engine, agent []string) 
 // process 1, on a distant engine, which needs a copy for each machine, and on one server, which has little memory.
 func (p *Provider) agentFor(own []string, runsImage bool) []string {
 	small := runsImage || p.apart || target.OnOneServer(p.deployment.Target)
-	if own == nil || !small && linuxbin.Check(own[0], p.processor) == nil {
+	if own == nil || (!small && linuxbin.Check(own[0], p.processor) == nil) {
 		return own
 	}
 	agent, err := p.deployment.Programs.Installed().Agent(context.Background(), p.processor)

@@ -24,7 +24,7 @@ func TestImageUses(t *testing.T) {
 	} {
 		uses := ImageUses(map[string]string{"docker.image": tt.image, "docker.packages": tt.packages},
 			func(string) string { return "/vm" })
-		if len(uses) == 0 && tt.uses != "" || len(uses) > 0 && uses[0].String() != tt.uses {
+		if (len(uses) == 0 && tt.uses != "") || (len(uses) > 0 && uses[0].String() != tt.uses) {
 			t.Errorf("%+v: %v", tt, uses)
 		}
 	}

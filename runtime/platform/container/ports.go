@@ -32,7 +32,7 @@ func (p *Provider) PlanPorts(ctx context.Context, q platform.PortQuery) (plan pl
 		}
 		host.Pinned = q.Pinned
 
-		return host.Choose(requests, func(h hostport.Holder) bool { return q.Free || q.Promoted && h.Sibling })
+		return host.Choose(requests, func(h hostport.Holder) bool { return q.Free || (q.Promoted && h.Sibling) })
 	})
 	if err != nil {
 		return plan, err

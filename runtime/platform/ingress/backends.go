@@ -63,7 +63,7 @@ func backendAt(app api.App, machine string, address netip.AddrPort) Backend {
 		b.Instances = append(b.Instances, st.Path)
 		stops := func(above manager.Status) bool {
 			return model.Within(st.Path, above.Path) && (above.State == lifecycle.Undeploying || above.Restarting ||
-				above.Requested != nil && *above.Requested != lifecycle.DeployedStarted)
+				(above.Requested != nil && *above.Requested != lifecycle.DeployedStarted))
 		}
 		if st.State == lifecycle.DeployedStarted && !slices.ContainsFunc(all, stops) {
 			b.Weight = *cmp.Or(st.Weight, new(exported(app, st.Path, rollout.WeightVariable, 1)))

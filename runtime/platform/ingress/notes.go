@@ -75,7 +75,7 @@ func DevelopmentNotes(t *template.Template, environment string) (lines []planlin
 		variables := spec.Family(image.KeyEnv)
 		for _, name := range slices.Sorted(maps.Keys(variables)) {
 			value := variables[name]
-			written := passwordName.MatchString(name) && !noPassword.MatchString(value) ||
+			written := (passwordName.MatchString(name) && !noPassword.MatchString(value)) ||
 				passwordInURL.MatchString(value)
 			if _, replaced := configured[name]; written && !replaced {
 				lines = append(lines, planline.Warningf("%s:%d: the password in %s is written in the project; "+
@@ -128,7 +128,7 @@ func HoldNotes(before api.App, p plan.Plan, atOnce bool) []planline.Line {
 			return (s.Kind == plan.Stop || s.Kind == plan.Undeploy || s.Kind == plan.Restart) && b.Needs(s.Path)
 		})
 	}
-	if len(backends) == 0 || len(backends) > 1 && !atOnce || slices.ContainsFunc(backends, stays) ||
+	if len(backends) == 0 || (len(backends) > 1 && !atOnce) || slices.ContainsFunc(backends, stays) ||
 		p.CopyServes(backends[0].Machine) {
 		return dependencyNotes(backends, p)
 	}

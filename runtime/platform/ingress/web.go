@@ -146,7 +146,7 @@ func (s Settings) likely(t *template.Template, machines []machine) (list []candi
 	}
 	list = only(candidatesOf(machines), func(c candidate) bool {
 		hasVisitors := len(program.HeldPortsFor([]uint16{c.port.Machine})) > 0
-		return hasVisitors && (c.isUsual() || isOwn(c) && !s.isPublic(c.port))
+		return hasVisitors && (c.isUsual() || (isOwn(c) && !s.isPublic(c.port)))
 	})
 	isOutermost := func(c candidate) bool {
 		return !slices.ContainsFunc(list, func(other candidate) bool { return other.imports(g, c.machine) })

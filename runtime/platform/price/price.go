@@ -155,7 +155,7 @@ func (b Bill) Until(left time.Duration) i18n.Text {
 	switch { // whole sentences, because they are translated
 	case len(b.Lines) == 0:
 		return ""
-	case b.Date == "" || b.Unknown > 0 && b.Month == 0:
+	case b.Date == "" || (b.Unknown > 0 && b.Month == 0):
 		return "costs are unknown"
 	case b.Unknown > 0 && left > 0:
 		return i18n.Textf("costs more than %v %v an hour, %v a month, %v until its end", hour, b.Currency, month, rest)

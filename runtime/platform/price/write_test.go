@@ -42,7 +42,7 @@ func TestStoreKeepsWhatTheUserWrote(t *testing.T) {
 			prices := target.Prices{Currency: "USD", Of: map[target.Part]float64{small[0]: 0.02}}
 			err := Store(dir, "iaas-ec2", prices, time.Date(2026, 12, 1, 0, 0, 0, 0, time.UTC), "# head\n")
 			_, other := errors.AsType[OtherCurrency](err)
-			if other != (name == "another currency") || err != nil && !other {
+			if other != (name == "another currency") || (err != nil && !other) {
 				t.Fatal(err)
 			}
 			if c.after == "" {

@@ -202,7 +202,7 @@ func sameLine(template, rendered []byte, line int) (found int) {
 		for n < len(text) && n < len(want) && text[n] == want[n] {
 			n++
 		}
-		if n > longest || n == longest && n > 0 && i+1-line < line-found {
+		if n > longest || (n == longest && n > 0 && i+1-line < line-found) {
 			found = i + 1
 			longest = n
 		}

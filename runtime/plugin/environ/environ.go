@@ -323,7 +323,7 @@ func Mangle(name string) string {
 	strange := false
 	for i := range len(name) {
 		c := name[i]
-		word := c == '_' || c >= '0' && c <= '9' || c|0x20 >= 'a' && c|0x20 <= 'z'
+		word := c == '_' || (c >= '0' && c <= '9') || (c|0x20 >= 'a' && c|0x20 <= 'z')
 		switch {
 		case word && m.Len() == 0 && c >= '0' && c <= '9':
 			m.WriteByte('_')
@@ -342,7 +342,7 @@ func Mangle(name string) string {
 // (PL-37).
 func Clean(path string) string {
 	return strings.Map(func(r rune) rune {
-		if r == '_' || r >= '0' && r <= '9' || r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' {
+		if r == '_' || (r >= '0' && r <= '9') || (r >= 'a' && r <= 'z') || (r >= 'A' && r <= 'Z') {
 			return r
 		}
 		return '_'

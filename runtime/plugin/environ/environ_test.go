@@ -242,7 +242,7 @@ func TestLimits(t *testing.T) {
 		"zero":     {with(model.Variable{Name: "C.v", Value: model.Text("a\x00b")}), "C.v contains a zero byte"},
 	} {
 		_, err := Of(c.call, "")
-		if (err == nil) != (c.want == "") || err != nil && !strings.Contains(err.Error(), c.want) {
+		if (err == nil) != (c.want == "") || (err != nil && !strings.Contains(err.Error(), c.want)) {
 			t.Errorf("%s: %v", what, err)
 		}
 	}

@@ -72,7 +72,7 @@ func (i *instruction) parameter(value string) string {
 		}
 		return ""
 	case "download":
-		if from == "" || arrow && to == "" {
+		if from == "" || (arrow && to == "") {
 			return "the value must be ADDRESS or ADDRESS -> FILE"
 		}
 	case "move", "copy":

@@ -74,7 +74,7 @@ func Check(list []message.File, limit int64) error {
 const publicFolder = "files/"
 
 func checkMode(f message.File) error {
-	if f.Mode == "0644" || f.Mode == "0755" || message.IsMode(f.Mode) && strings.HasPrefix(f.Name, publicFolder) {
+	if f.Mode == "0644" || f.Mode == "0755" || (message.IsMode(f.Mode) && strings.HasPrefix(f.Name, publicFolder)) {
 		return nil
 	}
 	return refuse("%s has the mode %q; only 0644 and 0755 are allowed, and in %s links, packs and modes such as 0600",

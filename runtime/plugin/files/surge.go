@@ -93,7 +93,7 @@ func (s Surge) HandOver(uid, gid int) error {
 	return s.open(func(copied, original *os.Root, source map[string]bool) error {
 		h := handover{from: copied, to: original, source: source, began: began.ModTime(), uid: uid, gid: gid}
 		return walkData(copied, ".", func(name string, info fs.FileInfo) (bool, error) {
-			if !info.Mode().IsRegular() || deployed[name] && !info.ModTime().After(h.began) {
+			if !info.Mode().IsRegular() || (deployed[name] && !info.ModTime().After(h.began)) {
 				return true, nil
 			}
 			return false, h.copy(name, info)

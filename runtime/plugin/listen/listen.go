@@ -30,7 +30,7 @@ func IsPublic(address string) bool {
 // or a public address that is not local, may be that of a gateway. A private one counts even if it is not local, so
 // that nothing is opened while a VPN is down.
 func Address(exported string, local func(netip.Addr) bool) string {
-	if ip, err := netip.ParseAddr(exported); err != nil || IsPublic(exported) && !local(ip) {
+	if ip, err := netip.ParseAddr(exported); err != nil || (IsPublic(exported) && !local(ip)) {
 		return ""
 	}
 	return exported

@@ -12,7 +12,7 @@ func TestAddress(t *testing.T) {
 		"127.0.0.1": true, "10.0.0.1": true, "100.64.0.1": true, "fd00::1": true, "203.0.113.1": true,
 		"203.0.113.2": false, "2001:db8::1": false, "db.example.org": false,
 	} {
-		if got := Address(exported, local); (got == exported) != bound || !bound && got != "" {
+		if got := Address(exported, local); (got == exported) != bound || (!bound && got != "") {
 			t.Errorf("%s gives %q", exported, got)
 		}
 	}

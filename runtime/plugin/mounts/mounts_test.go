@@ -46,7 +46,7 @@ func TestOnlyADeviceWithoutSignatureIsBlank(t *testing.T) {
 	} {
 		blank, err := isBlank(c.exitCode, c.output)
 		if blank != c.blank || (err != nil) != (c.refusal != "") ||
-			err != nil && !strings.Contains(err.Error(), c.refusal) {
+			(err != nil && !strings.Contains(err.Error(), c.refusal)) {
 			t.Errorf("%+v: got %t, %v", c, blank, err)
 		}
 	}

@@ -90,7 +90,7 @@ func (p *parser) tag(start int) error {
 	before := start
 	after := end
 	turns := p.turns(sign, name)
-	alone := (turns || strings.IndexByte("#^/!>=", sign) >= 0 && sign != 0) && p.alone(&before, &after)
+	alone := (turns || (strings.IndexByte("#^/!>=", sign) >= 0 && sign != 0)) && p.alone(&before, &after)
 	p.literal(p.text[p.at:before])
 	blanks := ""
 	if alone {
@@ -118,7 +118,7 @@ func (p *parser) alone(before, after *int) bool {
 	for b > 0 && (p.text[b-1] == ' ' || p.text[b-1] == '\t') {
 		b--
 	}
-	if b > 0 && p.text[b-1] != '\n' || b < p.at {
+	if (b > 0 && p.text[b-1] != '\n') || b < p.at {
 		return false
 	}
 	for a < len(p.text) && (p.text[a] == ' ' || p.text[a] == '\t') {

@@ -49,7 +49,7 @@ func TestInstall(t *testing.T) {
 		call.View.Policy.Packages = c.packages
 		call.Output = func(l plugin.Line) { last = l.Text }
 		r := c.system.Install(t.Context(), call)
-		if got := last + r.Error; !strings.HasSuffix(got, c.want) || c.want == "" && got != "" {
+		if got := last + r.Error; !strings.HasSuffix(got, c.want) || (c.want == "" && got != "") {
 			t.Errorf("%+v gives %q", c, got)
 		}
 	}

@@ -277,7 +277,7 @@ func (r *Recipe) run(t *testing.T, p plugin.Plugin) {
 	if !strings.Contains(c.Text(), r.Prints) {
 		t.Errorf("printed %.300q; want %q", c.Text(), r.Prints)
 	}
-	if !strings.Contains(c.Warnings(), r.Warns) || r.Warns == "" && c.Warnings() != "" {
+	if !strings.Contains(c.Warnings(), r.Warns) || (r.Warns == "" && c.Warnings() != "") {
 		t.Errorf("warned %q; want %q", c.Warnings(), r.Warns)
 	}
 	if took > time.Minute {

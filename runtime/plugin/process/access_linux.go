@@ -14,7 +14,7 @@ import (
 func AsOwner(pid int, read func()) {
 	var owner syscall.Stat_t
 	if os.Geteuid() != 0 || syscall.Stat("/proc/"+strconv.Itoa(pid), &owner) != nil ||
-		owner.Uid == 0 && owner.Gid == 0 {
+		(owner.Uid == 0 && owner.Gid == 0) {
 		read()
 		return
 	}

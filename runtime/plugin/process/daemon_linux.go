@@ -76,8 +76,8 @@ func (id ID) Members() (pids []int) {
 		return nil
 	}
 	for m := range table() {
-		older := len(m.started) < len(id.Started) || len(m.started) == len(id.Started) && m.started < id.Started
-		if m.session == id.PID || !older && id.Mark != 0 && procmark.Of(m.pid) == id.Mark {
+		older := len(m.started) < len(id.Started) || (len(m.started) == len(id.Started) && m.started < id.Started)
+		if m.session == id.PID || (!older && id.Mark != 0 && procmark.Of(m.pid) == id.Mark) {
 			pids = append(pids, m.pid)
 		}
 	}
@@ -112,7 +112,7 @@ func isShell(pid int) bool {
 	m, _ := lookup(pid)
 	return slices.ContainsFunc([]string{"sh", "bash", "dash", "busybox"}, func(shell string) bool {
 		return m.name == shell || filepath.Base(program) == shell
-	}) || program == "" && m.name == "run.sh"
+	}) || (program == "" && m.name == "run.sh")
 }
 
 // traps reports whether a process has a handler for a signal.

@@ -85,7 +85,7 @@ func (id ID) Alive() bool {
 // replaced reports whether the pid is that of another process now.
 func (id ID) replaced() bool {
 	started, _ := startTime(id.PID)
-	return id.PID <= 1 || id.Boot != boot.ID() || started != "" && started != id.Started
+	return id.PID <= 1 || id.Boot != boot.ID() || (started != "" && started != id.Started)
 }
 
 // poll waits for the end of the first process without the help of the system.

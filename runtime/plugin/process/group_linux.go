@@ -29,7 +29,7 @@ type member struct {
 
 // runs reports whether a process has not ended. Its first thread is a zombie already while the others end, and they
 // still have its sockets.
-func (m member) runs() bool { return m.state != 'Z' && m.state != 'X' || m.threads > 1 }
+func (m member) runs() bool { return (m.state != 'Z' && m.state != 'X') || m.threads > 1 }
 
 // table yields all running processes. One that has ended since the listing may have started another one, so the list
 // is read again then.

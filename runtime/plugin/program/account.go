@@ -71,7 +71,7 @@ func table(root fs.FS, file string, fields int) (entries [][]string) {
 func find(entries [][]string, name string) []string {
 	_, numeric := number(name)
 	for _, entry := range entries {
-		if numeric && entry[2] == name || !numeric && entry[0] == name {
+		if (numeric && entry[2] == name) || (!numeric && entry[0] == name) {
 			return entry
 		}
 	}

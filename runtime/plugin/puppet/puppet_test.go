@@ -127,7 +127,7 @@ func TestManifests(t *testing.T) {
 			}
 			got := runs()
 			if (c.class == "") != (len(got) == 0) ||
-				len(got) > 0 && !strings.HasPrefix(got[0][7], "class{"+c.class+": ") {
+				(len(got) > 0 && !strings.HasPrefix(got[0][7], "class{"+c.class+": ")) {
 				t.Errorf("ran %q", got)
 			}
 		})

@@ -109,14 +109,14 @@ func (s *Supervisor) share(c *plugin.Call) error {
 		return err
 	}
 	if err := reachable(c.Dir, account(c), uid); err != nil ||
-		c.View.Policy.Run != model.RunScript && !c.View.Policy.Job {
+		(c.View.Policy.Run != model.RunScript && !c.View.Policy.Job) {
 		return err
 	}
 	return filepath.WalkDir(filepath.Join(c.Dir, "scripts"), func(path string, d fs.DirEntry, err error) error {
 		if errors.Is(err, fs.ErrNotExist) {
 			return nil // a job needs no script
 		}
-		if err != nil || !d.IsDir() && !d.Type().IsRegular() {
+		if err != nil || (!d.IsDir() && !d.Type().IsRegular()) {
 			return err
 		}
 		return errors.Join(os.Chown(path, -1, gid), os.Chmod(path, 0o750))

@@ -29,7 +29,7 @@ func clientOf(args, env []string, inPath func(name string) bool) string {
 	}
 	implied := strings.HasPrefix(args[1], "-") || path.Ext(args[1]) == ".conf"
 	for _, c := range clients {
-		if path.Base(args[1]) == c.server || implied && inPath(c.server) {
+		if path.Base(args[1]) == c.server || (implied && inPath(c.server)) {
 			return c.line(env)
 		}
 	}

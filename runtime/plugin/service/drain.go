@@ -55,8 +55,8 @@ func (s *Supervisor) Drain(ctx context.Context, c *plugin.Call) {
 			}
 		}
 		quiet := time.Since(active)
-		calm := quiet >= quietTime || ok && !used && quiet >= unusedTime
-		if open == 0 && (ok && !listens || quiet >= overflowTime || calm && listenOverflows() == overflows) {
+		calm := quiet >= quietTime || (ok && !used && quiet >= unusedTime)
+		if open == 0 && ((ok && !listens) || quiet >= overflowTime || (calm && listenOverflows() == overflows)) {
 			return
 		}
 		if time.Since(began) >= drainTime {

@@ -96,7 +96,7 @@ func (v *service) explainUnready(err error) (message i18n.Text, output string) {
 
 	// The code is the cause after a save, and also if a program that serves visitors seems to be no web server.
 	_, servesVisitors := pageOf(v.o.Environ)
-	if a.otherCheck && (want.former != nil || a.guess && servesVisitors) {
+	if a.otherCheck && (want.former != nil || (a.guess && servesVisitors)) {
 		err = i18n.Errorf(a.problem)
 		a.fix = ""
 	}

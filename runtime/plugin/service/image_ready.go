@@ -113,14 +113,14 @@ func (r *readiness) state(o observation) (agent.ServiceState, error) {
 		return r.gap.closed(o.age, o.output, i18n.FromError(r.portError(o)))
 	case len(p.Ports) > 0 && !o.reachable:
 		r.closedAge = o.age
-		if o.silence >= r.timeout || o.elsewhere != nil && o.silence >= otherPortTime ||
+		if o.silence >= r.timeout || (o.elsewhere != nil && o.silence >= otherPortTime) ||
 			o.age >= max(longestStart, r.timeout) {
 			return agent.ServiceUnready, r.portError(o)
 		}
 		return 0, r.portError(o)
 	case len(p.Ports) > 0 && !r.wasReady && o.age-r.closedAge < openTime:
 		return 0, nil
-	case len(p.Ports) == 0 && !r.wasReady && (o.age < moment || o.idle < idleTime && o.age < longestBusy):
+	case len(p.Ports) == 0 && !r.wasReady && (o.age < moment || (o.idle < idleTime && o.age < longestBusy)):
 		return 0, nil
 	}
 	r.wasReady = true

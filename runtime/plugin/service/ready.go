@@ -94,7 +94,7 @@ func (k *checker) listens(ctx context.Context, port uint16, foreign []string) er
 		case err != nil && why == "":
 			why = i18n.FromError(err)
 		case err != nil:
-		case at == k.own && k.socket.path == "" || k.owns(at, foreign):
+		case (at == k.own && k.socket.path == "") || k.owns(at, foreign):
 			k.own = at
 			return nil
 		default:

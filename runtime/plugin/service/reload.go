@@ -76,7 +76,7 @@ func (v *service) awaitHandler(ctx context.Context, signal string) {
 // isRefusal reports whether a line says that a configuration is invalid. A signal has no result, so nginx and HAProxy
 // only log that, and keep their workers (nginx, "Controlling nginx"; HAProxy, management.txt, section 4).
 func isRefusal(line string) bool {
-	return strings.Contains(line, "[emerg]") || strings.Contains(line, "[ALERT]") && strings.Contains(line, "config")
+	return strings.Contains(line, "[emerg]") || (strings.Contains(line, "[ALERT]") && strings.Contains(line, "config"))
 }
 
 // awaitWorkers waits until the workers from before a reload have ended, and reports whether the program replaces
@@ -103,7 +103,7 @@ func (v *service) awaitWorkers(ctx context.Context, want command, main int, old 
 		if process.Busy(main) {
 			busy = time.Now()
 		}
-		return v.exited() || time.Since(busy) > patience || len(old) == 0 && time.Since(began) > replaceTime
+		return v.exited() || time.Since(busy) > patience || (len(old) == 0 && time.Since(began) > replaceTime)
 	})
 	if replacing {
 		v.lingering = left
@@ -124,7 +124,7 @@ func (v *service) awaitCheck(ctx context.Context, c *plugin.Call) (err error) {
 			silent = time.Now()
 		}
 		return err == nil || v.exited() ||
-			c.Change != nil && (time.Since(silent) > answerTime || time.Since(began) > listenTime)
+			(c.Change != nil && (time.Since(silent) > answerTime || time.Since(began) > listenTime))
 	})
 	return err
 }

@@ -29,7 +29,7 @@ func (c connection) unanswered(balanced bool, most time.Duration) bool {
 	if c.sent == 0 {
 		return c.received > 0
 	}
-	return c.downloads() || !balanced && c.sinceReceived < most && c.sinceSent > c.sinceReceived+followTime
+	return c.downloads() || (!balanced && c.sinceReceived < most && c.sinceSent > c.sinceReceived+followTime)
 }
 
 // downloads reports whether the answer is larger than the client takes at once, unlike an event or a message.
@@ -65,7 +65,7 @@ func awaitRequests(ctx context.Context, at []netip.AddrPort, balanced bool, most
 			case i < 0:
 			case c.sent != open[i].sent && !c.downloads(): // the rest of the answer may follow
 				sends := c.sinceSent < followTime && c.received == open[i].received
-				waits = waits || sends && time.Since(waitedAt) < requestTime
+				waits = waits || (sends && time.Since(waitedAt) < requestTime)
 			case c.sinceReceived >= most:
 				gaveUp = true
 			default:

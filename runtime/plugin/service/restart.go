@@ -204,7 +204,7 @@ func (s *Supervisor) Await(ctx context.Context, path string, checked bool) patch
 		v.mu.Lock()
 		defer v.mu.Unlock()
 		state = v.state
-		return state.State >= agent.ServiceExited || state.State != 0 && !v.exited()
+		return state.State >= agent.ServiceExited || (state.State != 0 && !v.exited())
 	}
 	if !process.Until(ctx, func() bool { return known() || s.find(path) != v }) || !known() {
 		return o // it was stopped or replaced

@@ -467,7 +467,7 @@ func TestFloodIsLimited(t *testing.T) {
 	file := filepath.Join(m.folder(instance), outputFile)
 	wait.Until(t, "the end of the flood in a small file", func() error {
 		text, err := os.ReadFile(file)
-		if len(text) > maxFile || len(text) > 0 && !strings.HasSuffix(string(text), "the end\n") {
+		if len(text) > maxFile || (len(text) > 0 && !strings.HasSuffix(string(text), "the end\n")) {
 			return fmt.Errorf("it has %d bytes", len(text))
 		}
 		return err

@@ -57,7 +57,7 @@ func socketsInProc(port int, onlyListening bool) (list []socket, ok bool) {
 		lines := bufio.NewScanner(f)
 		for lines.Scan(); lines.Scan(); { // after the titles
 			w := strings.Fields(lines.Text())
-			if len(w) < 10 || onlyListening && w[3] != listening {
+			if len(w) < 10 || (onlyListening && w[3] != listening) {
 				break
 			}
 			local, digits, _ := strings.Cut(w[1], ":")

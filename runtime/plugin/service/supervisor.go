@@ -154,7 +154,7 @@ func (s *Supervisor) start(ctx context.Context, p plugin.Plugin, c *plugin.Call)
 	if !r.Failed() {
 		r = recipe(ctx, p, c)
 	}
-	if r.Failed() || !c.View.Policy.Service() && want.image == nil {
+	if r.Failed() || (!c.View.Policy.Service() && want.image == nil) {
 		return r
 	}
 	if want.image != nil {

@@ -81,7 +81,7 @@ func renderOne(root *os.Root, name string, data mustache.Tree, partial mustache.
 	}
 	f := rendered{name: name, mode: 0o600 | info.Mode()&0o100}
 	f.text, err = root.ReadFile(name)
-	if err != nil || !utf8.Valid(f.text) && bytes.IndexByte(f.text, 0) >= 0 {
+	if err != nil || (!utf8.Valid(f.text) && bytes.IndexByte(f.text, 0) >= 0) {
 		return f, err
 	}
 	text, err := mustache.Render(string(f.text), data, partial)

@@ -123,7 +123,7 @@ func (v *service) watchWeb(ctx context.Context) {
 			v.set(v.ready())
 		case state == agent.ServiceUnready, want.former != nil && s.answersError(): // after a save, at once
 			v.restate(v.unready(err))
-		case err != nil && !hinted && !s.served && (o.age > hintAfter || want.inLab() && s.answersError()):
+		case err != nil && !hinted && !s.served && (o.age > hintAfter || (want.inLab() && s.answersError())):
 			hinted = true
 			v.tail.note("not ready yet: " + problemOf(err).String())
 		}
@@ -211,7 +211,7 @@ func (s *webSearch) relayed() (list []netip.AddrPort) {
 	for _, a := range all {
 		p, err := netip.ParsePrefix(a.String())
 		at := netip.AddrPortFrom(p.Addr(), s.web.Port)
-		if err == nil && (p.Addr().IsGlobalUnicast() || p.Addr().IsLoopback() && !samePort) &&
+		if err == nil && (p.Addr().IsGlobalUnicast() || (p.Addr().IsLoopback() && !samePort)) &&
 			!slices.ContainsFunc(s.endpoints, func(own *endpoint) bool { return own.at == at }) {
 			list = append(list, at)
 		}

@@ -87,9 +87,9 @@ func (s *webSearch) see(age time.Duration, sockets []netip.AddrPort) {
 func (s *webSearch) due(age time.Duration) (list []*endpoint) {
 	best := cmp.Or(s.chosen, s.best())
 	for _, e := range s.endpoints {
-		again := e == s.chosen && s.decides && !s.serves || s.chosen == nil && e.answer.kind <= silent
+		again := (e == s.chosen && s.decides && !s.serves) || (s.chosen == nil && e.answer.kind <= silent)
 		switch pause := retryPause(e.last - e.first); {
-		case e.asking, e != best && (s.chosen != nil || best != nil && s.isExpected(best) || s.isDebugger(e)):
+		case e.asking, e != best && (s.chosen != nil || (best != nil && s.isExpected(best)) || s.isDebugger(e)):
 		case e.answer.kind == notAsked, again && age-e.last >= pause:
 			e.asking = true
 			list = append(list, e)
@@ -171,8 +171,8 @@ func (s *webSearch) choose(o observation) {
 	wait, _ := s.patience(e)
 	stable := o.age - s.endpoints[len(s.endpoints)-1].opened
 	settled := o.age >= s.notBefore && stable >= wait && (o.idle >= wait || stable >= wait+busyTime)
-	if s.isExpected(e) && (e.answer.kind > closed || o.age-e.opened >= heldTime) ||
-		e.answer.kind >= notHTTP && settled {
+	if (s.isExpected(e) && (e.answer.kind > closed || o.age-e.opened >= heldTime)) ||
+		(e.answer.kind >= notHTTP && settled) {
 		s.chosen = e
 		s.known = e.at
 	}
@@ -196,7 +196,7 @@ func (s *webSearch) state(o observation) (agent.ServiceState, error) {
 		return 0, i18n.Errorf("it listens on %s, and may still open port %d", s.list(), s.web.Port)
 	case e == nil:
 		err = s.portError()
-		overdue = min(o.silence, o.idle) >= quietStart || o.age >= idleStart && o.idle >= quietStart/4 ||
+		overdue = min(o.silence, o.idle) >= quietStart || (o.age >= idleStart && o.idle >= quietStart/4) ||
 			o.silence >= startTimeout || o.age >= longestStart
 	case !s.serves && s.decides:
 		overdue, err = s.answerError(e)

@@ -27,7 +27,7 @@ func search(s webSearch, b behaviour, servers ...server) (first string, requests
 	s.web = program.Web{Port: 8000, Path: "/", Host: "localhost:8000"}
 	s.decides = true
 	requests = map[string]int{}
-	for age := time.Duration(0); age < time.Minute || first == "" && age < time.Hour; age += 100 * time.Millisecond {
+	for age := time.Duration(0); age < time.Minute || (first == "" && age < time.Hour); age += 100 * time.Millisecond {
 		answers := map[netip.AddrPort]answer{}
 		var open []netip.AddrPort
 		for _, k := range servers {

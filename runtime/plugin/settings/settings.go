@@ -76,7 +76,7 @@ func Line(dir, key string) (line int) {
 func Value(dir, key string) (value string) {
 	entries, _, _ := Read(filepath.Join(dir, File)) // Timeout reports errors
 	for _, e := range entries {
-		if e.Key == key || strings.HasPrefix(key, "timeout.") && strings.EqualFold(e.Key, key) {
+		if e.Key == key || (strings.HasPrefix(key, "timeout.") && strings.EqualFold(e.Key, key)) {
 			value = e.Value
 		}
 	}

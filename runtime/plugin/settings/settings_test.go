@@ -77,7 +77,7 @@ func TestTimeout(t *testing.T) {
 			t.Fatal(err)
 		}
 		d, set, err := Timeout(dir, lifecycle.Start)
-		if bad := want < 0; bad != (err != nil) || !bad && (d != want || set != (want > 0)) {
+		if bad := want < 0; bad != (err != nil) || (!bad && (d != want || set != (want > 0))) {
 			t.Errorf("%q: %v %v %v", text, d, set, err)
 		}
 		if err != nil && !strings.Contains(err.Error(), "recipe.properties, line 1") {

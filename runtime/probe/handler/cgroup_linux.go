@@ -44,7 +44,7 @@ func (k *kernel) number(name, key string) float64 {
 	words := strings.Fields(string(text))
 	at := slices.Index(words, key) + 1
 	n := numberAt(words, at)
-	if math.IsNaN(n) || key != "" && at == 0 {
+	if math.IsNaN(n) || (key != "" && at == 0) {
 		k.fail(fmt.Errorf("/%s has no number %s", name, key))
 	}
 	return n
@@ -73,7 +73,7 @@ func (k *kernel) cgroup(controller string) string {
 		controller = ""
 	}
 	switch {
-	case k.has(mount+"/cgroup.type") || k.has(mount+"/tasks") && !k.has(mount+"/release_agent"):
+	case k.has(mount+"/cgroup.type") || (k.has(mount+"/tasks") && !k.has(mount+"/release_agent")):
 		return mount
 	case !k.has(".dockerenv") && !k.has("run/.containerenv"):
 		return ""

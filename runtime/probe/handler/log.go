@@ -28,7 +28,7 @@ func logfile(c *probe.Check, on *Instance) Func {
 			begun = now
 		}
 		count, err := f.read(ctx, now)
-		if partial := first || !covers(now.Sub(begun), c.Within); err != nil || partial && !c.AcceptsTooLow() {
+		if partial := first || !covers(now.Sub(begun), c.Within); err != nil || (partial && !c.AcceptsTooLow()) {
 			return nil, err
 		}
 		return one(probe.Number("", float64(count)), f.last)

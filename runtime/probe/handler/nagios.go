@@ -52,7 +52,7 @@ func column(name string, names []string, rows [][]string) (all []probe.Measureme
 	} else if n, err := strconv.Atoi(strings.TrimPrefix(name, "stats_")); err == nil { // as servers call them
 		at = len(names) + n - 1
 	}
-	if at < 0 && len(names)+len(rows) > 0 ||
+	if (at < 0 && len(names)+len(rows) > 0) ||
 		slices.ContainsFunc(rows, func(row []string) bool { return at >= len(row) }) {
 		return nil, fmt.Errorf("the answer has no column %s", name)
 	}

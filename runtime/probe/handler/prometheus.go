@@ -52,7 +52,7 @@ func (m *metric) measure(now time.Time, page io.Reader) (all []probe.Measurement
 	if err != nil {
 		return nil, err
 	}
-	known := declared && len(series) == 0 || slices.ContainsFunc(series, m.hasLabels)
+	known := (declared && len(series) == 0) || slices.ContainsFunc(series, m.hasLabels)
 	series = slices.DeleteFunc(series, func(s sample) bool { return !m.Matches(s.labels) })
 	if len(series) == 0 && (m.Function == "" || !known) {
 		return nil, fmt.Errorf("the page has no metric %s", m.check.Name)

@@ -96,7 +96,7 @@ func (in inventory) asLeftover(group *armresources.ResourceGroup, domain string)
 		}
 	}
 	stays := func(l target.Leftover) bool {
-		return l.Kept || domain != "" && l.Key.Domain != domain && !endsWith(l, whole.Key)
+		return l.Kept || (domain != "" && l.Key.Domain != domain && !endsWith(l, whole.Key))
 	}
 	return whole, ours && !in.busy && (domain == "" || whole.Key.Domain == domain) &&
 		!slices.ContainsFunc(in.left, stays)
@@ -152,7 +152,7 @@ func (at site) addNetworks(ctx context.Context, in *inventory, running map[strin
 	used := func(s *armnetwork.Subnet) bool { return s.Properties != nil && len(s.Properties.IPConfigurations) > 0 }
 	for _, n := range networks {
 		k, ours := sharedKey(n.Tags)
-		if !ours || running[k.Domain] || n.Properties != nil && slices.ContainsFunc(n.Properties.Subnets, used) {
+		if !ours || running[k.Domain] || (n.Properties != nil && slices.ContainsFunc(n.Properties.Subnets, used)) {
 			in.busy = true
 			continue
 		}

@@ -77,7 +77,7 @@ func (at site) machines(ctx context.Context, domain string) ([]target.Machine, e
 	}
 	var list []target.Machine
 	for _, k := range keysOf(all) {
-		if k == (target.Key{}) || domain != "" && k.Domain != domain {
+		if k == (target.Key{}) || (domain != "" && k.Domain != domain) {
 			continue
 		}
 		p := all[k]

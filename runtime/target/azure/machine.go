@@ -74,7 +74,7 @@ type parts struct {
 // exists reports whether there is a machine, complete or not. p may be nil.
 func (p *parts) exists() bool {
 	return p != nil &&
-		(p.vm != nil || p.card != nil || p.address != nil || p.firewall != nil && p.firewall.Tags[tagEnding] != nil)
+		(p.vm != nil || p.card != nil || p.address != nil || (p.firewall != nil && p.firewall.Tags[tagEnding] != nil))
 }
 
 // tags returns the tags of each resource that exists, first those of the virtual machine.

@@ -36,7 +36,7 @@ func TestUserDataForTheAgent(t *testing.T) {
 		s := spec(properties())
 		s.UserData = text
 		p := azuretest.Sent[armcompute.VirtualMachine](t, w, converge(t, w, s, target.Up).ID).Properties
-		if (p.UserData != nil) != shared || shared && *p.UserData != *p.OSProfile.CustomData {
+		if (p.UserData != nil) != shared || (shared && *p.UserData != *p.OSProfile.CustomData) {
 			t.Errorf("%q: the service has %v", text, p.UserData)
 		}
 	}

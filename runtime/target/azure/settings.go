@@ -109,7 +109,7 @@ func (h *Handler) read(properties map[string]string) (settings, *target.Reader) 
 	}
 	// A network made for the deployment has no other way out, and the manager is outside unless the user says
 	// otherwise.
-	s.public = s.public || s.vnet == "" || s.firewall.SSH && r.Text(keyPublic) == ""
+	s.public = s.public || s.vnet == "" || (s.firewall.SSH && r.Text(keyPublic) == "")
 	s.image = imageOf(r.Text(keyImage))
 	s.volumes = volumesOf(r)
 	return s, r

@@ -29,7 +29,8 @@ func (f Firewall) Rules() (all []Rule) {
 
 // Opens reports whether r opens the ports of another rule, to whatever source.
 func (r Rule) Opens(other Rule) bool {
-	return r.Protocol == AllProtocols || r.Protocol == other.Protocol && r.First <= other.First && other.Last <= r.Last
+	return r.Protocol == AllProtocols ||
+		(r.Protocol == other.Protocol && r.First <= other.First && other.Last <= r.Last)
 }
 
 // Covers reports whether r lets in all that another rule does.

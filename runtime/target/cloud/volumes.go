@@ -12,7 +12,7 @@ import (
 func VolumeName(pattern string, k target.Key) string {
 	name := strings.NewReplacer("%APP%", k.App, "%NAME%", path.Base(k.Scope)).Replace(pattern)
 	return strings.Map(func(r rune) rune {
-		if r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9' {
+		if (r >= 'a' && r <= 'z') || (r >= 'A' && r <= 'Z') || (r >= '0' && r <= '9') {
 			return r
 		}
 		return '-'

@@ -14,7 +14,7 @@ func TestResourcesAsUsersWriteThem(t *testing.T) {
 	} {
 		w, err := WorkloadOf(target.Spec{Properties: map[string]string{MemoryKey: text, CPUsKey: "0.25"}})
 		if w.Memory != want || (want == 0) != (target.ClassOf(err) == target.Invalid) ||
-			err == nil && w.MilliCPU != 250 {
+			(err == nil && w.MilliCPU != 250) {
 			t.Errorf("%q: %d bytes, %d thousandths, %v", text, w.Memory, w.MilliCPU, err)
 		}
 	}

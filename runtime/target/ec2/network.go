@@ -30,7 +30,7 @@ func exitOf(s types.Subnet, tables []types.RouteTable) exit {
 	for _, t := range tables {
 		for _, a := range t.Associations {
 			isMain := aws.ToBool(a.Main) && aws.ToString(t.VpcId) == aws.ToString(s.VpcId)
-			if named := aws.ToString(a.SubnetId) == aws.ToString(s.SubnetId); named || isMain && !own {
+			if named := aws.ToString(a.SubnetId) == aws.ToString(s.SubnetId); named || (isMain && !own) {
 				routes = t.Routes
 				own = named
 			}
@@ -84,7 +84,7 @@ func (c *session) findSubnet(ctx context.Context) (types.Subnet, error) {
 		return types.Subnet{}, err
 	}
 	at := slices.IndexFunc(out.Subnets, func(s types.Subnet) bool {
-		return aws.ToString(s.SubnetId) == c.subnet || c.subnet == "" && aws.ToBool(s.DefaultForAz)
+		return aws.ToString(s.SubnetId) == c.subnet || (c.subnet == "" && aws.ToBool(s.DefaultForAz))
 	})
 	if at < 0 {
 		return types.Subnet{}, missing
@@ -95,7 +95,7 @@ func (c *session) findSubnet(ctx context.Context) (types.Subnet, error) {
 // mayAskForAddress reports whether the request may have to ask for a public address, which only default subnets give by
 // themselves. That needs a network card in the request, which the settings of a launch template can contradict.
 func (s settings) mayAskForAddress() bool {
-	return s.template == "" && (s.overSSH || s.announcePublic && s.subnet != "")
+	return s.template == "" && (s.overSSH || (s.announcePublic && s.subnet != ""))
 }
 
 // asksForAddress reports whether the request asks for a public address. In a subnet where that would not work, the

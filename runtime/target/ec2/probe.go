@@ -81,7 +81,7 @@ func (c *session) probeFirewall(ctx context.Context, vpc string) error {
 func (h *Handler) Network(properties map[string]string) target.Network {
 	s, _ := h.read(properties) // Check reports errors
 	at, _ := url.Parse(s.endpoint)
-	amazon := s.endpoint == "" || at != nil && isAmazon(at)
+	amazon := s.endpoint == "" || (at != nil && isAmazon(at))
 	return target.Network{Name: "Amazon EC2 " + s.region, Closed: amazon, Far: amazon}
 }
 

@@ -32,7 +32,7 @@ func (r *review) block(format i18n.Text, args ...any) {
 // Review implements target.Reviewer. It reads neither network ACLs nor what a launch template says.
 func (h *Handler) Review(ctx context.Context, s target.Spec) (target.Review, error) {
 	c, err := h.openRetrying(ctx, "check the network", s)
-	if err != nil || c.template != "" && !c.overSSH && c.subnet == "" {
+	if err != nil || (c.template != "" && !c.overSSH && c.subnet == "") {
 		return target.Review{}, err
 	}
 	r := &review{settings: c.settings}

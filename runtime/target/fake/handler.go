@@ -309,11 +309,11 @@ func (h *handler) scripted(op string, k target.Key) (now, late error) {
 		}
 	}
 	for n, f := range h.script.Failures {
-		if f.Op != "" && f.Op != op || f.Scope != "" && f.Scope != k.Scope {
+		if (f.Op != "" && f.Op != op) || (f.Scope != "" && f.Scope != k.Scope) {
 			continue
 		}
 		h.counts[n]++
-		if at := h.counts[n]; at <= f.Skip || f.Times > 0 && at > f.Skip+f.Times {
+		if at := h.counts[n]; at <= f.Skip || (f.Times > 0 && at > f.Skip+f.Times) {
 			continue
 		}
 		err := &target.Error{

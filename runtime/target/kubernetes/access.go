@@ -40,7 +40,7 @@ func (h *Handler) Facts(ctx context.Context, s target.Spec) (f cluster.Facts, er
 			service = &kubeapi.Service{}
 			_, err = c.Get(ctx, set.Name, service)
 		}
-		if err == nil && (service.OwnedBy(set) || isKept(service) && belongs(service, s)) {
+		if err == nil && (service.OwnedBy(set) || (isKept(service) && belongs(service, s))) {
 			f.Endpoints = endpoints(service, pod.Status.HostIP)
 			f.Access = accessAdvice(service, pod.Status.HostIP, c.Namespace)
 		}

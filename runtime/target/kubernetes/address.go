@@ -27,7 +27,7 @@ func isKept(o kubeapi.Object) bool {
 // hasChosenAddress reports whether another Service would get another public address than a stored one.
 func hasChosenAddress(s *kubeapi.Service) bool {
 	isChosen := func(p kubeapi.ServicePort) bool { return p.NodePort != p.Port }
-	return s.Spec.Type == loadBalancer || s.Spec.Type == nodePort && slices.ContainsFunc(s.Spec.Ports, isChosen)
+	return s.Spec.Type == loadBalancer || (s.Spec.Type == nodePort && slices.ContainsFunc(s.Spec.Ports, isChosen))
 }
 
 // passesTo reports whether a Service is that of a machine, or of an earlier one of its path.
@@ -51,7 +51,7 @@ func serviceToKeep(ctx context.Context, c *kubeapi.Client, s target.Spec, name s
 // keepAddress lets the public Service of a machine outlast its StatefulSet.
 func keepAddress(ctx context.Context, c *kubeapi.Client, s target.Spec) error {
 	service, err := serviceToKeep(ctx, c, s, nameOf(s.Key))
-	if service == nil || isKept(service) && len(service.OwnerReferences) == 0 {
+	if service == nil || (isKept(service) && len(service.OwnerReferences) == 0) {
 		return err
 	}
 	labels := map[string]*string{labelPath: new(pathToken(s.Key))}

@@ -155,7 +155,7 @@ func (h *Handler) Relabel(ctx context.Context, s target.Spec) error {
 		}
 		for _, o := range b.dependents() {
 			found, err := c.Get(ctx, o.Metadata().Name, o)
-			if found && (o.Metadata().OwnedBy(set) || isKept(o) && belongs(o, s)) {
+			if found && (o.Metadata().OwnedBy(set) || (isKept(o) && belongs(o, s))) {
 				if err = c.Patch(ctx, o, change); err == nil {
 					err = b.publish(ctx, c, o)
 				}

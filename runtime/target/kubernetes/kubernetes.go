@@ -177,7 +177,7 @@ func checkNamespace(ctx context.Context, c *kubeapi.Client) error {
 // refusal reports whether the API server knows the user, and would give the same error again.
 func refusal(err error) bool {
 	e, is := errors.AsType[*target.Error](err)
-	return is && !e.Retry && (e.Class == target.Invalid || e.Code != "" && e.Code != string(kubeapi.Unauthorized))
+	return is && !e.Retry && (e.Class == target.Invalid || (e.Code != "" && e.Code != string(kubeapi.Unauthorized)))
 }
 
 func checkRights(ctx context.Context, c *kubeapi.Client) error {

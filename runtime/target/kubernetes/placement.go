@@ -270,7 +270,7 @@ func hasImage(n kubeapi.Node, image string) bool {
 	}
 	for _, stored := range n.Status.Images {
 		for _, name := range stored.Names {
-			if shortName(name) == shortName(image) || pinned && strings.HasSuffix(name, "@"+digest) {
+			if shortName(name) == shortName(image) || (pinned && strings.HasSuffix(name, "@"+digest)) {
 				return true
 			}
 		}

@@ -76,7 +76,7 @@ func FuzzLastWords(f *testing.F) {
 		}
 		words := lastOutput(path)
 		if len([]rune(words)) > 200 ||
-			strconv.Quote(words) != `"`+words+`"` && bytes.ContainsAny([]byte(words), "\x00\x1b\n\r\x7f") {
+			(strconv.Quote(words) != `"`+words+`"` && bytes.ContainsAny([]byte(words), "\x00\x1b\n\r\x7f")) {
 			t.Errorf("last words: %q", words)
 		}
 	})

@@ -26,7 +26,7 @@ const (
 func (p process) dead() bool { return p.state == zombie || p.state == dying }
 
 // leads reports whether it leads a session, or a process group where sessions are unknown.
-func (p process) leads() bool { return p.pid == p.session || p.session == 0 && p.pid == p.group }
+func (p process) leads() bool { return p.pid == p.session || (p.session == 0 && p.pid == p.group) }
 
 // runs reports whether the command line ends with a command. A script has its interpreter before it.
 func (p process) runs(command []string) bool {
@@ -41,8 +41,8 @@ func (p process) is(q process) bool { return p.pid == q.pid && p.start == q.star
 func belonging(all []process, agent process, known []process, self int) []process {
 	ours := map[int]bool{}
 	for _, p := range all {
-		byAgent := agent.pid != 0 && (p.is(agent) || p.session == agent.pid && agent.session == agent.pid ||
-			p.group == agent.pid && agent.group == agent.pid)
+		byAgent := agent.pid != 0 && (p.is(agent) || (p.session == agent.pid && agent.session == agent.pid) ||
+			(p.group == agent.pid && agent.group == agent.pid))
 		if p.pid > 1 && p.pid != self && (p.marked || byAgent || slices.ContainsFunc(known, p.is)) {
 			ours[p.pid] = true
 		}

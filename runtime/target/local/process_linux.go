@@ -121,7 +121,7 @@ func table(id, oldest string) ([]process, error) {
 }
 
 // before compares start times, which are counts of ticks since the boot.
-func before(a, b string) bool { return len(a) < len(b) || len(a) == len(b) && a < b }
+func before(a, b string) bool { return len(a) < len(b) || (len(a) == len(b) && a < b) }
 
 // markerOf returns what the environment of each process of a machine contains.
 func markerOf(id string) []byte {

@@ -81,7 +81,7 @@ func (p *project) associate(
 	}
 	for _, a := range all {
 		// A deployment that makes what it needs leaves the addresses alone that the user has reserved.
-		if !isFree(a, pool.ID, spec.Key) || s.ssh && s.allocate && !isFor(a.Description, spec.Key) {
+		if !isFree(a, pool.ID, spec.Key) || (s.ssh && s.allocate && !isFor(a.Description, spec.Key)) {
 			continue
 		}
 		o := floatingips.UpdateOpts{PortID: &port}

@@ -32,7 +32,7 @@ var (
 // Parts implements target.Priced.
 func (h *Handler) Parts(properties map[string]string) []target.Part {
 	s, _ := h.read(properties)
-	return parts(s, s.pool != "" || s.ssh && s.allocate && s.network == "")
+	return parts(s, s.pool != "" || (s.ssh && s.allocate && s.network == ""))
 }
 
 // ReadParts implements target.PartsReader. The networks of the project decide whether a machine gets an address.
@@ -203,7 +203,7 @@ func (h *Handler) Leftovers(
 				other.Gen = l.Key.Gen
 			}
 			return other == l.Key
-		}) || l.Key.Scope == "" && len(members(staying, l.Key)) > 0
+		}) || (l.Key.Scope == "" && len(members(staying, l.Key)) > 0)
 		if !used && (domain == "" || domain == l.Key.Domain) {
 			left = append(left, l)
 		}

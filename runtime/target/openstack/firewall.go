@@ -101,7 +101,7 @@ func (p *project) admitMembers(ctx context.Context, s settings, machine target.K
 	groups, err := p.resources(ctx, ofGroups)
 	groups = slices.DeleteFunc(p.own(groups, k), func(g resource) bool {
 		begun := slices.ContainsFunc(g.Rules, func(r storedRule) bool { return r.Description == publicMember })
-		return g.Name != membersName(machine) || !begun && !s.public
+		return g.Name != membersName(machine) || (!begun && !s.public)
 	})
 	if err != nil || len(groups) == 0 {
 		return err

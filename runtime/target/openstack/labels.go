@@ -41,7 +41,7 @@ func labelled(description string) (k target.Key, o target.Origin, ours bool) {
 // isFor reports whether a description has the labels of a key.
 func isFor(description string, k target.Key) bool {
 	other, _, ours := labelled(description)
-	return ours && other == k || description == allocated+k.Token()
+	return (ours && other == k) || description == allocated+k.Token()
 }
 
 // sharedKey returns the key of what a machine shares with the others of its deployment. A long name of the application

@@ -136,7 +136,7 @@ func (h *Handler) read(properties map[string]string) (settings, *target.Reader) 
 		ssh:           target.OverSSH(properties),
 		public:        target.AnnouncesPublic(properties),
 	}
-	s.allocate = s.allocate || s.ssh && r.Text(keyAllocate) == ""
+	s.allocate = s.allocate || (s.ssh && r.Text(keyAllocate) == "")
 	var err error
 	s.firewall, err = cloud.FirewallOf(properties)
 	if wrong, is := errors.AsType[*cloud.PropertyError](err); is && s.ssh {

@@ -244,7 +244,7 @@ var (
 // isDebian reports whether an image has a release, by its properties (Glance, "Useful image properties") or its name.
 func isDebian(i images.Image, r debian.Release) bool {
 	version, _, _ := strings.Cut(property(i, "os_version"), ".")
-	return property(i, "os_distro") == "debian" && version == r.Number() ||
+	return (property(i, "os_distro") == "debian" && version == r.Number()) ||
 		slices.Contains(debianName.FindStringSubmatch(i.Name), r.Number()) ||
 		strings.Contains(strings.ToLower(i.Name), r.Codename())
 }

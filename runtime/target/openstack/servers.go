@@ -62,7 +62,7 @@ func addresses(s servers.Server) (floating, fixed string) {
 			text, _ := one["addr"].(string)
 			if one["OS-EXT-IPS:type"] == "floating" {
 				floating = text
-			} else if fixed == "" || strings.Contains(fixed, ":") || text < fixed && !strings.Contains(text, ":") {
+			} else if fixed == "" || strings.Contains(fixed, ":") || (text < fixed && !strings.Contains(text, ":")) {
 				fixed = text
 			}
 		}

@@ -160,8 +160,8 @@ func (p *project) ports(ctx context.Context, with ports.ListOpts) ([]ports.Port,
 	}
 	all, err := list(ctx, ports.List(c, with), ports.ExtractPorts)
 	return slices.DeleteFunc(all, func(end ports.Port) bool { // the filters are not relied on
-		return with.DeviceID != "" && end.DeviceID != with.DeviceID ||
-			with.NetworkID != "" && end.NetworkID != with.NetworkID
+		return (with.DeviceID != "" && end.DeviceID != with.DeviceID) ||
+			(with.NetworkID != "" && end.NetworkID != with.NetworkID)
 	}), err
 }
 

@@ -184,7 +184,7 @@ func Routes(ctx context.Context, properties map[string]string) map[string]string
 			account = r.server.User + "@"
 		}
 		ownAccount := me != nil && me.Username == r.server.User // it would differ for each user of the environment
-		if !r.given && (r.redirects(to) || account != "" && !ownAccount) {
+		if !r.given && (r.redirects(to) || (account != "" && !ownAccount)) {
 			routes[strings.TrimSuffix(keyRoute, "<host>")+to.ID()] = account + r.server.Address()
 		}
 	}

@@ -42,7 +42,7 @@ func describes(b *bench) {
 // covers reports whether a property, or a family such as env.<NAME>, describes a key.
 func covers(p target.Property, key string) bool {
 	prefix, _, family := strings.Cut(p.Key, "<")
-	return p.Key == key || slices.Contains(p.Aliases, key) || family && strings.HasPrefix(key, prefix)
+	return p.Key == key || slices.Contains(p.Aliases, key) || (family && strings.HasPrefix(key, prefix))
 }
 
 // reading lists the methods of target.Reader that read a key.

@@ -14,7 +14,7 @@ import (
 func (b *bench) unusedShared() []target.Leftover {
 	b.Helper()
 	cleaner, is := b.New(b.T).(target.Cleaner)
-	if !is || !b.Shares && !target.OverSSH(b.Properties) {
+	if !is || (!b.Shares && !target.OverSSH(b.Properties)) {
 		return nil
 	}
 	all, err := cleaner.Leftovers(b.ctx(), b.Properties, "")

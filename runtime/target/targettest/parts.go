@@ -82,7 +82,7 @@ func createdAtOnce(b *bench) {
 	m := b.up(s)
 	for i := range callers {
 		// A call may be refused during another one, but must not create a second machine.
-		if errs[i] == nil && ids[i] != m.ID || errs[i] != nil && !target.MayRetry(errs[i]) {
+		if (errs[i] == nil && ids[i] != m.ID) || (errs[i] != nil && !target.MayRetry(errs[i])) {
 			b.Errorf("caller %d got %q, %v; the machine is %s", i, ids[i], errs[i], m.ID)
 		}
 	}
@@ -280,7 +280,8 @@ func cancelled(b *bench) {
 	ctx, cancel := context.WithCancel(context.Background())
 	cancel()
 	h := b.New(b.T)
-	if m, err := h.Observe(ctx, s); err == nil && m.Phase != target.Running || err != nil && m.Phase != target.Unknown {
+	if m, err := h.Observe(ctx, s); (err == nil && m.Phase != target.Running) ||
+		(err != nil && m.Phase != target.Unknown) {
 		b.Errorf("a cancelled Observe returns %s, %v", m.Phase, err)
 	}
 	for _, goal := range []target.Goal{target.Up, target.Gone} {

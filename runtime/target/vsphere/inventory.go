@@ -73,7 +73,7 @@ func (c *client) originals(ctx context.Context, datacenter string, r debian.Rele
 		append(labelPaths(), propTemplate, propGuest, propSystem, propCPUs, propMemory, propState)...)
 	for _, o := range all {
 		template := o.text(propTemplate) == "true"
-		if _, ours := keyOf(o); paths[o.ref] == "" || !template && (ours || o.text(propState) != poweredOff) {
+		if _, ours := keyOf(o); paths[o.ref] == "" || (!template && (ours || o.text(propState) != poweredOff)) {
 			continue
 		}
 		wanted := isDebian(r, o.text(propGuest), paths[o.ref])

@@ -20,7 +20,8 @@ type govc struct {
 // password. endpoint is "" for theirs.
 func readGovc(endpoint string) (g govc, err error) {
 	own, err := parseEndpoint(os.Getenv("GOVC_URL"))
-	if other, _ := parseEndpoint(endpoint); endpoint != "" && (err != nil || own.Host != "" && own.Host != other.Host) {
+	if other, _ := parseEndpoint(endpoint); endpoint != "" &&
+		(err != nil || (own.Host != "" && own.Host != other.Host)) {
 		return g, nil
 	}
 	if err != nil {
@@ -59,7 +60,7 @@ func parseEndpoint(text string) (url.URL, error) {
 		text = "https://" + text
 	}
 	u, err := url.Parse(text)
-	if err != nil || u.Host == "" || u.Scheme != "https" && u.Scheme != "http" {
+	if err != nil || u.Host == "" || (u.Scheme != "https" && u.Scheme != "http") {
 		return url.URL{}, errEndpoint
 	}
 	u.Path = cmp.Or(strings.TrimRight(u.Path, "/"), "/sdk")

@@ -78,7 +78,7 @@ func usableAddress(text string) string {
 func (c *client) locate(ctx context.Context, s settings, k target.Key) (*object, error) {
 	for again := false; ; again = true {
 		o, err := c.byID(ctx, k)
-		if err != nil || o == nil && again || o != nil && o.text(propState) == poweredOn {
+		if err != nil || (o == nil && again) || (o != nil && o.text(propState) == poweredOn) {
 			return o, err
 		}
 		task, err := c.cloning(ctx, s, k)
@@ -96,7 +96,7 @@ func (c *client) byID(ctx context.Context, k target.Key, others ...string) (*obj
 		return nil, err
 	}
 	o, err := c.get(ctx, found.asRef(), append(others, observed...)...)
-	if id := o.text(propID); isFault(err, "ManagedObjectNotFound") || err == nil && id != "" && id != instanceID(k) {
+	if id := o.text(propID); isFault(err, "ManagedObjectNotFound") || (err == nil && id != "" && id != instanceID(k)) {
 		return nil, nil
 	}
 	return &o, err
@@ -224,7 +224,7 @@ func (h *Handler) Advance(
 	const op = "start the machine"
 	s, err := h.spec(op, m)
 	copies := seen.Phase == target.Running && s.guestUser != "" && m.UserData != ""
-	if err != nil || seen.Phase != target.Stopped && !copies {
+	if err != nil || (seen.Phase != target.Stopped && !copies) {
 		return seen.Phase == target.Running && (seen.Address != "" || !target.OverSSH(m.Properties)), 0, err
 	}
 	err = h.with(ctx, s, func(c *client) error {

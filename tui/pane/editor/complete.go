@@ -123,7 +123,7 @@ func (p *Pane) offer() {
 	items := language.Complete(snapshot, t.file, now.head).Items
 	c.shown = fitting(items, s, now.head, c.asked || c.bare)
 	named := unicode.IsLetter(before) || unicode.IsDigit(before) || before == '_'
-	c.chosen = c.asked || !c.bare && named && !written(items, s, now.head)
+	c.chosen = c.asked || (!c.bare && named && !written(items, s, now.head))
 	c.width = widthOf(c.shown)
 	c.list.Resize(len(c.shown))
 }

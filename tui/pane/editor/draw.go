@@ -105,7 +105,7 @@ func (p *Pane) drawTabs(f *frame) {
 	for i := first; i < len(p.tabs); i++ {
 		name := p.tabName(f, i)
 		last := i == len(p.tabs)-1
-		cut := x+cell.Width(name) > w || !last && x+cell.Width(name+more)+1 > w
+		cut := x+cell.Width(name) > w || (!last && x+cell.Width(name+more)+1 > w)
 		if cut { // the mark also stands for the tabs that follow
 			name = cell.Cut(name+more, w-x, more)
 		}

@@ -380,7 +380,7 @@ func TestActionsAreData(t *testing.T) {
 		ids := map[string]bool{}
 		keys := map[string]bool{}
 		for i, a := range d.p.Actions() {
-			if a.ID == "" || a.Title == "" || a.Do == nil || ids[a.ID] || a.Key != "" && keys[a.Key] {
+			if a.ID == "" || a.Title == "" || a.Do == nil || ids[a.ID] || (a.Key != "" && keys[a.Key]) {
 				t.Errorf("action %+v", a)
 			}
 			if strings.Contains(a.Key, "alt") || a.Key == "f10" || a.Key == "f11" {

@@ -90,7 +90,7 @@ func (p *Pane) command(line string) []pane.Intent {
 		problem := i18n.Textf("unknown command %s: use w, q, wq, x, wa, qa, a line number or e FILE", line)
 		return []pane.Intent{pane.Tell{Text: problem, Problem: true}}
 	}
-	l.All = l.All || l.Leave && !l.Drop && len(p.tabs) == 1
+	l.All = l.All || (l.Leave && !l.Drop && len(p.tabs) == 1)
 	switch {
 	case l.File != "":
 		return []pane.Intent{pane.Open{File: l.File}}

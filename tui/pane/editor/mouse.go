@@ -55,9 +55,9 @@ func (p *Pane) wheel(m tea.Mouse) []pane.Intent {
 	switch sideways := m.Mod.Contains(tea.ModShift); {
 	// wrapped lines need no horizontal scrolling
 	case p.wrap && (sideways || m.Button == tea.MouseWheelLeft || m.Button == tea.MouseWheelRight):
-	case m.Button == tea.MouseWheelLeft || m.Button == tea.MouseWheelUp && sideways:
+	case m.Button == tea.MouseWheelLeft || (m.Button == tea.MouseWheelUp && sideways):
 		t.left = max(0, t.left-cells)
-	case m.Button == tea.MouseWheelRight || m.Button == tea.MouseWheelDown && sideways:
+	case m.Button == tea.MouseWheelRight || (m.Button == tea.MouseWheelDown && sideways):
 		t.left += cells
 	case m.Button == tea.MouseWheelUp:
 		return p.scroll(-lines)
@@ -79,7 +79,7 @@ func (p *Pane) press(m tea.Mouse) []pane.Intent {
 		}
 	}
 	if p.tab() == nil || m.Button != tea.MouseLeft ||
-		!p.shape.text.Contains(m.X, m.Y) && !p.shape.gutter.Contains(m.X, m.Y) {
+		(!p.shape.text.Contains(m.X, m.Y) && !p.shape.gutter.Contains(m.X, m.Y)) {
 		return nil
 	}
 	now := p.options.Now()

@@ -27,8 +27,8 @@ func fitting(items []langquery.Item, text string, at int, bare bool) []langquery
 		if rank == 0 && it.Kind == langquery.KindComponent && it.Label == word+" {…}" {
 			rank = 1 // a template for a new component comes after an existing component
 		}
-		named := word != "" || at > 0 && strings.IndexByte(".$/", text[at-1]) >= 0
-		if rank < 0 || !named && !bare || it.Text == word && it.Replace.End <= at {
+		named := word != "" || (at > 0 && strings.IndexByte(".$/", text[at-1]) >= 0)
+		if rank < 0 || (!named && !bare) || (it.Text == word && it.Replace.End <= at) {
 			continue
 		}
 		found = append(found, ranked{it, rank})
@@ -73,7 +73,7 @@ func begun(name, letters string) bool {
 	first, size := utf8.DecodeRuneInString(letters)
 	before := ' '
 	for i, r := range name {
-		begins := !unicode.IsLetter(before) || unicode.IsUpper(r) && !unicode.IsUpper(before)
+		begins := !unicode.IsLetter(before) || (unicode.IsUpper(r) && !unicode.IsUpper(before))
 		if begins && unicode.ToLower(r) == first && inOrder(strings.ToLower(after(name[i:])), letters[size:]) {
 			return true
 		}

@@ -141,7 +141,7 @@ func (p *Pane) cellOf(t *tab, offset int) (x, y int, ok bool) {
 type spot struct{ line, k int }
 
 // before reports whether a row is above another one.
-func (s spot) before(o spot) bool { return s.line < o.line || s.line == o.line && s.k < o.k }
+func (s spot) before(o spot) bool { return s.line < o.line || (s.line == o.line && s.k < o.k) }
 
 // lastTop returns the first visible row if the window is scrolled to the end of the text.
 func (p *Pane) lastTop(t *tab) spot {

@@ -52,7 +52,7 @@ func FuzzWrapped(f *testing.F) {
 			}
 			part := line[from.offset:to.offset]
 			blanks := len(part) - len(strings.TrimRight(part, " "))
-			if to.column-from.column-blanks > width || i > 0 && from.column <= folds[i-1].column ||
+			if to.column-from.column-blanks > width || (i > 0 && from.column <= folds[i-1].column) ||
 				columnAt(line, from.offset) != from.column {
 				t.Fatalf("%q in %d columns begins at %v", line, width, folds)
 			}

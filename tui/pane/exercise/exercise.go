@@ -197,7 +197,7 @@ func (p *Pane) Draw(g *cell.Grid, f pane.Frame) {
 	todo, whole := p.todo(w, (h-len(page))/2-1-min(len(page), 3))
 	above := h - len(todo) - 1
 	// the user leaves to do the step
-	p.reveal = p.reveal || p.focused && !f.Focused
+	p.reveal = p.reveal || (p.focused && !f.Focused)
 	p.focused = f.Focused
 	text := p.drawPage(g.Sub(cell.Rect{W: w, H: above}), page, f.Theme)
 	p.drawText(g.Sub(cell.Rect{W: w, H: text}), f.Theme, !whole)

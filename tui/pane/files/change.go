@@ -108,7 +108,7 @@ func (p *Pane) component(typed string) (name string, known bool) {
 		return name, false
 	}
 	for _, c := range p.snap.Result.App.Graph.Components() {
-		if c.Name == typed || !known && strings.EqualFold(c.Name, typed) {
+		if c.Name == typed || (!known && strings.EqualFold(c.Name, typed)) {
 			name = c.Name
 			known = true
 		}

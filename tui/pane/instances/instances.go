@@ -179,7 +179,7 @@ func (p *Pane) refresh() {
 	}
 	p.list.Resize(len(p.rows))
 	kept := p.chooseRow(chosen)
-	if now, _ := p.target(); !kept || now.path != p.sel && !(now.head && now.group.has(p.sel)) {
+	if now, _ := p.target(); !kept || (now.path != p.sel && !(now.head && now.group.has(p.sel))) {
 		p.choose(p.sel)
 		p.ChooseService(p.sel)
 	}
@@ -209,7 +209,7 @@ func (p *Pane) Chosen() (string, bool) {
 
 // reveal selects an instance, and expands its parents.
 func (p *Pane) reveal(path string) {
-	if r, _ := p.target(); path == p.sel && (r.path == path || r.head && r.group.has(path)) {
+	if r, _ := p.target(); path == p.sel && (r.path == path || (r.head && r.group.has(path))) {
 		return
 	}
 	p.sel = path

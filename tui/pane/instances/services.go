@@ -184,7 +184,7 @@ func (p *Pane) chooseRow(was row) bool {
 
 // foldService folds or unfolds the service of a row.
 func (p *Pane) foldService(r row, closed bool) []pane.Intent {
-	if r.group == nil || !closed && !r.head {
+	if r.group == nil || (!closed && !r.head) {
 		return nil
 	}
 	p.unfolded[r.group.Name] = !closed

@@ -134,7 +134,7 @@ func (r tableRow) draw(g *cell.Grid, y, stateAt int, widths [figureColumns]int, 
 		}
 	}
 	put(0, stateAt-1, r.name)
-	if r.urgent || len(r.state) > 0 && stateAt+cell.Width(r.state[0].text) <= end {
+	if r.urgent || (len(r.state) > 0 && stateAt+cell.Width(r.state[0].text) <= end) {
 		put(stateAt, end, r.state)
 	}
 }
@@ -214,7 +214,7 @@ func (p *Pane) figuresOf(instances []*row) (cells [figureColumns]span) {
 		sum = sum.Plus(f)
 		restarts += s.Crashes
 		supervised = supervised || s.Service
-		partial = partial || f.Load == nil && s.Service && !s.Job && (pane.Works(*s) || s.Unreachable != nil)
+		partial = partial || (f.Load == nil && s.Service && !s.Job && (pane.Works(*s) || s.Unreachable != nil))
 	}
 	if partial {
 		sum.Load = nil

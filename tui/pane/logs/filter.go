@@ -36,7 +36,7 @@ func (p *Pane) inScope() func(path string) bool {
 // passes reports whether a line matches. The filter also applies to the path, and to a frame as it is shown.
 func (p *Pane) passes(l live.Line, inScope func(string) bool) bool {
 	return inScope(l.Path) && (p.filter.Passes(l.Text, l.Path, l.Source) ||
-		l.Role != traceback.None && p.filter.Passes(l.Text, p.shorten(l).text))
+		(l.Role != traceback.None && p.filter.Passes(l.Text, p.shorten(l).text)))
 }
 
 // MarkRead marks the errors among the listed lines as read, and returns the first one that was not.

@@ -96,7 +96,7 @@ func (p *Pane) relabel() {
 		root, _, _ := strings.Cut(strings.TrimPrefix(at, "/"), "/")
 		s := all.At(at)
 		p.labels[at] = path.Base(at)
-		if uses[path.Base(at)] > 1 || s != nil && strings.HasPrefix(root, s.Name) {
+		if uses[path.Base(at)] > 1 || (s != nil && strings.HasPrefix(root, s.Name)) {
 			p.labels[at] = root
 		}
 	}

@@ -75,8 +75,8 @@ func (p *Pane) drawPlaces(g *cell.Grid, f pane.Frame, brief bool) int {
 	for i, at := range p.all {
 		y := firstPlace + i
 		x := sign(g, t, 1, y, at.Ready())
-		if at.Unchecked() || at.Unknown != "" && at.Ready() ||
-			p.silent() && placeOf(at) == placeOf(p.open.Destination) {
+		if at.Unchecked() || (at.Unknown != "" && at.Ready()) ||
+			(p.silent() && placeOf(at) == placeOf(p.open.Destination)) {
 			g.Put(1, y, "?", t.Style(theme.Warning))
 		}
 		end := w - 1
@@ -106,7 +106,7 @@ func (p *Pane) drawPlaces(g *cell.Grid, f pane.Frame, brief bool) int {
 		y = paragraph(g, t, 1, y, i18n.Textf("It is not known whether it is deployed: %s", at.Unknown), theme.Warning)
 	}
 	y = drawNeeds(g, t, y, "Requirements", at.Needs, brief)
-	if retried := p.busy != "" || p.looking && !p.atOpen(); at.Off != "" && !p.explains(at) && !retried {
+	if retried := p.busy != "" || (p.looking && !p.atOpen()); at.Off != "" && !p.explains(at) && !retried {
 		y = paragraph(g, t, 3, y, at.Off, theme.Severe)
 	}
 	if at.Deployed != "" {
@@ -341,7 +341,7 @@ func (p *Pane) wrapped(t *theme.Theme, w int) (rows []stepRow) {
 	lines := p.lines()
 	for i, said := range p.said.of(t, lines) {
 		line := lines[i]
-		if line.IsStep() && !p.hasPhases() || cell.Width(said) <= w {
+		if (line.IsStep() && !p.hasPhases()) || cell.Width(said) <= w {
 			rows = append(rows, stepRow{said, line})
 			continue
 		}

@@ -62,7 +62,7 @@ func (p *Pane) statusOf(step planline.Line) (manager.Status, bool) {
 	}
 	machine := s.Path
 	for _, on := range p.view.Statuses {
-		if strings.HasPrefix(on.Path, machine+"/") && (pane.Works(s) || explain.Failing(on) && !explain.Failing(s)) {
+		if strings.HasPrefix(on.Path, machine+"/") && (pane.Works(s) || (explain.Failing(on) && !explain.Failing(s))) {
 			s = on
 		}
 	}

@@ -207,7 +207,7 @@ func (p *Pane) input(msg tea.Msg) []pane.Intent {
 		return p.browse(msg)
 	}
 	click, isClick := msg.(tea.MouseClickMsg)
-	if isKey && p.list.Key(key.String()) || isClick && p.list.Click(click.Y-firstPlace) {
+	if (isKey && p.list.Key(key.String())) || (isClick && p.list.Click(click.Y-firstPlace)) {
 		p.top = 0
 		p.drawn = false
 		p.requested = true

@@ -315,7 +315,7 @@ func (p *Pane) askLoad() []pane.Intent {
 func (p *Pane) open(rule string) []pane.Intent {
 	i := slices.IndexFunc(p.view.Automation.Scripts, func(s model.Script) bool {
 		return path.Base(s.Name) == rule+".drl" ||
-			strings.HasSuffix(s.Name, ".drl") && strings.Contains(s.Text, `"`+rule+`"`)
+			(strings.HasSuffix(s.Name, ".drl") && strings.Contains(s.Text, `"`+rule+`"`))
 	})
 	if i < 0 {
 		return nil

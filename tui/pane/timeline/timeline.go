@@ -140,7 +140,7 @@ func (p *Pane) take(v *live.View) {
 		}
 	}
 	returned := before != nil && before.Past != nil && !p.inPast()
-	p.follow = p.follow && !p.inPast() || returned
+	p.follow = (p.follow && !p.inPast()) || returned
 	p.settle()
 	if p.inPast() && (before == nil || before.Past == nil || before.Past.Entry != v.Past.Entry) {
 		p.list.Select(p.at(v.Past.Entry))

@@ -439,7 +439,7 @@ func TestEveryActionHasItsWords(t *testing.T) {
 	keys := map[string]bool{}
 	for _, a := range d.p.Actions() {
 		if a.Title == "" || !strings.HasPrefix(a.ID, "topology.") ||
-			a.Do == nil || ids[a.ID] || a.Key != "" && keys[a.Key] {
+			a.Do == nil || ids[a.ID] || (a.Key != "" && keys[a.Key]) {
 			t.Errorf("action %+v", a)
 		}
 		ids[a.ID] = true

@@ -33,7 +33,7 @@ func totals(r *weak.Report) []i18n.Text {
 // empty explains why there is no list; "" if there is one.
 func (p *Pane) empty() i18n.Text {
 	switch s := p.state; {
-	case s.Stale || s.Report == nil && s.Failure == "":
+	case s.Stale || (s.Report == nil && s.Failure == ""):
 		return Simulating
 	case s.Report == nil:
 		return s.Failure

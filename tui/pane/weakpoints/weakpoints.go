@@ -171,7 +171,7 @@ func (s State) Of(service string) (l weak.Loss, fix *weak.Fix, some bool) {
 		}
 	}
 	for _, other := range s.Report.Losses {
-		if concerns(other) && (!some || other.Severe() && !l.Severe()) {
+		if concerns(other) && (!some || (other.Severe() && !l.Severe())) {
 			l = other
 			some = true
 		}
@@ -207,7 +207,7 @@ func (s State) Marks() pane.Marks {
 func (s State) remark(service string) i18n.Text {
 	l, fix, _ := s.Of(service)
 	effect := l.Effect()
-	if l.Loses(weak.Lost) || l.Loses(weak.SinceSave) && fix == nil {
+	if l.Loses(weak.Lost) || (l.Loses(weak.SinceSave) && fix == nil) {
 		effect = l.DataWords()
 	}
 	text := i18n.Textf("Crash: %s", effect)

@@ -34,7 +34,7 @@ func OpenCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			"  roboconf open --role reader --print",
 		Args: cli.MaximumNArgs(2),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if len(args) > 1 || len(args) > 0 && !strings.HasPrefix(args[0], "/") {
+			if len(args) > 1 || (len(args) > 0 && !strings.HasPrefix(args[0], "/")) {
 				return i18n.Errorf("%q names no application; name one, then at most one instance, such as /vm/server",
 					args[0])
 			}

@@ -57,7 +57,7 @@ func SecretCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	return cmd
 }
 
-func (o *secretOptions) own() bool { return o.lab || o.at != "" && !o.shared }
+func (o *secretOptions) own() bool { return o.lab || (o.at != "" && !o.shared) }
 
 func (o *secretOptions) dir() string { return cmp.Or(o.site, appdir.Current()) }
 

@@ -65,7 +65,7 @@ func showSecret(s cli.Streams, all []api.GeneratedSecret, args []string) error {
 		return nil
 	}
 	found := slices.DeleteFunc(slices.Clone(all), func(g api.GeneratedSecret) bool {
-		return g.Path != args[0] || len(args) > 1 && g.Name != args[1]
+		return g.Path != args[0] || (len(args) > 1 && g.Name != args[1])
 	})
 	switch what := shellword.Join(args...); {
 	case len(all) == 0:

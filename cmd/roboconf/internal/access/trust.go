@@ -149,7 +149,7 @@ func distrustAt(cmd *cobra.Command, s cli.Streams, h *reach.Host, dir, name stri
 		hadLines, err = client.Get(cmd.Context(), c, api.PostAllowedRemoval, api.None{})
 		return err
 	})
-	if err != nil || hadLines && errors.Is(ofTargets, api.ErrUntrusted) {
+	if err != nil || (hadLines && errors.Is(ofTargets, api.ErrUntrusted)) {
 		return err
 	}
 	return ofTargets

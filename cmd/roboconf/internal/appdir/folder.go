@@ -25,7 +25,7 @@ func Current() string {
 		if model := workspace.ModelOf(up); hasDescriptor(model) || isMavenProject(model) {
 			return model
 		}
-		if dir == filepath.Dir(dir) || gitfiles.IsLinkedWorktree(dir) || up == "." && HasGraphFile(".") {
+		if dir == filepath.Dir(dir) || gitfiles.IsLinkedWorktree(dir) || (up == "." && HasGraphFile(".")) {
 			return "."
 		}
 	}

@@ -178,7 +178,7 @@ var laidOut = map[string]bool{
 // hasLayout reports whether a file in a folder is formatted. Of .properties files, only those of the model are.
 func hasLayout(file string) bool {
 	ext := strings.ToLower(filepath.Ext(file))
-	return laidOut[ext] || ext == ".properties" && languageOfFile(file) != nil
+	return laidOut[ext] || (ext == ".properties" && languageOfFile(file) != nil)
 }
 
 // modelFiles replaces each folder by its files that can be formatted, sorted, without hidden ones and packages.

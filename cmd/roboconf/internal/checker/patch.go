@@ -57,7 +57,7 @@ func (m *fixer) patchMoves(moves map[string]string) error {
 	for _, from := range slices.Sorted(maps.Keys(moves)) {
 		for _, name := range m.w.Snapshot().All {
 			rest, inside := strings.CutPrefix(name, from)
-			if !inside || rest != "" && rest[0] != '/' {
+			if !inside || (rest != "" && rest[0] != '/') {
 				continue
 			}
 			if err := (patched{from: m.named(name), to: m.named(moves[from] + rest)}).write(m.Patch); err != nil {

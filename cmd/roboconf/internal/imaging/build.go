@@ -96,7 +96,7 @@ func (b Build) Run(ctx context.Context, t *template.Template) error {
 	return build.Write(file, lock)
 }
 
-func needsLock(t *template.Template) bool { return HasImages(t) || t != nil && t.HasEnvFiles() }
+func needsLock(t *template.Template) bool { return HasImages(t) || (t != nil && t.HasEnvFiles()) }
 
 // lockVariables writes the lock of an application without images.
 func (b Build) lockVariables(ctx context.Context, root string, t *template.Template) error {

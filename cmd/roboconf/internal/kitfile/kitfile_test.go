@@ -57,7 +57,7 @@ func TestAKitReturnsWhatItGot(t *testing.T) {
 func TestEachCutAndEachChangeIsRefused(t *testing.T) {
 	good := example(t, "p", "a")
 	for at := 0; at < len(good); at += 8 {
-		if _, err := verified(t, good[:at]); err == nil || at >= block && !errors.Is(err, ErrCut) {
+		if _, err := verified(t, good[:at]); err == nil || (at >= block && !errors.Is(err, ErrCut)) {
 			t.Fatalf("cut at %d: %v", at, err)
 		}
 		changed := bytes.Clone(good)

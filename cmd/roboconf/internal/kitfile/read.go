@@ -83,7 +83,7 @@ func (k *Kit) readTable() error {
 		} else if err != nil {
 			return err
 		}
-		plain := head.Typeflag == tar.TypeReg || head.Typeflag == tar.TypeSymlink && head.Size == 0
+		plain := head.Typeflag == tar.TypeReg || (head.Typeflag == tar.TypeSymlink && head.Size == 0)
 		if !plain || !fs.ValidPath(head.Name) || k.members[head.Name] != nil || head.Size > k.body.Size() {
 			return ErrAltered
 		}

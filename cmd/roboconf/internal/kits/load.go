@@ -113,7 +113,7 @@ func choose(ctx context.Context, e engine, x kitfile.Index) (wanted []kitfile.Im
 		if there && strings.HasPrefix(i.Name, "roboconf/") {
 			var has docker.Outline
 			has, err = e.Outline(ctx, i.Name, "")
-			there = slices.Equal(has.Layers, i.Layers) || !has.Borrows && !strings.HasPrefix(i.Name, build.StepPrefix)
+			there = slices.Equal(has.Layers, i.Layers) || (!has.Borrows && !strings.HasPrefix(i.Name, build.StepPrefix))
 		}
 		if err != nil {
 			return nil, err

@@ -122,7 +122,7 @@ func mayHaveVolumes(h *reach.Host, dir, name string, remove bool) bool {
 		return remove && appdir.IsApplication(dir)
 	}
 	e, err := environment.Read(dir, name)
-	if err != nil || !remove && reach.ManagerHost(dir, name) != "" { // that host would need the files
+	if err != nil || (!remove && reach.ManagerHost(dir, name) != "") { // that host would need the files
 		return false
 	}
 	p, err := h.Platforms().ForEnvironment(e.Target)
@@ -192,7 +192,7 @@ func defaultToRemove(ctx context.Context, s cli.Streams, h *reach.Host, here str
 	}
 
 	all := slices.Concat(scope.Own, scope.Others)
-	if scope.Damaged != nil || len(all) == 0 || volumes && appdir.IsApplication(here) {
+	if scope.Damaged != nil || len(all) == 0 || (volumes && appdir.IsApplication(here)) {
 		return here, scope.Damaged
 	}
 

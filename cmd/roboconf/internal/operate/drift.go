@@ -89,7 +89,7 @@ func DriftCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 func resolveDrifts(ctx context.Context, f reach.Deployed, list []api.Drift, choice, path string) error {
 	done := false
 	for _, d := range list {
-		if d.Path != path || !slices.Contains(d.Choices(), choice) || done && choice != api.DriftAccept {
+		if d.Path != path || !slices.Contains(d.Choices(), choice) || (done && choice != api.DriftAccept) {
 			continue
 		}
 		if err := client.Post(ctx, f.Client, api.PostDrift, api.DriftRequest{Drift: d, Choice: choice}); err != nil {
@@ -111,7 +111,7 @@ func awaitMachine(ctx context.Context, s cli.Streams, f reach.Deployed, path str
 	st, err := f.Status(ctx)
 	for _, i := range st.Instances {
 		if i.UpdateFailed ||
-			!i.Started() && (strings.HasPrefix(i.Path+"/", path+"/") || !i.Machine && i.Problem != "") {
+			(!i.Started() && (strings.HasPrefix(i.Path+"/", path+"/") || (!i.Machine && i.Problem != ""))) {
 			fmt.Fprint(s.Out, s.Text(display.NotStarted(f.Selector(), i)))
 			err = cli.ErrProblems
 		}

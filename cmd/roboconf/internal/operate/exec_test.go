@@ -49,8 +49,8 @@ func TestShortNames(t *testing.T) {
 		if err == nil {
 			err = checkCopies(st, name, found)
 		}
-		if err == nil && found[0].Path != want ||
-			err != nil && (want[0] == '/' || !strings.HasSuffix(err.Error(), want)) {
+		if (err == nil && found[0].Path != want) ||
+			(err != nil && (want[0] == '/' || !strings.HasSuffix(err.Error(), want))) {
 			t.Errorf("%s: %d instances, %v; want %s", name, len(found), err, want)
 		}
 	}

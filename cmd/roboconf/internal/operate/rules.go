@@ -57,7 +57,7 @@ func (o rulesOptions) run(ctx context.Context, s cli.Streams, h *reach.Host, arg
 	if o.format != "text" && o.format != "json" {
 		return i18n.Errorf("unknown format %q: use one of text, json", o.format)
 	}
-	if o.page < 1 || o.page > 1 && o.history < 1 {
+	if o.page < 1 || (o.page > 1 && o.history < 1) {
 		return i18n.Errorf("--page counts from 1, and needs --history with the number of runs on a page")
 	}
 	f, err := h.Choose(ctx, appdir.Named(args))

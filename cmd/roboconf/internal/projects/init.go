@@ -238,7 +238,7 @@ func askInit(ctx context.Context, s cli.Streams, root string, question i18n.Text
 	}
 	fmt.Fprint(s.Err, s.Text("%s, as roboconf init does? [Y/n] ", question))
 	answer, err := cli.ReadLine(ctx, s.In, nil)
-	if err != nil || strings.TrimSpace(answer) != "" && !cli.IsYes(answer) {
+	if err != nil || (strings.TrimSpace(answer) != "" && !cli.IsYes(answer)) {
 		return false, err
 	}
 	s.Out = s.Err // the output of up may be JSON

@@ -40,7 +40,7 @@ func NewCommand(s cli.Streams) *cobra.Command {
 			if len(o.compose) > 0 {
 				return o.fromCompose(cmd.Context(), s, args[0])
 			}
-			if o.empty || !cmd.Flags().Changed("from") && appdir.HasProcfile(args[0]) {
+			if o.empty || (!cmd.Flags().Changed("from") && appdir.HasProcfile(args[0])) {
 				return createEmpty(s, args[0])
 			}
 			return o.run(s, args[0])
@@ -66,7 +66,7 @@ func (o newOptions) meansInit(cmd *cobra.Command, dir string) bool {
 		return false
 	}
 	if len(o.compose) == 0 {
-		return compose.Find(dir) != "" || scaffold.Find(dir) != "" && !appdir.HasProcfile(dir)
+		return compose.Find(dir) != "" || (scaffold.Find(dir) != "" && !appdir.HasProcfile(dir))
 	}
 	root, err := filepath.Abs(dir)
 	file, fileErr := filepath.Abs(o.compose[0])

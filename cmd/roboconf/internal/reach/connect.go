@@ -187,7 +187,7 @@ func (h *Host) ConnectFiles(cmd *cobra.Command, s cli.Streams, dir, environment 
 		return d, err
 	}
 	asksHosts := slices.Contains([]string{"orphans", "clean", "doctor", "down", "destroy"}, cmd.Name()) ||
-		cmd.HasParent() && cmd.Parent().Name() == "volume"
+		(cmd.HasParent() && cmd.Parent().Name() == "volume")
 	takeBack, err := d.Remote.Lend(ctx, asksHosts)
 	if takeBack != nil {
 		h.closers = append(h.closers, func() error {

@@ -130,7 +130,7 @@ func (h *Host) AcceptApplication(cmd *cobra.Command) {
 	run := cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if len(args) == 0 || cmd.ArgsLenAtDash() == 1 || SiteFlag(cmd).Changed || cmd.ValidateArgs(args[1:]) != nil ||
-			h.meaningOf(args[0]) != anApplication && !namesByLogin(cmd, args[0]) {
+			(h.meaningOf(args[0]) != anApplication && !namesByLogin(cmd, args[0])) {
 			return run(cmd, args)
 		}
 		return errors.Join(cmd.Flags().Set("site", appdir.ModelOf(args[0])), run(cmd, args[1:]))

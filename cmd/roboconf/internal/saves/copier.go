@@ -104,7 +104,7 @@ func (m *machine) lost() bool { return m.conn != nil && m.conn.Err() != nil }
 
 // refresh lists the machines if they may have changed, and connects to new ones.
 func (c *copier) refresh(ctx context.Context) error {
-	unknown := func(m *machine) bool { return m.lost() || m.conn == nil && !errors.Is(m.err, patch.ErrOlderAgent) }
+	unknown := func(m *machine) bool { return m.lost() || (m.conn == nil && !errors.Is(m.err, patch.ErrOlderAgent)) }
 	if !c.stale.Swap(false) && len(c.machines) > 0 && !slices.ContainsFunc(c.machines, unknown) {
 		return nil
 	}
@@ -180,7 +180,7 @@ func (c *copier) play(ctx context.Context, r *round) {
 	c.handled = r.last
 	tasks := c.tasks(r)
 	if r.Rebuild ||
-		!asked && !slices.ContainsFunc(tasks, func(t *task) bool { return t.machine.has == 0 || t.machine.owed }) {
+		(!asked && !slices.ContainsFunc(tasks, func(t *task) bool { return t.machine.has == 0 || t.machine.owed })) {
 		return // a save that has failed is tried again with the next one
 	}
 	tasks = slices.DeleteFunc(tasks, func(t *task) bool { return !c.compile(ctx, r, t) })
@@ -210,7 +210,7 @@ func (c *copier) run(ctx context.Context, r *round, tasks []*task) {
 
 func (r *round) needsBuild() bool {
 	return slices.ContainsFunc(r.routes, func(of *route.Route) bool {
-		return of.Image == "" && !isRecipe(of) ||
+		return (of.Image == "" && !isRecipe(of)) ||
 			slices.ContainsFunc(r.since(r.built, of), func(c change) bool { return c.Rebuild })
 	})
 }
@@ -221,7 +221,7 @@ func (c *copier) tasks(r *round) (tasks []*task) {
 		concerned := len(r.since(r.after, of)) > 0
 		for _, m := range c.machines {
 			for _, i := range m.Instances {
-				switch wanted := concerned || r.migrate && i.Job; {
+				switch wanted := concerned || (r.migrate && i.Job); {
 				case i.Component != of.Component || len(of.Sources) == 0:
 				case isRecipe(of):
 					if t := c.recipeTask(r, m, i, of, wanted); t != nil {

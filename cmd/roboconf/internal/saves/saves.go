@@ -242,7 +242,7 @@ func (s *Session) next() *round {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	p := s.pending
-	if s.building || !s.migrate.Load() && (len(s.routes) == 0 || s.paused.Load() && !p.at.IsZero()) {
+	if s.building || (!s.migrate.Load() && (len(s.routes) == 0 || (s.paused.Load() && !p.at.IsZero()))) {
 		return nil
 	}
 	p.migrate = s.migrate.Swap(false)

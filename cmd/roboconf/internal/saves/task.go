@@ -98,7 +98,7 @@ func (t *task) decide(result patch.Result) (commands [][]string) {
 	for _, c := range t.changes {
 		isNew := c.save > t.after
 		arrived := isNew && (c.Mounted || len(c.Places) == 0)
-		t.mounted = t.mounted || isNew && c.Mounted
+		t.mounted = t.mounted || (isNew && c.Mounted)
 		for _, p := range c.Places {
 			switch {
 			case changed(p.Path):
@@ -117,13 +117,13 @@ func (t *task) decide(result patch.Result) (commands [][]string) {
 		}
 		// A program that reloads itself may have ended at a broken file. Otherwise its entry point must not run again.
 		t.left = t.left || c.Left
-		t.withheld = t.withheld || c.Withheld && (!t.Job || t.route.Setup.Deletes && route.IsMigration(c.file))
-		stuck := t.Failed && (t.Job || !t.Starting || !c.Left && !c.Withheld)
+		t.withheld = t.withheld || (c.Withheld && (!t.Job || (t.route.Setup.Deletes && route.IsMigration(c.file))))
+		stuck := t.Failed && (t.Job || !t.Starting || (!c.Left && !c.Withheld))
 		if stuck && t.route.Setup.Deletes {
 			stuck = false
 			t.withheld = true
 		}
-		t.restarts = t.restarts || stuck || t.Job && c.Migrate || !t.Job && c.Restart
+		t.restarts = t.restarts || stuck || (t.Job && c.Migrate) || (!t.Job && c.Restart)
 		if c.Exec != nil &&
 			!slices.ContainsFunc(commands, func(args []string) bool { return slices.Equal(args, c.Exec) }) {
 			commands = append(commands, c.Exec)

@@ -77,7 +77,7 @@ func (t *tree) update(ctx context.Context, b watch.Burst) (changed []string, sca
 	scanned = b.All || t.failed
 	for _, file := range b.Paths {
 		scanned = scanned ||
-			t.Git && slices.Contains([]string{".gitignore", gitfiles.IgnoreFile, "HEAD"}, filepath.Base(file))
+			(t.Git && slices.Contains([]string{".gitignore", gitfiles.IgnoreFile, "HEAD"}, filepath.Base(file)))
 		name, inside := route.Inside(t.Dir, file)
 		if _, above := route.Inside(file, t.Dir); !inside {
 			scanned = scanned || above
@@ -98,7 +98,7 @@ func (t *tree) update(ctx context.Context, b watch.Burst) (changed []string, sca
 			}
 		case !scanned:
 			isNew := err == nil &&
-				(name == "." || t.admits(name, info.IsDir()) && (info.IsDir() || !draft.MatchString(name)))
+				(name == "." || (t.admits(name, info.IsDir()) && (info.IsDir() || !draft.MatchString(name))))
 			scanned = known || wasFolder || isNew
 		}
 	}
@@ -194,10 +194,10 @@ func (t *tree) walk(ctx context.Context) (files []gitfiles.File, folders []strin
 	}
 	t.admits = func(name string, folder bool) bool {
 		base := path.Base(name)
-		if slices.Contains(t.Without, name) || folder && slices.Contains(ofTools, base) || textfile.IsStray(base) {
+		if slices.Contains(t.Without, name) || (folder && slices.Contains(ofTools, base)) || textfile.IsStray(base) {
 			return false
 		}
-		return !seen.Ignores(name) || folder && seen.MayKeepBelow(name)
+		return !seen.Ignores(name) || (folder && seen.MayKeepBelow(name))
 	}
 	err = fs.WalkDir(os.DirFS(t.Dir), ".", func(name string, d fs.DirEntry, err error) error {
 		switch {

@@ -133,7 +133,7 @@ func (o testOptions) run(ctx context.Context, s cli.Streams, h *reach.Host, dir 
 	if err := o.write(s, result, dir); err != nil || result.OK() {
 		return err
 	}
-	if o.open || mayAsk && o.format == "text" && o.junit == "" && offerTimeline(ctx, s) {
+	if o.open || (mayAsk && o.format == "text" && o.junit == "" && offerTimeline(ctx, s)) {
 		return cmp.Or(workbench.OpenRecord(ctx, s, h, dir, first, o.plain), cli.ErrProblems)
 	}
 	return cli.ErrProblems
@@ -170,7 +170,7 @@ func (o testOptions) search(
 	report, err := cli.Interruptible(ctx, func() explore.Report {
 		return explore.Search(app, explore.Options{
 			Simulation: settings, Stories: o.stories, Stateful: o.stateful,
-			Enough:   func() bool { return ctx.Err() != nil || o.time > 0 && time.Since(begun) > o.time },
+			Enough:   func() bool { return ctx.Err() != nil || (o.time > 0 && time.Since(begun) > o.time) },
 			Overtime: func() bool { return ctx.Err() == nil && time.Since(begun) < o.overtime },
 		})
 	})

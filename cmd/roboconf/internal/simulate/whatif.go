@@ -104,7 +104,7 @@ func BeginsWithApplication(args []string) bool {
 	}
 	isVerb := slices.Contains(slices.Concat(operation.Table().Verbs(), fault.Table().Verbs(), []string{"load"}),
 		args[0])
-	return isChange(args[1:]) || !isChange(args) && (!isVerb || appdir.IsApplication(args[0]))
+	return isChange(args[1:]) || (!isChange(args) && (!isVerb || appdir.IsApplication(args[0])))
 }
 
 // try simulates a change, starting from the deployment. started is the number of started instances

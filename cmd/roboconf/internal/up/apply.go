@@ -73,7 +73,7 @@ func (u *runner) propose(ctx context.Context) (api.Plan, error) {
 	u.joins = len(p.Joins) > 0
 	err = cmp.Or(p.Is(u.apply), p.Blocked())
 	follows := p.Rollout != nil && p.Rollout.State == manager.RolloutRunning // that changes nothing
-	if err != nil || (p.Doable == 0 || follows) && !p.Retargeted {
+	if err != nil || ((p.Doable == 0 || follows) && !p.Retargeted) {
 		shown := p
 		if errors.Is(err, api.ErrBlocked) { // the error has the reasons
 			refusal := func(l planline.Line) bool { return l.Kind == planline.Refusal }
@@ -179,7 +179,7 @@ func (u *runner) send(ctx context.Context, p api.Plan, pushImages func() error) 
 	if p.New || p.Retargeted {
 		u.backups().Admit(ctx, u.out.s.Report)
 	}
-	acts := p.Doable > 0 || p.Empty && (preferences.In(u.dir) || len(p.ChangedSettings) > 0) // those are no steps
+	acts := p.Doable > 0 || (p.Empty && (preferences.In(u.dir) || len(p.ChangedSettings) > 0)) // those are no steps
 	if err := u.buildStep(u.dir, u.out.progress).Restore(ctx, u.c, p); err != nil {
 		return err
 	}
@@ -205,7 +205,7 @@ func (u *runner) send(ctx context.Context, p api.Plan, pushImages func() error) 
 		}
 	}
 	err = client.Stream(u.answered(ctx), u.c, api.PostApply, q, func(part api.ApplyPart) error {
-		u.applying = u.applying || part.Plan != nil && part.Plan.Digest == p.Digest
+		u.applying = u.applying || (part.Plan != nil && part.Plan.Digest == p.Digest)
 		u.begun = cmp.Or(part.Release, u.begun)
 		if part.Kind == api.PartWaiting {
 			u.out.say(part.Text)

@@ -109,7 +109,7 @@ func (u *runner) report(ctx context.Context, release int, save present.Save) (st
 			returned, err = u.printRollout(ctx, api.RolloutQuery{Release: release})
 		}
 		u.returned = returned
-		if err == nil || returned != "" && errors.Is(err, api.ErrStuck) {
+		if err == nil || (returned != "" && errors.Is(err, api.ErrStuck)) {
 			err = u.reportStarted(ctx) // it prints the result; stay notices the end of the manager
 		}
 		if returned != "" {

@@ -103,7 +103,7 @@ func (u *runner) run(ctx context.Context) (err error) {
 // start makes sure that a manager runs. One that must be replaced for a plan stays until the user has agreed to that.
 func (u *runner) start(ctx context.Context) (err error) {
 	u.fresh, err = u.c.Manage(ctx, u.manager, u.out.progress)
-	for errors.Is(err, api.ErrRestart) || errors.Is(err, api.ErrOtherPlan) && u.agreed != nil && u.apply == "" {
+	for errors.Is(err, api.ErrRestart) || (errors.Is(err, api.ErrOtherPlan) && u.agreed != nil && u.apply == "") {
 		if u.agreed != nil {
 			u.out.say(newPlan)
 		}
@@ -153,7 +153,7 @@ func (u *runner) install(ctx context.Context, shown api.Plan) (err error) {
 	u.agreed = &p
 	if !u.out.json { // only the manager knows some things of its host
 		u.out.planLines(slices.DeleteFunc(slices.Clone(p.Lines), func(l planline.Line) bool {
-			return l.Kind != planline.Warning && l.Topic != planline.Port || slices.Contains(shown.Lines, l)
+			return (l.Kind != planline.Warning && l.Topic != planline.Port) || slices.Contains(shown.Lines, l)
 		}))
 	}
 	return nil
@@ -225,7 +225,7 @@ func (u *runner) connected(ctx context.Context) error {
 		return i18n.Errorf("%w (process %d); wait until it is done, or end it", api.ErrHeld, st.Pid)
 	}
 	err = u.lost(ctx, u.work(ctx))
-	if u.alone || err != nil && ctx.Err() == nil {
+	if u.alone || (err != nil && ctx.Err() == nil) {
 		err = u.end(ctx, err)
 	}
 	if printed := err == nil || errors.Is(err, cli.ErrProblems); u.until == "" || !printed {
@@ -345,7 +345,7 @@ func (u *runner) awaitPrinted(ctx context.Context, revision uint64) {
 // reportStarted waits until everything is started or there is no more progress, and prints the result.
 func (u *runner) reportStarted(ctx context.Context) error {
 	err := u.c.AwaitStarted(ctx)
-	if ctx.Err() != nil || err != nil && !errors.Is(err, api.ErrStuck) {
+	if ctx.Err() != nil || (err != nil && !errors.Is(err, api.ErrStuck)) {
 		return err
 	}
 	st, wrong := u.c.Status(ctx)
@@ -438,7 +438,7 @@ func (u *runner) end(ctx context.Context, why error) error {
 		removal, err = u.c.Remove(confirmed, api.RemovalRequest{}, func(i18n.Text) {}) // its progress comes as events
 		return err
 	}
-	if why != nil && (ctx.Err() == nil || u.until != "" && !u.applying) { // a failure, or Ctrl-C at a question
+	if why != nil && (ctx.Err() == nil || (u.until != "" && !u.applying)) { // a failure, or Ctrl-C at a question
 		if st, err := u.c.Status(last); err == nil && len(st.Instances) == 0 && u.fresh { // only the broker was started
 			return errors.Join(why, down())
 		}
@@ -447,7 +447,7 @@ func (u *runner) end(ctx context.Context, why error) error {
 		u.out.say("%s is undeployed and its machines are removed", u.name)
 		return nil
 	}
-	if u.keep || u.until != "" || why != nil && ctx.Err() == nil {
+	if u.keep || u.until != "" || (why != nil && ctx.Err() == nil) {
 		// Most tokens may not remove them.
 		if (why == nil || ctx.Err() != nil) && !reach.UsesLogin(deployment.In(u.dir, u.environment)) {
 			u.out.say("the machines keep running; to remove them, run %s", u.out.of.Removal())

@@ -60,7 +60,7 @@ func (o *runner) play(ctx context.Context, g *server.Gateway) error {
 		}
 		return err
 	})
-	if o.keep || err != nil && ctx.Err() == nil {
+	if o.keep || (err != nil && ctx.Err() == nil) {
 		err = errors.Join(err, here.Leave(context.WithoutCancel(ctx)))
 	} else {
 		out.say("undeploying %s", here.Name)

@@ -109,7 +109,7 @@ func Command(s cli.Streams, h *reach.Host) *cobra.Command {
 			"  roboconf up --until started\n  roboconf up --plan",
 		Args: cli.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			o.restart = o.restart || o.watch && !cmd.Flags().Changed("restart")
+			o.restart = o.restart || (o.watch && !cmd.Flags().Changed("restart"))
 			dir, err := projects.OfferInit(cmd.Context(), s, appdir.Of(args))
 			if err != nil {
 				return err

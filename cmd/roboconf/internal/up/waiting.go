@@ -41,7 +41,7 @@ func (l *waitingLog) due(w api.Waiting, now time.Time) bool {
 	lasting := func(m api.WaitingMachine) bool { return now.Sub(m.Since) >= firstWaitingLine }
 	since := now.Sub(l.last)
 	if !slices.ContainsFunc(w.Machines, lasting) || since < changedWaiting ||
-		activities == l.activities && since < sameWaiting {
+		(activities == l.activities && since < sameWaiting) {
 		return false
 	}
 	l.activities = activities

@@ -177,7 +177,7 @@ func (w *writer) event(e feed.Event) {
 	case e.Path == "" &&
 		(e.What == feed.Said || e.What == feed.Ruled || e.What == feed.Executed || e.What == feed.Alarm):
 		w.advise(i18n.Textf("%s %s", at, e.Text))
-	case e.Path == "" || e.What == feed.Created || e.What == feed.Finished && e.Outcome() != message.Rejected:
+	case e.Path == "" || e.What == feed.Created || (e.What == feed.Finished && e.Outcome() != message.Rejected):
 	case e.What == feed.Deleted:
 		w.print("%s %s is removed", at, e.Path)
 	case e.What == feed.Finished:
@@ -301,7 +301,7 @@ func withoutPath(failure i18n.Text, path string) string {
 // failureOf returns what the failure of an event adds to its cause; "" for nothing.
 func failureOf(e feed.Event) i18n.Text {
 	f, cause := e.Failure, e.Cause.String()
-	if f.Message == cause || display.NamesCause(e.Cause, f.Cause) && strings.Contains(cause, f.Message) {
+	if f.Message == cause || (display.NamesCause(e.Cause, f.Cause) && strings.Contains(cause, f.Message)) {
 		return ""
 	}
 	has := func(part i18n.Text) bool { return strings.Contains(f.Message, part.String()) }

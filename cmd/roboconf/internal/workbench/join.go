@@ -86,7 +86,7 @@ func (f *joinFlags) run(cmd *cobra.Command, s cli.Streams, c *tui.Course, plain 
 	m, _ = client.Membership()
 	s.Say(m.Words())
 	c.JustJoined = !plain
-	open = plain || cli.TerminalOf(s.In) != nil && cli.TerminalOf(s.Out) != nil
+	open = plain || (cli.TerminalOf(s.In) != nil && cli.TerminalOf(s.Out) != nil)
 	if !open && m.Silent {
 		return false, cli.ErrProblems
 	}

@@ -119,7 +119,7 @@ func show(ctx context.Context, s cli.Streams, h *reach.Host, cfg tui.Config, dom
 	defer addEngine(ctx, h, &cfg)(s)
 	defer attendClass(ctx, &cfg)()
 	terminal := cli.IsTerminal(s.In) && cli.IsTerminal(s.Out)
-	if plain || terminal && os.Getenv("TERM") == "dumb" {
+	if plain || (terminal && os.Getenv("TERM") == "dumb") {
 		err := tui.Speak(ctx, cfg, s.In, s.Out, cli.IsTerminal(s.In))
 		return errors.Join(err, open.leave(context.WithoutCancel(ctx)))
 	}

@@ -91,7 +91,7 @@ type answer struct {
 func (b *Broker) dial(cfg Config, id bus.Identity, handler reconnect.ConnHandler) (reconnect.Conn, error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if b.away || b.faults.Cut != nil && b.faults.Cut(id) {
+	if b.away || (b.faults.Cut != nil && b.faults.Cut(id)) {
 		return nil, errAway
 	}
 	l := &connection{b: b, cfg: cfg, id: id, handler: handler, gone: make(chan struct{}), wake: make(chan struct{}, 1)}

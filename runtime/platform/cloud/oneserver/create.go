@@ -116,7 +116,7 @@ func (c *session) awaitLogin(ctx context.Context, label keyLabel) error {
 	isRefusal := func(err error) bool { return target.ClassOf(err) == target.Credentials }
 	young := time.Since(c.spec.Origin.Began) < 2*bootTimeout || c.access.Admitted(c.spec.Key, label.first)
 	err := retry(ctx, func(err error) bool {
-		return target.MayRetry(err) || isRefusal(err) && young && label.own == ""
+		return target.MayRetry(err) || (isRefusal(err) && young && label.own == "")
 	}, func() error {
 		_, err := c.shell(ctx, cmp.Or(label.own, label.first))(":")
 		return err

@@ -114,7 +114,7 @@ func TestAnotherHostCompletesAnInterruptedServer(t *testing.T) {
 			if a.push(t, "") == nil {
 				return
 			}
-			if host, err := a.clone(t, "").Find(t.Context()); err != nil || host.Name() != "" && a.timer == "" {
+			if host, err := a.clone(t, "").Find(t.Context()); err != nil || (host.Name() != "" && a.timer == "") {
 				t.Fatalf("cut %d: found %v too early: %v", cut, host, err)
 			}
 			failed := a.push(t, "")

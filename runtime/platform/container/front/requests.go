@@ -31,7 +31,7 @@ func (p *proxy) handler() http.HandlerFunc {
 			}
 		}
 		// A proxy in front may have ended TLS. A redirection would then never end.
-		secure := q.TLS != nil || site.trusts(q.RemoteAddr) && q.Header.Get("X-Forwarded-Proto") == "https"
+		secure := q.TLS != nil || (site.trusts(q.RemoteAddr) && q.Header.Get("X-Forwarded-Proto") == "https")
 		switch {
 		case site.ID == "", host.Name == "" && q.TLS != nil:
 			http.NotFound(w, q)

@@ -165,7 +165,7 @@ func (c *Cloud) usages(namespace, in string) []any {
 // marketplace returns the versions of an image, or one of them.
 func marketplace(in, name, path string, version []string) (any, *refusal) {
 	i, known := images()[strings.ToLower(name)]
-	if !known || len(version) > 0 && !slices.Contains(versions(), version[0]) {
+	if !known || (len(version) > 0 && !slices.Contains(versions(), version[0])) {
 		return nil, refuse(http.StatusNotFound, "NotFound", "Artifact: VMImage was not found.")
 	}
 	if len(version) == 0 {

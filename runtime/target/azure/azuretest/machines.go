@@ -51,7 +51,7 @@ func isKey(line string) bool {
 	kind, rest, _ := strings.Cut(line, " ")
 	text, _, _ := strings.Cut(rest, " ")
 	key, err := base64.StdEncoding.DecodeString(text)
-	return err == nil && (kind == "ssh-ed25519" && len(key) == 51 || kind == "ssh-rsa" && len(key) > 256)
+	return err == nil && ((kind == "ssh-ed25519" && len(key) == 51) || (kind == "ssh-rsa" && len(key) > 256))
 }
 
 // validateHardware refuses a size, an image and disks that do not fit each other.
@@ -78,7 +78,7 @@ func (c *Cloud) validateHardware(r *resource, p object) *refusal {
 	for _, d := range disks {
 		if disk := c.get(field[string](d, "managedDisk.id")); disk != nil {
 			kind := field[string](disk.body, "sku.name")
-			if kind == "UltraSSD_LRS" || strings.HasPrefix(kind, "Premium") && !s.premium {
+			if kind == "UltraSSD_LRS" || (strings.HasPrefix(kind, "Premium") && !s.premium) {
 				return invalid("The machine does not support disks of the type %s.", kind)
 			}
 		}

@@ -178,7 +178,7 @@ func passes(groups [][]securityRule, from netip.Prefix, member bool, protocol st
 		i := slices.IndexFunc(rules, func(r securityRule) bool {
 			matches := func(p netip.Prefix) bool { return p.Overlaps(from) && (!r.allows || p.Bits() <= from.Bits()) }
 			return (r.protocol == "*" || r.protocol == protocol) &&
-				(r.members && member || slices.ContainsFunc(r.sources, matches)) &&
+				((r.members && member) || slices.ContainsFunc(r.sources, matches)) &&
 				slices.ContainsFunc(r.ports, func(p [2]int) bool { return p[0] <= port && port <= p[1] })
 		})
 		if i < 0 || !rules[i].allows {

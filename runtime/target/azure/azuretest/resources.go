@@ -385,7 +385,7 @@ func Sent[T any](t testing.TB, c *Cloud, id string) (body T) {
 
 // validate refuses what the service of a resource refuses, and notes what the resource refers to.
 func (c *Cloud) validate(r *resource) *refusal {
-	if len(r.name) > 80 || r.kind == Machine && len(r.name) > 64 || r.kind == Network && len(r.name) > 64 {
+	if len(r.name) > 80 || (r.kind == Machine && len(r.name) > 64) || (r.kind == Network && len(r.name) > 64) {
 		return refuse(http.StatusBadRequest, "InvalidResourceName", "The name %q is too long.", r.name)
 	}
 	switch r.kind {

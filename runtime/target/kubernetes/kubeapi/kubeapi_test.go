@@ -73,7 +73,7 @@ func TestAnswersOfProxies(t *testing.T) {
 			w.Header().Set("Retry-After", "3")
 			http.Redirect(w, r, "/login", code)
 		})
-		if err := getPod(t, nil); !target.MayRetry(err) || code == 429 && err.(*target.Error).Wait != 3*time.Second {
+		if err := getPod(t, nil); !target.MayRetry(err) || (code == 429 && err.(*target.Error).Wait != 3*time.Second) {
 			t.Errorf("%d: %#v", code, err)
 		}
 	}

@@ -44,7 +44,7 @@ func (s standIn) Leftovers(
 ) ([]target.Leftover, error) {
 	p := s.pod
 	list, err := s.Handler.Leftovers(ctx, properties, domain)
-	if err != nil || domain != "" && domain != p.Domain {
+	if err != nil || (domain != "" && domain != p.Domain) {
 		return list, err
 	}
 	var claim kubeapi.PersistentVolumeClaim

@@ -282,7 +282,7 @@ func (c *Cloud) plug(s *Server, n newServer) (int, any) {
 	c.rights[policy+"servers:create:attach_network"] = true
 	usable := slices.DeleteFunc(sorted(c.networks), func(o *Net) bool {
 		wanted := fmt.Sprint(n.Server.Networks)
-		return o.External && !o.Shared || wanted != "auto" && wanted != "[map[uuid:"+o.ID+"]]"
+		return (o.External && !o.Shared) || (wanted != "auto" && wanted != "[map[uuid:"+o.ID+"]]")
 	})
 	switch {
 	case len(usable) == 0:

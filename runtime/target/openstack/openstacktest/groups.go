@@ -193,7 +193,7 @@ func (c *Cloud) createRules(r *http.Request) (int, any) {
 		switch same := func(o storedRule) bool { return o.same(n.Rule) }; {
 		case n.Group != g.ID:
 			return badRequest("Only allowed to update rules for one security profile at a time")
-		case err != nil || n.Prefix != "" && n.Remote != "" || n.First > n.Last || n.First > 0 && n.Protocol == "":
+		case err != nil || (n.Prefix != "" && n.Remote != "") || n.First > n.Last || (n.First > 0 && n.Protocol == ""):
 			return badRequest("Invalid input for the rule %+v", n)
 		case n.Remote != "" && c.groups[n.Remote] == nil:
 			return noGroup()

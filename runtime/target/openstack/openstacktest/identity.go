@@ -50,7 +50,7 @@ func (l login) valid() bool {
 	u := l.Auth.Identity.Password.User
 	s := l.Auth.Scope
 	return u.Name == User && u.Password == Password && u.Domain.Name == "Default" && s != nil &&
-		(s.Project.ID == ProjectID || s.Project.Name == Project && s.Project.Domain.Name == "Default")
+		(s.Project.ID == ProjectID || (s.Project.Name == Project && s.Project.Domain.Name == "Default"))
 }
 
 // ExpireTokens lets each token expire after some requests. It is for a client that sends one request at a time: the
@@ -65,7 +65,7 @@ func (c *Cloud) ExpireTokens(uses int) {
 // useToken reports whether a token is valid, and counts its use.
 func (c *Cloud) useToken(token string) bool {
 	used, known := c.tokens[token]
-	if !known || c.tokenUses > 0 && used >= c.tokenUses {
+	if !known || (c.tokenUses > 0 && used >= c.tokenUses) {
 		return false
 	}
 	c.tokens[token]++
