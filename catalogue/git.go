@@ -185,7 +185,7 @@ func Latest(ctx context.Context, ref Ref, dir string, have packages.Version) (_ 
 	slices.SortFunc(newer, packages.Version.Compare)
 	for _, v := range slices.Backward(newer) {
 		_, err := fetchGit(ctx, ref.At(v), dir)
-		if _, is := errors.AsType[otherVersion](err); !is {
+		if _, ok := errors.AsType[otherVersion](err); !ok {
 			return ref.At(v), skipped, nil // Fetch reports any other error
 		}
 		skipped = append(skipped, err)

@@ -133,7 +133,7 @@ func (p *Package) checkFile(name string) error {
 	}
 	settings := path.Base(name) == load.RecipeFile || strings.HasPrefix(name, "installers/")
 	if settings && !strings.HasPrefix(name, "tests/") {
-		if e, has := properties.Parse(text).Find(load.KeySource); has {
+		if e, ok := properties.Parse(text).Find(load.KeySource); ok {
 			return i18n.Errorf("%s has source = %s, a path that leaves the package", name, e.Value)
 		}
 	}

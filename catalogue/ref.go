@@ -59,7 +59,7 @@ func ParseRef(text string) (Ref, error) {
 // parseGit parses the reference to a repository, whose first bytes are its scheme or its host.
 func parseGit(text string, head int) (Ref, error) {
 	if u, err := url.Parse(text); err == nil && u.User != nil {
-		if _, has := u.User.Password(); has {
+		if _, ok := u.User.Password(); ok {
 			return Ref{}, i18n.Errorf("the address has a password, which %s would keep; "+
 				"let a credential helper of git provide it", packages.LockFile)
 		}

@@ -96,7 +96,7 @@ func Unpack(packed []byte) (Project, error) {
 			number, version)
 	}
 	files := Project{}
-	left := int64(mostBytes)
+	left := int64(maxBytes)
 	for _, f := range z.File {
 		name := strings.TrimSuffix(f.Name, "/")
 		switch {
@@ -106,8 +106,8 @@ func Unpack(packed []byte) (Project, error) {
 			continue
 		case !f.Mode().IsRegular():
 			return nil, i18n.Errorf("%s is not a regular file: nothing was unpacked", name)
-		case len(files) == mostFiles:
-			return nil, i18n.Errorf("there are more than %d files: nothing was unpacked", mostFiles)
+		case len(files) == maxFiles:
+			return nil, i18n.Errorf("there are more than %d files: nothing was unpacked", maxFiles)
 		}
 		text, err := unzip(f, left)
 		if err != nil {
@@ -120,15 +120,15 @@ func Unpack(packed []byte) (Project, error) {
 }
 
 // unzip reads one file, up to a maximum size.
-func unzip(f *zip.File, most int64) (string, error) {
+func unzip(f *zip.File, limit int64) (string, error) {
 	r, err := f.Open()
 	if err != nil {
 		return "", err
 	}
 	defer r.Close()
-	text, err := io.ReadAll(io.LimitReader(r, most+1))
-	if err == nil && int64(len(text)) > most {
-		err = i18n.Errorf("there are more than %d MiB", mostBytes>>20)
+	text, err := io.ReadAll(io.LimitReader(r, limit+1))
+	if err == nil && int64(len(text)) > limit {
+		err = i18n.Errorf("there are more than %d MiB", maxBytes>>20)
 	}
 	return string(text), err
 }

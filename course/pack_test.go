@@ -85,7 +85,7 @@ func TestUnpackRefuses(t *testing.T) {
 	}
 	link := &zip.FileHeader{Name: "exercise"}
 	link.SetMode(fs.ModeSymlink | 0o777)
-	many := make([]*zip.FileHeader, mostFiles+1)
+	many := make([]*zip.FileHeader, maxFiles+1)
 	for i := range many {
 		many[i] = &zip.FileHeader{Name: strings.Repeat("a", i+1)}
 	}
@@ -99,7 +99,7 @@ func TestUnpackRefuses(t *testing.T) {
 		"there are more than 16 MiB": pack(&zip.FileHeader{
 			Name:               "big",
 			Method:             zip.Deflate,
-			UncompressedSize64: mostBytes + 1,
+			UncompressedSize64: maxBytes + 1,
 		}),
 		"there are more than 2000 files":            pack(many...),
 		"no file of exercises: roboconf learn pack": []byte("hello"),

@@ -43,7 +43,8 @@ func (e *Exercise) Prove(lang diag.Language) error {
 		}
 		for _, c := range e.Open(now) {
 			if e.canTry(c) {
-				problems.add(e.Name+"/solution", 0, "the solution does not pass %q%s", c.Line, e.why(c, now, lang))
+				problems.add(e.Name+"/solution", 0, "the solution does not pass %q%s",
+					c.Line, e.explainUnmet(c, now, lang))
 			}
 		}
 		if e.Engine {
@@ -105,8 +106,8 @@ func firstError(n Now, lang diag.Language) i18n.Text {
 	return ""
 }
 
-// why explains why the solution does not meet a check, if there is another cause.
-func (e *Exercise) why(c Check, n Now, lang diag.Language) i18n.Text {
+// explainUnmet explains why the solution does not meet a check, if there is another cause.
+func (e *Exercise) explainUnmet(c Check, n Now, lang diag.Language) i18n.Text {
 	if first := firstError(n, lang); first != "" {
 		return first
 	}

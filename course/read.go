@@ -280,8 +280,8 @@ func (r *reader) completeStart() {
 
 // The maximum size of the folder of an exercise.
 const (
-	mostFiles = 2000
-	mostBytes = 16 << 20
+	maxFiles = 2000
+	maxBytes = 16 << 20
 )
 
 // gather reads all files of a folder; place is the prefix of their names in errors.
@@ -301,9 +301,9 @@ func gather(place string, folder fs.FS) (Project, error) {
 		}
 		files[name] = string(text)
 		bytes += len(text)
-		if bytes > mostBytes || len(files) > mostFiles {
+		if bytes > maxBytes || len(files) > maxFiles {
 			return &Error{
-				place + name, 0, i18n.Textf("an exercise has at most %d files and %d MiB", mostFiles, mostBytes>>20),
+				place + name, 0, i18n.Textf("an exercise has at most %d files and %d MiB", maxFiles, maxBytes>>20),
 			}
 		}
 		return nil

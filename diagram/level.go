@@ -243,7 +243,7 @@ func (l *level) home(n *lnet, byLayer []member) int {
 	}
 	// mistakes are compared with those before the first layer
 	home := -1
-	least := 2 * length(-1)
+	minimum := 2 * length(-1)
 	mistakes := 0
 	for i, m := range byLayer {
 		if m.role&imports != 0 {
@@ -256,9 +256,9 @@ func (l *level) home(n *lnet, byLayer []member) int {
 		if i+1 < len(byLayer) && l.layer[byLayer[i+1].kid] == h {
 			continue
 		}
-		if cost := mistakes + 2*length(h); cost < least {
+		if cost := mistakes + 2*length(h); cost < minimum {
 			home = h
-			least = cost
+			minimum = cost
 		}
 	}
 	return home

@@ -52,14 +52,15 @@ func (d *drawer) distance(l *level, i int) int {
 
 // origin moves all items so that the first one is at 0, and sets the width. Rows without wires start at 0.
 func (l *level) origin() {
-	least := math.MaxInt
+	minimum := math.MaxInt
 	for _, r := range l.rows {
 		if !l.free(r) {
-			least = min(least, slices.MinFunc(l.items[r.first:r.last], func(a, b item) int { return a.at - b.at }).at)
+			minimum = min(minimum,
+				slices.MinFunc(l.items[r.first:r.last], func(a, b item) int { return a.at - b.at }).at)
 		}
 	}
 	for _, r := range l.rows {
-		by := least
+		by := minimum
 		if l.free(r) {
 			by = l.items[r.first].at
 		}
@@ -95,8 +96,8 @@ func (t touching) straight() bool { return t.n == 1 && t.own == 1 }
 
 func (t touching) mean() float64 { return float64(t.sum) / float64(t.n) }
 
-// look computes beside for the nets of a row.
-func (s *settler) look(r int) {
+// computeNeighbours computes beside for the nets of a row.
+func (s *settler) computeNeighbours(r int) {
 	for t := range 2 {
 		for i := s.l.rows[r].first; i < s.l.rows[r].last; i++ {
 			for _, p := range s.l.items[i].ports[t] {
@@ -124,10 +125,10 @@ func (s *settler) look(r int) {
 // follow moves the items of a row towards the items they are connected with: before the row (side 0), after it (1) or
 // on both sides (2).
 func (s *settler) follow(r, side int) {
-	s.look(r)
+	s.computeNeighbours(r)
 	row := s.l.rows[r]
 	for i := row.first; i < row.last; i++ {
-		want, weight := s.wish(&s.l.items[i], side)
+		want, weight := s.preferredPosition(&s.l.items[i], side)
 		distance := 0
 		if i+1 < row.last {
 			distance = s.d.distance(s.l, i)
@@ -139,8 +140,8 @@ func (s *settler) follow(r, side int) {
 	}
 }
 
-// wish returns the preferred position of an item, and its weight.
-func (s *settler) wish(it *item, side int) (want, weight float64) {
+// preferredPosition returns the preferred position of an item, and its weight.
+func (s *settler) preferredPosition(it *item, side int) (want, weight float64) {
 	for t := range 2 {
 		if side != 2 && t != side {
 			continue
@@ -212,7 +213,7 @@ func (f *fitter) positions() []int {
 
 // bend moves the ports of leaves along their borders to straighten wires.
 func (s *settler) bend(r, side int) {
-	s.look(r)
+	s.computeNeighbours(r)
 	row := s.l.rows[r]
 	for i := row.first; i < row.last; i++ {
 		it := &s.l.items[i]

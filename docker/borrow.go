@@ -29,10 +29,10 @@ func (e *Engine) ImportFrame(ctx context.Context, i Image, progress Progress) er
 	if err := e.sharesFiles(ctx); err != nil {
 		return err
 	}
-	progress.say("making %s of the programs of this host, which its machines can use, not change", i.Tag)
+	progress.report("making %s of the programs of this host, which its machines can use, not change", i.Tag)
 	if wanted := slices.DeleteFunc(slices.Clone(i.Packages),
 		func(p string) bool { return slices.Contains(hostimage.Minimal, p) }); len(wanted) > 0 {
-		progress.say("what recipes need of %s has to be installed on this host", strings.Join(wanted, ", "))
+		progress.report("what recipes need of %s has to be installed on this host", strings.Join(wanted, ", "))
 	}
 	if err := e.importImage(ctx, i, imageChanges(borrower, i.Packages),
 		func(to io.Writer) error { return hostimage.WriteFrame(to, "/") }); err != nil {

@@ -198,7 +198,7 @@ func (b *Builder) buildWithFrontend(
 	if err == nil || chosen || !strings.Contains(err.Error(), noContexts) {
 		return err
 	}
-	log.progress.say("this engine needs %s for further build contexts", stableFrontend)
+	log.progress.report("this engine needs %s for further build contexts", stableFrontend)
 	args := map[string]string{}
 	maps.Copy(args, q.Args)
 	q.Args = args

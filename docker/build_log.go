@@ -115,7 +115,7 @@ func (l *buildLog) report(output bool) {
 	}
 	l.mu.Unlock()
 	for _, line := range lines {
-		l.progress.say("%s", line.MapRaw(func(s string) string { return fmt.Sprintf("%.*s", buildLineWidth, s) }))
+		l.progress.report("%s", line.MapRaw(func(s string) string { return fmt.Sprintf("%.*s", buildLineWidth, s) }))
 	}
 }
 

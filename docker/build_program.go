@@ -36,7 +36,7 @@ func (b *Builder) buildByProgram(ctx context.Context, q Build, tag string, log *
 		return i18n.Errorf("the program %s is not in PATH; install it (%s), or remove %s",
 			q.Program, home, image.KeyBuildBuilder)
 	}
-	if failed, is := errors.AsType[*BuildError](err); is {
+	if failed, ok := errors.AsType[*BuildError](err); ok {
 		failed.Reason = i18n.Textf("%s failed", q.Program)
 		failed.Line = 0
 	}

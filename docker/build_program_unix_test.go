@@ -37,8 +37,8 @@ func TestAnotherProgramBuilds(t *testing.T) {
 			t.Errorf("%s: %v", program, build())
 		}
 		t.Setenv("WANT", "")
-		failed, is := errors.AsType[*BuildError](build())
-		if !is || failed.Reason.String() != program+" failed" ||
+		failed, ok := errors.AsType[*BuildError](build())
+		if !ok || failed.Reason.String() != program+" failed" ||
 			!slices.ContainsFunc(failed.Output,
 				func(line string) bool { return strings.HasPrefix(line, "unknown arguments") }) {
 			t.Errorf("a failure of %s: %v", program, failed)

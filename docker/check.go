@@ -67,14 +67,14 @@ func (e *Engine) repair(ctx context.Context, i Image, progress Progress) error {
 	}
 	has, broken := e.check(ctx, i.Tag)
 	if i.IsBase() && has.ID != "" && has != i.System() {
-		progress.say("building %s again, because it has %s", i.Tag, has.String())
+		progress.report("building %s again, because it has %s", i.Tag, has.String())
 		_, err := e.prepare(ctx, i, progress, true)
 		return err
 	}
 	if !errors.Is(broken, hostimage.ErrIncomplete) {
 		return broken
 	}
-	progress.say("building %s again, because it lacks essential programs", i.Tag)
+	progress.report("building %s again, because it lacks essential programs", i.Tag)
 	if _, err := e.prepare(ctx, i, progress, true); err != nil {
 		return i18n.Errorf("%w; %w", broken, err)
 	}

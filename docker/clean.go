@@ -25,7 +25,7 @@ func (e *Engine) CleanBase(ctx context.Context, r debian.Release, progress Progr
 	}
 	base := BaseOf(r)
 	suite := r.Codename()
-	progress.say("building %s from the mirrors of Debian %s", base.Tag, suite)
+	progress.report("building %s from the mirrors of Debian %s", base.Tag, suite)
 	return e.importImage(ctx, base, imageChanges("base", base.Packages), checked(func(to io.Writer) error {
 		var complaints bytes.Buffer
 		make := exec.CommandContext(ctx, tool, "--quiet", "--variant=minbase",

@@ -593,8 +593,8 @@ func (e *Engine) lastLine(ctx context.Context, id string) string {
 	}
 	defer logs.Close()
 	text, _, _ := strings.Cut(strings.TrimSpace(readable(logs)), "\n")
-	if most := 200; len(text) > most {
-		text = strings.ToValidUTF8(text[:most], "")
+	if maximum := 200; len(text) > maximum {
+		text = strings.ToValidUTF8(text[:maximum], "")
 	}
 	return string(bytes.ToValidUTF8([]byte(text), []byte("?")))
 }

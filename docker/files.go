@@ -18,18 +18,19 @@ import (
 // may run in a virtual machine (Docker Desktop) or next to this process's own container; its host name then differs.
 // With SELinux, containers cannot read the files of this process.
 func (e *Engine) shows(ctx context.Context) bool {
-	e.look(ctx)
+	e.detectHostAccess(ctx)
 	return e.shown
 }
 
 // renames reports whether root in containers is another user on this host, who cannot read the files of this process.
 func (e *Engine) renames(ctx context.Context) bool {
-	e.look(ctx)
+	e.detectHostAccess(ctx)
 	return e.others
 }
 
-// look asks the engine once how it accesses the files of this host. If the engine does not answer, files are copied.
-func (e *Engine) look(ctx context.Context) {
+// detectHostAccess asks the engine once how it accesses the files of this host. If the engine does not answer, files
+// are copied.
+func (e *Engine) detectHostAccess(ctx context.Context) {
 	e.files.Do(func() {
 		// the answer is used by later calls too
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), connectTimeout)

@@ -134,9 +134,9 @@ func (h *Handler) plug(ctx context.Context, c inspected, name string, aliases []
 
 // Slow implements target.CPUThrottler by limiting the share of one processor.
 func (h *Handler) Slow(ctx context.Context, s target.Spec, factor float64) error {
-	const one, least = 1e9, 1e7 // share of a processor in the engine's unit
+	const one, minimum = 1e9, 1e7 // share of a processor in the engine's unit
 	return failure("slow the machine down", s, h.there(ctx, s, func(c inspected, _ settings) error {
-		share := int64(max(one/factor, least))
+		share := int64(max(one/factor, minimum))
 		if factor <= 1 { // 0 would mean no change
 			info, err := c.engine.api.Info(ctx, client.InfoOptions{})
 			if err != nil {

@@ -75,10 +75,10 @@ type Progress func(i18n.Text)
 
 // count reports how far a stage is.
 func (p Progress) count(stage, amount i18n.Text, args ...any) {
-	p.say(i18n.Progress(stage, i18n.Textf(amount, args...)))
+	p.report(i18n.Progress(stage, i18n.Textf(amount, args...)))
 }
 
-func (p Progress) say(format i18n.Text, args ...any) {
+func (p Progress) report(format i18n.Text, args ...any) {
 	if p != nil {
 		p(i18n.Textf(format, args...))
 	}
@@ -110,7 +110,7 @@ func (e *Engine) prepare(ctx context.Context, i Image, progress Progress, again 
 		err := e.make(ctx, i, progress)
 		if errors.Is(err, errBusy) {
 			if !waited {
-				progress.say("waiting for %s, which another program is building", i.Tag)
+				progress.report("waiting for %s, which another program is building", i.Tag)
 			}
 			if err = e.awaitTurn(ctx, buildContainerName(i.Tag), cmp.Or(e.StartLimit, unstartedMaxAge)); err == nil {
 				continue
@@ -181,7 +181,7 @@ func (e *Engine) make(ctx context.Context, i Image, progress Progress) error {
 		return first
 	}
 	if i.On != nil || i.Pull != "" {
-		progress.say("%v", first)
+		progress.report("%v", first)
 	}
 	err := e.importHost(ctx, i, progress)
 	if errors.Is(err, hostimage.ErrNoDebian) {
@@ -250,7 +250,7 @@ func (e *Engine) pullFor(ctx context.Context, i Image, platform []ocispec.Platfo
 		return i18n.Errorf("it cannot be pulled, because no registry is known")
 	}
 	if _, told := e.pulling.LoadOrStore(i.Pull, true); !told {
-		progress.say("pulling %s", i.Pull)
+		progress.report("pulling %s", i.Pull)
 	}
 	options := client.ImagePullOptions{RegistryAuth: HostDiscovery().registryAuth(ctx, i.Pull), Platforms: platform}
 	heard, cancel := context.WithCancelCause(ctx)
@@ -334,14 +334,14 @@ func (e *Engine) importHost(ctx context.Context, i Image, progress Progress) err
 	if err := host.Finished(packages); err != nil {
 		return i18n.Errorf("build an image from this host's packages: %w", err)
 	}
-	progress.say("building %s from %d packages of this host", i.Tag, len(packages))
+	progress.report("building %s from %d packages of this host", i.Tag, len(packages))
 	if len(missing) > 0 {
-		progress.say("%s are missing in it, because this host does not have them", strings.Join(missing, ", "))
+		progress.report("%s are missing in it, because this host does not have them", strings.Join(missing, ", "))
 	}
 	role := "base"
 	if i.On != nil && !i.IsBase() {
 		role = "machine"
-		progress.say("files that are created only during an installation, such as an empty database, are missing in it")
+		progress.report("files that are created only during an installation, such as an empty database, are missing in it")
 	}
 	err = e.importImage(ctx, i, imageChanges(role, i.Packages), checked(func(to io.Writer) error {
 		percent := 0

@@ -134,7 +134,7 @@ func (e *Engine) Tag(ctx context.Context, id string, tags []string) error {
 
 // KeepTags removes the oldest tags that begin with a prefix such as NAME:lab-, until a number of them is left. The
 // engine keeps an image that a container uses.
-func (e *Engine) KeepTags(ctx context.Context, prefix string, most int) error {
+func (e *Engine) KeepTags(ctx context.Context, prefix string, limit int) error {
 	repository, _, _ := strings.Cut(prefix, ":")
 	found, err := e.api.ImageList(ctx, client.ImageListOptions{Filters: client.Filters{}.Add("reference", repository)})
 	if err != nil {
@@ -145,14 +145,14 @@ func (e *Engine) KeepTags(ctx context.Context, prefix string, most int) error {
 	for _, i := range found.Items {
 		for _, tag := range i.RepoTags {
 			// Podman puts a host before the name.
-			if id, is := strings.CutPrefix(FamiliarName(strings.TrimPrefix(tag, "localhost/")), prefix); is &&
+			if id, ok := strings.CutPrefix(FamiliarName(strings.TrimPrefix(tag, "localhost/")), prefix); ok &&
 				strings.HasPrefix(i.ID, "sha256:"+id) {
 				tags = append(tags, tag)
 				tagged[tag] = time.Unix(i.Created, 0)
 			}
 		}
 	}
-	if len(tags) <= most {
+	if len(tags) <= limit {
 		return nil
 	}
 	for _, tag := range tags { // an old image comes back from the cache when an edit is undone
@@ -161,7 +161,7 @@ func (e *Engine) KeepTags(ctx context.Context, prefix string, most int) error {
 		}
 	}
 	slices.SortFunc(tags, func(x, y string) int { return tagged[x].Compare(tagged[y]) })
-	for _, tag := range tags[:len(tags)-most] {
+	for _, tag := range tags[:len(tags)-limit] {
 		_, err := e.api.ImageRemove(ctx, tag, client.ImageRemoveOptions{PruneChildren: true})
 		if err != nil && !absent(err) && !conflicts(err) {
 			return i18n.Errorf("remove the image %s: %w", tag, err)

@@ -94,15 +94,16 @@ func (e *Engine) Existing(ctx context.Context, i Image) (string, error) {
 func (e *Engine) prepareOrSubstitute(ctx context.Context, i Image, progress Progress, again bool) (string, error) {
 	tag, err := e.prepare(ctx, i, progress, again)
 	other, differs := i.substitute(hostSystem())
-	if failed, is := errors.AsType[*failedPull](err); is && differs {
+	if failed, ok := errors.AsType[*failedPull](err); ok && differs {
 		err = failed.cause
 	} else if !differs || !errors.Is(err, ErrUnreachable) {
 		return tag, err
 	}
 	instead := i18n.Textf("%s of this host is used in place of %s", other.System().String(), i.System().String())
-	progress.say("%s: %v", instead, err)
+	progress.report("%s: %v", instead, err)
 	if r, known := other.System().Release(); known && i.fallback == nil {
-		progress.say("to keep it for the data of databases, write %s = %s in target.properties", debian.Key, r.Number())
+		progress.report("to keep it for the data of databases, write %s = %s in target.properties",
+			debian.Key, r.Number())
 	}
 	tag, second := e.prepare(ctx, other, progress, again)
 	if second != nil {
@@ -130,7 +131,7 @@ const pullPause = 5 * time.Minute
 
 // pullOfficial pulls the image below a base.
 func (e *Engine) pullOfficial(ctx context.Context, i Image, progress Progress) error {
-	if last, is := e.failedPulls.Load(i.Pull); is && time.Since(last.(*failedPull).at) < pullPause {
+	if last, ok := e.failedPulls.Load(i.Pull); ok && time.Since(last.(*failedPull).at) < pullPause {
 		return last.(*failedPull)
 	}
 	err := e.pull(ctx, i, progress)

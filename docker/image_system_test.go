@@ -55,7 +55,7 @@ func TestAFailedPullIsReportedAndSpoilsNothing(t *testing.T) {
 			http.NotFound(w, r)
 		}
 	})
-	defer func(former func() debian.System) { hostSystem = former }(hostSystem)
+	defer func(previous func() debian.System) { hostSystem = previous }(hostSystem)
 	hostSystem = debian.Bookworm.System
 	var said strings.Builder
 	for _, want := range []string{"roboconf/machine:jq", wanted.Tag} {

@@ -51,7 +51,7 @@ func inherited(base ImageConfig, progress Progress) []string {
 	escape := strings.NewReplacer(`\`, `\\`, `"`, `\"`, `$`, `\$`).Replace
 	for _, item := range base.Env {
 		if name, value, _ := strings.Cut(item, "="); strings.ContainsAny(item, "\r\n") {
-			progress.say("the variable %q of the image is left out, because it has several lines", name)
+			progress.report("the variable %q of the image is left out, because it has several lines", name)
 		} else {
 			changes = append(changes, `ENV "`+escape(name)+`"="`+escape(value)+`"`)
 		}
@@ -101,7 +101,7 @@ func (w *buildContainer) install(ctx context.Context, i Image, changes []string,
 			return err
 		}
 	}
-	progress.say("saving %s", i.Tag)
+	progress.report("saving %s", i.Tag)
 	fill := func(to io.Writer) error {
 		return w.export(ctx, &counter{
 			to:       to,
@@ -205,8 +205,8 @@ func (a *aptReader) line(line string) {
 	case "E", "Err", "W":
 		a.problems = append(a.problems, line)
 	default:
-		if size, is := strings.CutPrefix(line, "Need to get "); is {
-			a.progress.say("need to get %s", strings.TrimSuffix(size, " of archives."))
+		if size, ok := strings.CutPrefix(line, "Need to get "); ok {
+			a.progress.report("need to get %s", strings.TrimSuffix(size, " of archives."))
 		}
 		if strings.HasPrefix(line, "dpkg: error") || strings.Contains(line, "No space left") {
 			a.problems = append(a.problems, line)

@@ -63,7 +63,7 @@ func (f loginFile) login(ctx context.Context, server string) registry.AuthConfig
 		return askHelper(ctx, helper, server)
 	}
 	for _, key := range append([]string{server}, slices.Sorted(maps.Keys(f.Auths))...) {
-		if login, has := f.Auths[key]; has && registryHost(key) == registryHost(server) {
+		if login, ok := f.Auths[key]; ok && registryHost(key) == registryHost(server) {
 			if pair, err := base64.StdEncoding.DecodeString(login.Auth); err == nil && login.Auth != "" {
 				login.Username, login.Password, _ = strings.Cut(string(pair), ":")
 			}

@@ -75,7 +75,7 @@ func (e *Engine) Save(ctx context.Context, to io.Writer, tags []string, progress
 	if err != nil {
 		return err
 	}
-	_, err = io.Copy(small, &counter{from: got, progress: func(mb int64) { progress.say("saving: %d MB", mb) }})
+	_, err = io.Copy(small, &counter{from: got, progress: func(mb int64) { progress.report("saving: %d MB", mb) }})
 	if err := errors.Join(err, small.Close()); err != nil {
 		return i18n.Errorf("save images: %w", err)
 	}
@@ -97,7 +97,7 @@ func (e *Engine) Load(ctx context.Context, from io.Reader, progress Progress) ([
 	}
 	got, err := e.api.ImageLoad(ctx, &counter{
 		from:     plain,
-		progress: func(mb int64) { progress.say("loading: %d MB", mb) },
+		progress: func(mb int64) { progress.report("loading: %d MB", mb) },
 	}, client.ImageLoadWithQuiet(true))
 	if err != nil {
 		return nil, i18n.Errorf("load images: %w", err)

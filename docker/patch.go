@@ -96,8 +96,8 @@ func (c inspected) withoutPatches(ctx context.Context, files []string) (written 
 	if len(entries) > few && c.State.Running && !c.State.Paused {
 		if copied, err := c.copiedFiles(ctx); err == nil { // otherwise the engine tells
 			return slices.DeleteFunc(files, func(name string) bool {
-				_, is := slices.BinarySearch(copied, name)
-				return is
+				_, ok := slices.BinarySearch(copied, name)
+				return ok
 			}), nil
 		}
 	}

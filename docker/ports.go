@@ -35,7 +35,7 @@ func (s settings) publishPorts(c *container.Config, bindings network.PortMap) {
 	}
 	for _, p := range s.ports {
 		c.Labels[labelPorts] += p.label()
-		if own, is := held[p.port.Num()]; is && p.port.Proto() == network.TCP {
+		if own, ok := held[p.port.Num()]; ok && p.port.Proto() == network.TCP {
 			p.port, _ = network.PortFrom(own, network.TCP) // it is valid
 		}
 		c.ExposedPorts[p.port] = struct{}{}
@@ -256,7 +256,7 @@ func (h *Handler) choosePort(
 		}
 	}
 	if c.Busy != nil {
-		h.progress.say(c.Note())
+		h.progress.report(c.Note())
 	}
 	return c.Port, h.ports.Keep(k.Domain, k.App, []hostport.Choice{c})
 }

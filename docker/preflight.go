@@ -25,7 +25,7 @@ func (h *Handler) LacksImage(ctx context.Context, s target.Spec) (bool, error) {
 	}
 
 	_, err = h.imageFor(ctx, e, s.Key.Domain, with)
-	if failure, is := errors.AsType[*target.Error](err); is && failure.Class == target.NotFound {
+	if failure, ok := errors.AsType[*target.Error](err); ok && failure.Class == target.NotFound {
 		return true, nil
 	}
 

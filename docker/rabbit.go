@@ -85,7 +85,7 @@ func (e *Engine) RunRabbit(ctx context.Context, o RabbitOptions) (*Rabbit, error
 	if made {
 		undo = r.Destroy
 	}
-	o.Progress.say("starting RabbitMQ in the container %s", name)
+	o.Progress.report("starting RabbitMQ in the container %s", name)
 	if _, err := e.api.ContainerStart(ctx, r.id, client.ContainerStartOptions{}); err != nil {
 		return nil, errors.Join(i18n.Errorf("start the container %s: %w", name, err), undo(context.WithoutCancel(ctx)))
 	}
@@ -152,7 +152,7 @@ func (r *Rabbit) await(ctx context.Context) error {
 	tick := time.NewTicker(200 * time.Millisecond)
 	defer tick.Stop()
 	for {
-		err := r.look(ctx)
+		err := r.inspect(ctx)
 		if err == nil {
 			return nil
 		}
@@ -169,7 +169,7 @@ func (r *Rabbit) await(ctx context.Context) error {
 
 var errStopped = i18n.Errorf("the container stopped")
 
-func (r *Rabbit) look(ctx context.Context) error {
+func (r *Rabbit) inspect(ctx context.Context) error {
 	got, err := r.engine.api.ContainerInspect(ctx, r.id, client.ContainerInspectOptions{})
 	if err != nil {
 		return err

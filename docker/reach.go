@@ -37,8 +37,8 @@ var restriction = regexp.MustCompile(`^(?:no-new-privileges(?:[:=]true)?)?$`)
 // OpensHost reports whether a property of a target gives the machine access to the engine's host, for example with a
 // mounted folder, a privileged container, a device or the host's processes.
 func OpensHost(key, value string) bool {
-	name, is := strings.CutPrefix(key, strings.TrimSuffix(keyRun, "<option>"))
-	if !is {
+	name, ok := strings.CutPrefix(key, strings.TrimSuffix(keyRun, "<option>"))
+	if !ok {
 		return false
 	}
 	name = targetkeys.OptionName(name)

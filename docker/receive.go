@@ -33,7 +33,7 @@ func receivedPrefix(domain string) string { return receivedRepository + ":" + do
 
 // receivedTag returns the tag of an image that is named by an id or by a tag.
 func receivedTag(domain, image string) string {
-	if id, is := strings.CutPrefix(image, "sha256:"); is {
+	if id, ok := strings.CutPrefix(image, "sha256:"); ok {
 		return fmt.Sprintf("%s%s%.16s", receivedPrefix(domain), byID, id)
 	}
 	return fmt.Sprintf("%s%s%.8x", receivedPrefix(domain), byName, sha256.Sum256([]byte(image)))
@@ -57,14 +57,14 @@ func (e *Engine) Hold(ctx context.Context, domain, image string) (bool, error) {
 }
 
 // SharedLayers returns how many of the first layers of an image the engine has.
-func (e *Engine) SharedLayers(ctx context.Context, layers []string) (most int, err error) {
+func (e *Engine) SharedLayers(ctx context.Context, layers []string) (maximum int, err error) {
 	found, err := e.api.ImageList(ctx, client.ImageListOptions{})
 	for _, i := range found.Items {
 		if other, err := e.Outline(ctx, i.ID, ""); err == nil { // it may be gone by now
-			most = max(most, transfer.Shared(layers, other.Layers))
+			maximum = max(maximum, transfer.Shared(layers, other.Layers))
 		}
 	}
-	return most, err
+	return maximum, err
 }
 
 // ErrNoSpace reports that an image would fill the disk of the engine.

@@ -93,7 +93,7 @@ func (e *Engine) runSidecar(ctx context.Context, name string, o SidecarOptions) 
 
 // create creates the image, the volume and the container.
 func (b *Sidecar) create(ctx context.Context, p static, in string, o SidecarOptions) error {
-	o.Progress.say("starting %s in a container next to the machines", filepath.Base(p.file))
+	o.Progress.report("starting %s in a container next to the machines", filepath.Base(p.file))
 	labels := map[string]string{LabelDeployment: o.Deployment, LabelRole: "broker", labelProgram: p.sum}
 	image := Image{Tag: besideImage(o.Deployment)}
 	changes := []string{"LABEL " + LabelDeployment + "=" + o.Deployment, "LABEL " + LabelRole + "=broker"}

@@ -12,7 +12,7 @@ func TestWhichContainersReachThisHost(t *testing.T) {
 	for _, c := range []struct {
 		name string
 		route
-		why string // a part of the reason; "" if they do
+		reason string // a part of the reason; "" if they do
 	}{
 		{"an engine of this host", route{host: here}, ""},
 		{"another host", route{host: "tcp://far:2376"}, "tcp://far:2376 is not on this host"},
@@ -20,8 +20,8 @@ func TestWhichContainersReachThisHost(t *testing.T) {
 		{"Podman, whose bridge is there", route{host: here, podman: true}, "separates"},
 		{"one in a machine of its own", route{host: here, away: true}, "separates"},
 	} {
-		if got := c.apart().String(); (got == "") != (c.why == "") || !strings.Contains(got, c.why) {
-			t.Errorf("%s: %q, want %q", c.name, got, c.why)
+		if got := c.apart().String(); (got == "") != (c.reason == "") || !strings.Contains(got, c.reason) {
+			t.Errorf("%s: %q, want %q", c.name, got, c.reason)
 		}
 	}
 }

@@ -209,7 +209,7 @@ func (in inventory) addWanted(plan *target.VolumePlan, s storage, environment st
 	}
 	wanted.Place = placeOf(definition)
 	if !wanted.Fixed && !definition.HasDriver() && found.Labels[labelCopiedFrom] == "" {
-		wanted.Former = in.former(s)
+		wanted.Former = in.previous(s)
 	}
 
 	if !exists && s.definition.External {
@@ -265,14 +265,14 @@ func (in inventory) addWrittenFiles(plan *target.VolumePlan) {
 	hasData := slices.ContainsFunc(plan.Wanted, func(w target.WantedVolume) bool {
 		return w.Existing != nil && !w.Fixed
 	})
-	if former := in.formerOfMove(s); former != nil && !hasData {
-		plan.Wanted = append(plan.Wanted, target.WantedVolume{Name: s.ownName(), Former: former, Transient: true})
+	if previous := in.previousOfMove(s); previous != nil && !hasData {
+		plan.Wanted = append(plan.Wanted, target.WantedVolume{Name: s.ownName(), Former: previous, Transient: true})
 	}
 }
 
-// former returns the volume that has the earlier data of a storage; nil if there is none.
-func (in inventory) former(s storage) *target.FormerVolume {
-	if moved := in.formerOfMove(s); moved != nil {
+// previous returns the volume that has the earlier data of a storage; nil if there is none.
+func (in inventory) previous(s storage) *target.FormerVolume {
+	if moved := in.previousOfMove(s); moved != nil {
 		return moved
 	}
 	if _, exists := in.volumes[s.definition.CopyFrom]; exists {
@@ -285,8 +285,8 @@ func (in inventory) former(s storage) *target.FormerVolume {
 	return in.anonymousOfCompose(s)
 }
 
-// formerOfMove returns the latest volume from before the folder was moved or the application renamed.
-func (in inventory) formerOfMove(s storage) *target.FormerVolume {
+// previousOfMove returns the latest volume from before the folder was moved or the application renamed.
+func (in inventory) previousOfMove(s storage) *target.FormerVolume {
 	var latest *volume.Volume
 	for _, v := range in.sortedVolumes() {
 		was := target.Key{Domain: v.Labels[labelData], App: v.Labels[LabelApp], Scope: s.of.Scope}
@@ -303,10 +303,10 @@ func (in inventory) formerOfMove(s storage) *target.FormerVolume {
 		return nil
 	}
 
-	former := &target.FormerVolume{Name: latest.Name, Domain: latest.Labels[labelData], App: latest.Labels[LabelApp]}
-	former.Origin = i18n.Textf("made for %s in %s", former.App, projectOf(latest.Labels[labelSource]))
+	previous := &target.FormerVolume{Name: latest.Name, Domain: latest.Labels[labelData], App: latest.Labels[LabelApp]}
+	previous.Origin = i18n.Textf("made for %s in %s", previous.App, projectOf(latest.Labels[labelSource]))
 
-	return former
+	return previous
 }
 
 // namedOfCompose returns the volume that Compose made for the same entry of the top-level volumes.
@@ -315,7 +315,7 @@ func (in inventory) namedOfCompose(s storage) *target.FormerVolume {
 		for _, v := range in.sortedVolumes() {
 			sameEntry := strings.TrimLeft(v.Labels[labelComposeVolume], "_.-") == s.name
 			if v.Labels[labelComposeProject] == project && sameEntry && !definitionOf(v).HasDriver() {
-				return formerOfCompose(v.Name, project)
+				return previousOfCompose(v.Name, project)
 			}
 		}
 	}
@@ -335,7 +335,7 @@ func (in inventory) anonymousOfCompose(s storage) *target.FormerVolume {
 		}
 		for _, m := range c.Mounts {
 			if m.Destination == s.folder && anonymous.MatchString(m.Name) {
-				return formerOfCompose(m.Name, c.Labels[labelComposeProject])
+				return previousOfCompose(m.Name, c.Labels[labelComposeProject])
 			}
 		}
 	}
@@ -343,7 +343,7 @@ func (in inventory) anonymousOfCompose(s storage) *target.FormerVolume {
 	return nil
 }
 
-func formerOfCompose(name, project string) *target.FormerVolume {
+func previousOfCompose(name, project string) *target.FormerVolume {
 	return &target.FormerVolume{Name: name, Origin: i18n.Textf("made by Docker Compose for the project %s", project)}
 }
 
@@ -379,11 +379,11 @@ func (in inventory) isOfProject(c container.Summary) bool {
 		return false
 	}
 
-	return isInside(realPath(folder), in.project) || in.formerFolder(c) != ""
+	return isInside(realPath(folder), in.project) || in.previousFolder(c) != ""
 }
 
-// formerFolder returns where the project was when a container of it was created; "" unless it was moved since.
-func (in inventory) formerFolder(c container.Summary) string {
+// previousFolder returns where the project was when a container of it was created; "" unless it was moved since.
+func (in inventory) previousFolder(c container.Summary) string {
 	folder := c.Labels[labelComposeFolder]
 	name := c.Labels[labelComposeProject]
 	isSame := name == composeName(in.machine.App) || name == composeName(filepath.Base(in.project))

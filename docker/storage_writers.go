@@ -191,8 +191,9 @@ func (in inventory) overlap(c container.Summary, at location) (what i18n.Text, i
 		default:
 			continue
 		}
-		if former := in.formerFolder(c); former != "" && isInside(theirs.folder, former) { // a mount follows its folder
-			theirs.folder = in.project + strings.TrimPrefix(theirs.folder, former)
+		// a mount follows its folder
+		if previous := in.previousFolder(c); previous != "" && isInside(theirs.folder, previous) {
+			theirs.folder = in.project + strings.TrimPrefix(theirs.folder, previous)
 		}
 
 		switch {

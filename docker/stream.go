@@ -33,8 +33,8 @@ func answers(r io.Reader, progress func(text string)) error {
 
 // readable returns the text of a container's logs without the stream headers.
 func readable(r io.Reader) string {
-	const most = 64 << 10
+	const limit = 64 << 10
 	var text bytes.Buffer
-	_, _ = stdcopy.StdCopy(&text, &text, io.LimitReader(r, most)) // incomplete logs are still useful for the user
+	_, _ = stdcopy.StdCopy(&text, &text, io.LimitReader(r, limit)) // incomplete logs are still useful for the user
 	return text.String()
 }

@@ -78,7 +78,7 @@ func (g *Graph) startAll(counts []int32) *starts {
 	for r := range g.sorted {
 		if counts == nil || counts[r] > 0 {
 			s.state[r] = waits
-			s.look(int32(r), &space)
+			s.countConditions(int32(r), &space)
 		}
 	}
 	s.waiting = invert(s.needs, types, true)
@@ -94,8 +94,8 @@ func (g *Graph) startAll(counts []int32) *starts {
 	return s
 }
 
-// look counts the conditions for the start of a component.
-func (s *starts) look(r int32, space *arena) {
+// countConditions counts the conditions for the start of a component.
+func (s *starts) countConditions(r int32, space *arena) {
 	for _, i := range s.imports[r] {
 		if i.Optional || i.External {
 			continue

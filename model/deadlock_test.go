@@ -141,8 +141,8 @@ func closure(n int, edge func(a, b int) bool) [][]bool {
 // tangle returns a random small graph in which many components wait for each other.
 func tangle(r *rand.Rand) *model.Graph {
 	types := []string{"A", "B", "C", "D", "E", "F", "f", "g"}
-	some := func(from []string, most int) (out []model.Ref) {
-		for range r.IntN(most + 1) {
+	some := func(from []string, limit int) (out []model.Ref) {
+		for range r.IntN(limit + 1) {
 			name := from[r.IntN(len(from))]
 			if !slices.ContainsFunc(out, func(o model.Ref) bool { return o.Name == name }) {
 				out = append(out, model.Ref{Name: name})

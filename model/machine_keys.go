@@ -51,7 +51,7 @@ func DockerName(key string) string {
 // deployments have these names, so properties are compared in this form. Of two names, the neutral one counts.
 func WithDockerNames(properties map[string]string) map[string]string {
 	for _, names := range neutralNames {
-		if value, has := properties[names.neutral]; has {
+		if value, ok := properties[names.neutral]; ok {
 			properties = maps.Clone(properties)
 			delete(properties, names.neutral)
 			properties[names.docker] = value

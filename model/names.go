@@ -84,10 +84,10 @@ func IsTypeName(s string) bool { return IsID(s) && strings.IndexByte(s, '.') < 0
 func IsImportRef(s string) bool { return IsID(strings.TrimSuffix(s, ".*")) }
 
 // FreeName returns a name that is not taken: wish itself, or wish with the lowest possible number from 2 on.
-func FreeName(wish string, taken func(name string) bool) string {
-	name := wish
+func FreeName(request string, taken func(name string) bool) string {
+	name := request
 	for n := 2; taken(name); n++ {
-		name = wish + strconv.Itoa(n)
+		name = request + strconv.Itoa(n)
 	}
 	return name
 }

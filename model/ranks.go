@@ -13,8 +13,8 @@ type ranks struct {
 	extra map[string]int32 // names that are not in base
 }
 
-// mostExtra is the number of names outside the table above which a new table is built.
-const mostExtra = 64
+// maxExtra is the number of names outside the table above which a new table is built.
+const maxExtra = 64
 
 func (x *ranks) get(name string) int32 {
 	if r, known := x.base[name]; known {
@@ -95,7 +95,7 @@ func (x ranked[T]) again(all []T, name func(T) string) (y ranked[T], was []int32
 		y.kept = append(y.kept, t)
 		had = append(had, w)
 	}
-	if len(fresh)+len(x.ranks.extra) > mostExtra {
+	if len(fresh)+len(x.ranks.extra) > maxExtra {
 		y = rankByName(all, name)
 		was = make([]int32, len(y.sorted))
 		for r, t := range y.sorted {

@@ -81,14 +81,14 @@ func Referred(component string, exports []Variable, name string) int {
 // -1 for none. named is the component in the name: c, or one that c extends. As in recipes, "_" can stand for "-" and
 // ".".
 func (g *Graph) ReferredAbove(c *Component, exports []Variable, name string) (at int, named *Component) {
-	rest, is := strings.CutPrefix(name, AncestorPrefix)
-	if !is {
+	rest, ok := strings.CutPrefix(name, AncestorPrefix)
+	if !ok {
 		return -1, nil
 	}
 	rest = clean(rest)
 	for _, super := range g.Supers(c) {
-		wanted, is := strings.CutPrefix(rest, clean(super.Name)+"_")
-		for k := 0; is && k < len(exports); k++ {
+		wanted, ok := strings.CutPrefix(rest, clean(super.Name)+"_")
+		for k := 0; ok && k < len(exports); k++ {
 			local := localName(exports[k].Name)
 			if clean(local) == wanted {
 				return Referred(c.Name, exports, local), super

@@ -51,10 +51,10 @@ func ChangedValue(v api.ValueChange) i18n.Text {
 
 // ChangedValues returns the lines of a plan for the first of its values.
 func ChangedValues(list []api.ValueChange) (lines []planline.Line) {
-	const most = 8
+	const limit = 8
 	for n, v := range list {
-		if n == most && len(list) > most+1 {
-			return append(lines, planline.Notef("other values that change: %d", len(list)-most))
+		if n == limit && len(list) > limit+1 {
+			return append(lines, planline.Notef("other values that change: %d", len(list)-limit))
 		}
 		lines = append(lines, planline.Notef(ChangedValue(v)))
 	}

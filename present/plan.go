@@ -100,9 +100,9 @@ func Conflict(c api.Conflict) []planline.Line {
 	for _, reason := range c.Reasons {
 		lines = append(lines, i18n.Textf("  %s", reason))
 	}
-	for _, cure := range c.Cures {
-		lines = append(lines, i18n.Textf("This gives a plan: %s", cure.Text))
-		for _, g := range cure.Gaps {
+	for _, fix := range c.Cures {
+		lines = append(lines, i18n.Textf("This gives a plan: %s", fix.Text))
+		for _, g := range fix.Gaps {
 			lines = append(lines, i18n.Textf("  %s", gap(g)))
 		}
 	}

@@ -52,7 +52,7 @@ func Rehearsal(r api.Rehearsal) (lines []planline.Line) {
 
 // outageLines returns a line for each length of an outage. The shortest ones share a line.
 func outageLines(r api.Rehearsal) (lines []planline.Line) {
-	const most = 4
+	const limit = 4
 	var exact, longest i18n.Text = "stops for about %s: %s", "stops for up to %s: %s"
 	if r.Visitor != nil && r.Visitor.Unnoticed() {
 		exact = "restarts in about %s, unnoticed by visitors: %s"
@@ -62,7 +62,7 @@ func outageLines(r api.Rehearsal) (lines []planline.Line) {
 		lasts := span(rest[0].Lasts)
 		format := exact
 		n := slices.IndexFunc(rest, func(o api.Outage) bool { return span(o.Lasts) != lasts })
-		if n > 0 && len(lines) == most-1 {
+		if n > 0 && len(lines) == limit-1 {
 			n = -1
 			format = longest
 		}
@@ -170,9 +170,9 @@ func about(s api.Span) string {
 
 // verdict returns the duration and the invariants that hold.
 func verdict(r api.Rehearsal) i18n.Text {
-	const most = 3
+	const limit = 3
 	held := i18n.Join("; ", r.Held...)
-	if len(r.Held) > most {
+	if len(r.Held) > limit {
 		held = i18n.Textf("%d invariants hold", len(r.Held))
 	}
 	if held != "" && r.Faults > 0 {

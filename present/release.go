@@ -56,7 +56,7 @@ func ReleaseTitle(n api.ReleaseName) i18n.Text {
 // ReleaseChanges says how a release differs from the one before it. lockFile is the generated file that lists its
 // images.
 func ReleaseChanges(r api.Release, lockFile string) i18n.Text {
-	const most = 2
+	const limit = 2
 	var changes []i18n.Text
 	for _, name := range r.Changes {
 		changes = append(changes, i18n.Raw(r.Origin.Path(name)))
@@ -69,8 +69,8 @@ func ReleaseChanges(r api.Release, lockFile string) i18n.Text {
 		return i18n.Textf("back to release %d", r.Returns)
 	case r.Number > 1 && len(changes) == 0:
 		return "no file; secrets or settings"
-	case r.Changed > most:
-		return i18n.Textf("%s (+%d)", i18n.Join(", ", changes[:min(most, len(changes))]...), r.Changed-most)
+	case r.Changed > limit:
+		return i18n.Textf("%s (+%d)", i18n.Join(", ", changes[:min(limit, len(changes))]...), r.Changed-limit)
 	}
 	return cmp.Or(i18n.Join(", ", changes...), "-")
 }

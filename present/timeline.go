@@ -65,7 +65,7 @@ func Timeline(r api.Rehearsal, width int, translate func(i18n.Text) string) []st
 }
 
 // moments returns some of the times at which something changes, evenly chosen, with the first and the last one.
-func moments(r api.Rehearsal, most int) []api.Span {
+func moments(r api.Rehearsal, limit int) []api.Span {
 	all := []api.Span{0}
 	for _, s := range r.Serving {
 		for _, now := range s.Samples {
@@ -82,12 +82,12 @@ func moments(r api.Rehearsal, most int) []api.Span {
 	}
 	slices.Sort(all)
 	all = slices.Compact(all)
-	if len(all) <= most {
+	if len(all) <= limit {
 		return all
 	}
-	chosen := make([]api.Span, most)
+	chosen := make([]api.Span, limit)
 	for k := range chosen {
-		chosen[k] = all[k*(len(all)-1)/(most-1)]
+		chosen[k] = all[k*(len(all)-1)/(limit-1)]
 	}
 	return chosen
 }

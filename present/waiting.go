@@ -29,9 +29,9 @@ func Troubles(w api.Waiting) (troubles [][]planline.Line) {
 			planline.Notef("%s: %s", api.Few(pathsOf(group)), group[0].Problem),
 		})
 	}
-	const mostConsoles = 3 // further machines of one image rarely say anything else
+	const maxConsoles = 3 // further machines of one image rarely say anything else
 	consoles := groups(w, func(p api.Progress) string { return strings.Join(p.Console, "\n") })
-	for _, group := range consoles[:min(len(consoles), mostConsoles)] {
+	for _, group := range consoles[:min(len(consoles), maxConsoles)] {
 		lines := []planline.Line{planline.Notef("the console of %s ends with:", api.Few(pathsOf(group)))}
 		for _, line := range group[0].Console {
 			lines = append(lines, planline.Line{Kind: planline.Output, Text: i18n.Raw("  | " + line)})

@@ -33,7 +33,7 @@ func checkOperation(ctx context.Context, f deployment.Record, q api.OperationReq
 	if err != nil {
 		return nil, api.ErrBadRequest.Errorf("%w", err)
 	}
-	if set, is := op.(manager.SetLogLevel); is && !slices.Contains(logLevels, set.Level) {
+	if set, ok := op.(manager.SetLogLevel); ok && !slices.Contains(logLevels, set.Level) {
 		return nil, api.ErrBadRequest.Errorf("%q is no log level; write one of %s",
 			set.Level, strings.Join(logLevels, ", "))
 	}
@@ -97,7 +97,7 @@ func checkRemoval(ctx context.Context, f deployment.Record, volumes bool) error 
 		action = "destroy the application and its volumes"
 	}
 	err := confirm(ctx, f, action)
-	if question, is := err.(*api.Error); is && question.Is(api.ErrConfirm) {
+	if question, ok := err.(*api.Error); ok && question.Is(api.ErrConfirm) {
 		steps, count := removalSteps(ctx, f)
 		return question.WithText("steps", steps).With("stepCount", strconv.Itoa(count))
 	}

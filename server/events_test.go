@@ -336,7 +336,7 @@ func TestOperationsAsJSON(t *testing.T) {
 		q, err := api.RequestFor(op)
 		text, _ := json.Marshal(q)
 		err = errors.Join(err, json.Unmarshal(text, &sent))
-		if bind, is := op.(manager.Bind); is && len(bind.Apps) == 0 {
+		if bind, ok := op.(manager.Bind); ok && len(bind.Apps) == 0 {
 			op = manager.Bind{Prefix: bind.Prefix}
 		}
 		if got, other := sent.Op(); err != nil || !reflect.DeepEqual(got, op) {

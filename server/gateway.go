@@ -107,7 +107,7 @@ func (g *Gateway) routes() router {
 	forward(r, g, api.GetHistory, func(f deployment.Record, q api.HistoryQuery, send func(api.Record) error) error {
 		return sendHistory(q, f.StoredHistory, send)
 	})
-	reply(r, api.GetWhy, with(g.find, why))
+	reply(r, api.GetWhy, with(g.find, explainInstance))
 	stream(r, api.GetLogs, g.logs)
 	reply(r, api.GetOutput, with(g.find, func(
 		_ context.Context, f deployment.Record, q api.OutputQuery,
@@ -218,7 +218,7 @@ func withPorts(st api.Status, ports map[string]string) api.Status {
 	return st
 }
 
-func why(ctx context.Context, f deployment.Record, q api.PathQuery) (api.Explanation, error) {
+func explainInstance(ctx context.Context, f deployment.Record, q api.PathQuery) (api.Explanation, error) {
 	e, err := ask(ctx, f, api.GetWhy, q, func() (api.Explanation, error) { return f.ExplainStored(q.Path) })
 	if err == nil && e.Component == "" { // the answer of version 1 of the API
 		err = f.NoInstance(q.Path)

@@ -13,8 +13,8 @@ import (
 	"github.com/roboconf/workbench/runtime/deployment/removal"
 )
 
-// mostRestarts is how many managers may die during one removal.
-const mostRestarts = 3
+// maxRestarts is how many managers may die during one removal.
+const maxRestarts = 3
 
 // remove removes the application, by its manager if one runs or is needed.
 func (g *Gateway) remove(ctx context.Context, q api.RemovalRequest, send func(api.RemovalPart) error) error {
@@ -27,24 +27,24 @@ func (g *Gateway) remove(ctx context.Context, q api.RemovalRequest, send func(ap
 			return err
 		}
 		if len(q.Lost) == 0 {
-			g.manageForRecipes(ctx, f, progress.Say)
+			g.manageForRecipes(ctx, f, progress.Report)
 		}
 	}
 	f, err := host.Down(ctx, g.Reference, silent, progress, q.Lost...)
-	for left := mostRestarts; errors.Is(err, api.ErrManagerEnded) && left > 0; left-- {
-		progress.Say("the manager ended unexpectedly")
+	for left := maxRestarts; errors.Is(err, api.ErrManagerEnded) && left > 0; left-- {
+		progress.Report("the manager ended unexpectedly")
 		if len(q.Lost) == 0 {
-			g.manageForRecipes(ctx, f, progress.Say)
+			g.manageForRecipes(ctx, f, progress.Report)
 		}
 		f, err = host.Down(ctx, g.Reference, silent, progress, q.Lost...)
 	}
 	if errors.Is(err, api.ErrNoDeployment) || errors.Is(err, api.ErrMistaken) {
-		f, err = g.removeLost(ctx, q, err, progress.Say)
+		f, err = g.removeLost(ctx, q, err, progress.Report)
 	}
 	if errors.Is(err, deployment.ErrShared) {
 		l := g.launchFor(f)
 		l.Attached = true
-		if _, err = g.start(ctx, l, progress.Say); err == nil {
+		if _, err = g.start(ctx, l, progress.Report); err == nil {
 			f, err = host.Down(ctx, f.Reference(), silent, progress)
 		}
 	}
@@ -63,7 +63,7 @@ func (g *Gateway) remove(ctx context.Context, q api.RemovalRequest, send func(ap
 	}
 	result.Application = api.Application{Name: f.Name, Source: f.Source}
 	result.Environment = f.Environment
-	result.KeptVolumes, err = f.Volumes().Saying(progress.Say).Leave(ctx, q.Volumes)
+	result.KeptVolumes, err = f.Volumes().Saying(progress.Report).Leave(ctx, q.Volumes)
 	if q.Volumes {
 		err = errors.Join(err, f.ForgetPorts())
 	}

@@ -65,7 +65,7 @@ func (d managed) remove(ctx context.Context, q api.RemovalRequest, send func(api
 	case err != nil:
 		return err
 	case !last:
-		removal.KeptVolumes, err = f.Volumes().Saying(progress.Say).Leave(ctx, q.Volumes)
+		removal.KeptVolumes, err = f.Volumes().Saying(progress.Report).Leave(ctx, q.Volumes)
 	case there:
 		return i18n.Errorf("machines may be left: ask an administrator to finish the removal on the host of the manager")
 	case f.Platform().Regional:

@@ -34,7 +34,7 @@ func readParameters(w http.ResponseWriter, req *http.Request, into any) error {
 	in := json.NewDecoder(http.MaxBytesReader(w, req.Body, longestRequest))
 	in.DisallowUnknownFields() // a parameter of a newer client must not be ignored
 	if err := in.Decode(into); err != nil {
-		if e, is := errors.AsType[*json.UnmarshalTypeError](err); is { // its text has the names of Go
+		if e, ok := errors.AsType[*json.UnmarshalTypeError](err); ok { // its text has the names of Go
 			err = i18n.Errorf("%s cannot be a JSON %s; see openapi.json",
 				cmp.Or(i18n.Raw(e.Field), "the body"), e.Value)
 		}

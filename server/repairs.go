@@ -23,8 +23,8 @@ func markFailedRepairs(history []store.Record) {
 		if !requested || r.Run.Command != rule.Repair || r.Run.Failed {
 			continue
 		}
-		if why := failureAfter(history[first], history[:first]); why != "" {
-			ended := manager.CommandEnded{Command: r.Run.Command, Origin: r.Run.Origin, By: r.Run.By, Error: why}
+		if reason := failureAfter(history[first], history[:first]); reason != "" {
+			ended := manager.CommandEnded{Command: r.Run.Command, Origin: r.Run.Origin, By: r.Run.By, Error: reason}
 			history[n].Text = ended.Words()
 			history[n].Failed = true
 			history[n].Run.Failed = true

@@ -55,7 +55,7 @@ func stream[Q, V any](
 		ctx := api.WithCaller(req.Context(), api.ReadCaller(req.Header))
 		err := answer(ctx, q, func(v V) error { return out.send(v) })
 		cutShort := errors.Is(err, context.Canceled) || route.Method == http.MethodGet
-		if revoked, is := errors.AsType[*api.Error](context.Cause(ctx)); is && cutShort { // see web.Guard
+		if revoked, ok := errors.AsType[*api.Error](context.Cause(ctx)); ok && cutShort { // see web.Guard
 			err = revoked
 		}
 		if err != nil {
@@ -163,7 +163,7 @@ func (s *response) write(status int, value any) error {
 	marshal := json.Marshal
 	if api.ReadCaller(s.req.Header).Texts {
 		marshal = i18n.Marshal
-	} else if report, is := value.(api.Report); is {
+	} else if report, ok := value.(api.Report); ok {
 		value = report.Text
 	}
 	text, err := marshal(value)

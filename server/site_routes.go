@@ -55,7 +55,7 @@ func (m managerServer) siteRoutes(r router, d managed) {
 
 // grantOf returns the grant of a request, also for the owner of the socket.
 func grantOf(ctx context.Context) api.Grant {
-	if g, has := api.GrantOf(ctx); has {
+	if g, ok := api.GrantOf(ctx); ok {
 		return g
 	}
 	name := cmp.Or(api.CallerOf(ctx).Name, api.User())

@@ -13,7 +13,7 @@ func (w *World) Faults() (list []fault.Fault) {
 	add(w.away, fault.Partition{})
 	for _, c := range w.clients[1:] {
 		l := &c.link
-		if c.former != nil && !c.displaced {
+		if c.previous != nil && !c.displaced {
 			list = append(list, fault.Split{Machine: c.path})
 		}
 		sound := !c.paused && !l.cut && l.drop == 0 && l.dup == 0 && l.delay == 0 && l.rate == 0 && c.box.power != off

@@ -95,7 +95,7 @@ func (a *audit) read(scripts []model.Script) {
 			a.quantities = append(a.quantities, r.Scale.Quantity.Text)
 		}
 		for _, e := range r.Events {
-			if c, is := rule.ConditionOf(e.Text); is {
+			if c, ok := rule.ConditionOf(e.Text); ok {
 				a.quantities = append(a.quantities, c.Quantity)
 			}
 		}

@@ -64,7 +64,7 @@ type ruled struct {
 	fsm.StateMachine
 	w     *World
 	at    map[string][]time.Duration // when each rule ran
-	most  int                        // machines of rules at a time
+	limit int                        // machines of rules at a time
 	again map[string]bool            // ids of runs, to find one that is done twice
 	twice []string
 }
@@ -86,7 +86,7 @@ func (r *ruled) Step(now time.Time, ev fsm.Event) []fsm.Effect {
 			count++
 		}
 	}
-	r.most = max(r.most, count)
+	r.limit = max(r.limit, count)
 	return effects
 }
 
@@ -129,8 +129,8 @@ func TestRulesKeepTheirLimits(t *testing.T) {
 		}
 		u.deaths = 0
 		w.Run(w.Now() + time.Hour)
-		if r.most > 2 || len(r.twice) > 0 || u.lives < 5 {
-			t.Errorf("seed %d: %d machines, run twice: %v, %d managers", seed, r.most, r.twice, u.lives)
+		if r.limit > 2 || len(r.twice) > 0 || u.lives < 5 {
+			t.Errorf("seed %d: %d machines, run twice: %v, %d managers", seed, r.limit, r.twice, u.lives)
 		}
 		for name, at := range r.at {
 			runs += len(at)
@@ -417,7 +417,7 @@ func TestKilledAtEveryStepOfRules(t *testing.T) {
 			expect /app3 gone
 		`)
 		return fmt.Sprint(len(r.at["add-app"]), len(r.at["remove-app"]),
-			r.most, r.twice, w.Automation().Runs), u.lives > 0
+			r.limit, r.twice, w.Automation().Runs), u.lives > 0
 	}
 	step := 1
 	for ; ; step++ {

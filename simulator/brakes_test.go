@@ -84,8 +84,8 @@ type reportFilter struct {
 }
 
 func (f reportFilter) Step(now time.Time, ev fsm.Event) []fsm.Effect {
-	if d, is := ev.(fsm.Delivered); is {
-		if r, is := d.Msg.Body.(*message.ProbeReport); is && !f.keep(r) {
+	if d, ok := ev.(fsm.Delivered); ok {
+		if r, ok := d.Msg.Body.(*message.ProbeReport); ok && !f.keep(r) {
 			return nil
 		}
 	}

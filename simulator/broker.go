@@ -88,12 +88,12 @@ func (w *World) orphan(c *client) {
 }
 
 // lost ends the session between a client and the broker while messages may be in transit.
-func (w *World) lost(c *client, why string) {
+func (w *World) lost(c *client, reason string) {
 	c.link.connected = false
 	c.link.stale = false
 	w.reopen(c)
 	w.unanswered(c)
-	w.step(c, fsm.Lost{Reason: why})
+	w.step(c, fsm.Lost{Reason: reason})
 }
 
 // unanswered repeats messages of the last moment whose confirmation was still in transit: a client sends unconfirmed

@@ -43,7 +43,7 @@ func (x *witness) install(w *World, scripts []model.Script, counts map[string]in
 }
 
 func (x *witness) Step(now time.Time, ev fsm.Event) []fsm.Effect {
-	if do, is := ev.(manager.Do); is {
+	if do, ok := ev.(manager.Do); ok {
 		x.operation(do.Op)
 	}
 	effects := x.StateMachine.Step(now, ev)

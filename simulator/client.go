@@ -29,8 +29,8 @@ type client struct {
 	frozen []event // events that were due while it was paused
 
 	// After a fault.Split, the two agents of a machine refer to each other.
-	former, successor *client
-	displaced         bool // the former one has the queue
+	previous, successor *client
+	displaced           bool // the former one has the queue
 }
 
 // timer is a Wait effect of a state machine. Its generation invalidates the events of replaced timers.
@@ -99,7 +99,7 @@ func (c *client) keep(effects []fsm.Effect) {
 // apply executes the effects of a state machine, in order.
 func (w *World) apply(c *client, effects []fsm.Effect) {
 	if c.successor != nil {
-		w.applyFormer(c, effects)
+		w.applyPrevious(c, effects)
 		return
 	}
 	var answer fsm.Event // applied last, because a step reuses the memory of effects
@@ -157,7 +157,7 @@ func (w *World) publish(c *client, p fsm.Publish) {
 		})
 	}
 	msg := p.Msg
-	if b, is := msg.Body.(*message.AgentHeartbeat); is && w.options.EarlierAgents {
+	if b, ok := msg.Body.(*message.AgentHeartbeat); ok && w.options.EarlierAgents {
 		envelope := *msg
 		body := *b
 		body.Protocol = message.SyncProtocol - 1

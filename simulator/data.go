@@ -33,8 +33,8 @@ func (o Options) StorageOf(machine *model.Instance) (s Storage) {
 		return KeptVolume
 	}
 	for key, list := range keys { // a maximum, so the order does not matter
-		cloud, is := strings.CutSuffix(key, ".use-block-storage")
-		if !is {
+		cloud, ok := strings.CutSuffix(key, ".use-block-storage")
+		if !ok {
 			continue
 		}
 		for _, name := range targetkeys.Items(list) {

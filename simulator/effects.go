@@ -67,7 +67,7 @@ func Commands(scripts []model.Script) map[string]*command.File {
 
 // commandName returns "" for a script that is no command.
 func commandName(s model.Script) string {
-	if name, is := strings.CutSuffix(s.Name[strings.LastIndex(s.Name, "/")+1:], ".commands"); is {
+	if name, ok := strings.CutSuffix(s.Name[strings.LastIndex(s.Name, "/")+1:], ".commands"); ok {
 		return name
 	}
 	return ""
@@ -116,7 +116,7 @@ func (w *World) neverServed(runs []*action) Defect {
 			}
 		case w.queue.busy == 0:
 			return Defect{
-				Text: i18n.Textf("%s: %s %s", text, c.path, w.why(&i.Instance)),
+				Text: i18n.Textf("%s: %s %s", text, c.path, w.explain(&i.Instance)),
 				Cure: "also start its machine and what it imports",
 			}
 		}

@@ -42,7 +42,7 @@ func (w *World) Break(f fault.Fault) error {
 	case fault.Pause:
 		return w.onMachine(f, f.Machine, func(c *client) { w.withInner(c, w.pause) })
 	case fault.Heal:
-		return w.cure(f)
+		return w.endFaults(f)
 	case fault.Fail:
 		return w.onInstance(f, f.Path, func(i *instance) { i.recipes[f.Op].fail += int32(f.Times) })
 	case fault.Slow:
@@ -186,9 +186,9 @@ func (w *World) onProcess(f fault.Fault, path string, do func(*client)) error {
 	return nil
 }
 
-// cure ends the faults of a machine and of the machines that run on it, or all faults. Machines without faults are not
-// changed.
-func (w *World) cure(f fault.Heal) error {
+// endFaults ends the faults of a machine and of the machines that run on it, or all faults. Machines without faults are
+// not changed.
+func (w *World) endFaults(f fault.Heal) error {
 	if f.Machine != "" {
 		return w.onMachine(f, f.Machine, func(c *client) { w.withInner(c, w.revive) })
 	}

@@ -199,14 +199,14 @@ func (w *World) down(c *client, gen uint64) {
 		return
 	}
 	l.downB = false
-	most := prefetch
+	maximum := prefetch
 	if c.box == nil {
-		most *= 8
+		maximum *= 8
 	}
 	if l.rate > 0 {
-		most = 1 // with a limited rate, messages are delivered one by one
+		maximum = 1 // with a limited rate, messages are delivered one by one
 	}
-	for n := min(w.broker.Ready(c.queue), most); n > 0 && c.mind != nil; n-- {
+	for n := min(w.broker.Ready(c.queue), maximum); n > 0 && c.mind != nil; n-- {
 		if l.luck.hits(l.drop) {
 			l.downB = true
 			w.at(c, onDown, retry, uint64(l.gen))

@@ -119,7 +119,7 @@ func (w *World) query(e manager.QueryMachine) {
 // machine handles the events of machines.
 func (w *World) machine(c *client, e event) {
 	if c.successor != nil { // it has ended
-		w.dropFormer(c.successor)
+		w.dropPrevious(c.successor)
 		return
 	}
 	switch e.kind {
@@ -277,7 +277,7 @@ func (w *World) kill(c *client) {
 // raze ends a machine and everything on it.
 func (w *World) raze(c *client) {
 	w.kill(c)
-	w.dropFormer(c)
+	w.dropPrevious(c)
 	if c.box.power != gone && c.box.id != "" {
 		w.used = append(w.used, w.usage(c))
 	}

@@ -153,7 +153,7 @@ func (w *World) observe(c *client, m *message.Envelope) {
 		if i := w.knownTo(c, b.Path); i != nil {
 			i.publish(b)
 			w.truth.mark(i)
-			if broken, is := property.Publication(&i.Instance, b.Prefix, b.Vars); is {
+			if broken, ok := property.Publication(&i.Instance, b.Prefix, b.Vars); ok {
 				w.failed(broken)
 			}
 		}
@@ -175,7 +175,7 @@ func (w *World) observe(c *client, m *message.Envelope) {
 // observeWeight gives an instance a requested weight with the first message that its agent sends for that request.
 func (w *World) observeWeight(c *client, m *message.Envelope) {
 	t := &w.truth
-	if b, is := m.Body.(*message.InstanceWeight); is {
+	if b, ok := m.Body.(*message.InstanceWeight); ok {
 		if t.weights == nil {
 			t.weights = map[string]*message.InstanceWeight{}
 		}

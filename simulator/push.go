@@ -73,7 +73,7 @@ func (w *World) push(s scenario.Push) error {
 	w.audit.surge = p.Surge
 	r := p.Rollout()
 	for k, step := range r.Steps {
-		if gate, is := step.Op.(manager.Watch); is && gate.For == 0 {
+		if gate, ok := step.Op.(manager.Watch); ok && gate.For == 0 {
 			gate.For = promoteAfter
 			gate.Events = nil
 			r.Steps[k].Op = gate

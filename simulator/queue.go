@@ -104,20 +104,20 @@ func (q *queue) down(i int) {
 	}
 	e := q.heap[i]
 	for {
-		least := 4*i + 1
-		if least >= n {
+		minimum := 4*i + 1
+		if minimum >= n {
 			break
 		}
-		for c := least + 1; c < min(least+4, n); c++ {
-			if q.heap[c].before(&q.heap[least]) {
-				least = c
+		for c := minimum + 1; c < min(minimum+4, n); c++ {
+			if q.heap[c].before(&q.heap[minimum]) {
+				minimum = c
 			}
 		}
-		if !q.heap[least].before(&e) {
+		if !q.heap[minimum].before(&e) {
 			break
 		}
-		q.heap[i] = q.heap[least]
-		i = least
+		q.heap[i] = q.heap[minimum]
+		i = minimum
 	}
 	q.heap[i] = e
 }

@@ -135,7 +135,7 @@ func (w *World) checkValues(i *instance, r agent.Run) {
 			w.failed(b)
 		}
 		if r.For != nil && r.Op == lifecycle.Stop {
-			if request, is := r.For.Body.(*message.InstanceRequest); is && request.KeepExports {
+			if request, ok := r.For.Body.(*message.InstanceRequest); ok && request.KeepExports {
 				i.Kept = i.StartedWith
 			}
 		}

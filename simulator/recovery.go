@@ -12,8 +12,8 @@ import (
 )
 
 const (
-	lookEvery = 5 * time.Minute // how often Recovery looks at the instances
-	day       = 24 * time.Hour
+	recoveryCheckInterval = 5 * time.Minute // how often Recovery looks at the instances
+	day                   = 24 * time.Hour
 )
 
 // RecoveryWords lets time pass, until its end or until stop returns true. It describes an instance that should have
@@ -28,7 +28,7 @@ func (w *World) RecoveryWords(during time.Duration, stop func() bool) i18n.Text 
 	reasons := map[string]i18n.Text{}
 	looks := 0
 	for end := w.now + during; looks == 0 || (w.now < end && !stop()); looks++ {
-		w.Run(min(end, w.now+lookEvery))
+		w.Run(min(end, w.now+recoveryCheckInterval))
 		working := map[string]int{}
 		for _, i := range w.System().Instances {
 			if w.works(i) {
@@ -138,7 +138,7 @@ func (w *World) trouble(i *property.Instance) i18n.Text {
 		}
 		return "it needs a restart, and does not get one"
 	}
-	return i18n.Textf("[[instance]]it %s", w.why(i))
+	return i18n.Textf("[[instance]]it %s", w.explain(i))
 }
 
 // deletedByRepair describes a component that has no instance left after a repair; "" for none.

@@ -23,7 +23,7 @@ type runLog struct {
 func (l *runLog) Step(now time.Time, ev fsm.Event) []fsm.Effect {
 	effects := l.StateMachine.Step(now, ev)
 	for _, e := range effects {
-		if e, is := e.(manager.CommandEnded); is {
+		if e, ok := e.(manager.CommandEnded); ok {
 			l.runs = append(l.runs, fmt.Sprint(int(now.Sub(l.from).Seconds()), " ", e.Command, e.Error))
 		}
 	}

@@ -27,7 +27,7 @@ type Unmet struct {
 	// Answer is the full explanation with advice. Only the first unmet instances have it.
 	Answer explain.Answer
 
-	why i18n.Text
+	reason i18n.Text
 }
 
 // explained is the number of unmet instances with a full explanation.
@@ -68,8 +68,8 @@ func (r *Report) ProblemWords() (list []i18n.Text) {
 		list = append(list, i18n.Textf("still running after %s", r.Virtual))
 	}
 	for _, u := range r.Unmet {
-		why := i18n.Merge(u.Why, u.why)
-		list = append(list, i18n.Textf("%s is %s instead of %s: it %s", u.Path, u.State, u.Want, why))
+		reason := i18n.Merge(u.Why, u.reason)
+		list = append(list, i18n.Textf("%s is %s instead of %s: it %s", u.Path, u.State, u.Want, reason))
 	}
 	for _, b := range r.Broken {
 		list = append(list, i18n.Textf("violated: %s", b))
@@ -318,8 +318,8 @@ func (t *scenarioRun) report() *Report {
 		return r
 	}
 	for _, i := range t.unmet() {
-		u := Unmet{Path: i.Path, Want: t.wanted[i.Path], State: i.State, why: t.why(i)}
-		u.Why = u.why.String()
+		u := Unmet{Path: i.Path, Want: t.wanted[i.Path], State: i.State, reason: t.explain(i)}
+		u.Why = u.reason.String()
 		if len(r.Unmet) < explained {
 			u.Answer = explain.Why(t.graph, t.Statuses(), i.Path)
 		}
@@ -357,8 +357,8 @@ func (w *World) check() {
 	}
 }
 
-// why explains the state of an instance.
-func (w *World) why(i *property.Instance) i18n.Text {
+// explain explains the state of an instance.
+func (w *World) explain(i *property.Instance) i18n.Text {
 	if status, ok := w.manager.Status(w.app, i.Path); ok && status.Failure != nil {
 		return i18n.Textf("[[instance]]failed to %s: %s", status.Failure.Operation, status.Failure.Reason())
 	}

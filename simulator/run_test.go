@@ -43,13 +43,13 @@ expect refused
 	if r.OK() || !r.Settled || len(r.Broken) > 0 {
 		t.Errorf("settled: %v, broken: %v", r.Settled, r.Broken)
 	}
-	why := map[string]string{}
+	reasons := map[string]string{}
 	for _, u := range r.Unmet {
-		why[u.Path] = u.Why
+		reasons[u.Path] = u.Why
 	}
-	if len(why) != 2 || why["/front/haproxy"] != "waits for GuestBook" ||
-		!strings.HasPrefix(why["/app1/tomcat/guestbook"], "failed to start: ") {
-		t.Errorf("unmet: %q", why)
+	if len(reasons) != 2 || reasons["/front/haproxy"] != "waits for GuestBook" ||
+		!strings.HasPrefix(reasons["/app1/tomcat/guestbook"], "failed to start: ") {
+		t.Errorf("unmet: %q", reasons)
 	}
 	want := []string{
 		"line 10: expect /app1/tomcat/guestbook started: it is stopped",

@@ -65,7 +65,7 @@ func (w *World) wipe(c *client) {
 
 // split wipes a machine, and keeps its agent aside with what that has not sent yet.
 func (w *World) split(c *client) {
-	if c.former == nil && !c.box.evicted && w.registered(c) && !c.agent.Journal().Empty() {
+	if c.previous == nil && !c.box.evicted && w.registered(c) && !c.agent.Journal().Empty() {
 		f := w.client(c.path, nil)
 		f.successor = c
 		f.agent = c.agent
@@ -75,7 +75,7 @@ func (w *World) split(c *client) {
 		f.link.out = c.link.out
 		f.link.head = c.link.head
 		f.link.survive()
-		c.former = f
+		c.previous = f
 	}
 	w.wipe(c)
 }
@@ -86,12 +86,12 @@ func (w *World) registered(c *client) bool { return w.Status(c.path).Address == 
 // rejoin brings back the former agent of a machine in the worst way: it gets the queue, and its successor has to wait.
 // If the manager knows no successor yet, the engine is the first to end it.
 func (w *World) rejoin(c *client) {
-	f := c.former
+	f := c.previous
 	if f == nil || c.displaced {
 		return
 	}
 	if !w.registered(c) {
-		w.dropFormer(c)
+		w.dropPrevious(c)
 		return
 	}
 	w.note(trace.Entry{Kind: trace.Machine, Path: c.path, Words: "the replaced agent is back"})
@@ -109,19 +109,19 @@ func (w *World) rejoin(c *client) {
 	w.join(f)
 }
 
-// dropFormer ends the former agent of a machine, and gives the queue back.
-func (w *World) dropFormer(c *client) {
-	if f := c.former; f != nil {
+// dropPrevious ends the former agent of a machine, and gives the queue back.
+func (w *World) dropPrevious(c *client) {
+	if f := c.previous; f != nil {
 		f.end()
-		c.former = nil
+		c.previous = nil
 		c.displaced = false
 		w.owners[c.queue-1] = c.index
 		w.heal(c)
 	}
 }
 
-// applyFormer is apply for an agent that was replaced. Its instances are not those of the application any more.
-func (w *World) applyFormer(f *client, effects []fsm.Effect) {
+// applyPrevious is apply for an agent that was replaced. Its instances are not those of the application any more.
+func (w *World) applyPrevious(f *client, effects []fsm.Effect) {
 	for _, e := range effects {
 		switch e := e.(type) {
 		case fsm.Publish:

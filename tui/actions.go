@@ -27,8 +27,8 @@ func act(id, key string, title, off i18n.Text, do func()) pane.Action {
 	}}
 }
 
-// wish returns an action with a single intent.
-func wish(id, key string, title, off i18n.Text, intent pane.Intent) pane.Action {
+// actionWithIntent returns an action with a single intent.
+func actionWithIntent(id, key string, title, off i18n.Text, intent pane.Intent) pane.Action {
 	return pane.Action{
 		ID:    id,
 		Key:   key,
@@ -45,7 +45,7 @@ func (m *Model) listActions() []pane.Action {
 		act("list.help", "?", "Help", "", m.help),
 		act("list.find", "/", "Find an instance", "", func() { m.palette("#") }),
 		act("list.command", ":", "Run a command", "", func() { m.palette(">") }),
-		act("list.quit", "q", "Show how to quit", "", func() { m.message = pane.Tell{Text: "^Q quits"} }),
+		act("list.quit", "q", "Show how to quit", "", func() { m.message = pane.ShowStatus{Text: "^Q quits"} }),
 		act("list.design", "1", "Design: files, text, picture", "", func() { m.actByID("lens.design") }),
 		act("list.run", "2", "Run: instances, picture, timeline", "", func() { m.actByID("lens.run") }),
 		act("list.promote", "3", "Promote: where it can go, what that needs, the plan", "", func() {
@@ -56,8 +56,8 @@ func (m *Model) listActions() []pane.Action {
 
 // types reports whether keys insert text in a pane.
 func types(p pane.Pane) bool {
-	t, can := p.(interface{ Typing() bool })
-	return can && t.Typing()
+	t, ok := p.(interface{ Typing() bool })
+	return ok && t.Typing()
 }
 
 func (m *Model) screenActions() []pane.Action {
@@ -78,17 +78,18 @@ func (m *Model) screenActions() []pane.Action {
 		act("app.theme", "", "Next theme: dark, light, plain, high contrast, as the terminal", "", m.prefs.nextTheme),
 		act("app.motion", "", m.prefs.motionTitle(), "", m.prefs.nextMotion),
 		act("app.mouse", "", m.prefs.mouseTitle(), "", m.prefs.nextMouse),
-		wish("focus.files", "", "Go to the files", "", pane.Focus{Pane: "files"}),
-		wish("focus.editor", "", "Go to the text", "", pane.Focus{Pane: "editor"}),
-		wish("focus.topology", "", "Go to the picture", "", pane.Focus{Pane: "topology"}),
-		wish("focus.instances", "", "Go to the instances", "", pane.Focus{Pane: "instances"}),
-		wish("focus.problems", "", "Go to the problems", "", pane.Focus{Pane: "problems"}),
-		wish("focus.weak", "", "Go to the weak points", "", pane.ShowWeakPoints{}),
-		wish("focus.timeline", "", "Go to the timeline", "", pane.Focus{Pane: "timeline"}),
-		wish("focus.rules", "", "Go to the rules", "", pane.Focus{Pane: "rules"}),
-		wish("focus.logs", "", "Go to the logs", "", pane.Focus{Pane: "logs"}),
-		wish("focus.commands", "", "Go to the commands: they do the same in a shell", "", pane.Focus{Pane: "commands"}),
-		wish("focus.inspector", "", "Go to the inspector", "", pane.Focus{Pane: "inspector"}),
+		actionWithIntent("focus.files", "", "Go to the files", "", pane.Focus{Pane: "files"}),
+		actionWithIntent("focus.editor", "", "Go to the text", "", pane.Focus{Pane: "editor"}),
+		actionWithIntent("focus.topology", "", "Go to the picture", "", pane.Focus{Pane: "topology"}),
+		actionWithIntent("focus.instances", "", "Go to the instances", "", pane.Focus{Pane: "instances"}),
+		actionWithIntent("focus.problems", "", "Go to the problems", "", pane.Focus{Pane: "problems"}),
+		actionWithIntent("focus.weak", "", "Go to the weak points", "", pane.ShowWeakPoints{}),
+		actionWithIntent("focus.timeline", "", "Go to the timeline", "", pane.Focus{Pane: "timeline"}),
+		actionWithIntent("focus.rules", "", "Go to the rules", "", pane.Focus{Pane: "rules"}),
+		actionWithIntent("focus.logs", "", "Go to the logs", "", pane.Focus{Pane: "logs"}),
+		actionWithIntent("focus.commands", "",
+			"Go to the commands: they do the same in a shell", "", pane.Focus{Pane: "commands"}),
+		actionWithIntent("focus.inspector", "", "Go to the inspector", "", pane.Focus{Pane: "inspector"}),
 	}
 }
 
@@ -108,11 +109,11 @@ func (m *Model) workActions() []pane.Action {
 		sound = "there is no problem"
 	}
 	current := m.language.currentProblem()
-	cure := i18n.Text("there is no problem here")
+	remedy := i18n.Text("there is no problem here")
 	if current != nil {
-		cure = ""
-		if len(m.language.cures.Titles(m.snap, *current, m.cfg.Language)) == 0 {
-			cure = "there is no quick fix for this problem"
+		remedy = ""
+		if len(m.language.fixes.Titles(m.snap, *current, m.cfg.Language)) == 0 {
+			remedy = "there is no quick fix for this problem"
 		}
 	}
 	snap := m.snap
@@ -120,14 +121,14 @@ func (m *Model) workActions() []pane.Action {
 		if current == nil {
 			return nil
 		}
-		return pane.Cured(m.language.cures.Of(snap, *current, m.cfg.Language), m.cfg.Language)
+		return pane.Cured(m.language.fixes.Of(snap, *current, m.cfg.Language), m.cfg.Language)
 	}
 	return []pane.Action{
-		wish("app.save", "ctrl+s", "Save all", clean, pane.Save{}),
+		actionWithIntent("app.save", "ctrl+s", "Save all", clean, pane.Save{}),
 		act("app.open", "ctrl+o", "Open a file", "", m.openFile),
 		act("problems.next", "f8", "Next problem", sound, m.language.nextProblem),
-		{ID: "problems.cure", Key: "f7", Title: "Quick fix", Off: cure, Do: fix},
-		wish("app.folder", "", "Open a folder", m.apps.dirtyOff(), pane.Ask{
+		{ID: "problems.cure", Key: "f7", Title: "Quick fix", Off: remedy, Do: fix},
+		actionWithIntent("app.folder", "", "Open a folder", m.apps.dirtyOff(), pane.Ask{
 			Title: "Open a folder",
 			Hint:  "its path",
 			Then: func(dir string) []pane.Intent {
@@ -139,7 +140,8 @@ func (m *Model) workActions() []pane.Action {
 			m.push(overlay.NewChoiceOf("Applications side by side", m.apps.others()))
 		}),
 		act("app.welcome", "", "Open a sample", m.apps.dirtyOff(), m.first.show),
-		wish("app.new", "", "New application", pane.First(m.apps.createOff(), m.apps.dirtyOff()), m.apps.askNew()),
+		actionWithIntent("app.new", "", "New application",
+			pane.First(m.apps.createOff(), m.apps.dirtyOff()), m.apps.askNew()),
 		act("app.quit", "ctrl+q", "Quit", "", m.quit),
 		act("app.save-quit", "", "Save everything, then quit", "", func() {
 			m.texts.savedAll(func() { m.runs.confirmLeave(m.sessions.quitNow) })
@@ -241,7 +243,7 @@ func (m *Model) help() {
 }
 
 func (m *Model) push(l overlay.Overlay) {
-	overlay.Speak(l, m.look)
+	overlay.Speak(l, m.th)
 	m.layers = append(m.layers, l)
 }
 

@@ -156,8 +156,8 @@ func TestKeysAreUnique(t *testing.T) {
 					t.Errorf("%s, %s: %s is the key of %s, of %s", name, where, a.Key, other, a.ID)
 				}
 				taken[a.Key] = a.ID
-				if why := settings.Unsent(a.Key); why != "" {
-					t.Errorf("%s: %s needs %s: %s", name, a.ID, a.Key, why)
+				if reason := settings.Unsent(a.Key); reason != "" {
+					t.Errorf("%s: %s needs %s: %s", name, a.ID, a.Key, reason)
 				}
 				if got := tuitest.Press(a.Key).String(); got != a.Key {
 					t.Errorf("%s: the key of %s is %q, which a terminal calls %q", name, a.ID, a.Key, got)

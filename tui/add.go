@@ -27,7 +27,7 @@ func (ap *applications) addActions() []pane.Action {
 	const title = "Add a component: your application from its Procfile, a database, a cache, a package"
 	return []pane.Action{
 		act(pane.AddComponent, "", title, ap.runs.jobs.busy(), ap.addComponent),
-		wish("app.add-service", "", "New component or service: a command, an image, a folder",
+		actionWithIntent("app.add-service", "", "New component or service: a command, an image, a folder",
 			"", topology.AddService{}),
 	}
 }
@@ -37,9 +37,9 @@ func (ap *applications) adviseAdding() {
 	switch r := ap.snap.Result; {
 	case pane.HasSoftware(r.App) || ap.message.Text != "":
 	case len(sourceFolders(ap.snap)) > 0:
-		ap.message = pane.Tell{Text: "^K C adds your application, from its Procfile"}
+		ap.message = pane.ShowStatus{Text: "^K C adds your application, from its Procfile"}
 	case r.HasGraph && len(r.App.Graph.Components()) > 0:
-		ap.message = pane.Tell{Text: "there is no software yet; ^K C adds a component"}
+		ap.message = pane.ShowStatus{Text: "there is no software yet; ^K C adds a component"}
 	}
 }
 
@@ -65,7 +65,10 @@ func (ap *applications) addComponent() {
 			},
 		})
 	case r.Broken || r.Unsettled: // other findings may be what the component solves, such as an import without provider
-		ap.message = pane.Tell{Text: "cannot add a component: correct the mistakes in the files first", Problem: true}
+		ap.message = pane.ShowStatus{
+			Text:    "cannot add a component: correct the mistakes in the files first",
+			Problem: true,
+		}
 		ap.runs.focus("problems")
 	default:
 		ap.listPackages()
@@ -234,7 +237,7 @@ func (f *addForm) content(err error) overlay.FormContent {
 		field.Value = f.answers[field.ID]
 		c.Fields = append(c.Fields, field)
 	}
-	if m, is := errors.AsType[missingAnswer](err); is {
+	if m, ok := errors.AsType[missingAnswer](err); ok {
 		c.Wrong = m.field
 		c.Empty = true
 	}
@@ -254,7 +257,7 @@ func (f *addForm) content(err error) overlay.FormContent {
 // preview shows the change. Enter writes all of it, whichever file is selected.
 func (f *addForm) preview() {
 	if len(f.change.Files) == 0 {
-		f.ap.message = pane.Tell{Text: "nothing to change: the application has that already"}
+		f.ap.message = pane.ShowStatus{Text: "nothing to change: the application has that already"}
 		return
 	}
 	p := pane.Preview{
@@ -308,7 +311,7 @@ func (f *addForm) write() {
 	ap := f.ap
 	c := f.change
 	if off := ap.writeOff(); off != "" {
-		ap.message = pane.Tell{Text: off, Problem: true}
+		ap.message = pane.ShowStatus{Text: off, Problem: true}
 		ap.push(f.form)
 		return
 	}
@@ -330,7 +333,7 @@ func (ap *applications) undoAdding(step *undoStep, c *edit.Change) {
 	base := ap.snap.Result.Base
 	for _, file := range c.Files {
 		if name := path.Join(base, file.Name); ap.snap.Dirty[name] {
-			ap.message = pane.Tell{
+			ap.message = pane.ShowStatus{
 				Text:    i18n.Textf("not undone: %s has unsaved text", name),
 				Problem: true,
 			}
@@ -339,7 +342,7 @@ func (ap *applications) undoAdding(step *undoStep, c *edit.Change) {
 		}
 	}
 	ap.writeFiles("undoing the change", c.Reversed().Write, func() {
-		ap.message = pane.Tell{Text: i18n.Textf("undone: %s", step.title)}
+		ap.message = pane.ShowStatus{Text: i18n.Textf("undone: %s", step.title)}
 		ap.followFiles()
 	})
 }

@@ -52,7 +52,7 @@ func (ap *applications) settled(then func()) {
 func (ap *applications) opened(ws *workspace.Workspace, err error) {
 	switch {
 	case err == nil && ap.ws != nil && len(ap.snap.Dirty) > 0: // the user typed while the folder was being read
-		ap.message = pane.Tell{Text: i18n.Textf("did not open %s: save first", ws.Dir()), Problem: true}
+		ap.message = pane.ShowStatus{Text: i18n.Textf("did not open %s: save first", ws.Dir()), Problem: true}
 	case err == nil:
 		ap.runs.confirmLeave(func() {
 			ap.sessions.saveState()
@@ -134,7 +134,7 @@ func (ap *applications) create(typed string) {
 		ws, err := group.Add(dir)
 		return outcome(func() {
 			if err == nil {
-				ap.message = pane.Tell{Text: i18n.Textf("created %s", ws.Dir())}
+				ap.message = pane.ShowStatus{Text: i18n.Textf("created %s", ws.Dir())}
 			}
 			ap.opened(ws, err)
 			if err == nil && ap.ws == ws && !pane.HasSoftware(ap.snap.Result.App) {

@@ -23,7 +23,7 @@ type language struct {
 	edits *edits
 
 	problems *problems.Pane
-	cures    pane.Cures
+	fixes    pane.Fixes
 	trail    []source.Place // places from which the user jumped
 	search   *search        // the last search in all files; nil for none
 }
@@ -84,7 +84,7 @@ func (lang *language) hover() {
 	at := lang.editor.Place()
 	answer, ok := assist.Of(at.File).Hover(lang.querySnapshot(), at.File, at.Span.End)
 	if !ok {
-		lang.message = pane.Tell{Text: "there is no information here"}
+		lang.message = pane.ShowStatus{Text: "there is no information here"}
 		return
 	}
 	lang.push(overlay.NewPage("What is this?", readable(answer.Markdown)))
@@ -128,7 +128,7 @@ func (lang *language) references() {
 func (lang *language) goTo(title i18n.Text, spots []assist.Spot, none i18n.Text) {
 	switch len(spots) {
 	case 0:
-		lang.message = pane.Tell{Text: none, Problem: true}
+		lang.message = pane.ShowStatus{Text: none, Problem: true}
 	case 1:
 		lang.jump(spots[0])
 	default:
@@ -160,7 +160,7 @@ func (lang *language) spotItem(s assist.Spot) overlay.Item {
 // jump opens a place and remembers the current one.
 func (lang *language) jump(s assist.Spot) {
 	if s.Dir != "" {
-		lang.message = pane.Tell{Text: i18n.Textf("it is in another application: %s/%s", s.Dir, s.File)}
+		lang.message = pane.ShowStatus{Text: i18n.Textf("it is in another application: %s/%s", s.Dir, s.File)}
 		return
 	}
 	lang.depart()
@@ -199,7 +199,7 @@ func (lang *language) renameAt(at source.Place, then func(to string)) {
 		return
 	}
 	if word == "" {
-		lang.message = pane.Tell{Text: "there is no name to change under the cursor"}
+		lang.message = pane.ShowStatus{Text: "there is no name to change under the cursor"}
 		return
 	}
 	lang.do(pane.Ask{
@@ -241,7 +241,7 @@ func (lang *language) renameTo(at source.Place, word, to string, then func()) {
 
 // mentions returns the lines of up to eight edits, so that the user can check them.
 func (lang *language) mentions(edits []source.Edit) []i18n.Text {
-	const most = 8
+	const limit = 8
 	var out []i18n.Text
 	for _, e := range edits {
 		text, ok := lang.querySnapshot().Text(e.Place.File)
@@ -255,8 +255,8 @@ func (lang *language) mentions(edits []source.Edit) []i18n.Text {
 			out = append(out, line)
 		}
 	}
-	if more := len(out) - most; more > 1 {
-		out = append(out[:most], i18n.Textf("and %d lines more", more))
+	if more := len(out) - limit; more > 1 {
+		out = append(out[:limit], i18n.Textf("and %d lines more", more))
 	}
 	return out
 }
@@ -274,7 +274,7 @@ func (lang *language) changes() {
 		items = append(items, overlay.Item{Title: title, Detail: kinds[a.Kind], Do: do})
 	}
 	if items == nil {
-		lang.message = pane.Tell{Text: pane.First(lang.snap.Packaged(at.File), "there are no refactorings here")}
+		lang.message = pane.ShowStatus{Text: pane.First(lang.snap.Packaged(at.File), "there are no refactorings here")}
 		return
 	}
 	lang.push(overlay.NewChoiceOf("Refactor here", items))
@@ -298,18 +298,18 @@ func (lang *language) format() {
 	if !ok {
 		return
 	}
-	if why := lang.snap.Packaged(file); why != "" {
-		lang.message = pane.Tell{Text: why, Problem: true}
+	if reason := lang.snap.Packaged(file); reason != "" {
+		lang.message = pane.ShowStatus{Text: reason, Problem: true}
 		return
 	}
 	laid := assist.Of(file).Format(text)
 	if laid == text {
-		lang.message = pane.Tell{Text: i18n.Textf("%s is already formatted", file)}
+		lang.message = pane.ShowStatus{Text: i18n.Textf("%s is already formatted", file)}
 		return
 	}
 	lang.texts.replace(file, text, laid)
 	lang.ran("formatted a file", "fmt", "-w", lang.file(file))
-	lang.message = pane.Tell{Text: "formatted; ^Z undoes it"}
+	lang.message = pane.ShowStatus{Text: "formatted; ^Z undoes it"}
 }
 
 // codeHere returns the code of the current problem; "" if there is none.
@@ -324,7 +324,7 @@ func (lang *language) codeHere() diag.Code {
 func (lang *language) explainCode(code diag.Code) {
 	p, ok := page.Of(code)
 	if !ok {
-		lang.message = pane.Tell{Text: i18n.Textf("there is no explanation of %s", string(code))}
+		lang.message = pane.ShowStatus{Text: i18n.Textf("there is no explanation of %s", string(code))}
 		return
 	}
 	lines := readable(p.In(lang.cfg.Language))
@@ -385,7 +385,7 @@ func (lang *language) nextProblem() {
 	at, _ := p.Spot()
 	lang.depart()
 	lang.texts.openFile(pane.Open{File: at.File, Span: at.Span})
-	lang.message = pane.Tell{Text: i18n.Raw(p.Message(lang.cfg.Language))}
+	lang.message = pane.ShowStatus{Text: i18n.Raw(p.Message(lang.cfg.Language))}
 }
 
 // renameSelected renames the selected box of the topology.
@@ -394,7 +394,7 @@ func (lang *language) renameSelected(r pane.Renames) {
 	at := lang.declaration(sel)
 	text, ok := lang.text(at.File)
 	if !ok {
-		lang.message = pane.Tell{Text: "no file declares it", Problem: true}
+		lang.message = pane.ShowStatus{Text: "no file declares it", Problem: true}
 		return
 	}
 	word := at.Span.Of(text)

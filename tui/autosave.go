@@ -122,7 +122,7 @@ func (ss *sessions) offerLost() {
 		lines = append(lines, i18n.Textf("  %s", t.File))
 	}
 	ss.do(pane.Choose{Title: "Unsaved text of an earlier time", Lines: lines, Options: append([]pane.Action{
-		act("lost.look", "l", "Look at it first", "", func() { ss.lookAtLost(d) }),
+		act("lost.look", "l", "Look at it first", "", func() { ss.previewRestore(d) }),
 	}, ss.lostOptions(d)...)})
 }
 
@@ -133,8 +133,8 @@ func (ss *sessions) lostOptions(d autosave.Draft) []pane.Action {
 	}
 }
 
-// lookAtLost previews the changes that restoring would make.
-func (ss *sessions) lookAtLost(d autosave.Draft) {
+// previewRestore previews the changes that restoring would make.
+func (ss *sessions) previewRestore(d autosave.Draft) {
 	ws := ss.ws
 	ss.later(func() tea.Msg {
 		p := pane.Preview{Title: "Unsaved text of an earlier time", Options: ss.lostOptions(d)}
@@ -165,7 +165,7 @@ func (ss *sessions) takeLost(d autosave.Draft) {
 				return
 			}
 			if conflicts > 0 {
-				ss.message = pane.Tell{
+				ss.message = pane.ShowStatus{
 					Text:    "The files changed since: where both did, both texts stand between the marks <<<<<<< and >>>>>>>.",
 					Problem: true,
 				}
@@ -185,7 +185,7 @@ func (ss *sessions) dropLost(d autosave.Draft) {
 				ss.message = problem(err)
 				return
 			}
-			ss.message = pane.Tell{Text: "The unsaved text is dropped."}
+			ss.message = pane.ShowStatus{Text: "The unsaved text is dropped."}
 			ss.answered(d)
 		})
 	})

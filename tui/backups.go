@@ -13,11 +13,11 @@ import (
 	"github.com/roboconf/workbench/tui/pane/promote"
 )
 
-// lookForBackups asks for the state of the backups of the open environment.
-func (rs *runs) lookForBackups() {
+// fetchBackups asks for the state of the backups of the open environment.
+func (rs *runs) fetchBackups() {
 	lab := rs.lab
-	server, is := lab.(live.BackedUp)
-	if !is || rs.option.Environment == "" {
+	server, ok := lab.(live.BackedUp)
+	if !ok || rs.option.Environment == "" {
 		return
 	}
 	rs.later(func() tea.Msg {
@@ -33,8 +33,8 @@ func (rs *runs) lookForBackups() {
 
 // showBackupKey shows the key of the backups. The reminder stays until the user says that it is stored.
 func (rs *runs) showBackupKey() {
-	server, is := rs.lab.(live.BackedUp)
-	if !is {
+	server, ok := rs.lab.(live.BackedUp)
+	if !ok {
 		return
 	}
 	title := i18n.Textf("Key of the backups of %s", rs.option.Environment)
@@ -45,7 +45,7 @@ func (rs *runs) showBackupKey() {
 				return []pane.Intent{pane.Copy{Text: key}, c}
 			}},
 			act("backup.kept", "s", "I have stored it", "", func() {
-				rs.askBackupKey(server, true, func(string) { rs.lookForBackups() })
+				rs.askBackupKey(server, true, func(string) { rs.fetchBackups() })
 			}),
 		}
 		rs.do(c)

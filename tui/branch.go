@@ -29,7 +29,7 @@ type branch struct {
 // goOn continues a simulation from the displayed entry, with a change, as a new branch.
 func (rs *runs) goOn(change ...scenario.Step) {
 	if off := rs.jobs.busy(); off != "" {
-		rs.message = pane.Tell{Text: off}
+		rs.message = pane.ShowStatus{Text: off}
 		return
 	}
 	if rs.past.record {
@@ -87,7 +87,7 @@ func (rs *runs) addBranch(other *session.Session, name i18n.Text) {
 	rs.branches.rest = append(rs.branches.rest, branch{rs.sim, rs.branches.name})
 	rs.branches.name = name
 	rs.showSession(other)
-	rs.message = pane.Tell{Text: i18n.Textf("another run goes on %s; ^K h leads back to the one before", name)}
+	rs.message = pane.ShowStatus{Text: i18n.Textf("another run goes on %s; ^K h leads back to the one before", name)}
 }
 
 // showSession displays another session.
@@ -106,7 +106,7 @@ func (rs *runs) changePast(change ...scenario.Step) bool {
 		return false
 	}
 	if off := rs.kind().Lacks(live.ChangePast); off != "" {
-		rs.message = pane.Tell{Text: off}
+		rs.message = pane.ShowStatus{Text: off}
 		return true
 	}
 	kept := i18n.Text("The run as it is now is kept: ^K h leads back to it.")
@@ -159,7 +159,7 @@ func (rs *runs) switchBranch(i int) {
 	rs.branches.rest[i] = branch{rs.sim, rs.branches.name}
 	rs.branches.name = f.name
 	rs.showSession(f.sim)
-	rs.message = pane.Tell{Text: i18n.Textf("this is the run %s", f.name)}
+	rs.message = pane.ShowStatus{Text: i18n.Textf("this is the run %s", f.name)}
 }
 
 // endBranch ends the current run and resumes the newest paused one. It returns false if there is none.
@@ -172,6 +172,6 @@ func (rs *runs) endBranch() bool {
 	rs.branches.rest = rs.branches.rest[:last]
 	rs.branches.name = f.name
 	rs.showSession(f.sim)
-	rs.message = pane.Tell{Text: i18n.Textf("that run has ended; this is the run %s", f.name)}
+	rs.message = pane.ShowStatus{Text: i18n.Textf("that run has ended; this is the run %s", f.name)}
 	return true
 }

@@ -24,7 +24,7 @@ var frenchFormats = func() map[string]string {
 		data, _ := os.ReadFile(file) // without it, tests report missing translations
 		lines := strings.Split(string(data), "\n")
 		for i, line := range lines {
-			if french, is := strings.CutPrefix(line, "\t"); is {
+			if french, ok := strings.CutPrefix(line, "\t"); ok {
 				all[lines[i-1]] = french
 			}
 		}

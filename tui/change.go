@@ -28,7 +28,7 @@ type edits struct {
 
 func (ed *edits) carryOut(intent pane.Intent) bool {
 	switch i := intent.(type) {
-	case pane.Cure:
+	case pane.ApplyFix:
 		ed.change(i18n.Raw(i.Fix.Title.In(ed.cfg.Language)), i.Fix.Change())
 	case pane.Turned:
 		ed.followUndo(i)
@@ -75,7 +75,7 @@ func (ed *edits) changeThen(title i18n.Text, c source.Change, then func()) {
 				err = ed.changeAndShow(title, c)
 			}
 			if err != nil {
-				ed.message = pane.Tell{Text: i18n.Textf("%s: %v", title, err), Problem: true}
+				ed.message = pane.ShowStatus{Text: i18n.Textf("%s: %v", title, err), Problem: true}
 				return
 			}
 			then()
@@ -100,13 +100,13 @@ func (ed *edits) recode(title i18n.Text, file string) {
 				return
 			}
 			ed.refresh(snap)
-			ed.message = pane.Tell{Text: i18n.Textf("%s; ^K u undoes it", title)}
+			ed.message = pane.ShowStatus{Text: i18n.Textf("%s; ^K u undoes it", title)}
 			ed.record(&undoStep{title: title, back: func() {
 				ed.later(func() tea.Msg {
 					snap, err := back()
 					return outcome(func() {
 						ed.refresh(snap)
-						ed.message = (pane.Tell{Text: i18n.Textf("undone: %s", title)})
+						ed.message = (pane.ShowStatus{Text: i18n.Textf("undone: %s", title)})
 						if err != nil {
 							ed.message = problem(err)
 						}
@@ -164,9 +164,9 @@ type changedFile struct {
 
 // record adds a step that can be undone.
 func (ed *edits) record(d *undoStep) {
-	const most = 50 // older steps cannot be undone
+	const limit = 50 // older steps cannot be undone
 	ed.steps = append(ed.steps, d)
-	ed.steps = ed.steps[max(0, len(ed.steps)-most):]
+	ed.steps = ed.steps[max(0, len(ed.steps)-limit):]
 }
 
 // applyChange applies a change in memory, as one act of the workspace and one undo step in each file.
@@ -276,7 +276,7 @@ func (ed *edits) changeAndShow(title i18n.Text, c source.Change) error {
 	case len(d.files) > 1:
 		title = i18n.Textf("%s, in %d files", title, len(d.files))
 	}
-	ed.message = pane.Tell{Text: i18n.Textf("%s; ^K u undoes it", title)}
+	ed.message = pane.ShowStatus{Text: i18n.Textf("%s; ^K u undoes it", title)}
 	if len(c.Edits) > 0 && ed.layout.focus == "editor" {
 		ed.message.Text = i18n.Textf("%s; ^Z undoes it", title)
 	}
@@ -338,7 +338,7 @@ func (ed *edits) undoLastOff() i18n.Text {
 func (ed *edits) undoLast() {
 	d := ed.lastUndoable()
 	if off := ed.jobs.busy(); (d.back != nil || d.atOnce) && off != "" {
-		ed.message = pane.Tell{Text: off}
+		ed.message = pane.ShowStatus{Text: off}
 		return
 	}
 	if d.back != nil {
@@ -381,12 +381,12 @@ func (ed *edits) turn(d *undoStep, on bool) {
 	ed.moved(pane.Moved{Moves: act.Moves, Gone: act.Gone})
 	ed.refresh(snap)
 	ed.doAll(then)
-	ed.message = pane.Tell{Text: i18n.Textf("undone: %s", d.title)}
+	ed.message = pane.ShowStatus{Text: i18n.Textf("undone: %s", d.title)}
 	if on {
 		ed.message.Text = i18n.Textf("redone: %s", d.title)
 	}
 	if left != nil {
-		ed.message = pane.Tell{
+		ed.message = pane.ShowStatus{
 			Text:    i18n.Textf("not undone, because they changed since: %s", strings.Join(left, ", ")),
 			Problem: true,
 		}

@@ -55,7 +55,7 @@ func (ls *lessons) showClass() {
 		ls.cfg.Course = ls.cfg.LoadCourse()
 	}
 	if ls.cfg.Course.Class == nil {
-		ls.message = pane.Tell{Text: "a class needs a folder for your progress; set HOME", Problem: true}
+		ls.message = pane.ShowStatus{Text: "a class needs a folder for your progress; set HOME", Problem: true}
 		return
 	}
 	m, err := ls.cfg.Course.Class.Membership()
@@ -63,11 +63,11 @@ func (ls *lessons) showClass() {
 		ls.do(pane.Read{Title: classTitle, Text: i18n.FromError(err)})
 		return
 	}
-	options := []pane.Action{wish("class.join", "j", "Join with a code", "", ls.askCode("", m.Name))}
+	options := []pane.Action{actionWithIntent("class.join", "j", "Join with a code", "", ls.askCode("", m.Name))}
 	if m.Joined() {
 		options = []pane.Action{
 			act("class.stay", "c", "Continue in the class", "", func() {}), options[0],
-			wish("class.rename", "r", "Change my name", "", ls.askName(m.Code, m.Name)),
+			actionWithIntent("class.rename", "r", "Change my name", "", ls.askName(m.Code, m.Name)),
 			act("class.leave", "l", "Leave the class", "", ls.leaveClass),
 		}
 	}
@@ -78,7 +78,7 @@ func (ls *lessons) showClass() {
 func correct(err error, again pane.Ask) []pane.Intent {
 	return []pane.Intent{pane.Choose{
 		Title: "Not joined", Lines: []i18n.Text{i18n.FromError(err)},
-		Options: []pane.Action{wish("class.correct", "c", "Correct it", "", again)},
+		Options: []pane.Action{actionWithIntent("class.correct", "c", "Correct it", "", again)},
 	}}
 }
 
@@ -102,13 +102,13 @@ func (ls *lessons) askName(code class.Code, name string) pane.Ask {
 			err := link.Join(context.Background(), code, name)
 			return outcome(func() { ls.joined(err) })
 		})
-		return []pane.Intent{pane.Tell{Text: "joining the class"}}
+		return []pane.Intent{pane.ShowStatus{Text: "joining the class"}}
 	}}
 }
 
 // joined shows the result on a page, which has no keys that a student who has gone on typing could hit.
 func (ls *lessons) joined(err error) {
-	ls.message = (pane.Tell{})
+	ls.message = (pane.ShowStatus{})
 	if ls.ws == nil && ls.top() == nil {
 		ls.exercises()
 	}
@@ -126,7 +126,7 @@ func (ls *lessons) leaveClass() {
 	ls.later(func() tea.Msg {
 		text, err := link.Leave(context.Background())
 		return outcome(func() {
-			ls.message = (pane.Tell{Text: text})
+			ls.message = (pane.ShowStatus{Text: text})
 			if err != nil {
 				ls.message = problem(err)
 			}

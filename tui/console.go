@@ -52,6 +52,6 @@ func (rs *runs) reportConsole(url string, err error) {
 			Then: func() []pane.Intent { return []pane.Intent{pane.Copy{Text: url}} },
 		})
 	default:
-		rs.message = pane.Tell{Text: "opening the console in the browser"}
+		rs.message = pane.ShowStatus{Text: "opening the console in the browser"}
 	}
 }

@@ -72,7 +72,7 @@ func (rs *runs) findRemedy(page *overlay.Page, path string) {
 }
 
 // remedyLines describes a remedy and its reasons.
-func (rs *runs) remedyLines(c whatif.Cure) []overlay.Line {
+func (rs *runs) remedyLines(c whatif.Fix) []overlay.Line {
 	var lines []overlay.Line
 	for i, one := range c.Changes {
 		text := remedyText(one)
@@ -119,7 +119,7 @@ func remedyText(c whatif.Change) i18n.Text {
 
 // applyRemedy applies a remedy. Changes of the model are made in the files and then applied to the run. A remedy for
 // the past is applied in a new branch. Both can be undone.
-func (rs *runs) applyRemedy(c whatif.Cure) {
+func (rs *runs) applyRemedy(c whatif.Fix) {
 	past := rs.past.view != nil
 	var steps []scenario.Step
 	var words []i18n.Text
@@ -157,18 +157,18 @@ func (rs *runs) performUndoable(title i18n.Text, steps []scenario.Step) {
 	sim := rs.sim
 	back := func() {
 		if rs.run != run {
-			rs.message = pane.Tell{Text: "another run is shown than the one that was asked", Problem: true}
+			rs.message = pane.ShowStatus{Text: "another run is shown than the one that was asked", Problem: true}
 			return
 		}
 		rs.operate(undoOps(before, steps)...)
 		if rs.top() == nil && !rs.message.Problem {
-			rs.message = pane.Tell{Text: i18n.Textf("undoing: %s", title)}
+			rs.message = pane.ShowStatus{Text: i18n.Textf("undoing: %s", title)}
 		}
 	}
 	if sim != nil {
 		back = func() {
 			if rs.sim != sim {
-				rs.message = pane.Tell{Text: "another run is shown than the one that was asked", Problem: true}
+				rs.message = pane.ShowStatus{Text: "another run is shown than the one that was asked", Problem: true}
 				return
 			}
 			rs.current() // records the latest entries
@@ -180,7 +180,7 @@ func (rs *runs) performUndoable(title i18n.Text, steps []scenario.Step) {
 	if rs.message.Problem {
 		return
 	}
-	rs.message = pane.Tell{Text: i18n.Textf("on its way: %s", title)}
+	rs.message = pane.ShowStatus{Text: i18n.Textf("on its way: %s", title)}
 	if sim != nil || len(undoOps(before, steps)) > 0 { // healing a machine cannot be undone
 		rs.edits.record(&undoStep{title: title, back: back})
 		rs.message.Text = i18n.Textf("%s; ^K u undoes it", rs.message.Text)

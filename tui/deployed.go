@@ -52,7 +52,7 @@ func (rs *runs) findDeployments(only *string) {
 				rs.attach(found[at])
 			} else if len(found) > 0 && rs.run == nil && rs.message.Text == "" {
 				l := found[0].Lab
-				rs.message = pane.Tell{
+				rs.message = pane.ShowStatus{
 					Text: rs.running(l, i18n.Textf("%s is deployed; %s opens it", l.where(), l.again())),
 				}
 			}
@@ -92,7 +92,7 @@ func (rs *runs) noteRollout(l Lab, r manager.RolloutStatus) {
 	if followed {
 		return
 	}
-	look := func() tea.Msg {
+	scan := func() tea.Msg {
 		d, _ := l.Find(context.Background(), ws.Dir())
 		return outcome(func() {
 			delete(known, l.Environment)
@@ -101,7 +101,7 @@ func (rs *runs) noteRollout(l Lab, r manager.RolloutStatus) {
 			}
 		})
 	}
-	rs.later(rs.cfg.After(rolloutPause, func(time.Time) tea.Msg { return outcome(func() { rs.later(look) }) }))
+	rs.later(rs.cfg.After(rolloutPause, func(time.Time) tea.Msg { return outcome(func() { rs.later(scan) }) }))
 }
 
 // rolloutTitle returns what the title says of the rollout of a view, or else of one in another environment.
@@ -149,7 +149,7 @@ func (rs *runs) attach(d Deployment) {
 			}
 			rs.adopt(lab, d.Lab)
 			rs.attached = true
-			rs.lookForLag()
+			rs.fetchLag()
 			if rs.layout.lens == Promote {
 				rs.panes["promote"].Update(promote.Requested(false)) // it selects another row
 				rs.runPreflight()

@@ -93,12 +93,12 @@ func (m *Model) draw() {
 
 // drawTiny shows a message if the screen is too small.
 func (m *Model) drawTiny() {
-	text := m.look.Say("This terminal is %d by %d; the workbench needs 60 by 15.", m.layout.w, m.layout.h)
+	text := m.th.Translate("This terminal is %d by %d; the workbench needs 60 by 15.", m.layout.w, m.layout.h)
 	if m.snap != nil {
-		text += " " + m.look.Say(i18n.Plural(len(m.snap.Problems), "%d problem", "%d problems")) + "."
+		text += " " + m.th.Translate(i18n.Plural(len(m.snap.Problems), "%d problem", "%d problems")) + "."
 	}
 	for y, line := range cell.Wrap(text, max(m.layout.w, 1)) {
-		m.grid.Put(0, y, line, m.look.Style(theme.Text))
+		m.grid.Put(0, y, line, m.th.Style(theme.Text))
 	}
 }
 
@@ -112,7 +112,7 @@ func (m *Model) drawPanes() {
 				Y: s.area.Y,
 				W: 1,
 				H: s.area.H,
-			}, m.look.Glyphs().V, m.look.Style(theme.Border))
+			}, m.th.Glyphs().V, m.th.Style(theme.Border))
 		}
 	}
 	m.drawRolloutBar()
@@ -122,7 +122,7 @@ func (m *Model) drawPanes() {
 
 // drawTitle draws the first line: the application, the lenses and the state of the run.
 func (m *Model) drawTitle() {
-	t := m.look
+	t := m.th
 	m.grid.Fill(cell.Rect{W: m.layout.w, H: 1}, " ", t.Style(theme.Status))
 	name := m.snap.Result.App.Descriptor.Name
 	if name == "" {
@@ -160,7 +160,7 @@ var lensActs = [...]string{Design: "lens.design", Run: "lens.run", Promote: "len
 
 // lensTitles returns the titles of the lenses. If short is set, only the current one has more than its number.
 func (m *Model) lensTitles(short bool) []string {
-	titles := []string{Design: m.look.Say("Design"), Run: m.look.Say("Run"), Promote: m.look.Say("Promote")}
+	titles := []string{Design: m.th.Translate("Design"), Run: m.th.Translate("Run"), Promote: m.th.Translate("Promote")}
 	for i, title := range titles {
 		switch {
 		case m.layout.lens == Lens(i):
@@ -178,7 +178,7 @@ func lensWidth(titles []string) int { return cell.Width(strings.Join(titles, " "
 
 // drawRun draws the state of the run at the right end of the first line, and returns its first column.
 func (m *Model) drawRun(left int) int {
-	t := m.look
+	t := m.th
 	text, role := m.problemCount()
 	if m.jobs.job != nil {
 		run := ""
@@ -187,17 +187,17 @@ func (m *Model) drawRun(left int) int {
 		}
 		text = run + m.jobs.progress(m.layout.w-left-cell.Width(run+text)-3) + "  " + text
 	} else if v := m.runs.current(); v != nil && v.Past != nil {
-		text = t.Say(m.runs.pastTitle(v))
+		text = t.Translate(m.runs.pastTitle(v))
 		role = theme.Match
 	} else if v != nil {
 		run := m.runSummary(v, max(m.layout.w/2-left, 16))
-		text = strings.TrimLeft(run+t.Say(m.runHint(v))+"  "+text, " ")
-		reload := " " + t.Say(m.runs.reloadTitle())
+		text = strings.TrimLeft(run+t.Translate(m.runHint(v))+"  "+text, " ")
+		reload := " " + t.Translate(m.runs.reloadTitle())
 		if reload != " " && m.runs.lag != lagging && cell.Width(strings.TrimSpace(text)) >= m.layout.w-left {
 			text = strings.Replace(text, reload, "", 1) // the rollout and the hint are news, the setting is not
 		}
 	} else if deployed := m.runs.deployedTitle(); deployed != "" {
-		text = strings.TrimRight(cell.Cut(t.Say(deployed), m.layout.w/3, t.Glyphs().Ellipsis)+"  "+text, " ")
+		text = strings.TrimRight(cell.Cut(t.Translate(deployed), m.layout.w/3, t.Glyphs().Ellipsis)+"  "+text, " ")
 	}
 	text = m.prefs.withKeyNames(text)
 	style := t.On(t.Style(role), theme.Status)
@@ -231,9 +231,9 @@ func (m *Model) runHint(v *live.View) i18n.Text {
 
 // runSummary returns the name of a run, its pace within a number of columns, and the counts of its instances.
 func (m *Model) runSummary(v *live.View, paceWidth int) string {
-	t := m.look
-	g := m.look.Glyphs()
-	run := t.Say(v.Place)
+	t := m.th
+	g := m.th.Glyphs()
+	run := t.Translate(v.Place)
 	if name := m.runs.option.Environment; name != "" {
 		run = cell.Cut(strings.ToUpper(name), m.layout.w/5, g.Ellipsis)
 	}
@@ -241,13 +241,13 @@ func (m *Model) runSummary(v *live.View, paceWidth int) string {
 		run += " " + pane.Clock(v.Now)
 	}
 	if v.Silent {
-		return fmt.Sprintf("%s %s  ?/%d", run, t.Say("does not answer"), len(v.Statuses))
+		return fmt.Sprintf("%s %s  ?/%d", run, t.Translate("does not answer"), len(v.Statuses))
 	}
 	if v.Pace != "" && paceWidth > 0 {
-		run += " " + cell.Cut(t.Say(v.Pace), paceWidth, g.Ellipsis)
+		run += " " + cell.Cut(t.Translate(v.Pace), paceWidth, g.Ellipsis)
 	}
 	if reload := m.runs.reloadTitle(); reload != "" && paceWidth > 0 {
-		run += " " + t.Say(reload)
+		run += " " + t.Translate(reload)
 	}
 	n := tallyOf(v)
 	run += fmt.Sprintf("  %s%d/%d", g.Started, n.started, len(v.Statuses)-n.unknown)
@@ -260,10 +260,10 @@ func (m *Model) runSummary(v *live.View, paceWidth int) string {
 		}
 	}
 	if rollout := m.runs.rolloutTitle(v.Rollout); rollout != "" {
-		run += "  " + t.Say(rollout)
+		run += "  " + t.Translate(rollout)
 	}
 	if n := len(v.Faults); n > 0 {
-		run += "  " + t.Say(i18n.Plural(n, "%d fault", "%d faults"))
+		run += "  " + t.Translate(i18n.Plural(n, "%d fault", "%d faults"))
 	}
 	return run
 }
@@ -274,7 +274,7 @@ func (m *Model) problemCount() (string, theme.Role) {
 	for _, p := range m.snap.Problems {
 		n[p.Level()]++
 	}
-	g := m.look.Glyphs()
+	g := m.th.Glyphs()
 	text := ""
 	role := theme.Text
 	for _, l := range []struct {
@@ -306,7 +306,7 @@ func (m *Model) drawSlot(s slot) {
 	if note == "" {
 		note = m.runs.moment(s.shown)
 	}
-	widget.Head(m.grid.Sub(cell.Rect{X: s.area.X, Y: s.area.Y, W: s.area.W, H: 1}), m.look, tabs, note, focused)
+	widget.Head(m.grid.Sub(cell.Rect{X: s.area.X, Y: s.area.Y, W: s.area.W, H: 1}), m.th, tabs, note, focused)
 	for i, id := range s.panes {
 		m.clickAreas = append(m.clickAreas, clickArea{
 			s.area.Y, s.area.X + tabs[i].From, s.area.X + tabs[i].To, func() []pane.Intent {
@@ -317,7 +317,7 @@ func (m *Model) drawSlot(s slot) {
 	body := s.body()
 	at := pane.Point{}
 	m.panes[s.shown].Draw(m.grid.Sub(body), pane.Frame{
-		Theme:   m.look,
+		Theme:   m.th,
 		Focused: focused && len(m.layers) == 0,
 		Cursor:  &at,
 	})
@@ -331,7 +331,7 @@ func (m *Model) drawSlot(s slot) {
 
 // drawStatus draws the last line: the current message or state, then the most useful keys.
 func (m *Model) drawStatus() {
-	t := m.look
+	t := m.th
 	y := m.layout.h - 1
 	m.grid.Fill(cell.Rect{Y: y, W: m.layout.w, H: 1}, " ", t.Style(theme.Status))
 	status := m.message.Text
@@ -353,7 +353,7 @@ func (m *Model) drawStatus() {
 			room = min(room, max(m.layout.w-4-m.keysWidth(kept), 12))
 		}
 	}
-	text := m.prefs.withKeyNames(t.Say(status))
+	text := m.prefs.withKeyNames(t.Translate(status))
 	style := t.On(t.Style(role), theme.Status)
 	_, prompts := m.top().(*overlay.Prompt) // it leaves room for the reason why it asks again
 	if m.message.Problem && (m.top() == nil || prompts) && cell.Width(text) > room {
@@ -373,7 +373,7 @@ func (m *Model) drawKeys(y int, keys []pane.Action, key, title cell.Style) int {
 	for _, a := range keys {
 		from := x
 		x = m.grid.Put(x, y, a.Key, key)
-		x = m.grid.Put(x+1, y, m.look.Say(a.Title), title) + 2
+		x = m.grid.Put(x+1, y, m.th.Translate(a.Title), title) + 2
 		m.clickAreas = append(m.clickAreas, clickArea{y, from, x - 1, a.Do})
 	}
 	return left
@@ -392,7 +392,7 @@ func (m *Model) causeHint() i18n.Text {
 func (m *Model) drawAboveStatus(lines []string, style cell.Style) string {
 	above := min(len(lines)-1, m.layout.h/4)
 	top := m.layout.h - 1 - above
-	m.grid.Fill(cell.Rect{Y: top, W: m.layout.w, H: above}, " ", m.look.Style(theme.Status))
+	m.grid.Fill(cell.Rect{Y: top, W: m.layout.w, H: above}, " ", m.th.Style(theme.Status))
 	for i, line := range lines[:above] {
 		m.grid.Put(1, top+i, line, style)
 	}
@@ -455,7 +455,7 @@ func (m *Model) hints() []pane.Action {
 		}
 	}
 	for i := range keys {
-		keys[i].Key = m.look.Say(overlay.KeyName(keys[i].Key))
+		keys[i].Key = m.th.Translate(overlay.KeyName(keys[i].Key))
 	}
 	if m.layout.focus == "editor" && external.Chosen(m.cfg.Getenv) != "" {
 		edit := act(pane.EditOutside, m.prefs.withKeyNames("^K E"), "[[key]]editor", "", m.editOutside)
@@ -468,7 +468,7 @@ func (m *Model) hints() []pane.Action {
 func (m *Model) paneHints() []pane.Action {
 	var main, briefs, letters []pane.Action
 	for _, a := range m.prefs.withKeys(m.panes[m.layout.focus].Actions()) {
-		a.Title = i18n.Raw(locale.Lower(m.look.Say(a.Title)))
+		a.Title = i18n.Raw(locale.Lower(m.th.Translate(a.Title)))
 		switch {
 		case a.Off != "" || a.Key == "":
 		case a.Main:
@@ -504,7 +504,7 @@ func without(keys []pane.Action) []pane.Action {
 func (m *Model) keysWidth(keys []pane.Action) int {
 	n := 0
 	for _, a := range keys {
-		n += cell.Width(a.Key) + 1 + cell.Width(m.look.Say(a.Title)) + 2
+		n += cell.Width(a.Key) + 1 + cell.Width(m.th.Translate(a.Title)) + 2
 	}
 	return n
 }
@@ -514,7 +514,7 @@ func (m *Model) drawLayers() {
 		area := layer.Place(m.layout.w, m.layout.h)
 		at := pane.Point{}
 		last := i == len(m.layers)-1
-		layer.Draw(m.grid.Sub(area), pane.Frame{Theme: m.look, Focused: last, Cursor: &at})
+		layer.Draw(m.grid.Sub(area), pane.Frame{Theme: m.th, Focused: last, Cursor: &at})
 		if last && at.Show {
 			m.cursor = tea.NewCursor(area.X+at.X, area.Y+at.Y)
 		}

@@ -131,7 +131,7 @@ func (f *destinationForm) content() (c overlay.FormContent) {
 		c.Lines = []i18n.Text{i18n.FromError(err).MapRaw(sanitize.Plain)}
 		c.Failed = true
 	}
-	if m, is := errors.AsType[*setup.Mistake](f.draft.Err); is {
+	if m, ok := errors.AsType[*setup.Mistake](f.draft.Err); ok {
 		c.Wrong = string(m.Topic)
 		c.Empty = m.Missing && m.Err == nil
 	}
@@ -158,7 +158,7 @@ func (f *destinationForm) write() {
 		rs.ran(i18n.Textf("added the destination %s", name), command...)
 		rs.showPromote()
 		rs.panes["promote"].Update(promote.Added(name))
-		rs.message = pane.Tell{Text: i18n.Textf("added %s; e opens its files", name)}
+		rs.message = pane.ShowStatus{Text: i18n.Textf("added %s; e opens its files", name)}
 	})
 }
 
@@ -224,7 +224,7 @@ func (rs *runs) fetchPrices(name string) {
 	rs.askToSave(func() {
 		rs.changeFiles(i18n.Textf("fetching the prices for %s", name), fetch, func() {
 			rs.ran(i18n.Textf("fetched the prices for %s", name), "env", "prices", name, app.Dir)
-			rs.lookAgain()
+			rs.replan()
 		})
 	})
 }
@@ -237,8 +237,8 @@ func (rs *runs) removeEnvironment(name string) {
 	rs.confirm(pane.Confirm{Title: i18n.Textf("Remove the destination %s?", name), Lines: lines}, func() {
 		rs.changeFiles(i18n.Textf("removing %s", name), remove, func() {
 			rs.ran(i18n.Textf("removed the destination %s", name), "env", "remove", name, app.Dir)
-			rs.lookAgain()
-			rs.message = pane.Tell{Text: i18n.Textf("removed the destination %s", name)}
+			rs.replan()
+			rs.message = pane.ShowStatus{Text: i18n.Textf("removed the destination %s", name)}
 		})
 	})
 }
@@ -251,7 +251,7 @@ func (rs *runs) offerCleanup(name string, asked bool) {
 	}
 	ws, app, where := rs.ws, rs.cfg.Setup(rs.ws.Dir()), Lab{Environment: name}.where()
 	if asked {
-		rs.message = pane.Tell{Text: i18n.Textf("looking for what is left in %s", where)}
+		rs.message = pane.ShowStatus{Text: i18n.Textf("looking for what is left in %s", where)}
 	}
 	rs.later(func() tea.Msg {
 		left, err := app.Leftovers(context.Background(), name)
@@ -262,11 +262,11 @@ func (rs *runs) offerCleanup(name string, asked bool) {
 				rs.confirmCleanup(app, name, left)
 			case len(left) > 0: // a dialog that nobody asked for would take keys
 				text := i18n.Textf("volumes or other things are left in %s; ^K 3, then v removes them", where)
-				rs.message = pane.Tell{Text: text}
+				rs.message = pane.ShowStatus{Text: text}
 			case err != nil && asked:
 				rs.failed(i18n.Textf("looking for what is left in %s", where), err)
 			case asked:
-				rs.message = pane.Tell{Text: i18n.Textf("nothing is left in %s", where)}
+				rs.message = pane.ShowStatus{Text: i18n.Textf("nothing is left in %s", where)}
 			}
 		})
 	})
@@ -279,7 +279,7 @@ func (rs *runs) confirmCleanup(app setup.Application, name string, left []setup.
 	for _, l := range left {
 		c.Lines = append(c.Lines, i18n.Textf("  %s", oneLine(l.ID+"  "+l.Path)))
 	}
-	rs.message = pane.Tell{}
+	rs.message = pane.ShowStatus{}
 	rs.confirm(c, func() {
 		what := i18n.Textf("cleaning %s", where)
 		clean := func(ctx context.Context, _ func(i18n.Text)) error { return app.Clean(ctx, name, left) }
@@ -288,8 +288,8 @@ func (rs *runs) confirmCleanup(app setup.Application, name string, left []setup.
 				rs.failed(what, err)
 				return
 			}
-			rs.lookAgain()
-			rs.message = pane.Tell{Text: i18n.Textf("nothing is left in %s", where)}
+			rs.replan()
+			rs.message = pane.ShowStatus{Text: i18n.Textf("nothing is left in %s", where)}
 		})
 	})
 }

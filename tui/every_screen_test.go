@@ -275,7 +275,7 @@ func (c *crawler) actions(w *walk, r route, list func(d *desk) []pane.Action) {
 		}
 		next := r.then(planned.ID, func(d *desk) {
 			if at := find(d); at >= 0 {
-				d.m.message = pane.Tell{} // as any key does
+				d.m.message = pane.ShowStatus{} // as any key does
 				d.m.doAll(list(d)[at].Do())
 			}
 		})
@@ -292,11 +292,11 @@ func (c *crawler) options(w *walk, r route) {
 	if _, leader := top.(*overlay.Leader); top == nil || leader || w.d.Ended {
 		return
 	}
-	title := overlay.Hear(top, w.d.m.look).Lines[0]
+	title := overlay.Hear(top, w.d.m.th).Lines[0]
 	if c.first("scroll", title, r[len(r)-1].name) {
 		c.scroll(w.d, r)
 	}
-	shown := func(d *desk) bool { return d.m.top() != nil && overlay.Hear(d.m.top(), d.m.look).Lines[0] == title }
+	shown := func(d *desk) bool { return d.m.top() != nil && overlay.Hear(d.m.top(), d.m.th).Lines[0] == title }
 	answers := answersFor(top, w.d)
 	for _, o := range top.Actions() {
 		if o.Off != "" || o.Key == "" || o.Key == "esc" || !c.first("option", title, o.ID, o.Key) {
@@ -354,20 +354,20 @@ func (c *crawler) typed(w *walk, r route, shown func(d *desk) bool, text string)
 
 // proposesFile reports whether the open prompt proposes a file in the current folder, where tests must not write.
 func proposesFile(d *desk) bool {
-	prompt, is := d.m.top().(*overlay.Prompt)
-	if !is {
+	prompt, ok := d.m.top().(*overlay.Prompt)
+	if !ok {
 		return false
 	}
-	file := overlay.Hear(prompt, d.m.look).Text
+	file := overlay.Hear(prompt, d.m.th).Text
 	return filepath.Ext(file) != "" && filepath.Base(file) == file &&
 		// the title of a rename in the application
-		!strings.Contains(overlay.Hear(prompt, d.m.look).Lines[0].String(), file)
+		!strings.Contains(overlay.Hear(prompt, d.m.th).Lines[0].String(), file)
 }
 
 // answer presses a key of an overlay. A proposed file goes to a temporary folder, not to the current one.
 func (c *crawler) answer(d *desk, key string) {
 	if proposesFile(d) {
-		d.Paste(filepath.Join(c.t.TempDir(), overlay.Hear(d.m.top(), d.m.look).Text))
+		d.Paste(filepath.Join(c.t.TempDir(), overlay.Hear(d.m.top(), d.m.th).Text))
 	}
 	d.Keys(key)
 }
@@ -412,7 +412,7 @@ func (c *crawler) texts() {
 	r := route{{"tour", moreSituations["tour"]}}
 	for d := c.follow(r); d.m.lessons.tour != nil; d.Keys("ctrl+n") {
 		c.check(d, r)
-		words := strings.Fields(d.m.look.Say(tourSteps[d.m.lessons.tour.at].text))
+		words := strings.Fields(d.m.th.Translate(tourSteps[d.m.lessons.tour.at].text))
 		d.See(words[len(words)-1])
 		r = r.then("^N", func(d *desk) { d.Keys("ctrl+n") })
 	}

@@ -29,10 +29,10 @@ func TestExercisesByTheKeysOfTheirTexts(t *testing.T) {
 			t.Run(e.Name+"/"+map[diag.Language]string{diag.English: "en", diag.French: "fr"}[lang], func(t *testing.T) {
 				p := newStudent(t, own, i+1, lang, "")
 				keys := coursetest.Solution(e, lang)
-				look := func(string) {}
+				scan := func(string) {}
 				if lang == diag.French {
-					look = coursetest.FrenchOnly(t, e)
-					p.follow(coursetest.Mistakes(e), look)
+					scan = coursetest.FrenchOnly(t, e)
+					p.follow(coursetest.Mistakes(e), scan)
 				} else {
 					p.Resize(120, 40)
 				}
@@ -46,7 +46,7 @@ func TestExercisesByTheKeysOfTheirTexts(t *testing.T) {
 					}
 					return
 				}
-				p.follow(append(keys, coursetest.Instruction{Kind: coursetest.Wait}), look)
+				p.follow(append(keys, coursetest.Instruction{Kind: coursetest.Wait}), scan)
 				if done := p.m.StepsDone(); !p.progress.Solved || done != len(e.Steps) || done == 0 {
 					t.Errorf("%+v after %d of %d steps, by %v\n%s", p.progress, done, len(e.Steps), keys, p.Screen())
 				}
@@ -103,7 +103,7 @@ func newStudent(t *testing.T, own *course.Course, number int, lang diag.Language
 }
 
 // follow executes instructions, and passes each screen to look.
-func (p *student) follow(all []coursetest.Instruction, look func(string)) {
+func (p *student) follow(all []coursetest.Instruction, scan func(string)) {
 	p.t.Helper()
 	for _, in := range all {
 		switch in.Kind {
@@ -122,7 +122,7 @@ func (p *student) follow(all []coursetest.Instruction, look func(string)) {
 		case coursetest.See:
 			p.See(in.Text)
 		}
-		look(p.Screen())
+		scan(p.Screen())
 	}
 }
 

@@ -47,7 +47,7 @@ func (ed *edits) refuses(name string) bool {
 	sign := refactor.Unwritable(name)
 	if sign != "" {
 		text := i18n.Textf("choose a name without %s there: other files could not refer to it", strconv.Quote(sign))
-		ed.message = pane.Tell{Text: text, Problem: true}
+		ed.message = pane.ShowStatus{Text: text, Problem: true}
 	}
 	return sign != ""
 }
@@ -61,7 +61,7 @@ func (ed *edits) createFile(name string) {
 	f := refactor.NewFile(ed.snap.Result, name)
 	done := i18n.Textf("created %s", name)
 	var target source.File
-	if file, is := refactor.TargetOf(name); is && ed.snap.Free(file) == nil {
+	if file, ok := refactor.TargetOf(name); ok && ed.snap.Free(file) == nil {
 		target = refactor.NewFile(ed.snap.Result, file)
 		done = i18n.Textf("created %s, and its target %s", name, strings.TrimSuffix(path.Base(file), path.Ext(file)))
 	}
@@ -79,7 +79,7 @@ func (ed *edits) createFile(name string) {
 	}, pane.Moved{}, func() {
 		ed.editor.Update(pane.Moved{Gone: []string{name}}) // a tab of a deleted file with this name has another text
 		ed.texts.show(pane.Show{File: name, Text: f.Text, Span: cursor})
-		ed.message = pane.Tell{Text: done}
+		ed.message = pane.ShowStatus{Text: done}
 	})
 }
 
@@ -93,7 +93,7 @@ func (ed *edits) renameFile(m source.Move) {
 	c, named := refactor.RenameFile(ed.querySnapshot(), m)
 	if !named || ed.snap.Free(m.To) != nil || ed.ws.Settled() != nil {
 		ed.moveFile(m, func() {
-			ed.message = pane.Tell{Text: i18n.Textf("%s; ^K u undoes it", title)}
+			ed.message = pane.ShowStatus{Text: i18n.Textf("%s; ^K u undoes it", title)}
 			ed.record(&undoStep{title: title, moves: []source.Move{m}, atOnce: true})
 		})
 		return
@@ -102,7 +102,7 @@ func (ed *edits) renameFile(m source.Move) {
 		d := ed.lastUndoable()
 		d.atOnce = true
 		ed.texts.explore(m.To)
-		ed.settle(d, m.To, pane.Tell{Text: i18n.Textf("%s; ^K u undoes it", title)})
+		ed.settle(d, m.To, pane.ShowStatus{Text: i18n.Textf("%s; ^K u undoes it", title)})
 	})
 }
 
@@ -173,7 +173,7 @@ func (ed *edits) toggleRename(d *undoStep, on bool) {
 		m = source.Move{From: m.To, To: m.From}
 	}
 	drop := func(text i18n.Text) {
-		ed.message = pane.Tell{Text: text, Problem: true}
+		ed.message = pane.ShowStatus{Text: text, Problem: true}
 		ed.steps = slices.DeleteFunc(ed.steps, func(other *undoStep) bool { return other == d })
 	}
 	switch err := ed.ws.Settled(); {
@@ -185,7 +185,7 @@ func (ed *edits) toggleRename(d *undoStep, on bool) {
 		drop(i18n.Textf("not undone: %s exists again, so %s keeps its name", m.To, m.From))
 	case len(d.files) == 0:
 		ed.moveFile(m, func() {
-			ed.message = pane.Tell{Text: i18n.Textf("undone: %s", d.title)}
+			ed.message = pane.ShowStatus{Text: i18n.Textf("undone: %s", d.title)}
 			d.off = true
 		})
 	default:
@@ -196,7 +196,7 @@ func (ed *edits) toggleRename(d *undoStep, on bool) {
 
 // settle writes a rename that was just made or undone in memory, then shows a message. file is its current name. If it
 // cannot be written, it is taken back.
-func (ed *edits) settle(d *undoStep, file string, done pane.Tell) {
+func (ed *edits) settle(d *undoStep, file string, done pane.ShowStatus) {
 	ws := ed.ws
 	files := slices.Clone(d.files)
 	off := d.off
@@ -239,7 +239,7 @@ func (ed *edits) settle(d *undoStep, file string, done pane.Tell) {
 // confirmDelete lists what would be deleted with a file or a folder, and deletes it after confirmation.
 func (ed *edits) confirmDelete(name string) {
 	if err := ed.snap.Result.Editable(name); err != nil {
-		ed.message = pane.Tell{Text: i18n.Textf("delete %s: %v", name, err), Problem: true}
+		ed.message = pane.ShowStatus{Text: i18n.Textf("delete %s: %v", name, err), Problem: true}
 		return
 	}
 	files := ed.snap.Below(name)
@@ -272,7 +272,7 @@ func (ed *edits) deleteFile(name string) {
 		d.back = func() { ed.restoreFile(d, name, restore) }
 		return err
 	}, pane.Moved{Gone: ed.snap.Below(name)}, func() {
-		ed.message = pane.Tell{Text: i18n.Textf("%s; ^K u undoes it", d.title)}
+		ed.message = pane.ShowStatus{Text: i18n.Textf("%s; ^K u undoes it", d.title)}
 		ed.record(d)
 	})
 }
@@ -286,7 +286,7 @@ func (ed *edits) restoreFile(d *undoStep, name string, restore func() (string, e
 		as, err = restore()
 		return err
 	}, pane.Moved{}, func() {
-		ed.message = pane.Tell{Text: i18n.Textf("undone: %s", d.title)}
+		ed.message = pane.ShowStatus{Text: i18n.Textf("undone: %s", d.title)}
 		d.off = true
 		if as == name {
 			return

@@ -121,7 +121,7 @@ func TestOpenFindsSettingsAndOffersToCreate(t *testing.T) {
 func TestNamesThatAreRefused(t *testing.T) {
 	p := sit(t, "lamp", 120, 40)
 	readme := p.read("README.md")
-	for name, why := range map[string]string{
+	for name, reason := range map[string]string{
 		"../outside.md":                   "not a path inside",
 		filepath.Dir(p.dir) + "/abs.md":   "", // the path fills the line
 		"graph/main.graph":                "already exists",
@@ -133,9 +133,9 @@ func TestNamesThatAreRefused(t *testing.T) {
 	} {
 		p.inFiles("README.md")
 		p.Type("r" + name + "\n")
-		p.See(why)
+		p.See(reason)
 		p.Type("nf" + name + "\n")
-		p.See(why)
+		p.See(reason)
 	}
 	beside, _ := os.ReadDir(filepath.Dir(p.dir))
 	if len(beside) != 1 || p.read("README.md") != readme || p.read("graph/main.graph") == readme {

@@ -31,7 +31,7 @@ func (jb *jobs) examine() {
 }
 
 func (jb *jobs) healthLines(needs []api.Requirement) []overlay.Line {
-	g := jb.look.Glyphs()
+	g := jb.th.Glyphs()
 	var lines []overlay.Line
 	for _, n := range needs {
 		sign := g.Started

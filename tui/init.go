@@ -97,7 +97,7 @@ func (ap *applications) planInit(dir string, chosen InitChoices) {
 					Then: func(line string) []pane.Intent { return again(InitChoices{App: chosen.App, Start: line}) },
 				})
 			case err != nil:
-				ap.message = pane.Tell{Text: i18n.FromError(err).MapRaw(sanitize.Plain), Problem: true}
+				ap.message = pane.ShowStatus{Text: i18n.FromError(err).MapRaw(sanitize.Plain), Problem: true}
 			case p.New && chosen.App == "" && len(p.Apps) > 1:
 				pick := pane.Pick{Title: "Which program should run?"}
 				for _, app := range p.Apps {
@@ -123,7 +123,7 @@ func (ap *applications) applyInit(p InitPlan) {
 	if ap.ws != nil && ap.welcome == nil && workspace.RootOf(ap.ws.Dir()) == p.Root {
 		ap.writeFiles("writing the model", func(context.Context) error { return p.Apply() }, func() {
 			done()
-			ap.message = pane.Tell{Text: "wrote the model"}
+			ap.message = pane.ShowStatus{Text: "wrote the model"}
 		})
 		return
 	}
@@ -135,7 +135,7 @@ func (ap *applications) applyInit(p InitPlan) {
 		ws, err := group.Add(workspace.ModelOf(p.Root))
 		return outcome(func() {
 			done()
-			ap.message = pane.Tell{Text: "wrote the model; ^K r runs it"}
+			ap.message = pane.ShowStatus{Text: "wrote the model; ^K r runs it"}
 			ap.opened(ws, err)
 		})
 	})

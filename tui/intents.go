@@ -32,7 +32,7 @@ func (m *Model) do(intent pane.Intent) {
 		m.push(overlay.NewPreview(i))
 	case pane.Pick:
 		m.pick(i)
-	case pane.Tell:
+	case pane.ShowStatus:
 		m.message = i
 	case pane.Focus:
 		m.focus(i.Pane)

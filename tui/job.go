@@ -88,7 +88,7 @@ func (jb *jobs) work(what i18n.Text, do live.Work, then func(error)) {
 				jb.prefs.alertDone(j, err)
 			}
 			if cancelled && errors.Is(err, context.Canceled) {
-				jb.message = pane.Tell{Text: i18n.Textf("%s: cancelled", what)}
+				jb.message = pane.ShowStatus{Text: i18n.Textf("%s: cancelled", what)}
 				return
 			}
 			then(err)
@@ -129,9 +129,9 @@ func (jb *jobs) progress(room int) string {
 	since := jb.cfg.Now().Sub(jb.job.since)
 	doing := jb.job.doing()
 	signs := []string{
-		jb.look.Glyphs().Moving, jb.look.Glyphs().Started, jb.look.Glyphs().Moving, jb.look.Glyphs().NotDeployed,
+		jb.th.Glyphs().Moving, jb.th.Glyphs().Started, jb.th.Glyphs().Moving, jb.th.Glyphs().NotDeployed,
 	}
-	text := signs[int(since/(250*time.Millisecond))%len(signs)] + " " + jb.look.Say(doing)
+	text := signs[int(since/(250*time.Millisecond))%len(signs)] + " " + jb.th.Translate(doing)
 	end := ""
 	if since >= 2*time.Second {
 		end = fmt.Sprintf(" %ds", int(since.Seconds()))
@@ -140,8 +140,8 @@ func (jb *jobs) progress(room int) string {
 	if jb.job.build != "" {
 		shortest = min(cell.Width(text), 40)
 	}
-	if hint := jb.prefs.withKeyNames(jb.look.Say("Shift+F5 cancels")); room-cell.Width(end+hint)-2 >= shortest {
+	if hint := jb.prefs.withKeyNames(jb.th.Translate("Shift+F5 cancels")); room-cell.Width(end+hint)-2 >= shortest {
 		end += "  " + hint
 	}
-	return cell.Cut(text, max(room-cell.Width(end), 1), jb.look.Glyphs().Ellipsis) + end
+	return cell.Cut(text, max(room-cell.Width(end), 1), jb.th.Glyphs().Ellipsis) + end
 }

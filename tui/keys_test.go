@@ -17,14 +17,14 @@ import (
 	"github.com/roboconf/workbench/tui/pane"
 )
 
-// place is a context for keys, with all actions that are possible in it.
-type place struct {
+// keyContext is a context for keys, with all actions that are possible in it.
+type keyContext struct {
 	title   string
 	actions []pane.Action
 	titles  map[string][]i18n.Text // by ID, because the title of an action can change
 }
 
-func (p *place) add(actions []pane.Action) {
+func (p *keyContext) add(actions []pane.Action) {
 	for _, a := range actions {
 		known := p.titles[a.ID]
 		if known == nil {
@@ -37,13 +37,13 @@ func (p *place) add(actions []pane.Action) {
 }
 
 // places collects the actions in all situations, in a stable order.
-func places(t *testing.T) []*place {
+func places(t *testing.T) []*keyContext {
 	t.Helper()
-	var all []*place
-	at := map[string]*place{}
+	var all []*keyContext
+	at := map[string]*keyContext{}
 	in := func(title string, actions []pane.Action) {
 		if at[title] == nil {
-			at[title] = &place{title: title, titles: map[string][]i18n.Text{}}
+			at[title] = &keyContext{title: title, titles: map[string][]i18n.Text{}}
 			all = append(all, at[title])
 		}
 		at[title].add(actions)

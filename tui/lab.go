@@ -143,15 +143,15 @@ func (rs *runs) adopt(lab live.Lab, l Lab) {
 	rs.run = lab
 	rs.lab = lab
 	rs.option = l
-	rs.message = pane.Tell{}
+	rs.message = pane.ShowStatus{}
 	rs.state = deploymentStateOf(lab.View())
 	rs.lastOpen = &l.Environment
 	rs.refresh(rs.snap)
 	rs.later(rs.cfg.WaitForUpdate(lab))
 	rs.showOpen()
 	rs.followProject()
-	rs.lookForDrift()
-	rs.lookForBackups()
+	rs.fetchDrift()
+	rs.fetchBackups()
 	rs.watchDrift(lab, nil)
 }
 
@@ -164,10 +164,10 @@ func (rs *runs) labUpdated(n News) {
 		if rs.jobs.job == nil {
 			ended := rs.option
 			rs.noteDeployed(ended, false)
-			if why := rs.lab.View().Pace; ended.Environment == "" {
-				rs.runEnded(i18n.Textf("%s is over: %s", ended.where(), why))
+			if reason := rs.lab.View().Pace; ended.Environment == "" {
+				rs.runEnded(i18n.Textf("%s is over: %s", ended.where(), reason))
 			} else { // a restore or a newer program also ends its manager
-				rs.runEnded(i18n.Textf("the connection to %s has ended: %s", ended.where(), why))
+				rs.runEnded(i18n.Textf("the connection to %s has ended: %s", ended.where(), reason))
 			}
 			rs.findDeployments(&ended.Environment) // its machines may have outlived its manager
 		}
@@ -183,7 +183,7 @@ func (rs *runs) labUpdated(n News) {
 }
 
 // runEnded removes the run after its end.
-func (rs *runs) runEnded(why i18n.Text) {
+func (rs *runs) runEnded(reason i18n.Text) {
 	rs.clear()
 	rs.showRun()
 	rs.panes["promote"].Update(promote.Closed{})
@@ -193,7 +193,7 @@ func (rs *runs) runEnded(why i18n.Text) {
 	if rs.layout.lens == Promote {
 		rs.runPreflight()
 	}
-	rs.message = pane.Tell{Text: why}
+	rs.message = pane.ShowStatus{Text: reason}
 }
 
 // failed shows the complete error of a lab in a window, because the solution is at its end.
@@ -204,7 +204,7 @@ func (rs *runs) failed(what i18n.Text, err error) {
 // shell opens a shell on a machine, or the shell or client of an instance. It uses the terminal until it ends.
 func (rs *runs) shell(path string) {
 	if rs.lab == nil {
-		rs.message = pane.Tell{Text: pane.NothingRuns}
+		rs.message = pane.ShowStatus{Text: pane.NothingRuns}
 		return
 	}
 	command, path := rs.run.View().ShellOf(path)
@@ -216,7 +216,7 @@ func (rs *runs) shell(path string) {
 	rs.ran("opened a shell", command, "--site", rs.deployed(), path)
 	rs.later(rs.cfg.Exec(cmd, func(err error) tea.Msg {
 		return outcome(func() {
-			rs.message = pane.Tell{Text: i18n.Textf("back from %s", path)}
+			rs.message = pane.ShowStatus{Text: i18n.Textf("back from %s", path)}
 			if err != nil {
 				rs.message.Text = i18n.Textf("back from %s: the shell ended with %s", path, err)
 			}
@@ -237,7 +237,7 @@ func (rs *runs) browse(b pane.Browse) {
 	}
 	switch len(options) {
 	case 0:
-		rs.message = pane.Tell{Text: i18n.Textf("%s exports no port", path)}
+		rs.message = pane.ShowStatus{Text: i18n.Textf("%s exports no port", path)}
 	case 1:
 		rs.doAll(options[0].Do())
 	default:
@@ -247,7 +247,7 @@ func (rs *runs) browse(b pane.Browse) {
 
 // visit opens an address in the browser and shows it in the status bar.
 func (rs *runs) visit(url string) {
-	rs.message = pane.Tell{Text: i18n.Raw(url)}
+	rs.message = pane.ShowStatus{Text: i18n.Raw(url)}
 	if rs.cfg.Browse == nil {
 		return
 	}

@@ -21,11 +21,11 @@ const (
 
 const lagNote i18n.Text = "the lab is behind your files; Shift+F4 brings it up to date"
 
-// lookForLag compares a lab that was just opened with the saved files, and changes nothing.
-func (rs *runs) lookForLag() {
+// fetchLag compares a lab that was just opened with the saved files, and changes nothing.
+func (rs *runs) fetchLag() {
 	lab := rs.lab
-	versioned, is := lab.(live.Versioned)
-	if !is || !rs.inLocalLab() {
+	versioned, ok := lab.(live.Versioned)
+	if !ok || !rs.inLocalLab() {
 		return
 	}
 	rs.lag = lagUnknown
@@ -37,7 +37,7 @@ func (rs *runs) lookForLag() {
 			}
 			rs.lag = lagging
 			if !rs.message.Problem {
-				rs.message = pane.Tell{Text: lagNote}
+				rs.message = pane.ShowStatus{Text: lagNote}
 			}
 		})
 	})
@@ -45,7 +45,7 @@ func (rs *runs) lookForLag() {
 
 func (rs *runs) endLag() {
 	if rs.lag == lagging && !rs.message.Problem {
-		rs.message = pane.Tell{}
+		rs.message = pane.ShowStatus{}
 	}
 	rs.lag = noLag
 }

@@ -131,9 +131,9 @@ func (ls *lessons) openAtStart() {
 
 // renewExercisePane creates the pane for exercises. It contains the exercise whose folder is open, if any.
 func (ls *lessons) renewExercisePane() {
-	at, is := ls.learner.at[ls.ws]
+	at, ok := ls.learner.at[ls.ws]
 	o := exercise.Options{Language: ls.cfg.Language, More: ls.lessonActions}
-	if is {
+	if ok {
 		e := ls.cfg.Course.Exercises[at]
 		o.Exercise = e
 		o.Number = at + 1
@@ -148,7 +148,7 @@ func (ls *lessons) renewExercisePane() {
 	}
 	ls.learner.leaving = false
 	ls.layout.cues = nil
-	ls.layout.lesson = is
+	ls.layout.lesson = ok
 	ls.learner.now = exercise.New(o)
 	ls.panes["exercise"] = ls.learner.now
 }
@@ -215,7 +215,7 @@ func (ls *lessons) lessonActions() []pane.Action {
 // learnActions returns the global actions about exercises.
 func (ls *lessons) learnActions() []pane.Action {
 	if ls.layout.lesson {
-		return []pane.Action{wish("learn", "", "Go to the exercise", "", pane.Focus{Pane: "exercise"})}
+		return []pane.Action{actionWithIntent("learn", "", "Go to the exercise", "", pane.Focus{Pane: "exercise"})}
 	}
 	return []pane.Action{act("learn", "", "Learn with exercises", ls.learnOff(), ls.exercises)}
 }
@@ -308,6 +308,6 @@ func (ls *lessons) entered(ws *workspace.Workspace, err error, to entrance) {
 	ls.focus("exercise")
 	ls.prepareContainers()
 	ls.ran("opened an exercise", "learn", fmt.Sprint(at+1))
-	ls.message = pane.Tell{Text: to.said}
+	ls.message = pane.ShowStatus{Text: to.said}
 	ls.greetClass()
 }

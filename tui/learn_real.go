@@ -43,8 +43,8 @@ func (ls *lessons) prepareContainers() {
 	}
 	ls.tree.ShowMachines(true)
 	ls.later(func() tea.Msg {
-		why := c.Engine.Missing(context.Background())
-		return outcome(func() { c.NoEngine = why })
+		reason := c.Engine.Missing(context.Background())
+		return outcome(func() { c.NoEngine = reason })
 	})
 }
 
@@ -120,7 +120,7 @@ func (ls *lessons) watch(lab live.Lab, path string) {
 }
 
 func releasesOf(lab live.Lab) (all []course.Release) {
-	if versioned, is := lab.(live.Versioned); is {
+	if versioned, ok := lab.(live.Versioned); ok {
 		list, _ := versioned.Releases(context.Background()) // without an answer, no condition on them is true
 		for _, r := range list {
 			all = append(all, course.Release{Number: r.Number, Returns: r.Returns, Good: r.Result == api.ReleaseGood})
@@ -211,7 +211,7 @@ func (ls *lessons) undeploy(of []*course.Exercise, then func(error)) {
 			return outcome(func() { then(err) })
 		})
 	default:
-		ls.message = pane.Tell{}
+		ls.message = pane.ShowStatus{}
 		rs.jobs.abandon()
 		remove := func(ctx context.Context, _ func(i18n.Text)) error { return engine.Undeploy(ctx, of) }
 		ls.learner.leaving = false // the user may cancel

@@ -48,8 +48,8 @@ func (p *driver) writesTheGraph() {
 	)
 }
 
-// curesMistakes selects each problem with F8 and applies the first quick fix with F7, until only hints are left.
-func (p *driver) curesMistakes() {
+// fixesMistakes selects each problem with F8 and applies the first quick fix with F7, until only hints are left.
+func (p *driver) fixesMistakes() {
 	p.t.Helper()
 	for range 30 {
 		if !slices.ContainsFunc(p.ws.Snapshot().Problems, func(f diag.Problem) bool { return f.Level() != diag.Hint }) {
@@ -85,7 +85,7 @@ func (p *driver) writesTheInstances() {
 		"instance of VM {", "name: back;", "instance of Redis {", "name: redis;",
 		"}", "instance of PostgreSQL {", "name: postgresql;", "}", "}",
 	)
-	p.curesMistakes()
+	p.fixesMistakes()
 }
 
 func (p *driver) allStarted() {

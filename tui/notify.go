@@ -28,7 +28,7 @@ func (pf *preferences) alertDone(j *job, err error) {
 			return -1
 		}
 		return r
-	}, pf.look.Say(result))
+	}, pf.th.Translate(result))
 	switch pf.cfg.Preferences["notify"] {
 	case "bell":
 		pf.later(tea.Raw("\a"))

@@ -47,10 +47,10 @@ func (rs *runs) chooseBinding(list []live.External) {
 	}
 	switch {
 	case len(list) == 0:
-		rs.message = pane.Tell{Text: "it imports nothing from other applications"}
+		rs.message = pane.ShowStatus{Text: "it imports nothing from other applications"}
 	case len(c.Options) == 0:
 		text := i18n.Textf("no application of the deployment exports %s; roboconf up --domain adds one", list[0].Prefix)
-		rs.message = pane.Tell{Text: text, Problem: true}
+		rs.message = pane.ShowStatus{Text: text, Problem: true}
 	default:
 		rs.do(c)
 	}
@@ -60,9 +60,9 @@ func (rs *runs) chooseBinding(list []live.External) {
 func (rs *runs) setLoad(l scenario.Load) {
 	switch off := rs.kind().Lacks(live.SetLoad); {
 	case rs.current() == nil:
-		rs.message = pane.Tell{Text: pane.NothingRuns}
+		rs.message = pane.ShowStatus{Text: pane.NothingRuns}
 	case off != "":
-		rs.message = pane.Tell{Text: off, Problem: true}
+		rs.message = pane.ShowStatus{Text: off, Problem: true}
 	case rs.changePast(l):
 	default:
 		if err := rs.sim.Load(l); err != nil {

@@ -99,9 +99,9 @@ func (m *Model) commandItems() []overlay.Item {
 
 // symbolItems returns the declarations that match a query, the best first.
 func (m *Model) symbolItems(query string) []overlay.Item {
-	const most = 200
+	const limit = 200
 	var items []overlay.Item
-	for _, found := range assist.Search(m.querySnapshot(), query, most) {
+	for _, found := range assist.Search(m.querySnapshot(), query, limit) {
 		at := found.Place
 		where := i18n.Textf("in %s", found.Container)
 		items = append(items, overlay.Item{Title: i18n.Raw(found.Name), Detail: where, Do: func() []pane.Intent {

@@ -87,8 +87,8 @@ type shared struct {
 	ws      *workspace.Workspace
 	snap    *workspace.Snapshot
 	sel     pane.Selected
-	message pane.Tell // the message in the status bar
-	look    *theme.Theme
+	message pane.ShowStatus // the message in the status bar
+	th      *theme.Theme
 	cmds    []tea.Cmd // commands for the event loop
 
 	panes   map[string]pane.Pane
@@ -187,14 +187,16 @@ func (s *speech) unsaved() {
 	if s.p.m.ws == nil || len(s.p.m.snap.Dirty) == 0 {
 		return
 	}
-	s.p.say("Not saved, so lost: %s", strings.Join(s.p.m.unsaved(), ", "))
+	s.p.report("Not saved, so lost: %s", strings.Join(s.p.m.unsaved(), ", "))
 	s.print()
 }
 
 // problem returns the message for an error.
-func problem(err error) pane.Tell { return pane.Tell{Text: i18n.FromError(err), Problem: true} }
+func problem(err error) pane.ShowStatus {
+	return pane.ShowStatus{Text: i18n.FromError(err), Problem: true}
+}
 
 // withUserKeys finishes a text that names keys, which the user may have changed.
 func (pf *preferences) withUserKeys(text i18n.Text) i18n.Text {
-	return i18n.Raw(pf.withKeyNames(pf.look.Say(text)))
+	return i18n.Raw(pf.withKeyNames(pf.th.Translate(text)))
 }

@@ -44,7 +44,7 @@ func (rs *runs) advancing() bool { return rs.sim != nil && rs.sim.Awake() && rs.
 // goToMoment shows the run after an entry in all panes; a negative entry is the present.
 func (rs *runs) goToMoment(entry int) {
 	if off := rs.pastOff(); off != "" {
-		rs.message = pane.Tell{Text: off}
+		rs.message = pane.ShowStatus{Text: off}
 		return
 	}
 	switch {
@@ -52,10 +52,10 @@ func (rs *runs) goToMoment(entry int) {
 		rs.past.view = rs.past.tape.At(entry)
 	case rs.past.record:
 		rs.past.view = rs.past.tape.At(rs.past.tape.Len() - 1)
-		rs.message = pane.Tell{Text: "this is the end of the trace"}
+		rs.message = pane.ShowStatus{Text: "this is the end of the trace"}
 	case rs.past.view != nil:
 		rs.past.view = nil
-		rs.message = pane.Tell{Text: "back in the present"}
+		rs.message = pane.ShowStatus{Text: "back in the present"}
 	}
 	rs.showRun()
 }
@@ -74,7 +74,7 @@ func (rs *runs) pastOff() i18n.Text {
 // pastTitle returns the text at the right end of the first line: the time that is shown, and the key to leave it.
 func (rs *runs) pastTitle(v *live.View) i18n.Text {
 	n := tallyOf(v)
-	g := rs.look.Glyphs()
+	g := rs.th.Glyphs()
 	moment := i18n.Text("PAST %s of %s")
 	key := i18n.Text("Esc: now")
 	if v.Record != "" {
@@ -128,7 +128,8 @@ func (rs *runs) timeActions() []pane.Action {
 		act("time.back", "", "One event back", first, func() { rs.stepBack(at) }),
 		act("time.forward", "", "One event forward", last, func() { rs.stepForward(at) }),
 		act("time.now", "", "Return to the present", here, func() { rs.goToMoment(-1) }),
-		wish("time.compare", "", "Compare this moment with the present", here, pane.Compare{From: at, To: -1}),
+		actionWithIntent("time.compare", "", "Compare this moment with the present",
+			here, pane.Compare{From: at, To: -1}),
 		act("time.branch", "", "Go on from this moment, keep the run as it is", branch, func() { rs.goOn() }),
 		act("run.what-if", "", "What if? Simulate a change", rs.whatIfOff(), rs.whatIf),
 		act("time.runs", "", "Another run of this simulation", pane.First(off, rs.branchesOff()), rs.chooseBranch),
@@ -185,7 +186,7 @@ func (rs *runs) timeMenu() {
 // compare shows the differences between two entries.
 func (rs *runs) compare(c pane.Compare) {
 	if off := rs.pastOff(); off != "" {
-		rs.message = pane.Tell{Text: off}
+		rs.message = pane.ShowStatus{Text: off}
 		return
 	}
 	to := c.To
@@ -226,8 +227,8 @@ func (rs *runs) comparison(a, b *live.View, now bool) (i18n.Text, []overlay.Line
 
 // difference describes the change of an instance and its reason in one line.
 func (rs *runs) difference(d history.Difference) i18n.Text {
-	from := pane.LookOf(rs.look, d.From)
-	to := pane.LookOf(rs.look, d.To)
+	from := pane.StyleOf(rs.th, d.From)
+	to := pane.StyleOf(rs.th, d.To)
 	switch {
 	case d.Went:
 		return i18n.Textf("%s %s, then removed", from.Glyph, from.Word)
@@ -236,6 +237,6 @@ func (rs *runs) difference(d history.Difference) i18n.Text {
 	case d.From == d.To:
 		return i18n.Textf("%s %s, as before", to.Glyph, to.Word)
 	}
-	text := i18n.Textf("%s %s %s %s %s", from.Glyph, from.Word, rs.look.Glyphs().ArrowR, to.Glyph, to.Word)
+	text := i18n.Textf("%s %s %s %s %s", from.Glyph, from.Word, rs.th.Glyphs().ArrowR, to.Glyph, to.Word)
 	return i18n.Join(": ", text, d.Reason)
 }

@@ -114,8 +114,8 @@ func (d *pasteDetector) flush() (out []tea.Msg) {
 // splitEscape returns Esc and the next key for a key with Alt, because a terminal sends the same bytes for both
 // (ultraviolet, Decode in decoder.go). Only the editor's keys for words use Alt.
 func splitEscape(msg tea.Msg) []tea.Msg {
-	key, is := msg.(tea.KeyPressMsg)
-	if !is || key.Mod&tea.ModAlt == 0 || key.Text != "" ||
+	key, ok := msg.(tea.KeyPressMsg)
+	if !ok || key.Mod&tea.ModAlt == 0 || key.Text != "" ||
 		slices.Contains([]rune{tea.KeyLeft, tea.KeyRight, tea.KeyBackspace, tea.KeyDelete}, key.Code) {
 		return []tea.Msg{msg}
 	}

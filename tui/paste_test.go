@@ -37,7 +37,7 @@ func TestPasteWithoutBrackets(t *testing.T) {
 		step := func(msg tea.Msg, idle time.Duration) {
 			out, _ := d.step(msg, idle, tt.use)
 			for _, msg := range out {
-				if paste, is := msg.(tea.PasteMsg); is {
+				if paste, ok := msg.(tea.PasteMsg); ok {
 					msg = fmt.Sprintf("%q", paste.Content)
 				}
 				if msg == (pasteIgnored{}) {

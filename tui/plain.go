@@ -22,9 +22,9 @@ import (
 // same actions. An input line is a command, or the answer to an open question; the result is printed as complete
 // lines.
 type Plain struct {
-	m    *Model
-	look *theme.Theme
-	out  []string // lines to print
+	m     *Model
+	theme *theme.Theme
+	out   []string // lines to print
 
 	asked overlay.Overlay // the last question that was printed
 	rest  string          // arguments of a command, which answer the question that it opens
@@ -46,7 +46,7 @@ type program struct {
 
 // NewPlain returns a terminal without a screen. The functions of the configuration are used as for one with a screen.
 func NewPlain(cfg Config) *Plain {
-	p := &Plain{look: theme.Quiet().Speaking(cfg.Language)}
+	p := &Plain{theme: theme.Quiet().Speaking(cfg.Language)}
 	cfg.Exec = func(cmd *exec.Cmd, then func(error) tea.Msg) tea.Cmd {
 		p.program = &program{cmd, then}
 		return nil
@@ -63,7 +63,7 @@ func NewPlain(cfg Config) *Plain {
 	p.m = New(cfg)
 	p.m.plain = true
 	// copied text is printed on its own line
-	p.m.look = p.look
+	p.m.th = p.theme
 	p.m.clip = p.print
 	// nothing is drawn, but only panes that fit on the screen can get the focus
 	p.m.layout.w = 120
@@ -81,7 +81,7 @@ func (p *Plain) Begin() tea.Cmd {
 	case p.m.top() == nil && (c == nil || c.Begin == 0):
 		p.offer()
 	}
-	p.say("Type help for the commands, quit to exit.")
+	p.report("Type help for the commands, quit to exit.")
 	p.ask()
 	if p.m.texts.watched {
 		p.m.later(p.m.cfg.Watch(p.m.ws))
@@ -145,14 +145,14 @@ func (p *Plain) Take() []string {
 	return out
 }
 
-// say adds a sentence in the user's language to the output.
-func (p *Plain) say(text i18n.Text, args ...any) { p.print(p.look.Say(text, args...)) }
+// report adds a sentence in the user's language to the output.
+func (p *Plain) report(text i18n.Text, args ...any) { p.print(p.theme.Translate(text, args...)) }
 
 func (p *Plain) print(line string) { p.out = append(p.out, line) }
 
 // pair adds a name and a text, separated by the colon of the language. Both are already translated.
 func (p *Plain) pair(name, sentence string) {
-	p.say("%s: %s", name, sentence)
+	p.report("%s: %s", name, sentence)
 }
 
 // opened prints the open application.
@@ -161,23 +161,23 @@ func (p *Plain) opened() {
 	if m.ws == nil {
 		return
 	}
-	p.say("%s is open: %s, %s.", m.ws.Dir(),
+	p.report("%s is open: %s, %s.", m.ws.Dir(),
 		i18n.Plural(len(m.snap.All), "%d file", "%d files"),
 		i18n.Plural(len(m.snap.Problems), "%d problem", "%d problems"))
 }
 
 // offer lists the samples of the welcome screen.
 func (p *Plain) offer() {
-	p.say("No application is open. Type the number of a sample, or the path of a folder.")
+	p.report("No application is open. Type the number of a sample, or the path of a folder.")
 	for i, s := range p.m.apps.welcome.samples {
-		p.out = append(p.out, fmt.Sprintf("%d  %s  %s", i+1, s.Name, p.look.Say(s.Title)))
+		p.out = append(p.out, fmt.Sprintf("%d  %s  %s", i+1, s.Name, p.theme.Translate(s.Title)))
 	}
 }
 
 // choose opens a sample by number or name, otherwise a folder.
 func (p *Plain) choose(line string) {
 	w := p.m.apps.welcome
-	if line == "quit" || p.look.Say("quit") == line {
+	if line == "quit" || p.theme.Translate("quit") == line {
 		p.m.later(tea.Quit)
 		return
 	}
@@ -196,13 +196,13 @@ func (p *Plain) appendNews() {
 	if m.jobs.job != nil {
 		if text := m.jobs.job.progress.last(); text != "" && text != p.job {
 			p.job = text
-			p.say(text)
+			p.report(text)
 		}
 	}
 	p.happened()
 	if m.message.Text != "" {
-		p.say(m.message.Text)
-		m.message = pane.Tell{}
+		p.report(m.message.Text)
+		m.message = pane.ShowStatus{}
 	}
 	p.ask()
 }
@@ -210,7 +210,7 @@ func (p *Plain) appendNews() {
 // ask prints a newly opened question. Text after the command answers it directly. A page closes after it was printed.
 func (p *Plain) ask() {
 	top := p.m.top()
-	if form, is := top.(interface{ Waiting() bool }); is && form.Waiting() { // it is printed once it has its content
+	if form, ok := top.(interface{ Waiting() bool }); ok && form.Waiting() { // it is printed once it has its content
 		p.asked = nil
 		return
 	}
@@ -221,8 +221,8 @@ func (p *Plain) ask() {
 	if top == nil {
 		return
 	}
-	heard := overlay.Hear(top, p.look)
-	if rest := p.rest; rest != "" && (heard.Field || overlay.Chosen(p.look, heard.Options, rest) >= 0) {
+	heard := overlay.Hear(top, p.theme)
+	if rest := p.rest; rest != "" && (heard.Field || overlay.Chosen(p.theme, heard.Options, rest) >= 0) {
 		p.rest = ""
 		p.answer(top, rest)
 		p.ask()
@@ -238,20 +238,20 @@ func (p *Plain) ask() {
 // question prints a question and its possible answers.
 func (p *Plain) question(h overlay.Heard) {
 	for _, line := range h.Lines {
-		p.say(line)
+		p.report(line)
 	}
 	for i, o := range h.Options {
 		key := fmt.Sprint(i + 1)
 		if o.Key != "" {
 			key = o.Key
 		}
-		p.say(i18n.Join("  ", i18n.Raw(key), o.Title, o.Off))
+		p.report(i18n.Join("  ", i18n.Raw(key), o.Title, o.Off))
 	}
 	switch {
 	case h.Text != "":
-		p.say("Type an answer; an empty line takes %s.", h.Text)
+		p.report("Type an answer; an empty line takes %s.", h.Text)
 	case h.Field || len(h.Options) > 0:
-		p.say("Type an answer, or an empty line to cancel.")
+		p.report("Type an answer, or an empty line to cancel.")
 	}
 }
 
@@ -261,10 +261,10 @@ func (p *Plain) answer(top overlay.Overlay, line string) {
 	switch {
 	case done:
 		p.m.drop(top)
-	case overlay.Hear(top, p.look).Field:
+	case overlay.Hear(top, p.theme).Field:
 		p.asked = nil // print the remaining options again
 	case intents == nil:
-		p.say("%s is none of the answers; an empty line leaves the question.", line)
+		p.report("%s is none of the answers; an empty line leaves the question.", line)
 	}
 	p.m.doAll(intents)
 }
@@ -306,7 +306,7 @@ func (p *Plain) rested(v *live.View) {
 		started := n.started
 		waiting := n.waiting
 		failed := n.failed
-		p.say("At rest after %s: %d of %d started, %d waiting, %d failed.",
+		p.report("At rest after %s: %d of %d started, %d waiting, %d failed.",
 			pane.Clock(v.Now), started, len(v.Statuses), waiting, failed)
 	}
 	p.still = rest
@@ -319,12 +319,12 @@ func lasting(state string) bool {
 }
 
 func (p *Plain) event(e trace.Entry) {
-	what := p.look.Say(timeline.KindName(e.Kind))
+	what := p.theme.Translate(timeline.KindName(e.Kind))
 	if e.Kind == trace.State {
-		what = pane.LookNamed(p.look, e.To).Word
+		what = pane.StyleByName(p.theme, e.To).Word
 	}
 	line := strings.Join(strings.Fields(pane.Clock(e.At)+" "+e.Path+" "+what), " ")
-	if text := p.look.Say(e.Words); text != "" && text != what {
+	if text := p.theme.Translate(e.Words); text != "" && text != what {
 		line += ", " + text
 	}
 	p.out = append(p.out, line)

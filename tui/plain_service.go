@@ -15,7 +15,7 @@ func (p *Plain) selectsService(id, words string) (rest string, ok bool) {
 	switch id {
 	case "topology.more", "topology.fewer", "topology.upgrade", "topology.remove", "topology.fix":
 		if s == nil {
-			p.say("there is no service %s%s", name, "")
+			p.report("there is no service %s%s", name, "")
 			return "", false
 		}
 	case "topology.rename", "topology.import": // one word answers their question

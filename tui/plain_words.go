@@ -158,10 +158,10 @@ func (p *Plain) command(line string) {
 		}
 	}
 	if names := near.Names(word, known); len(names) > 0 {
-		p.say("No command is called %s; did you mean %s?", word, strings.Join(names, ", "))
+		p.report("No command is called %s; did you mean %s?", word, strings.Join(names, ", "))
 		return
 	}
-	p.say("Unknown command %s; type help.", word)
+	p.report("Unknown command %s; type help.", word)
 }
 
 // simulate starts a simulation, or continues the open one.
@@ -220,7 +220,7 @@ func (p *Plain) act(a pane.Action, rest string) {
 		a = p.action(a.ID)
 	}
 	if a.Off != "" {
-		p.say("%s: %s", a.Title, a.Off)
+		p.report("%s: %s", a.Title, a.Off)
 		return
 	}
 	p.rest = rest
@@ -244,12 +244,12 @@ func (p *Plain) selects(path string) bool {
 	}
 	switch len(found) {
 	case 0:
-		p.say("Unknown instance %s; type status.", path)
+		p.report("Unknown instance %s; type status.", path)
 	case 1:
 		p.m.tree.ShowMachines(true) // a path never stands for its whole service
 		p.m.selects(pane.Selected{Instance: found[0]})
 	default:
-		p.say("Several instances match: %s", strings.Join(found, ", "))
+		p.report("Several instances match: %s", strings.Join(found, ", "))
 	}
 	return len(found) == 1
 }
@@ -272,19 +272,19 @@ func (p *Plain) paths() []string {
 
 func (p *Plain) help() {
 	for _, w := range plainWords() {
-		p.pair(strings.TrimSpace(p.word(w)+" "+p.look.Say(w.takes)), p.look.Say(w.about))
+		p.pair(strings.TrimSpace(p.word(w)+" "+p.theme.Translate(w.takes)), p.theme.Translate(w.about))
 	}
-	p.say("The name of an action, or its key, does it too: run.faster, F8. The end of a path is enough.")
+	p.report("The name of an action, or its key, does it too: run.faster, F8. The end of a path is enough.")
 }
 
 func (p *Plain) actions(letters string) {
 	for _, a := range p.all() {
-		title := p.look.Say(a.Title)
+		title := p.theme.Translate(a.Title)
 		if !strings.Contains(overlay.Bare(a.ID+" "+title), overlay.Bare(letters)) {
 			continue
 		}
 		if a.Off != "" {
-			title += " (" + p.look.Say(a.Off) + ")"
+			title += " (" + p.theme.Translate(a.Off) + ")"
 		}
 		p.pair(a.ID, title)
 	}
@@ -303,7 +303,7 @@ func (p *Plain) files() {
 		if n := problems[name]; n > 0 {
 			line = i18n.Join("  ", line, i18n.Plural(n, "%d problem", "%d problems"))
 		}
-		p.say(line)
+		p.report(line)
 	}
 }
 
@@ -316,7 +316,7 @@ func (p *Plain) open(rest string) {
 	from := 1
 	if number != "" {
 		if _, err := fmt.Sscan(number, &from); err != nil || from < 1 {
-			p.say("%s is no line: give a number.", number)
+			p.report("%s is no line: give a number.", number)
 			return
 		}
 	}
@@ -325,13 +325,13 @@ func (p *Plain) open(rest string) {
 	}
 	doc, err := p.m.ws.Read(name)
 	if err != nil {
-		p.say(i18n.FromError(err))
+		p.report(i18n.FromError(err))
 		return
 	}
 	at := source.NewLines(doc.Text).Offset(source.Position{Line: from, Column: 1})
 	p.m.texts.openFile(pane.Open{File: name, Span: source.Span{Start: at, End: at}})
 	if doc.ReadOnly != "" {
-		p.say(doc.ReadOnly)
+		p.report(doc.ReadOnly)
 	}
 	lines := strings.Split(strings.TrimSuffix(doc.Text, "\n"), "\n")
 	to := min(len(lines), from-1+portion)
@@ -339,7 +339,7 @@ func (p *Plain) open(rest string) {
 		p.out = append(p.out, fmt.Sprintf("%d  %s", i+1, lines[i]))
 	}
 	if to < len(lines) {
-		p.say("There is more: open %s:%d", name, to+1)
+		p.report("There is more: open %s:%d", name, to+1)
 	}
 }
 
@@ -350,16 +350,16 @@ func (p *Plain) line(rest string) {
 	n := 0
 	doc, err := p.m.ws.Read(file)
 	if err != nil {
-		p.say(i18n.FromError(err))
+		p.report(i18n.FromError(err))
 		return
 	}
 	if doc.ReadOnly != "" {
-		p.say(doc.ReadOnly)
+		p.report(doc.ReadOnly)
 		return
 	}
 	lines := strings.Split(doc.Text, "\n")
 	if _, err := fmt.Sscan(number, &n); err != nil || n < 1 || n > len(lines) {
-		p.say("Give the number of a line of %s, from 1 to %d, then its text.", file, len(lines))
+		p.report("Give the number of a line of %s, from 1 to %d, then its text.", file, len(lines))
 		return
 	}
 	if was := lines[n-1]; text == strings.TrimLeft(text, " \t") {
@@ -370,29 +370,30 @@ func (p *Plain) line(rest string) {
 	p.m.texts.replace(file, doc.Text, now)
 	at := source.NewLines(now).Offset(source.Position{Line: n, Column: 1})
 	p.m.texts.openFile(pane.Open{File: file, Span: source.Span{Start: at, End: at}})
-	p.say("%s: %s; editor.undo takes it back", file, i18n.Plural(len(p.m.snap.Problems), "%d problem", "%d problems"))
+	p.report("%s: %s; editor.undo takes it back",
+		file, i18n.Plural(len(p.m.snap.Problems), "%d problem", "%d problems"))
 }
 
 func (p *Plain) status() {
 	if p.m.runs.run == nil {
-		p.say(pane.NothingRuns)
+		p.report(pane.NothingRuns)
 		p.out = append(p.out, p.paths()...)
 		return
 	}
 	v := p.m.runs.run.View()
 	present := v.Present()
 	for _, s := range v.Statuses {
-		line := pane.LookAt(p.look, s).Word
-		if tag, _ := pane.RolloutTag(p.look, s); tag != "" {
+		line := pane.InstanceStyle(p.theme, s).Word
+		if tag, _ := pane.RolloutTag(p.theme, s); tag != "" {
 			line += ", " + tag
 		}
-		if reason := pane.Reason(p.look, present, s); reason != "" {
+		if reason := pane.Reason(p.theme, present, s); reason != "" {
 			line += ", " + reason
 		}
 		p.pair(s.Path, line)
 	}
 	if v.Rollout.HasSteps() {
-		line, _ := pane.RolloutLine(p.look, v)
+		line, _ := pane.RolloutLine(p.theme, v)
 		p.print(line)
 	}
 }
@@ -408,7 +409,7 @@ func (p *Plain) about(path string) {
 func (p *Plain) pane(id, filter string) {
 	pn := p.m.panes[id]
 	if pn == nil {
-		p.say("No pane is called %s: there are %s", id, strings.Join(paneOrder, ", "))
+		p.report("No pane is called %s: there are %s", id, strings.Join(paneOrder, ", "))
 		return
 	}
 	if filter != "" {
@@ -420,11 +421,11 @@ func (p *Plain) pane(id, filter string) {
 	}
 	if told, speaks := pn.(interface{ Spoken() []i18n.Text }); speaks {
 		for _, line := range told.Spoken() {
-			p.say(line)
+			p.report(line)
 		}
 		return
 	}
 	g := cell.New(400, 200)
-	pn.Draw(g, pane.Frame{Theme: p.look})
+	pn.Draw(g, pane.Frame{Theme: p.theme})
 	p.out = append(p.out, overlay.Lines(g)...)
 }

@@ -85,7 +85,7 @@ func (rs *runs) proposeInLab(q consent.Request) {
 			rs.review(q, plan, err)
 		case api.Arg(err, "role") == string(api.Author):
 			rs.lens(Run, "instances")
-			rs.message = pane.Tell{Text: "your token may look at this deployment, but not apply files"}
+			rs.message = pane.ShowStatus{Text: "your token may look at this deployment, but not apply files"}
 		default:
 			rs.showOpenPlan(plan, err)
 			rs.review(q, plan, err)
@@ -118,7 +118,7 @@ func (rs *runs) review(q consent.Request, p live.Plan, err error) {
 	case err != nil:
 		rs.failed(planning(q), err)
 	case len(p.Steps) > 0:
-		at := consent.Place{
+		at := consent.Destination{
 			Name:        rs.option.where(),
 			Kind:        rs.kind(),
 			Environment: rs.inEnvironment(),
@@ -131,11 +131,11 @@ func (rs *runs) review(q consent.Request, p live.Plan, err error) {
 		}
 		rs.showPlan(r, p)
 	case q.Release != 0:
-		rs.message = pane.Tell{Text: i18n.Textf("the files of release %d are deployed already", q.Release)}
+		rs.message = pane.ShowStatus{Text: i18n.Textf("the files of release %d are deployed already", q.Release)}
 	case q.Back:
-		rs.message = pane.Tell{Text: "the last good version is the one that runs"}
+		rs.message = pane.ShowStatus{Text: "the last good version is the one that runs"}
 	case len(q.Saved) > 0:
-		rs.message = pane.Tell{
+		rs.message = pane.ShowStatus{
 			Text: i18n.Textf("saved %s; nothing to apply", i18n.Plural(len(q.Saved), "%d file", "%d files")),
 		}
 	default:
@@ -148,8 +148,8 @@ func (rs *runs) showPlan(r *consent.Review, p live.Plan) {
 	const frame, widest = 6, 110
 	rs.drop(rs.planDialog) // its plan is out of date
 	defer func() { rs.planDialog = rs.top() }()
-	d := r.Show(i18n.RawAll(pane.ServingTable(rs.look, p.Timeline, min(rs.layout.w-frame, widest))))
-	lines := planline.Texts(planline.Align(d.Lines, rs.look.SayPlain))
+	d := r.Show(i18n.RawAll(pane.ServingTable(rs.th, p.Timeline, min(rs.layout.w-frame, widest))))
+	lines := planline.Texts(planline.Align(d.Lines, rs.th.TranslatePlain))
 	if d.Asks {
 		rs.confirm(pane.Confirm{Title: d.Title, Lines: lines, Name: d.Name, Yes: d.Yes}, func() {
 			if a := r.Confirm(d.Name); a != nil { // the dialog accepts no other name
@@ -218,11 +218,11 @@ func (rs *runs) apply(a *consent.Approval) {
 	rs.request = nil
 	rs.jobs.work("applying the plan", a.Apply(rs.run), func(err error) {
 		rs.panes["promote"].Update(promote.Applied{Err: err})
-		rs.lookForBackups()
+		rs.fetchBackups()
 		rs.showRun()
 		switch {
 		case rs.kind() == live.Simulation: // the simulation executes the steps in virtual time
-			rs.message = pane.Tell{
+			rs.message = pane.ShowStatus{
 				Text: i18n.Textf("applying %s", i18n.Plural(p.Doable, "%d step", "%d steps")),
 			}
 			rs.request = r
@@ -257,7 +257,7 @@ func (rs *runs) applied() {
 	case !over:
 	case err != nil:
 		rs.request = nil
-		rs.message = pane.Tell{}
+		rs.message = pane.ShowStatus{}
 		rs.failed("all of the plan", err)
 	default:
 		rs.planAccepted(steps)

@@ -81,7 +81,7 @@ func (pf *preferences) reread(s Settings) {
 	case len(problems) > 0:
 		pf.report(problems)
 	case !maps.Equal(habits, pf.cfg.Preferences) || !slices.Equal(keys, pf.configured.Keys):
-		pf.message = pane.Tell{Text: "the settings were read again"}
+		pf.message = pane.ShowStatus{Text: "the settings were read again"}
 	}
 }
 
@@ -100,7 +100,7 @@ func (pf *preferences) report(problems []settings.Problem) {
 	if more := len(problems) - 1; more > 0 {
 		text = i18n.Textf("%s (%d more: ^P settings)", text, more)
 	}
-	pf.message = pane.Tell{Text: text, Problem: true}
+	pf.message = pane.ShowStatus{Text: text, Problem: true}
 }
 
 // bind applies the user's keys. It is called for each application, because its new panes list all their actions.
@@ -187,7 +187,9 @@ func (pf *preferences) pressedRemoved(focus pane.Pane, key string) bool {
 	}
 	for _, a := range focus.Actions() {
 		if now := pf.keys.Of(a.ID, a.Key); a.Key == key && now != key {
-			pf.message = pane.Tell{Text: i18n.Textf("%s does nothing here by your settings", overlay.KeyName(key))}
+			pf.message = pane.ShowStatus{
+				Text: i18n.Textf("%s does nothing here by your settings", overlay.KeyName(key)),
+			}
 			if now != "" {
 				pf.message.Text = i18n.Textf("%s is on %s by your settings", a.Title, overlay.KeyName(now))
 			}
@@ -275,7 +277,7 @@ func (pf *preferences) settingChoices(s settings.Setting, now string) pane.Inten
 func (pf *preferences) set(name, value string) {
 	pf.keep(name, value)
 	pf.apply()
-	pf.message = pane.Tell{Text: i18n.Textf("%s = %s", name, value)}
+	pf.message = pane.ShowStatus{Text: i18n.Textf("%s = %s", name, value)}
 }
 
 // editSettings opens the settings in the user's editor ($VISUAL, $EDITOR).
@@ -288,9 +290,9 @@ func (pf *preferences) nextTheme() {
 	words := settings.All[0].Values
 	at := slices.IndexFunc(words, func(v settings.Value) bool { return v.Word == pf.theme })
 	pf.set("theme", words[(max(at, 0)+1)%len(words)].Word)
-	pf.message = pane.Tell{Text: i18n.Textf("theme: %s", pf.theme)}
+	pf.message = pane.ShowStatus{Text: i18n.Textf("theme: %s", pf.theme)}
 	if pf.theme == "auto" {
-		pf.message.Text = i18n.Textf("theme: %s, as the terminal is", pf.look.Name())
+		pf.message.Text = i18n.Textf("theme: %s, as the terminal is", pf.th.Name())
 	}
 }
 
@@ -330,18 +332,18 @@ func (pf *preferences) mouseTitle() i18n.Text {
 
 // retheme selects the theme again.
 func (pf *preferences) retheme() {
-	pf.look = theme.Choose(pf.cfg.Getenv, pf.dark)
+	pf.th = theme.Choose(pf.cfg.Getenv, pf.dark)
 	switch pf.theme {
 	case "dark", "light":
-		pf.look = theme.Choose(pf.cfg.Getenv, pf.theme == "dark")
+		pf.th = theme.Choose(pf.cfg.Getenv, pf.theme == "dark")
 	case "plain":
-		pf.look = theme.Plain().WithGlyphs(pf.look.Glyphs())
+		pf.th = theme.Plain().WithGlyphs(pf.th.Glyphs())
 	case "contrast":
-		pf.look = theme.Contrast(pf.dark).WithGlyphs(pf.look.Glyphs())
+		pf.th = theme.Contrast(pf.dark).WithGlyphs(pf.th.Glyphs())
 	case "ascii":
-		pf.look = theme.ASCII()
+		pf.th = theme.ASCII()
 	}
-	pf.look = pf.look.In(pf.colors).Speaking(pf.cfg.Language)
+	pf.th = pf.th.In(pf.colors).Speaking(pf.cfg.Language)
 	pf.dirty = true
 }
 

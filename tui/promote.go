@@ -32,61 +32,61 @@ func (rs *runs) runPreflight() {
 		return
 	}
 	ws := rs.ws
-	look := rs.cfg.Preflight
-	if look != nil {
-		rs.panes["promote"].Update(promote.Look{})
-		rs.looks++
-		last := rs.looks
+	scan := rs.cfg.Preflight
+	if scan != nil {
+		rs.panes["promote"].Update(promote.RefreshDestinations{})
+		rs.destinationQueries++
+		last := rs.destinationQueries
 		rs.later(func() tea.Msg {
-			found, err := look(context.Background(), ws.Dir())
+			found, err := scan(context.Background(), ws.Dir())
 			for i, d := range found.Destinations {
 				if d.Invalid != nil {
 					found.Destinations[i].Off = i18n.FromError(d.Invalid)
 				}
 			}
 			return outcome(func() {
-				if rs.ws == ws && rs.looks == last {
+				if rs.ws == ws && rs.destinationQueries == last {
 					rs.panes["promote"].Update(promote.Looked{Preflight: found, Err: err})
 				}
 			})
 		})
 	}
 	if rs.lab != nil {
-		rs.lookForDrift()
-		rs.lookForBackups()
-		rs.lookForReleases()
-		rs.lookForPlan()
+		rs.fetchDrift()
+		rs.fetchBackups()
+		rs.fetchReleases()
+		rs.fetchPlan()
 	}
 }
 
-// planLook is the computation of the plan that Promote shows.
-type planLook struct {
+// planQuery is the computation of the plan that Promote shows.
+type planQuery struct {
 	lab   live.Lab
 	again bool // its result is out of date already
 }
 
-// lookForPlan computes the plan of the open lab. One is computed at a time, because that may build images.
-func (rs *runs) lookForPlan() {
+// fetchPlan computes the plan of the open lab. One is computed at a time, because that may build images.
+func (rs *runs) fetchPlan() {
 	if rs.lab == nil || rs.jobs.job != nil || rs.layout.lens != Promote {
 		return
 	}
 	rs.panes["promote"].Update(promote.Opened{Destination: rs.option.destination(), Planning: true})
-	if look := rs.planLook; look != nil && look.lab == rs.lab {
+	if look := rs.planQuery; look != nil && look.lab == rs.lab {
 		look.again = true
 		return
 	}
-	look, find, state := &planLook{lab: rs.lab}, rs.lab.Propose(rs.snap.Result.App), rs.state
-	rs.planLook = look
+	look, find, state := &planQuery{lab: rs.lab}, rs.lab.Propose(rs.snap.Result.App), rs.state
+	rs.planQuery = look
 	rs.later(func() tea.Msg {
 		plan, err := find(context.Background())
 		return outcome(func() {
-			if rs.planLook != look || rs.lab != look.lab {
+			if rs.planQuery != look || rs.lab != look.lab {
 				return
 			}
-			rs.planLook = nil
+			rs.planQuery = nil
 			if look.again || state != rs.state {
 				rs.showOpen()
-				rs.lookForPlan()
+				rs.fetchPlan()
 				return
 			}
 			rs.showOpenPlan(plan, err)
@@ -94,11 +94,11 @@ func (rs *runs) lookForPlan() {
 	})
 }
 
-// lookForDiff asks what a release of the open lab has changed; for 0, what the saved files would change.
-func (rs *runs) lookForDiff(release int) {
+// fetchDiff asks what a release of the open lab has changed; for 0, what the saved files would change.
+func (rs *runs) fetchDiff(release int) {
 	lab := rs.lab
-	versioned, is := lab.(live.Versioned)
-	if !is {
+	versioned, ok := lab.(live.Versioned)
+	if !ok {
 		return
 	}
 	rs.later(func() tea.Msg {
@@ -115,14 +115,14 @@ func (rs *runs) lookForDiff(release int) {
 	})
 }
 
-// lookForReleases asks for the releases of the open lab.
-func (rs *runs) lookForReleases() { rs.askForReleases(3) }
+// fetchReleases asks for the releases of the open lab.
+func (rs *runs) fetchReleases() { rs.askForReleases(3) }
 
 // askForReleases asks again a few times for a result that is due, because a manager records it after the last event.
 func (rs *runs) askForReleases(tries int) {
 	lab := rs.lab
-	versioned, is := lab.(live.Versioned)
-	if !is {
+	versioned, ok := lab.(live.Versioned)
+	if !ok {
 		return
 	}
 	rs.later(func() tea.Msg {
@@ -148,7 +148,7 @@ func (rs *runs) followReleases(v *live.View) {
 		rs.state = now
 		rs.doAll(rs.panes["promote"].Update(promote.Changed{}))
 		if rs.layout.lens == Promote {
-			rs.lookForReleases()
+			rs.fetchReleases()
 		}
 	}
 }
@@ -171,11 +171,11 @@ func deploymentStateOf(v *live.View) deploymentState {
 	return s
 }
 
-// lookForDrift asks what others changed at the machines of the open lab. The plan does not wait for it.
-func (rs *runs) lookForDrift() {
+// fetchDrift asks what others changed at the machines of the open lab. The plan does not wait for it.
+func (rs *runs) fetchDrift() {
 	lab := rs.lab
-	watched, is := lab.(live.Watched)
-	if !is {
+	watched, ok := lab.(live.Watched)
+	if !ok {
 		return
 	}
 	rs.later(func() tea.Msg {
@@ -191,11 +191,11 @@ func (rs *runs) lookForDrift() {
 // watchDrift looks again after a pause, for as long as a lab is open. Other lenses do not show changes, so one that is
 // not known yet is told.
 func (rs *runs) watchDrift(lab live.Lab, known []live.Drift) {
-	watched, is := lab.(live.Watched)
-	if !is || rs.option.DriftEvery == 0 {
+	watched, ok := lab.(live.Watched)
+	if !ok || rs.option.DriftEvery == 0 {
 		return
 	}
-	look := func() tea.Msg {
+	scan := func() tea.Msg {
 		list, err := watched.Drifts(context.Background())
 		return outcome(func() {
 			if rs.lab != lab {
@@ -210,7 +210,9 @@ func (rs *runs) watchDrift(lab live.Lab, known []live.Drift) {
 					return k.Path == d.Path &&
 						k.What == d.What && k.Has == d.Has
 				}) {
-					rs.message = pane.Tell{Text: i18n.Textf("others changed the machine %s; ^K 3 shows how", d.Path)}
+					rs.message = pane.ShowStatus{
+						Text: i18n.Textf("others changed the machine %s; ^K 3 shows how", d.Path),
+					}
 				}
 			}
 			rs.watchDrift(lab, list)
@@ -219,8 +221,8 @@ func (rs *runs) watchDrift(lab live.Lab, known []live.Drift) {
 	rs.later(rs.cfg.After(rs.option.DriftEvery, func(time.Time) tea.Msg {
 		return outcome(func() {
 			if rs.lab == lab {
-				rs.later(look)
-				rs.lookForBackups()
+				rs.later(scan)
+				rs.fetchBackups()
 			}
 		})
 	}))
@@ -228,9 +230,9 @@ func (rs *runs) watchDrift(lab live.Lab, known []live.Drift) {
 
 // resolveDrift does what the user chose about a change, then looks again.
 func (rs *runs) resolveDrift(r promote.Resolve) {
-	watched, is := rs.lab.(live.Watched)
-	if !is || rs.jobs.job != nil {
-		rs.message = pane.Tell{Text: cmp.Or(rs.jobs.busy(), pane.NothingRuns)}
+	watched, ok := rs.lab.(live.Watched)
+	if !ok || rs.jobs.job != nil {
+		rs.message = pane.ShowStatus{Text: cmp.Or(rs.jobs.busy(), pane.NothingRuns)}
 		return
 	}
 	doing := map[string]i18n.Text{
@@ -248,7 +250,7 @@ func (rs *runs) resolveDrift(r promote.Resolve) {
 			return
 		}
 		rs.ran(what, "drift", "--"+r.Choice, r.Path, deployed)
-		rs.lookAgain()
+		rs.replan()
 	})
 }
 
@@ -278,10 +280,10 @@ func (l Lab) destination() live.Destination {
 	return live.Destination{Lab: l.Name, Environment: l.Environment, Title: l.Title, Needs: []api.Requirement{open}}
 }
 
-// lookAgain replaces the displayed plan or progress by a new plan.
-func (rs *runs) lookAgain() {
+// replan replaces the displayed plan or progress by a new plan.
+func (rs *runs) replan() {
 	if rs.jobs.job != nil {
-		rs.message = pane.Tell{Text: rs.jobs.busy()}
+		rs.message = pane.ShowStatus{Text: rs.jobs.busy()}
 		return
 	}
 	rs.panes["promote"].Update(promote.Doing(nil))
@@ -295,11 +297,11 @@ func (rs *runs) promote(g promote.Go) {
 	if rs.layout.focus == "promote" && len(rs.snap.Dirty) == 0 {
 		c.Seen = g.Steps
 	}
-	rs.askToSave(func() { rs.atDestination(g.Place, func() { rs.propose(c) }) })
+	rs.askToSave(func() { rs.atDestination(g.DestinationID, func() { rs.propose(c) }) })
 }
 
 // openDestination shows a deployment with its plan. It only asks if it turns out that nothing is deployed there.
-func (rs *runs) openDestination(at promote.Place) {
+func (rs *runs) openDestination(at promote.DestinationID) {
 	before := rs.lab
 	rs.atDestination(at, func() {
 		if rs.run.View().Empty() {
@@ -307,7 +309,7 @@ func (rs *runs) openDestination(at promote.Place) {
 			return
 		}
 		if rs.lab != before {
-			rs.lookForLag()
+			rs.fetchLag()
 		}
 		rs.runPreflight()
 	})
@@ -316,7 +318,7 @@ func (rs *runs) openDestination(at promote.Place) {
 // forgetError removes the error of an earlier attempt from the status line.
 func (rs *runs) forgetError() {
 	if rs.message.Problem {
-		rs.message = pane.Tell{}
+		rs.message = pane.ShowStatus{}
 	}
 }
 
@@ -333,11 +335,11 @@ func (rs *runs) askToSave(then func()) {
 }
 
 // atDestination opens a destination, then calls then.
-func (rs *runs) atDestination(at promote.Place, then func()) {
+func (rs *runs) atDestination(at promote.DestinationID, then func()) {
 	l := rs.option
 	switch known := slices.IndexFunc(rs.cfg.Labs, func(l Lab) bool { return l.Name == at.Lab }); {
 	case rs.jobs.job != nil:
-		rs.message = pane.Tell{Text: rs.jobs.busy()}
+		rs.message = pane.ShowStatus{Text: rs.jobs.busy()}
 		return
 	case rs.isOpen(Lab{Name: at.Lab, Environment: at.Environment}):
 	case at.Environment != "":

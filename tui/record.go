@@ -78,7 +78,7 @@ func (rs *runs) saveTrace(file string, replace bool) {
 			err = workspace.ReplaceFile(file, b.String())
 		}
 		return outcome(func() {
-			rs.message = pane.Tell{
+			rs.message = pane.ShowStatus{
 				Text: i18n.Textf("saved %s in %s", i18n.Plural(t.Len(), "%d event", "%d events"), file),
 			}
 			if err != nil {
@@ -131,10 +131,12 @@ func (rs *runs) play(r Record) {
 	rs.lens(Run, "timeline")
 	rs.showRun()
 	events := i18n.Plural(r.Trace.Len(), "%d event", "%d events")
-	rs.message = pane.Tell{Text: i18n.Textf("%s: %s; Enter goes to one, F5 goes on, Shift+F5 closes", r.Name, events)}
+	rs.message = pane.ShowStatus{
+		Text: i18n.Textf("%s: %s; Enter goes to one, F5 goes on, Shift+F5 closes", r.Name, events),
+	}
 	if strangers := history.Strangers(r.Trace, app); len(strangers) > 0 {
 		text := i18n.Textf("this application does not have what the trace tells of: %s", strings.Join(strangers, ", "))
-		rs.message = pane.Tell{Text: text, Problem: true}
+		rs.message = pane.ShowStatus{Text: text, Problem: true}
 	}
 }
 
@@ -154,7 +156,7 @@ func (rs *runs) playOn(change []scenario.Step) {
 	}, func(error) {
 		rs.branches = branches{fresh: fresh, name: i18n.Textf("from %s of %s", pane.Clock(v.Now), v.Record)}
 		rs.showSession(session.New(w, v.App, firstSpeed))
-		rs.message = pane.Tell{Text: i18n.Textf("a simulation goes on %s", rs.branches.name)}
+		rs.message = pane.ShowStatus{Text: i18n.Textf("a simulation goes on %s", rs.branches.name)}
 		rs.perform(change)
 	})
 }

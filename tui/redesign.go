@@ -104,11 +104,11 @@ func (ap *applications) writeOff() i18n.Text {
 // nil.
 func (ap *applications) writeChange(c *edit.Change, then func()) {
 	if len(c.Files) == 0 {
-		ap.message = pane.Tell{Text: "nothing to change: the application has that already"}
+		ap.message = pane.ShowStatus{Text: "nothing to change: the application has that already"}
 		return
 	}
 	if off := ap.writeOff(); off != "" {
-		ap.message = pane.Tell{Text: off, Problem: true}
+		ap.message = pane.ShowStatus{Text: off, Problem: true}
 		ap.typedAhead = nil
 		return
 	}
@@ -124,7 +124,7 @@ func (ap *applications) writeChange(c *edit.Change, then func()) {
 		return err
 	}, func() {
 		ap.texts.rescanned(ws, changed, nil)
-		ap.message = pane.Tell{Text: i18n.Textf("%s; ^K u undoes it", step.title)}
+		ap.message = pane.ShowStatus{Text: i18n.Textf("%s; ^K u undoes it", step.title)}
 		if c.Code != "" {
 			ap.message.Text = i18n.Textf("%s; ^O opens it", step.title)
 		}

@@ -48,8 +48,8 @@ func (rs *runs) reloadActions() []pane.Action {
 		}),
 		act("run.eager", "shift+f2", title, never, rs.toggleLiveReload),
 		act("run.migrate", "", "Run migrations again", now, func() {
-			if saver, is := rs.lab.(live.Saver); is {
-				rs.message = pane.Tell{Text: "running the migrations"}
+			if saver, ok := rs.lab.(live.Saver); ok {
+				rs.message = pane.ShowStatus{Text: "running the migrations"}
 				saver.Migrate()
 			}
 		}),
@@ -64,8 +64,8 @@ func (rs *runs) liveReload() bool { return rs.inLocalLab() && settings.LiveReloa
 
 // followSaves shows what the lab has done with the saves of its project, and reloads it for those that need a build.
 func (rs *runs) followSaves() {
-	saver, is := rs.lab.(live.Saver)
-	if !is {
+	saver, ok := rs.lab.(live.Saver)
+	if !ok {
 		return
 	}
 	saves := saver.FollowSaves(rs.liveReload())
@@ -79,7 +79,7 @@ func (rs *runs) followSaves() {
 			continue
 		}
 		rs.noteSave(s)
-		rs.message = pane.Tell{Text: s.Line().MapRaw(sanitize.Plain), Problem: len(s.Problems) > 0}
+		rs.message = pane.ShowStatus{Text: s.Line().MapRaw(sanitize.Plain), Problem: len(s.Problems) > 0}
 		rs.request = nil
 	}
 }
@@ -89,11 +89,11 @@ func (rs *runs) toggleLiveReload() {
 	if settings.LiveReload(rs.cfg.Preferences) {
 		rs.prefs.keep(settings.LiveReloadName, "off")
 		rs.reloadDue = noReload
-		rs.message = pane.Tell{Text: "live reload is off"}
+		rs.message = pane.ShowStatus{Text: "live reload is off"}
 		return
 	}
 	rs.prefs.keep(settings.LiveReloadName, "on")
-	rs.message = pane.Tell{Text: "live reload is on"}
+	rs.message = pane.ShowStatus{Text: "live reload is on"}
 	rs.applySaved()
 	if rs.reloadDue == reloadSaved {
 		rs.reloadDue = reloadWanted
@@ -140,7 +140,7 @@ func (rs *runs) applySaved() {
 		if rs.reloadWaits() && !rs.message.Problem {
 			rs.reloadNote = i18n.Textf("the reload waits for unsaved text; ^K s saves it: %s",
 				strings.Join(rs.unsaved(), ", "))
-			rs.message = pane.Tell{Text: rs.reloadNote}
+			rs.message = pane.ShowStatus{Text: rs.reloadNote}
 		}
 	default:
 		rs.later(func() tea.Msg {
@@ -152,13 +152,13 @@ func (rs *runs) applySaved() {
 
 // yields reports whether another process follows the saves of the lab, and says so.
 func (rs *runs) yields() bool {
-	saver, is := rs.lab.(live.Saver)
-	if !is {
+	saver, ok := rs.lab.(live.Saver)
+	if !ok {
 		return false
 	}
 	other := saver.Yields()
 	if other != "" && !rs.message.Problem {
-		rs.message = pane.Tell{Text: other}
+		rs.message = pane.ShowStatus{Text: other}
 	}
 	return other != ""
 }
@@ -175,7 +175,7 @@ func (rs *runs) reloadIfDue() {
 		return
 	}
 	if err := session.Refusal(rs.snap.Problems); err != nil {
-		rs.message = pane.Tell{Text: i18n.Textf("not reloaded: %s", err), Problem: true}
+		rs.message = pane.ShowStatus{Text: i18n.Textf("not reloaded: %s", err), Problem: true}
 		if at := rs.snap.Problems[slices.IndexFunc(rs.snap.Problems, check.Blocks)].Place; !at.IsZero() {
 			rs.message.Cause = pane.Open{File: at.File, Span: at.Span}
 		}
@@ -194,7 +194,7 @@ func (rs *runs) reload(cause reloadCause) {
 	rs.rebuilt = present.Save{}
 	rs.request = r
 	if rs.message.Problem || rs.message.Text == rs.reloadNote {
-		rs.message = pane.Tell{}
+		rs.message = pane.ShowStatus{}
 	}
 	rs.jobs.work("reloading", func(ctx context.Context, progress func(i18n.Text)) (err error) {
 		plan, applied, err = consent.Reload(ctx, lab, cause == reloadWanted, progress)
@@ -208,7 +208,7 @@ func (rs *runs) reload(cause reloadCause) {
 		case applied:
 			rs.reloaded(r, plan, err)
 		case err != nil:
-			rs.message = pane.Tell{Text: i18n.Textf("not reloaded: %s", i18n.FromError(err)), Problem: true}
+			rs.message = pane.ShowStatus{Text: i18n.Textf("not reloaded: %s", i18n.FromError(err)), Problem: true}
 		case len(plan.Steps) > 0:
 			rs.review(consent.Request{Unrequested: true}, plan, nil)
 		default:
@@ -226,13 +226,13 @@ func (rs *runs) reloaded(r *request, p live.Plan, err error) {
 	case err == nil:
 		rs.planAccepted(p.Doable)
 	case !r.failed:
-		rs.message = pane.Tell{Text: i18n.Textf("not reloaded: %s", i18n.FromError(err)), Problem: true}
+		rs.message = pane.ShowStatus{Text: i18n.Textf("not reloaded: %s", i18n.FromError(err)), Problem: true}
 	}
 	rs.showRun() // a failed instance replaces the message
 }
 
 // followsSources reports whether the open lab takes the saves in sources of recipes without a plan.
 func (m *Model) followsSources() bool {
-	saver, is := m.runs.lab.(live.Saver)
-	return is && m.runs.liveReload() && saver.FollowsSources()
+	saver, ok := m.runs.lab.(live.Saver)
+	return ok && m.runs.liveReload() && saver.FollowsSources()
 }

@@ -68,12 +68,12 @@ func failureOf(s manager.Status) (at time.Time, failed bool) {
 }
 
 // failureMessage describes the failure of an instance for the status line.
-func failureMessage(s manager.Status) pane.Tell {
+func failureMessage(s manager.Status) pane.ShowStatus {
 	f := s.Failure
-	tell := pane.Tell{Problem: true}
+	tell := pane.ShowStatus{Problem: true}
 	switch {
 	case f == nil:
-		return pane.Tell{Text: i18n.Textf("%s has a problem.", s.Path), Problem: true}
+		return pane.ShowStatus{Text: i18n.Textf("%s has a problem.", s.Path), Problem: true}
 	case f.Operation == lifecycle.Crashed || f.Operation == lifecycle.Unready:
 		tell.Text = i18n.Textf("%s  %s: %s", s.Path, explain.Word(s), f.Reason())
 	default:
@@ -89,10 +89,10 @@ func failureMessage(s manager.Status) pane.Tell {
 }
 
 // failure returns a refusal or a failure that came after the request.
-func (r *request) failure(v *live.View) (tell pane.Tell, found bool) {
+func (r *request) failure(v *live.View) (tell pane.ShowStatus, found bool) {
 	for ; r.entries < v.Len; r.entries++ {
 		if e := v.Trace.At(r.entries); e.Problem && e.Kind == trace.Operation {
-			return pane.Tell{Text: e.Words, Problem: true}, true
+			return pane.ShowStatus{Text: e.Words, Problem: true}, true
 		}
 	}
 	if r.expected {
@@ -122,7 +122,7 @@ func (r *request) abort(v *live.View) (e trace.Entry, found bool) {
 
 // next returns the message for a view, given the one that is shown, and whether the request is over. The first failure
 // replaces any message. Progress only replaces a message about the request.
-func (r *request) next(v *live.View, shown pane.Tell) (message pane.Tell, over bool) {
+func (r *request) next(v *live.View, shown pane.ShowStatus) (message pane.ShowStatus, over bool) {
 	if !r.failed {
 		if tell, found := r.failure(v); found {
 			r.failed = true
@@ -158,7 +158,7 @@ func (r *request) next(v *live.View, shown pane.Tell) (message pane.Tell, over b
 	default:
 		r.shown = i18n.Textf("requested %s; %d of %d started", steps, started, len(v.Statuses))
 	}
-	return pane.Tell{Text: r.shown}, over
+	return pane.ShowStatus{Text: r.shown}, over
 }
 
 // followRequest updates the status line with what became of the last request.
@@ -167,7 +167,7 @@ func (rs *runs) followRequest() {
 	over := true
 	if r != nil && r.run == rs.run {
 		if e, aborted := r.abort(rs.run.View()); aborted {
-			rs.message = pane.Tell{Text: e.Words.MapRaw(sanitize.Plain), Problem: true}
+			rs.message = pane.ShowStatus{Text: e.Words.MapRaw(sanitize.Plain), Problem: true}
 			rs.panes["promote"].Update(promote.Applied{Err: i18n.Errorf(e.Words)})
 		} else {
 			rs.message, over = r.next(rs.run.View(), rs.message)

@@ -30,7 +30,8 @@ func (rs *runs) rolloutActions() []pane.Action {
 		r = v.Rollout
 	}
 	control := func(id string, title i18n.Text, op manager.Op) pane.Action {
-		return wish(id, "", title, explain.NotForRollout(r, op).MapRaw(sanitize.Plain), pane.Operate{Op: op})
+		return actionWithIntent(id, "", title,
+			explain.NotForRollout(r, op).MapRaw(sanitize.Plain), pane.Operate{Op: op})
 	}
 	return []pane.Action{
 		control("rollout.pause", "Pause the rollout", manager.PauseRollout{}),
@@ -93,7 +94,7 @@ func (m *Model) gate() api.Gate {
 // drawRolloutBar draws an ordered rollout below the panes.
 func (m *Model) drawRolloutBar() {
 	v := m.runs.current()
-	t := m.look
+	t := m.th
 	w := m.layout.w
 	if !v.InOrderedRollout() {
 		return
@@ -102,7 +103,7 @@ func (m *Model) drawRolloutBar() {
 	bar := m.grid.Sub(cell.Rect{Y: top, W: w, H: height})
 	stage := present.RolloutStage(v.Rollout).MapRaw(sanitize.Plain)
 	widget.Head(bar, t, []widget.Tab{{Title: stage, Active: true}}, "", false)
-	for n, line := range present.GateTable(gate, t.SayPlain) {
+	for n, line := range present.GateTable(gate, t.TranslatePlain) {
 		role := theme.Text
 		if n == 0 {
 			role = theme.Muted
@@ -121,7 +122,7 @@ func (m *Model) drawRolloutBar() {
 
 // drawRolloutKeys draws the available actions of the rollout at the end of a line, and returns their first column.
 func (m *Model) drawRolloutKeys(y int) int {
-	t := m.look
+	t := m.th
 	short := map[string]i18n.Text{
 		"rollout.pause":    "pause",
 		"rollout.continue": "continue",
@@ -132,14 +133,14 @@ func (m *Model) drawRolloutKeys(y int) int {
 	for i, a := range keys {
 		keys[i].Title = short[a.ID]
 		if a.Key != "" {
-			keys[i].Key = m.prefs.withKeyNames("^K") + " " + t.Say(overlay.KeyName(a.Key))
+			keys[i].Key = m.prefs.withKeyNames("^K") + " " + t.Translate(overlay.KeyName(a.Key))
 		}
 	}
 	left := m.drawKeys(y, keys, t.Style(theme.Link), t.Style(theme.Text))
 	if r := m.runs.current().Rollout; r.NoReturn != "" || r.Returning {
-		note := t.Say("no way back")
+		note := t.Translate("no way back")
 		if r.Returning {
-			note = t.Say("this is the way back")
+			note = t.Translate("this is the way back")
 		}
 		left -= cell.Width(note) + 2
 		m.grid.Put(left, y, note, t.Style(theme.Warning))

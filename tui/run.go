@@ -65,7 +65,7 @@ func (s *stage) Update(msg tea.Msg) (tea.Model, tea.Cmd) {
 // size reads the size of the terminal. It replaces tea.RequestWindowSize, because two of those at a time are a data
 // race (Bubble Tea 2.0.9, checkResize in tty.go).
 func (s *stage) size() tea.Msg {
-	if f, is := s.on.Output().(term.File); is {
+	if f, ok := s.on.Output().(term.File); ok {
 		if width, height, err := term.GetSize(f.Fd()); err == nil {
 			return tea.WindowSizeMsg{Width: width, Height: height}
 		}
@@ -86,7 +86,7 @@ func (s *stage) View() tea.View {
 
 // inputRestorer returns a function that gives a terminal the modes that it has now.
 func inputRestorer(in io.Reader) func() {
-	if f, is := in.(term.File); is {
+	if f, ok := in.(term.File); ok {
 		if state, err := term.GetState(f.Fd()); err == nil {
 			return func() { _ = term.Restore(f.Fd(), state) } // it fails if the terminal was closed
 		}

@@ -44,15 +44,15 @@ type runs struct {
 	request  *request         // nil unless the status line waits for its result
 	asked    *live.Question   // the last one of the server that was shown
 
-	rebuilt    present.Save    // of the project, for the next reload
-	lag        lag             // of a lab that was opened without a plan
-	reloadDue  reloadCause     // of the reload that begins as soon as it can
-	reloadNote i18n.Text       // the last message about a reload that waits
-	state      deploymentState // for which Promote has its plan and releases
-	planLook   *planLook       // nil unless Promote waits for a plan
-	reloading  *job            // the last reload
-	planDialog overlay.Overlay // the last one; it may be closed
-	looks      int             // how often the destinations were asked for; only the last answer counts
+	rebuilt            present.Save    // of the project, for the next reload
+	lag                lag             // of a lab that was opened without a plan
+	reloadDue          reloadCause     // of the reload that begins as soon as it can
+	reloadNote         i18n.Text       // the last message about a reload that waits
+	state              deploymentState // for which Promote has its plan and releases
+	planQuery          *planQuery      // nil unless Promote waits for a plan
+	reloading          *job            // the last reload
+	planDialog         overlay.Overlay // the last one; it may be closed
+	destinationQueries int             // how often the destinations were asked for; only the last answer counts
 
 	project  pane.Project
 	sources  []string        // the files of the project around a model of roboconf init
@@ -93,20 +93,20 @@ func (rs *runs) carryOut(intent pane.Intent) bool {
 		rs.goToMoment(i.Entry)
 	case pane.Compare:
 		rs.compare(i)
-	case promote.Look:
-		rs.lookAgain()
+	case promote.RefreshDestinations:
+		rs.replan()
 	case promote.Go:
 		rs.promote(i)
 	case promote.Back:
-		rs.atDestination(i.Place, func() { rs.proposeInLab(consent.Request{Back: true, Release: i.Release}) })
+		rs.atDestination(i.DestinationID, func() { rs.proposeInLab(consent.Request{Back: true, Release: i.Release}) })
 	case promote.Open:
-		rs.openDestination(i.Place)
+		rs.openDestination(i.DestinationID)
 	case promote.Replan:
-		rs.lookForPlan()
+		rs.fetchPlan()
 	case promote.Compare:
-		rs.lookForDiff(int(i))
+		rs.fetchDiff(int(i))
 	case promote.Destroy:
-		rs.atDestination(i.Place, rs.destroy)
+		rs.atDestination(i.DestinationID, rs.destroy)
 	case promote.Edit:
 		rs.editEnvironment(string(i))
 	case promote.FetchPrices:
@@ -187,7 +187,7 @@ func (rs *runs) choosesFirst() bool { return rs.attached || rs.inEnvironment() }
 func (rs *runs) checkModel(refusal i18n.Text) bool {
 	err := session.Refusal(rs.snap.Problems)
 	if err != nil {
-		rs.message = pane.Tell{Text: i18n.Textf(refusal, err), Problem: true}
+		rs.message = pane.ShowStatus{Text: i18n.Textf(refusal, err), Problem: true}
 		rs.focus("problems")
 	}
 	return err == nil
@@ -317,7 +317,7 @@ func (rs *runs) launch(o simulator.Options, mistakes error) {
 	rs.lens(Run, "instances")
 	rs.showRun()
 	if mistakes != nil {
-		rs.message = pane.Tell{Text: firstLine(mistakes), Problem: true}
+		rs.message = pane.ShowStatus{Text: firstLine(mistakes), Problem: true}
 	}
 }
 
@@ -334,7 +334,7 @@ func (rs *runs) stop() {
 	switch {
 	case rs.jobs.job != nil:
 		rs.jobs.job.cancel()
-		rs.message = pane.Tell{Text: i18n.Textf("%s: cancelling", rs.jobs.job.what)}
+		rs.message = pane.ShowStatus{Text: i18n.Textf("%s: cancelling", rs.jobs.job.what)}
 	case rs.kind() == live.Deployment:
 		rs.askToEnd()
 	case rs.past.record:
@@ -348,7 +348,7 @@ func (rs *runs) stop() {
 func (rs *runs) pace(by int) {
 	rs.sim.SetSpeed(rs.sim.Next(by))
 	rs.showRun()
-	rs.message = pane.Tell{Text: i18n.Textf("speed %s", rs.sim.Speed().String())}
+	rs.message = pane.ShowStatus{Text: i18n.Textf("speed %s", rs.sim.Speed().String())}
 }
 
 // operate requests operations, in order. Undeploying needs a confirmation in every run.
@@ -364,7 +364,7 @@ func (rs *runs) operate(ops ...manager.Op) {
 	var paths []string
 	var losses []i18n.Text
 	for _, op := range ops {
-		if path, is := consent.Undeployed(op); is {
+		if path, ok := consent.Undeployed(op); ok {
 			paths = append(paths, cmp.Or(path, "/"))
 			losses = append(losses, consent.Losses(rs.run.View(), path)...)
 		}
@@ -387,7 +387,7 @@ func (rs *runs) injectFault(b pane.Break) {
 // change the past.
 func (rs *runs) changeable(steps ...scenario.Step) bool {
 	if rs.current() == nil {
-		rs.message = pane.Tell{Text: pane.NothingRuns}
+		rs.message = pane.ShowStatus{Text: pane.NothingRuns}
 		return false
 	}
 	return len(steps) > 0 && !rs.changePast(steps...)
@@ -408,12 +408,12 @@ func (rs *runs) runActions() []pane.Action {
 	}
 	title, off := rs.startTitle()
 	unbindable := cmp.Or(rs.kind().Lacks(live.Bind), rs.jobs.busy())
-	var why i18n.Text
+	var reason i18n.Text
 	if rs.current() == nil {
-		why = pane.NothingRuns
+		reason = pane.NothingRuns
 	}
-	if why == "" && rs.sel.Instance == "" {
-		why = "no instance is selected"
+	if reason == "" && rs.sel.Instance == "" {
+		reason = "no instance is selected"
 	}
 	return []pane.Action{
 		act("run.start", "f5", title, off, rs.start),
@@ -429,10 +429,10 @@ func (rs *runs) runActions() []pane.Action {
 		}),
 		act("run.faster", "", "Faster", virtual, func() { rs.pace(1) }),
 		act("run.slower", "", "Slower", virtual, func() { rs.pace(-1) }),
-		wish("run.broker", "", "Faults of the broker", none, pane.BreakBroker()),
-		wish("run.operation", "", "Ask the manager for any operation", none, rs.askOperation()),
+		actionWithIntent("run.broker", "", "Faults of the broker", none, pane.BreakBroker()),
+		actionWithIntent("run.operation", "", "Ask the manager for any operation", none, rs.askOperation()),
 		act("run.bind", "", "Bind to other applications", unbindable, rs.bind),
-		wish("run.why", "", "Explain its state", why, pane.Explain{Path: rs.sel.Instance}),
+		actionWithIntent("run.why", "", "Explain its state", reason, pane.Explain{Path: rs.sel.Instance}),
 		rs.consoleAction(),
 	}
 }

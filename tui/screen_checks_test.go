@@ -33,7 +33,7 @@ func (c *crawler) check(d *desk, r route) {
 		fail("%q and %q share a cell", pair[0], pair[1])
 	}
 	if d.m.top() == nil && d.m.apps.welcome == nil {
-		title := cell.Cut(d.m.look.Say(d.m.panes[d.m.layout.focus].Title()), 8, "")
+		title := cell.Cut(d.m.th.Translate(d.m.panes[d.m.layout.focus].Title()), 8, "")
 		if !strings.Contains(d.Screen(), " "+title) {
 			fail("the title %q of the focused pane is not shown", title)
 		}
@@ -59,7 +59,7 @@ func (c *crawler) checkError(d *desk, r route) {
 	if !d.m.message.Problem {
 		return
 	}
-	text := d.m.look.Say(d.m.message.Text)
+	text := d.m.th.Translate(d.m.message.Text)
 	joined := func(text string) string { return strings.Join(strings.Fields(text), "") }
 	if !strings.Contains(joined(d.Screen()), joined(d.m.prefs.withKeyNames(text))) {
 		c.t.Errorf("%s: %q is cut\n%s", r, text, d.Screen())
@@ -227,10 +227,10 @@ func (c *crawler) works(shown *desk, r route, a area, key string) bool {
 		if first != "" {
 			d.Keys(first)
 		}
-		look := func() string { return d.Screen() + d.Styles() + fmt.Sprint(d.Cursor()) }
-		before := look()
+		scan := func() string { return d.Screen() + d.Styles() + fmt.Sprint(d.Cursor()) }
+		before := scan()
 		d.Keys(key)
-		c.seen[id] = before != look()
+		c.seen[id] = before != scan()
 	}
 	return c.seen[id]
 }

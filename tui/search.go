@@ -29,8 +29,8 @@ type search struct {
 	list       widget.List
 }
 
-// mostHits limits the listed hits.
-const mostHits = 2000
+// maxHits limits the listed hits.
+const maxHits = 2000
 
 // searchAll opens the search. Text selected in one line becomes the query.
 func (lang *language) searchAll() {
@@ -47,13 +47,13 @@ func (lang *language) searchAll() {
 	s.what.Propose(s.what.Text)
 	s.second = false
 	lang.push(s)
-	s.look()
+	s.startSearch()
 }
 
 func (s *search) query() text.Query { return text.Query{Text: s.what.Text, Case: s.cases} }
 
-// look searches outside of the loop, unless the result is already known.
-func (s *search) look() {
+// startSearch searches outside of the loop, unless the result is already known.
+func (s *search) startSearch() {
 	q := s.query()
 	m := s.m
 	if s.found.Query == q && s.of == m.snap {
@@ -62,7 +62,7 @@ func (s *search) look() {
 	ws := m.ws
 	snap := m.snap
 	m.later(func() tea.Msg {
-		found := filesearch.In(ws, q, mostHits)
+		found := filesearch.In(ws, q, maxHits)
 		return outcome(func() {
 			if m.ws == ws && s.query() == q {
 				s.of = snap
@@ -87,7 +87,7 @@ func (s *search) take(found filesearch.Found) {
 
 // Update handles keys, pasted text and clicks.
 func (s *search) Update(msg tea.Msg) ([]pane.Intent, bool) {
-	defer s.look() // the query or the files may have changed
+	defer s.startSearch() // the query or the files may have changed
 	switch msg := msg.(type) {
 	case tea.KeyPressMsg:
 		return s.key(msg)
@@ -183,7 +183,7 @@ func (lang *language) visitHit(h filesearch.Hit) {
 		lang.trail = append(lang.trail, at)
 	}
 	lang.texts.openFile(pane.Open{File: h.File, Span: source.Span{Start: h.Span.Start, End: h.Span.Start}})
-	lang.message = pane.Tell{Text: i18n.Textf("hit %d of %d; ^K / shows the list again", lang.search.list.At+1,
+	lang.message = pane.ShowStatus{Text: i18n.Textf("hit %d of %d; ^K / shows the list again", lang.search.list.At+1,
 		len(lang.search.found.Hits))}
 }
 
@@ -230,7 +230,7 @@ func (s *search) Draw(g *cell.Grid, f pane.Frame) {
 		if s.what.Text == "" {
 			hint = "Type what to look for, in every file of the folder."
 		}
-		rows.Put(1, 0, t.Say(hint), t.Style(theme.Muted))
+		rows.Put(1, 0, t.Translate(hint), t.Style(theme.Muted))
 	}
 	s.drawHits(rows, t)
 	if len(s.found.Hits) > 0 {
@@ -238,21 +238,21 @@ func (s *search) Draw(g *cell.Grid, f pane.Frame) {
 		s.drawChange(in.Sub(cell.Rect{Y: h - foot, W: w, H: foot - 1}), t)
 	}
 	keys := i18n.Join("  ", "Enter goes there", "Tab field", "^R replaces all", "^X leaves out", "^L case", "Esc")
-	in.Put(1, h-1, cell.Cut(t.Say(keys), w-2, t.Glyphs().Ellipsis), t.Style(theme.Muted))
+	in.Put(1, h-1, cell.Cut(t.Translate(keys), w-2, t.Glyphs().Ellipsis), t.Style(theme.Muted))
 }
 
 func (s *search) drawFields(in *cell.Grid, f pane.Frame) {
 	w, _ := in.Size()
 	t := f.Theme
-	tally := f.Theme.Say(s.tally())
-	cases := t.Say("ignore case")
+	tally := f.Theme.Translate(s.tally())
+	cases := t.Translate("ignore case")
 	if s.cases {
-		cases = t.Say("match case")
+		cases = t.Translate("match case")
 	}
-	label := cell.Width(t.Say("Replace")) + 3
+	label := cell.Width(t.Translate("Replace")) + 3
 	room := max(8, w-label-max(cell.Width(tally), cell.Width(cases))-4)
 	for y, field := range []*widget.Input{&s.what, &s.with} {
-		in.Put(1, y, t.Say([...]i18n.Text{"Find", "Replace"}[y]), t.Style(theme.Link))
+		in.Put(1, y, t.Translate([...]i18n.Text{"Find", "Replace"}[y]), t.Style(theme.Link))
 		at := field.Draw(in.Sub(cell.Rect{X: label, Y: y, W: room, H: 1}), t, [...]i18n.Text{"a text", "with"}[y])
 		if f.Cursor != nil && (y == 1) == s.second {
 			*f.Cursor = pane.Point{X: label + 1 + at, Y: y + 1, Show: true}
@@ -319,19 +319,19 @@ func (s *search) drawChange(g *cell.Grid, t *theme.Theme) {
 		drawHit(g.Sub(cell.Rect{X: 3, Y: y, W: w - 4, H: 1}), t, h, t.Style(role))
 	}
 	now := s.found.Hits[s.list.At]
-	var why i18n.Text
+	var reason i18n.Text
 	switch {
 	case now.Locked:
-		why = "This file cannot be changed here: it is not in UTF-8, or too long."
+		reason = "This file cannot be changed here: it is not in UTF-8, or too long."
 	case s.without[s.list.At]:
-		why = "This hit is left out: it stays as it is."
+		reason = "This hit is left out: it stays as it is."
 	case s.with.Text == "" && !s.second:
-		why = "Press Tab, then type the replacement."
+		reason = "Press Tab, then type the replacement."
 	default:
 		put(0, "-", now, theme.Severe)
 		put(1, "+", now.Replaced(s.with.Text), theme.Good)
 		return
 	}
 	put(0, " ", now, theme.Text)
-	g.Put(3, 1, cell.Cut(t.Say(why), w-4, t.Glyphs().Ellipsis), t.Style(theme.Muted))
+	g.Put(3, 1, cell.Cut(t.Translate(reason), w-4, t.Glyphs().Ellipsis), t.Style(theme.Muted))
 }

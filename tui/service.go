@@ -25,7 +25,7 @@ func (m *Model) serviceActions() []pane.Action {
 		none = pane.NoAddress
 	}
 	return []pane.Action{
-		wish("run.browse", "", "Visit the application", none, pane.Browse{}),
+		actionWithIntent("run.browse", "", "Visit the application", none, pane.Browse{}),
 		act(pane.EditOutside, "", pane.EditTitle, "", m.editOutside),
 	}
 }
@@ -48,12 +48,12 @@ func (m *Model) titleAddress() string {
 	if _, rest, isURL := strings.Cut(address, "://"); isURL && sizeOf(m.layout.w, m.layout.h) < wide {
 		address = strings.TrimSuffix(rest, "/")
 	}
-	return cell.Cut(address, m.layout.w/2, m.look.Glyphs().Ellipsis)
+	return cell.Cut(address, m.layout.w/2, m.th.Glyphs().Ellipsis)
 }
 
 // drawAddress draws the address in the title, as a link.
 func (m *Model) drawAddress(x int, address string) {
-	to := m.grid.Put(x, 0, address, m.look.On(m.look.Style(theme.Link), theme.Status))
+	to := m.grid.Put(x, 0, address, m.th.On(m.th.Style(theme.Link), theme.Status))
 	m.clickAreas = append(m.clickAreas, clickArea{
 		0, x, to, func() []pane.Intent { return []pane.Intent{pane.Browse{}} },
 	})
@@ -104,7 +104,9 @@ func (rs *runs) restartNext(r *serviceRestart) {
 	path := r.Next(rs.run.View())
 	all := len(r.of.Paths)
 	rs.restart = nil
-	rs.message = pane.Tell{Text: i18n.Textf("restarting %s: copy %d of %d", r.of.Service, all-len(r.Waiting), all)}
+	rs.message = pane.ShowStatus{
+		Text: i18n.Textf("restarting %s: copy %d of %d", r.of.Service, all-len(r.Waiting), all),
+	}
 	rs.run.Confirm(rs.option.Environment)
 	defer rs.run.Confirm("")
 	rs.perform(restartSteps(path))
@@ -122,13 +124,13 @@ func (rs *runs) followRestart() {
 	case rs.request == nil || rs.request != r.request || r.request.failed:
 		rs.endRestart(r)
 	case stop != "":
-		rs.message = pane.Tell{Text: stop, Problem: true}
+		rs.message = pane.ShowStatus{Text: stop, Problem: true}
 		rs.endRestart(r)
 	case !back:
 	case len(r.Waiting) > 0:
 		rs.restartNext(r)
 	default:
-		rs.message = pane.Tell{Text: i18n.Textf("restarted the copies of %s", r.of.Service)}
+		rs.message = pane.ShowStatus{Text: i18n.Textf("restarted the copies of %s", r.of.Service)}
 		rs.endRestart(r)
 	}
 }

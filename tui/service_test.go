@@ -88,7 +88,7 @@ func TestRestartNamesTheCopiesThatItLeavesOut(t *testing.T) {
 }
 
 func TestAnotherFailureDoesNotHurryARestart(t *testing.T) {
-	for cause, why := range map[barrier.Cause]string{
+	for cause, reason := range map[barrier.Cause]string{
 		barrier.Working: "/back/mysql keeps failing", barrier.StartFailed: "/front/haproxy has not taken /app1/tomcat",
 	} {
 		p := onTomcat(t)
@@ -110,7 +110,7 @@ func TestAnotherFailureDoesNotHurryARestart(t *testing.T) {
 		p.Miss("stopped:")
 		waited = time.Minute
 		p.hear()
-		p.See(why, "restarted: /app2/tomcat")
+		p.See(reason, "restarted: /app2/tomcat")
 		if len(p.lab.Done) != 1 {
 			t.Errorf("requested %q", p.lab.Done)
 		}

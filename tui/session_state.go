@@ -126,7 +126,7 @@ func (ss *sessions) loadState(ws *workspace.Workspace) {
 // restore opens the files of the session. Files that no longer exist are skipped.
 func (ss *sessions) restore(d sessionState) {
 	if d.isNewer() {
-		ss.message = pane.Tell{
+		ss.message = pane.ShowStatus{
 			Text:    "the last session was saved by a newer version of roboconf: it is not restored, and not replaced",
 			Problem: true,
 		}

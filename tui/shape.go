@@ -60,6 +60,6 @@ func (ed *edits) reshape(title i18n.Text, then pane.Selected, edits []source.Edi
 		ed.selects(then)
 		ed.beside(ed.declaration(then))
 	}
-	ed.message = pane.Tell{Text: i18n.Textf("%s; ^K u undoes it", title)}
+	ed.message = pane.ShowStatus{Text: i18n.Textf("%s; ^K u undoes it", title)}
 	ed.followText()
 }

@@ -78,9 +78,9 @@ func (tx *texts) rescanQuietly() {
 func (rs *runs) causeOf(s manager.Status) (at pane.Open, found bool) {
 	v := rs.current()
 	at, found = pane.RecipeOf(rs.snap, s.Component).Cause(s.Failure)
-	n, has := v.Log.LastFrame(s.Path)
+	n, ok := v.Log.LastFrame(s.Path)
 	vague := at.Line == 0 || filepath.Ext(at.File) == ".properties"
-	if has && vague && s.Failure.Time.Sub(v.Log.At(n).Time) < time.Minute {
+	if ok && vague && s.Failure.Time.Sub(v.Log.At(n).Time) < time.Minute {
 		if frame, _ := rs.project.Innermost(rs.snap, v, n); frame.File != "" {
 			return frame, true
 		}
@@ -147,9 +147,9 @@ func (m *Model) editOutside() {
 	}
 	switch {
 	case at.File == "":
-		m.message = pane.Tell{Text: noPlace}
+		m.message = pane.ShowStatus{Text: noPlace}
 	case m.snap.Packaged(at.File) != "":
-		m.message = pane.Tell{Text: m.snap.Packaged(at.File), Problem: true}
+		m.message = pane.ShowStatus{Text: m.snap.Packaged(at.File), Problem: true}
 	case m.snap.Dirty[at.File]:
 		m.later(tx.saveOne(at.File, false, func() {
 			open()
@@ -172,7 +172,7 @@ func (sh *shared) runEditor(file string, line int, then func()) {
 			then()
 			if err != nil {
 				text := i18n.Textf("edit %s with %s: %v", file, name, err)
-				sh.message = pane.Tell{
+				sh.message = pane.ShowStatus{
 					Text:    i18n.Textf("%s; $VISUAL or $EDITOR names your editor", text),
 					Problem: true,
 				}

@@ -131,7 +131,7 @@ func (tx *texts) saveOne(file string, force bool, then func()) tea.Cmd {
 		return outcome(func() {
 			tx.saved(ws, file, written, err, then)
 			if err == nil && tx.ws == ws && now.Encoding != before.Encoding {
-				tx.message = pane.Tell{
+				tx.message = pane.ShowStatus{
 					Text: i18n.Textf("saved %s as %s; it was %s", file, now.Encoding, before.Encoding),
 				}
 			}
@@ -150,7 +150,7 @@ func (tx *texts) saved(ws *workspace.Workspace, file string, written []pane.Save
 	case err != nil:
 		tx.message = problem(err)
 	default:
-		tx.message = pane.Tell{Text: i18n.Textf("saved %s", file)}
+		tx.message = pane.ShowStatus{Text: i18n.Textf("saved %s", file)}
 		if n := len(written) - 1; n > 0 {
 			tx.message.Text = i18n.Textf("saved %s, with %s changed together",
 				file, i18n.Plural(n, "%d file", "%d files"))
@@ -174,7 +174,9 @@ func (tx *texts) askOverwrite(file string) {
 		Title: "Changed on disk",
 		Lines: []i18n.Text{i18n.Textf("%s was changed by another program. Your text does not hold that change.", file)},
 		Options: []pane.Action{
-			act("changed.look", "l", "Look at what changed first", "", func() { tx.later(tx.lookAtDisk(tx.ws, file)) }),
+			act("changed.look", "l", "Look at what changed first", "", func() {
+				tx.later(tx.compareWithDisk(tx.ws, file))
+			}),
 			act("changed.overwrite", "o", "Overwrite it with your text", "", func() { tx.save(file, true) }),
 		},
 	}))
@@ -188,9 +190,9 @@ func (tx *texts) rescan(ws *workspace.Workspace) tea.Cmd {
 	}
 }
 
-// lookAtDisk returns a command that reads the folder again and compares the two texts of a file, unless they could be
-// merged.
-func (tx *texts) lookAtDisk(ws *workspace.Workspace, file string) tea.Cmd {
+// compareWithDisk returns a command that reads the folder again and compares the two texts of a file, unless they could
+// be merged.
+func (tx *texts) compareWithDisk(ws *workspace.Workspace, file string) tea.Cmd {
 	return func() tea.Msg {
 		_, changes, err := ws.Rescan()
 		doc, unread := ws.Read(file)
@@ -278,17 +280,17 @@ func (tx *texts) savedAll(then func()) {
 func (tx *texts) copy(text string) {
 	if tx.clip != nil {
 		tx.clip(text)
-		tx.message = pane.Tell{Text: "copied"}
+		tx.message = pane.ShowStatus{Text: "copied"}
 		return
 	}
 	tx.later(tea.SetClipboard(text))
-	tx.message = pane.Tell{Text: "sent to the clipboard of the terminal"}
+	tx.message = pane.ShowStatus{Text: "sent to the clipboard of the terminal"}
 	put := tx.cfg.Copy
 	tx.later(func() tea.Msg {
 		if put(text) != nil {
 			return nil
 		}
-		return outcome(func() { tx.message = pane.Tell{Text: "copied"} })
+		return outcome(func() { tx.message = pane.ShowStatus{Text: "copied"} })
 	})
 }
 

@@ -164,7 +164,7 @@ func (ls *lessons) drawTour() {
 	if ls.tour == nil {
 		return
 	}
-	t := ls.look
+	t := ls.th
 	top := ls.layout.h - 1 - tourHeight
 	strip := ls.grid.Sub(cell.Rect{Y: top, W: ls.layout.w, H: tourHeight})
 	note := i18n.Text("^N goes on, ^K 0 ends the tour")
@@ -179,7 +179,7 @@ func (ls *lessons) drawTour() {
 	ls.clickAreas = append(ls.clickAreas, clickArea{
 		top, 0, ls.layout.w, func() []pane.Intent { return []pane.Intent{pane.Act{ID: "tour.next"}} },
 	})
-	for i, line := range cell.Wrap(ls.prefs.withKeyNames(t.Say(tourSteps[ls.tour.at].text)), ls.layout.w-3) {
+	for i, line := range cell.Wrap(ls.prefs.withKeyNames(t.Translate(tourSteps[ls.tour.at].text)), ls.layout.w-3) {
 		strip.Put(2, i+1, line, t.Style(theme.Text))
 	}
 }

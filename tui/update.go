@@ -53,7 +53,7 @@ func (m *Model) handle(msg tea.Msg) {
 		m.prefs.retheme()
 	case tea.KeyPressMsg:
 		cause := m.message.Cause
-		m.message = (pane.Tell{})
+		m.message = (pane.ShowStatus{})
 		if cause != nil && m.opensCause(msg.String()) {
 			m.do(cause)
 			return
@@ -62,7 +62,7 @@ func (m *Model) handle(msg tea.Msg) {
 	case tea.PasteMsg:
 		m.paste(msg)
 	case pasteIgnored:
-		m.do(pane.Tell{Text: "pasted text was ignored, because letters are commands here"})
+		m.do(pane.ShowStatus{Text: "pasted text was ignored, because letters are commands here"})
 	case tea.MouseMsg:
 		m.pointer(msg)
 	case tick:
@@ -163,7 +163,7 @@ func (m *Model) key(msg tea.KeyPressMsg) {
 		m.back()
 	}
 	if key == "ctrl+c" && len(intents) == 0 {
-		m.do(pane.Tell{Text: "^Q quits"})
+		m.do(pane.ShowStatus{Text: "^Q quits"})
 	}
 }
 
@@ -186,7 +186,7 @@ func (m *Model) layer(top overlay.Overlay, msg tea.Msg) {
 
 func (m *Model) drop(l overlay.Overlay) {
 	m.runs.search.pageClosed(l)
-	if form, is := l.(*destinationForm); is {
+	if form, ok := l.(*destinationForm); ok {
 		form.cancel()
 	}
 	for i, other := range m.layers {

@@ -8,8 +8,8 @@ import (
 
 // measureIfShown lets the agents measure while a pane or the bar of a rollout shows their figures.
 func (m *Model) measureIfShown() {
-	meter, can := m.runs.lab.(live.Meter)
-	if !can {
+	meter, ok := m.runs.lab.(live.Meter)
+	if !ok {
 		return
 	}
 	shows := func(s slot) bool {

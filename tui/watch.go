@@ -13,19 +13,19 @@ import (
 // Watcher returns a function for Config.Watch that uses file system notifications, until ctx ends. It belongs to one
 // terminal: only its loop may call it.
 func Watcher(ctx context.Context) func(*workspace.Workspace) tea.Cmd {
-	folders := map[*workspace.Workspace]<-chan watch.Look{}
+	folders := map[*workspace.Workspace]<-chan watch.Rescan{}
 	return func(ws *workspace.Workspace) tea.Cmd {
-		looks := folders[ws]
-		if looks == nil {
-			looks = watch.StartScoped(ctx, ws.Dir(), sources.ScopeOf)
-			folders[ws] = looks
+		scans := folders[ws]
+		if scans == nil {
+			scans = watch.StartScoped(ctx, ws.Dir(), sources.ScopeOf)
+			folders[ws] = scans
 		}
 		return func() tea.Msg {
-			look, open := <-looks
+			scan, open := <-scans
 			if !open {
 				return nil
 			}
-			return Disk{Workspace: ws, Source: look.Source}
+			return Disk{Workspace: ws, Source: scan.Source}
 		}
 	}
 }

@@ -23,8 +23,8 @@ import (
 const (
 	// typingPause is how long the text must rest before its weak points are simulated.
 	typingPause = 200 * time.Millisecond
-	// mostAnalyzed is the number of instances up to which that takes a few seconds at most.
-	mostAnalyzed = 200
+	// maxAnalyzed is the number of instances up to which that takes a few seconds at most.
+	maxAnalyzed = 200
 	// roomForWeakPoints is the height of the screen below which the list takes all of it.
 	roomForWeakPoints = 40
 )
@@ -63,7 +63,7 @@ func (wp *weakPoints) carryOut(intent pane.Intent) bool {
 		wp.layout.weak = true
 		_, fix, _ := wp.state.Of(i.Service)
 		if off := wp.state.FixOff(fix); off != "" {
-			wp.message = pane.Tell{Text: off}
+			wp.message = pane.ShowStatus{Text: off}
 		} else {
 			wp.askAndFix(*fix)
 		}
@@ -73,10 +73,10 @@ func (wp *weakPoints) carryOut(intent pane.Intent) bool {
 		wp.play(i.Loss)
 	case weakpoints.PlayOnPage:
 		wp.askForPage(i.Loss, "Which page do visitors request?")
-	case weakpoints.NextPlace:
+	case weakpoints.NextDestination:
 		places := append([]string{""}, config.Names(wp.snap.FS, config.Environments)...)
 		if len(places) == 1 {
-			wp.message = pane.Tell{Text: "there is no environment; ^K 3 adds one"}
+			wp.message = pane.ShowStatus{Text: "there is no environment; ^K 3 adds one"}
 		}
 		wp.environment = places[(slices.Index(places, wp.environment)+1)%len(places)]
 		wp.seen = nil
@@ -134,8 +134,8 @@ func sameModel(before, now *workspace.Snapshot) bool {
 	if before == nil || before == now {
 		return before == now
 	}
-	files, can := now.FS.(load.Successor)
-	if !can || !now.Result.SameFiles(before.Result) || check.Blocked(now.Problems) != check.Blocked(before.Problems) {
+	files, ok := now.FS.(load.Successor)
+	if !ok || !now.Result.SameFiles(before.Result) || check.Blocked(now.Problems) != check.Blocked(before.Problems) {
 		return false
 	}
 	names, known := files.Changed(before.FS)
@@ -165,15 +165,15 @@ func (wp *weakPoints) analyze(ctx context.Context) {
 	snap := wp.snap
 	dir := wp.ws.Dir()
 	cfg := wp.cfg
-	former := wp.subject
+	previous := wp.subject
 	state := wp.state
-	o := weak.Options{Environment: wp.environment, Accepted: wp.accepted, Seed: cfg.Seed, MaxInstances: mostAnalyzed}
+	o := weak.Options{Environment: wp.environment, Accepted: wp.accepted, Seed: cfg.Seed, MaxInstances: maxAnalyzed}
 	wp.later(func() tea.Msg {
 		if cfg.ReadLimits != nil {
 			o.Limits, _ = cfg.ReadLimits(dir) // Problems has the mistakes of that file
 		}
 		s, err := harden.Subject(snap, o)
-		changed := err == nil && (state.Report == nil || s.Digest() != former.Digest())
+		changed := err == nil && (state.Report == nil || s.Digest() != previous.Digest())
 		if changed {
 			state = weakpoints.State{Fixing: true}
 			state.Report, err = s.Analyze(ctx)
@@ -229,7 +229,7 @@ func (wp *weakPoints) askAndFix(f weak.Fix) {
 // fix applies a fix as one step that can be undone.
 func (wp *weakPoints) fix(f weak.Fix, backups string) {
 	if off := wp.state.FixOff(&f); off != "" || wp.subject == nil { // the files changed while the user was asked
-		wp.message = pane.Tell{Text: pane.First(off, wp.state.Failure)}
+		wp.message = pane.ShowStatus{Text: pane.First(off, wp.state.Failure)}
 		return
 	}
 	app := harden.Application{Dir: wp.ws.Dir(), Snapshot: wp.snap, Subject: wp.subject}

@@ -41,7 +41,7 @@ func (wp *weakPoints) play(l weak.Loss) {
 	begin, end, err := wp.subject.Play(l, rs.sim == nil)
 	switch off := wp.playOff(); {
 	case off != "":
-		wp.message = pane.Tell{Text: off}
+		wp.message = pane.ShowStatus{Text: off}
 	case err != nil:
 		wp.message = problem(err)
 	case rs.sim != nil:
@@ -91,7 +91,7 @@ func (wp *weakPoints) askForPage(l weak.Loss, title i18n.Text) {
 func (wp *weakPoints) playReal(l weak.Loss, begin, end []scenario.Step) {
 	rs, run, url := wp.runs, wp.runs.run, wp.entryURL()
 	if url == "" {
-		wp.message = pane.Tell{Text: "the lab has no address for requests; ! on an instance injects a fault"}
+		wp.message = pane.ShowStatus{Text: "the lab has no address for requests; ! on an instance injects a fault"}
 		return
 	}
 	var usual time.Duration

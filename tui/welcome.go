@@ -83,9 +83,9 @@ func (fs *firstScreen) welcomeActions() []pane.Action {
 	}
 	actions := []pane.Action{
 		act("welcome.sample", "enter", "Open", none, fs.openSelected),
-		wish("welcome.new", "n", "New application", fs.apps.createOff(), fs.apps.askNew()),
+		actionWithIntent("welcome.new", "n", "New application", fs.apps.createOff(), fs.apps.askNew()),
 		act("welcome.init", "i", "Init a project", fs.apps.initOff(), fs.apps.askInit),
-		wish("welcome.folder", "o", "Open a folder", "", pane.Ask{
+		actionWithIntent("welcome.folder", "o", "Open a folder", "", pane.Ask{
 			Title: "Open a folder",
 			Hint:  "its path",
 			Then: func(dir string) []pane.Intent {
@@ -116,7 +116,7 @@ func (fs *firstScreen) openSelected() {
 // openSample copies a sample and opens it.
 func (fs *firstScreen) openSample(s Sample) {
 	group := fs.cfg.Group
-	fs.message = pane.Tell{Text: i18n.Textf("Opening %s…", s.Name)}
+	fs.message = pane.ShowStatus{Text: i18n.Textf("Opening %s…", s.Name)}
 	fs.later(func() tea.Msg {
 		dir, err := s.Open()
 		if err != nil {
@@ -124,7 +124,7 @@ func (fs *firstScreen) openSample(s Sample) {
 		}
 		ws, err := group.Add(dir)
 		return outcome(func() {
-			fs.message = pane.Tell{}
+			fs.message = pane.ShowStatus{}
 			fs.apps.opened(ws, err)
 		})
 	})
@@ -136,7 +136,7 @@ const welcomeWidth = 100
 // drawWelcome draws the title, the list, a message and the keys, each in its own rows. Below an overlay, which gets all
 // keys, it draws only the last row.
 func (fs *firstScreen) drawWelcome() {
-	t := fs.look
+	t := fs.th
 	width, h := fs.grid.Size()
 	area := cell.Rect{X: max(1, (width-welcomeWidth)/2), Y: 1, W: min(width-2, welcomeWidth), H: h - 1}
 	g := fs.grid.Sub(area)
@@ -149,12 +149,12 @@ func (fs *firstScreen) drawWelcome() {
 		if _, list := fs.top().(*overlay.Palette); list && text == "" { // other overlays show their keys
 			text = "Enter: OK, Esc: cancel"
 		}
-		g.Put(1, area.H-1, cell.Cut(t.Say(text), area.W-1, t.Glyphs().Ellipsis), t.Style(role))
+		g.Put(1, area.H-1, cell.Cut(t.Translate(text), area.W-1, t.Glyphs().Ellipsis), t.Style(role))
 		return
 	}
 	top := fs.drawIntroduction(g)
 	bottom := fs.drawKeys(g)
-	message := cell.Wrap(t.Say(fs.message.Text), area.W-1)
+	message := cell.Wrap(t.Translate(fs.message.Text), area.W-1)
 	message = message[:min(len(message), 3)]
 	bottom -= len(message)
 	for i, line := range message {
@@ -166,13 +166,13 @@ func (fs *firstScreen) drawWelcome() {
 
 // drawIntroduction draws the title and a note, and returns the first row of the list.
 func (fs *firstScreen) drawIntroduction(g *cell.Grid) int {
-	t := fs.look
+	t := fs.th
 	y := 1
 	w, _ := g.Size()
 	x := g.Put(1, 0, "Roboconf Workbench", t.Style(theme.TitleFocused))
 	g.Put(x+2, 0, cell.Cut(fs.cfg.Version, w-x-2, t.Glyphs().Ellipsis), t.Style(theme.Muted))
 	paragraph := func(text i18n.Text, role theme.Role) {
-		for _, line := range cell.Wrap(t.Say(text), w-1) {
+		for _, line := range cell.Wrap(t.Translate(text), w-1) {
 			g.Put(1, y, line, t.Style(role))
 			y++
 		}
@@ -189,7 +189,7 @@ func (fs *firstScreen) drawIntroduction(g *cell.Grid) int {
 
 // drawKeys draws the enabled keys in the last rows, and returns the first of these.
 func (fs *firstScreen) drawKeys(g *cell.Grid) int {
-	t := fs.look
+	t := fs.th
 	w, h := g.Size()
 	var rows [][]pane.Action
 	x := w
@@ -197,8 +197,8 @@ func (fs *firstScreen) drawKeys(g *cell.Grid) int {
 		if a.Off != "" || a.ID == "welcome.leave" { // the same as q
 			continue
 		}
-		a.Key = t.Say(overlay.KeyName(a.Key))
-		n := cell.Width(a.Key + " " + t.Say(a.Title))
+		a.Key = t.Translate(overlay.KeyName(a.Key))
+		n := cell.Width(a.Key + " " + t.Translate(a.Title))
 		if x+n > w {
 			rows = append(rows, nil)
 			x = 1
@@ -211,7 +211,7 @@ func (fs *firstScreen) drawKeys(g *cell.Grid) int {
 		y := h - len(rows) + i
 		for _, a := range row {
 			x = g.Put(x, y, a.Key, t.Style(theme.Link)) + 1
-			x = g.Put(x, y, t.Say(a.Title), t.Style(theme.Text)) + 3
+			x = g.Put(x, y, t.Translate(a.Title), t.Style(theme.Text)) + 3
 		}
 	}
 	return h - len(rows)
@@ -223,7 +223,7 @@ type welcomeLine struct{ heading, name, state, title, dir string }
 // listLines returns the lines of the list, and updates the items of the welcome screen.
 func (fs *firstScreen) listLines() (lines []welcomeLine) {
 	w := fs.apps.welcome
-	t := fs.look
+	t := fs.th
 	w.items = w.items[:0]
 	add := func(item int, l welcomeLine) {
 		w.items = append(w.items, item)
@@ -231,7 +231,7 @@ func (fs *firstScreen) listLines() (lines []welcomeLine) {
 	}
 	for i, r := range w.recent {
 		if i == 0 {
-			add(-1, welcomeLine{heading: t.Say("Your applications")})
+			add(-1, welcomeLine{heading: t.Translate("Your applications")})
 		}
 		dir := r.Dir
 		home := fs.cfg.Getenv("HOME")
@@ -245,9 +245,9 @@ func (fs *firstScreen) listLines() (lines []welcomeLine) {
 			add(-1, welcomeLine{})
 		}
 		if i == 0 {
-			add(-1, welcomeLine{heading: t.Say("Samples: each opens as your own copy")})
+			add(-1, welcomeLine{heading: t.Translate("Samples: each opens as your own copy")})
 		}
-		add(len(w.recent)+i, welcomeLine{name: s.Name, title: t.Say(s.Title)})
+		add(len(w.recent)+i, welcomeLine{name: s.Name, title: t.Translate(s.Title)})
 	}
 	return lines
 }
@@ -257,23 +257,23 @@ func deployedIn(t *theme.Theme, r Recent) string {
 	names := func(environments []string) string {
 		var list []string
 		for _, name := range environments {
-			list = append(list, cmp.Or(name, t.Say("lab")))
+			list = append(list, cmp.Or(name, t.Translate("lab")))
 		}
 		return strings.Join(list, ", ")
 	}
 	var parts []string
 	if len(r.Running) > 0 {
-		parts = append(parts, t.Glyphs().Started+" "+t.Say("running: %s", names(r.Running)))
+		parts = append(parts, t.Glyphs().Started+" "+t.Translate("running: %s", names(r.Running)))
 	}
 	if len(r.Unknown) > 0 {
-		parts = append(parts, t.Glyphs().Unsure+" "+t.Say("deployed, state unknown: %s", names(r.Unknown)))
+		parts = append(parts, t.Glyphs().Unsure+" "+t.Translate("deployed, state unknown: %s", names(r.Unknown)))
 	}
 	return strings.Join(parts, "  ")
 }
 
 // drawList draws the visible part of the list.
 func (fs *firstScreen) drawList(g *cell.Grid) {
-	w, t, lines := fs.apps.welcome, fs.look, fs.listLines()
+	w, t, lines := fs.apps.welcome, fs.th, fs.listLines()
 	width, h := g.Size()
 	// the last column is for the scroll bar
 	width--

@@ -192,7 +192,7 @@ func (rs *runs) showOutcome(s experiment, v *live.View, with session.World, o wh
 		switch off := rs.kind().Lacks(live.ChangePast); {
 		case rs.run != run: // it ended while the user was asked
 		case v.Past != nil && off != "":
-			rs.message = pane.Tell{Text: off}
+			rs.message = pane.ShowStatus{Text: off}
 		case v.Past != nil:
 			rs.past.view = v
 			rs.goOn(s.steps...)
@@ -237,7 +237,7 @@ func (rs *runs) outcome(v *live.View, o whatif.Outcome) []i18n.Text {
 		longest = max(longest, cell.Width(e.Path))
 	}
 	for _, e := range o.Effects {
-		sign := pane.LookOf(rs.look, e.To).Glyph
+		sign := pane.StyleOf(rs.th, e.To).Glyph
 		lines = append(lines, i18n.Textf("%s %s%s%s",
 			sign, e.Path, strings.Repeat(" ", longest-cell.Width(e.Path)+2), e.Text(span)))
 	}

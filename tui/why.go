@@ -12,14 +12,14 @@ import (
 // explain shows why an instance is in its state.
 func (rs *runs) explain(path string) {
 	if rs.current() == nil {
-		rs.message = pane.Tell{Text: pane.NothingRuns}
+		rs.message = pane.ShowStatus{Text: pane.NothingRuns}
 		return
 	}
 	rs.ran("asked why", "why", rs.deployed(), path)
-	page := overlay.NewPage(i18n.Textf("Why is %s so?", path), rs.why(path))
+	page := overlay.NewPage(i18n.Textf("Why is %s so?", path), rs.explanationLines(path))
 	failed := rs.failedBehind(path)
 	if failed != "" {
-		page.OnEnter(wish("why.open", "", "open the recipe", "", pane.ShowCause{Path: failed}))
+		page.OnEnter(actionWithIntent("why.open", "", "open the recipe", "", pane.ShowCause{Path: failed}))
 	}
 	rs.push(page)
 	// A simulation does not know why a real recipe fails, or takes long.
@@ -28,8 +28,8 @@ func (rs *runs) explain(path string) {
 	}
 }
 
-// why returns the explanation: the state of the instance, what it waits for, and what to do.
-func (rs *runs) why(path string) []overlay.Line {
+// explanationLines returns the explanation: the state of the instance, what it waits for, and what to do.
+func (rs *runs) explanationLines(path string) []overlay.Line {
 	v := rs.current()
 	s, ok := v.Status(path)
 	if !ok {
@@ -79,5 +79,5 @@ func (rs *runs) showCause(path string) {
 			return
 		}
 	}
-	rs.message = pane.Tell{Text: "no file of its recipe belongs to this failure"}
+	rs.message = pane.ShowStatus{Text: "no file of its recipe belongs to this failure"}
 }

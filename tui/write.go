@@ -30,7 +30,7 @@ func (tx *texts) write(w pane.Write, over bool) {
 			case err != nil:
 				tx.message = problem(err)
 			default:
-				tx.message = pane.Tell{Text: i18n.Textf("wrote %s", file)}
+				tx.message = pane.ShowStatus{Text: i18n.Textf("wrote %s", file)}
 			}
 		})
 	})

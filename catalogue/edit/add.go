@@ -230,7 +230,7 @@ func (d *Draft) mergeData(on string, machine, example *model.Instance) error {
 		default:
 			continue
 		}
-		if _, has := machine.Data[model.DockerName(key)]; has {
+		if _, ok := machine.Data[model.DockerName(key)]; ok {
 			key = model.DockerName(key)
 		}
 		value := strings.Join(append(items(machine.Data[key]), added...), ", ")

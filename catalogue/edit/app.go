@@ -246,7 +246,7 @@ func (d *Draft) addServices(ctx context.Context, p *program) error {
 				d.note("%s: %s needs %s, which has no package; roboconf init runs its image",
 					p.place(n.At), n.Driver, name)
 			case d.importsFrom(p.Name, found):
-			case p.Form == ImageForm && p.former == "":
+			case p.Form == ImageForm && p.previous == "":
 				needs = append(needs, catalogue.Ref{Location: name})
 				d.note("%s: %s suggests %s; --needs none leaves it out", p.place(n.At), n.Driver, name)
 			default:

@@ -71,8 +71,8 @@ func (p *program) lacksDependencies() bool {
 // that works, because it runs on hosts too.
 func (p *program) chooseForm() Form {
 	switch {
-	case p.Form != "" || p.former != "":
-		return cmp.Or(p.Form, p.former)
+	case p.Form != "" || p.previous != "":
+		return cmp.Or(p.Form, p.previous)
 	case len(p.Packages) > 0:
 		return SourceForm
 	case !p.hasFile(procfile) || p.Start != "" || p.Program != "":
@@ -103,7 +103,7 @@ func (p *program) checkForm() error {
 // noteForm says what the form of a program means, and how to get the other one.
 func (d *Draft) noteForm(p *program) {
 	switch {
-	case p.Form == ImageForm && p.former != ImageForm:
+	case p.Form == ImageForm && p.previous != ImageForm:
 		d.note("%s is built as an image, so it needs containers. For hosts and clouds, "+
 			"name its libraries in an Aptfile, and run: roboconf add app %[1]s --form source", p.Name)
 	case p.Form == SourceForm && p.lacksDependencies() && !p.supplied() &&
@@ -112,7 +112,7 @@ func (d *Draft) noteForm(p *program) {
 		}):
 		d.note("nothing installs what %s needs: name Debian packages with --packages, or build an image with: "+
 			"roboconf add app %s --form image", path.Join(p.Source, p.project.Manifest), p.Name)
-	case p.Form == SourceForm && p.former != SourceForm:
+	case p.Form == SourceForm && p.previous != SourceForm:
 		file := p.project.First(".python-version", ".nvmrc", ".node-version", ".ruby-version", "runtime.txt")
 		if file != "" {
 			d.note("%s is not followed, because the machines get Debian's version; --form image follows it",
@@ -124,7 +124,7 @@ func (d *Draft) noteForm(p *program) {
 // leaveForm removes the processes of an application that gets another form. The program keeps their number and their
 // schedules, and the application its bindings.
 func (d *Draft) leaveForm(p *program) error {
-	if p.former == "" || p.former == p.Form {
+	if p.previous == "" || p.previous == p.Form {
 		return nil
 	}
 	d.caution("%s gets the form %s: its processes and their machines are written anew, without your edits and "+
@@ -150,7 +150,7 @@ func (d *Draft) leaveForm(p *program) error {
 	}
 	property, value := p.Form.basis()
 	err := d.apply(refactor.AddEntry(d.Model(), d.graph().Component(p.Name), property, value))
-	property, value = p.former.basis()
+	property, value = p.previous.basis()
 	if err == nil {
 		err = d.apply(refactor.RemoveEntries(d.Model(), d.graph().Component(p.Name), property, []string{value}))
 	}

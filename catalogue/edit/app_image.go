@@ -95,7 +95,8 @@ func (p *program) forImage() (*compose.Program, error) {
 	own.Needs = nil
 	for _, n := range p.description.Needs {
 		if n.Schema != "" {
-			p.project.Warn(detect.Place{File: n.Schema}, "nothing creates these tables; load the file into %s once",
+			p.project.Warn(detect.SourceLine{File: n.Schema},
+				"nothing creates these tables; load the file into %s once",
 				n.Service)
 		}
 		if n.Local != nil && n.Local.At.File != "" { // a package has a random password
@@ -194,7 +195,7 @@ func (d *Draft) noteFindings(p *program, app *compose.Application) {
 		case n.At.File == "":
 			d.note("%s", p.ownCommands(n.Reason()))
 		default:
-			d.note("%s: %s", p.place(detect.Place(n.At)), p.ownCommands(n.Reason()))
+			d.note("%s: %s", p.place(detect.SourceLine(n.At)), p.ownCommands(n.Reason()))
 		}
 	}
 	if !below(gitfiles.WorkTree(p.root()), p.dir) {

@@ -27,8 +27,8 @@ import (
 // program is an App with what its files say. Its Source is clean and has slashes, and its Form is set.
 type program struct {
 	App
-	// former is the form that it had before; "" if it is new.
-	former Form
+	// previous is the form that it had before; "" if it is new.
+	previous Form
 	// tasks are its processes that have a schedule already.
 	tasks []string
 	// components are those that its processes have already.
@@ -78,14 +78,14 @@ func (p *program) text(name string) string {
 }
 
 // place returns a line of the source as it is named from the application.
-func (p *program) place(at detect.Place) string {
+func (p *program) place(at detect.SourceLine) string {
 	at.File = path.Join(p.Source, at.File)
 	return at.String()
 }
 
 // readProgram reads the source of an application, and chooses its form.
 func (d *Draft) readProgram(ctx context.Context, a App) (p *program, err error) {
-	p = &program{App: a, former: d.formOf(a.Name), debian: d.debian()}
+	p = &program{App: a, previous: d.formOf(a.Name), debian: d.debian()}
 	p.Cron = map[string]string{}
 	p.components = map[string]string{}
 	maps.Copy(p.Cron, a.Cron)
@@ -98,7 +98,7 @@ func (d *Draft) readProgram(ctx context.Context, a App) (p *program, err error) 
 	if err := d.findSource(p); err != nil {
 		return nil, err
 	}
-	if p.former == ImageForm && p.Form != SourceForm {
+	if p.previous == ImageForm && p.Form != SourceForm {
 		last, err := readGenerated(d.files, p.Name)
 		if err != nil {
 			return nil, err
@@ -132,7 +132,7 @@ func (d *Draft) readProgram(ctx context.Context, a App) (p *program, err error) 
 		return nil, err
 	}
 	d.noteForm(p)
-	if p.former == "" && (p.Form == SourceForm || p.dockerfile == "") {
+	if p.previous == "" && (p.Form == SourceForm || p.dockerfile == "") {
 		d.ignoreLocal(p)
 	}
 	return p, nil

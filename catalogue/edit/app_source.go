@@ -23,7 +23,7 @@ const labDotenv = image.Lab + image.Optional + ".env"
 func (d *Draft) writeSettings(p *program) {
 	file := recipeOf(p.Name)
 	text := withKey(d.text(file), load.KeySource, p.Source)
-	if p.former != SourceForm {
+	if p.previous != SourceForm {
 		text = withKey(text, load.KeySourceFiles, load.GitFiles)
 		text = withKey(text, image.KeyEnvFiles, labDotenv)
 	} else if p.hasFile(".env") && properties.Parse(text).Value(image.KeyEnvFiles) == "" {
@@ -72,7 +72,7 @@ func (p *program) runtimePackages() (list []string) {
 			list = append(list, strings.Fields(r.packages)...)
 		}
 	}
-	if list == nil && p.former != SourceForm && p.description != nil { // a script may call the runtime
+	if list == nil && p.previous != SourceForm && p.description != nil { // a script may call the runtime
 		fallback := p.description.Stages[0].Fallback
 		return fallback[:min(1, len(fallback))]
 	}

@@ -30,7 +30,7 @@ func withFlask(t *testing.T, pairs ...string) project {
 func (p project) lacks(files ...string) {
 	p.Helper()
 	for _, file := range files {
-		if _, has := p.files()[file]; has {
+		if _, ok := p.files()[file]; ok {
 			p.Errorf("%s exists", file)
 		}
 	}

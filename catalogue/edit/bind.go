@@ -52,7 +52,7 @@ func (d *Draft) bindAll(
 		if err := b.bind(name); err != nil {
 			return err
 		}
-		if _, has := d.export(c.Name, "url"); has {
+		if _, ok := d.export(c.Name, "url"); ok {
 			for _, component := range d.writtenImages(name) {
 				b.giveURL(component, p.Name)
 			}

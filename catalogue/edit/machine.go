@@ -37,8 +37,8 @@ func (d *Draft) machineTypeOn(general func() (string, error), children []string)
 	return name, d.declare("%s {\n\textends: %s;\n\tchildren: %s;\n}\n", name, super, strings.Join(children, ", "))
 }
 
-func (d *Draft) freeType(wish string) string {
-	return model.FreeName(wish, func(name string) bool {
+func (d *Draft) freeType(request string) string {
+	return model.FreeName(request, func(name string) bool {
 		return d.graph().Component(name) != nil || d.graph().Facet(name) != nil
 	})
 }
@@ -196,12 +196,12 @@ func choices(word string, known []string) i18n.Text {
 }
 
 // freeName returns a name that no instance below a parent has, nor a block with a count.
-func (d *Draft) freeName(parent, wish string) string {
+func (d *Draft) freeName(parent, request string) string {
 	siblings := d.Model().App.Instances
 	if parent != "" {
 		siblings = model.Find(siblings, parent).Children
 	}
-	return model.FreeName(wish, func(name string) bool {
+	return model.FreeName(request, func(name string) bool {
 		return slices.ContainsFunc(siblings, func(i *model.Instance) bool {
 			return strings.EqualFold(i.Name, name) || (i.Count > 1 && strings.TrimRight(i.Name, "0123456789") == name)
 		})

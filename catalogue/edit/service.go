@@ -94,10 +94,10 @@ func (x *designer) setProperty(at, name, value string) {
 func (d *Draft) setKey(file, key, value string) {
 	text := d.text(file)
 	value = strings.ReplaceAll(value, `\`, `\\`)
-	switch _, has := properties.Parse(text).Find(key); {
+	switch _, ok := properties.Parse(text).Find(key); {
 	case value == "":
 		text = withoutKeys(text, key)
-	case has || !strings.HasSuffix(text, "\n") || strings.HasSuffix(strings.TrimSpace(text), `\`):
+	case ok || !strings.HasSuffix(text, "\n") || strings.HasSuffix(strings.TrimSpace(text), `\`):
 		text = withKey(text, key, value)
 	default:
 		text += key + " = " + value + source.LineEnd(text)
@@ -131,7 +131,7 @@ func (d *Draft) imports(component, prefix string) bool {
 }
 
 // export returns a variable of a component.
-func (d *Draft) export(component, local string) (v model.Variable, has bool) {
+func (d *Draft) export(component, local string) (v model.Variable, ok bool) {
 	all := d.graph().Exports(d.graph().Component(component))
 	if at := slices.IndexFunc(all, func(v model.Variable) bool { return v.Name == component+"."+local }); at >= 0 {
 		return all[at], true
@@ -184,7 +184,7 @@ func (d *Draft) machineKey(machine, key string) []string {
 	if i == nil {
 		return nil
 	}
-	if value, has := model.WithDockerNames(i.Data)[key]; has {
+	if value, ok := model.WithDockerNames(i.Data)[key]; ok {
 		return items(value)
 	}
 	for _, folder := range d.Model().RecipeFolders(d.graph().Component(i.Component)) {

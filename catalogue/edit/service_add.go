@@ -40,11 +40,11 @@ func (d *Draft) AddOwn(ctx context.Context, o Own) error {
 	if strings.ContainsAny(o.Command+o.Image, "\r\n") || strings.TrimSpace(o.Command+o.Image+o.Folder) == "" {
 		return i18n.Errorf("a service needs a command, an image or a folder, on one line")
 	}
-	wish := o.usualName()
-	if wish == web && d.nameTaken(web) { // web2 would look like a copy
-		wish = "api"
+	request := o.usualName()
+	if request == web && d.nameTaken(web) { // web2 would look like a copy
+		request = "api"
 	}
-	o.Name = cmp.Or(o.Name, model.FreeName(wish, func(name string) bool {
+	o.Name = cmp.Or(o.Name, model.FreeName(request, func(name string) bool {
 		return d.nameTaken(name) || (o.On == "" && d.instance("/"+name) != nil)
 	}))
 	component, err := d.componentFor(o.Name)

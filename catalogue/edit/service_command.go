@@ -137,11 +137,11 @@ func (x *designer) declareProcess(ctx context.Context, component, program, dir s
 	if program == "" {
 		_, err := x.obtain(ctx, catalogue.Ref{Location: AppPackage})
 		x.try(err)
-		wish := camel(x.Model().App.Descriptor.Name)
-		if !model.IsTypeName(wish) {
-			wish = compose.ProgramComponent
+		request := camel(x.Model().App.Descriptor.Name)
+		if !model.IsTypeName(request) {
+			request = compose.ProgramComponent
 		}
-		program = model.FreeName(wish, func(name string) bool { return x.nameTaken(name) || name == component })
+		program = model.FreeName(request, func(name string) bool { return x.nameTaken(name) || name == component })
 		x.try(x.declare(programText, program, "extends", "App"))
 		x.setSource(program, dir)
 		if !x.inProject(".gitignore") {

@@ -92,7 +92,7 @@ func (x *designer) giveBinding(from, to *services.Service, example catalogue.Exa
 		x.err = binder{x.Draft, example, first(to), []string{prefix}}.bind(from.Component)
 		x.notes = notes // gets says it
 	}
-	if _, has := x.export(binding.Name, "url"); !has || (kind == "" && x.runsProcfile(from.Component)) {
+	if _, ok := x.export(binding.Name, "url"); !ok || (kind == "" && x.runsProcfile(from.Component)) {
 		variable = recipe.Mangle(prefix) + "_0_*"
 	} else if !x.runsProcfile(from.Component) && (kind == "" || !x.isGenerated(from.Component)) {
 		variable = x.setVariable(from, variable, tag(prefix, "url"))
@@ -160,7 +160,7 @@ func (x *designer) giveAddress(from, to *services.Service) {
 	}
 	variable, value := x.addressOf(from, to)
 	if x.runsProcfile(from.Component) && x.packageOf(to.Component) == nil { // it sets imported names in capitals
-		if _, has := x.export(to.Component, variable); !has {
+		if _, ok := x.export(to.Component, variable); !ok {
 			x.enlist(to.Component, "exports", variable+" = "+importTag.ReplaceAllString(value, "$$($2)"))
 		}
 		x.enlist(from.Component, "imports", to.Component+"."+variable)
@@ -200,7 +200,7 @@ func (d *Draft) addressOf(from, to *services.Service) (variable, value string) {
 			return d.kindOf(to).URLVariable(), url
 		}
 	}
-	if _, has := d.export(to.Component, "port"); !has {
+	if _, ok := d.export(to.Component, "port"); !ok {
 		return variableOf(to.Name, "HOST"), host
 	} else if d.speaksHTTP(to) {
 		return variableOf(to.Name, "URL"), "http://" + host + ":" + port

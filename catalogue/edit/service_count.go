@@ -15,8 +15,8 @@ import (
 	"github.com/roboconf/workbench/model/services"
 )
 
-// mostCopies limits SetCount, which writes a block for each copy.
-const mostCopies = 99
+// maxCopies limits SetCount, which writes a block for each copy.
+const maxCopies = 99
 
 // SetCount gives a service a number of copies, each on a machine of its own. Those that stay keep their paths, and so
 // their machines and volumes. A balancer takes over the port that a single copy has published.
@@ -27,8 +27,8 @@ func (d *Draft) SetCount(ctx context.Context, name string, count int) error {
 		return err
 	case count < 1:
 		return i18n.Errorf("%s needs at least one copy; delete the service instead", name)
-	case count > mostCopies && count > len(s.Copies):
-		return i18n.Errorf("for more than %d copies, write count: in the instances file", mostCopies)
+	case count > maxCopies && count > len(s.Copies):
+		return i18n.Errorf("for more than %d copies, write count: in the instances file", maxCopies)
 	}
 	x := &designer{Draft: d}
 	balancer := ""

@@ -98,7 +98,7 @@ func (d *Draft) balancer() *services.Service {
 
 // exportAddress lets a service export its address, and its port if that is known. It reports whether it has one.
 func (x *designer) exportAddress(s *services.Service) (hasPort bool) {
-	if _, has := x.export(s.Component, "ip"); !has {
+	if _, ok := x.export(s.Component, "ip"); !ok {
 		x.enlist(s.Component, "exports", "ip")
 	}
 	_, hasPort = x.export(s.Component, "port")

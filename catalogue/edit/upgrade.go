@@ -95,8 +95,8 @@ func (d *Draft) newest(ctx context.Context, named catalogue.Ref) (catalogue.Ref,
 		return named, err
 	case named.Tag == "":
 		ref, skipped, err := catalogue.Latest(ctx, ref, d.dir, l.Version)
-		for _, why := range skipped {
-			d.note("%v, so it is skipped", why)
+		for _, cause := range skipped {
+			d.note("%v, so it is skipped", cause)
 		}
 		return ref, err
 	}

@@ -238,7 +238,7 @@ func (a *application) findings() (string, error) {
 
 // origin returns the file of the package that a line of the application comes from; file if there is none.
 func (a *application) origin(file string, line int) (_ string, own bool) {
-	if name, is := strings.CutPrefix(file, path.Join(packages.Dir, a.p.Name)+"/"); is {
+	if name, ok := strings.CutPrefix(file, path.Join(packages.Dir, a.p.Name)+"/"); ok {
 		return name, true
 	}
 	name := "tests/" + file

@@ -75,13 +75,13 @@ func (r *run) await(ctx context.Context, wait func(context.Context) error) error
 	}()
 	err := wait(within)
 	cancel()
-	failed, is := errors.AsType[*recipeFailure](<-watched)
-	if !is { // the watch may be behind
+	failed, ok := errors.AsType[*recipeFailure](<-watched)
+	if !ok { // the watch may be behind
 		v, _ := r.View(ctx) // without it, the result of wait counts
-		failed, is = errors.AsType[*recipeFailure](r.newFailure(v))
+		failed, ok = errors.AsType[*recipeFailure](r.newFailure(v))
 	}
 	switch {
-	case is:
+	case ok:
 		failed.lines = r.lastOutput(ctx, failed)
 		return failed
 	case errors.Is(err, api.ErrStuck), errors.Is(err, context.DeadlineExceeded):

@@ -45,7 +45,7 @@ func TestFailureSeenByACancelledWatch(t *testing.T) {
 		<-seen
 		return api.ErrStuck
 	})
-	if failed, is := errors.AsType[*recipeFailure](err); !is || !slices.Contains(failed.lines, f.Cause.Output) {
+	if failed, ok := errors.AsType[*recipeFailure](err); !ok || !slices.Contains(failed.lines, f.Cause.Output) {
 		t.Errorf("want the failure of the recipe with its output, got %+v", resultOf("", err))
 	}
 }

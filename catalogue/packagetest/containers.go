@@ -148,7 +148,7 @@ func (r *run) read(ctx context.Context) (string, error) {
 		seen = "a consumer can still use it"
 	}
 	err := r.job(ctx, writer, step)
-	if reason, is := errors.AsType[skip](err); is {
+	if reason, ok := errors.AsType[skip](err); ok {
 		return fmt.Sprintf("everything is started again; no %s: %s", step, reason), nil
 	}
 	if _, lost := errors.AsType[harmless](err); lost && step == stepRead && !r.keep {
@@ -249,11 +249,11 @@ func (r *run) job(ctx context.Context, consumer, step string) error {
 		return err
 	}
 	result := r.start(ctx, manager.Request{Path: path, State: lifecycle.DeployedStarted})
-	f, is := errors.AsType[*recipeFailure](result)
+	f, ok := errors.AsType[*recipeFailure](result)
 	switch {
-	case is && f.path == path && f.ExitCode == notApplicable:
+	case ok && f.path == path && f.ExitCode == notApplicable:
 		result = skip(strings.TrimSpace(f.Cause.Output))
-	case is && f.path == path:
+	case ok && f.path == path:
 		f.text = step + " failed: " + f.Message
 		if result = (harmless{result}); r.keep {
 			return result

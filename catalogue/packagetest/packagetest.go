@@ -160,13 +160,13 @@ func resultOf(text string, err error) Result {
 		text = err.Error()
 		r.Outcome = Failed
 	}
-	if _, is := errors.AsType[skip](err); is {
+	if _, ok := errors.AsType[skip](err); ok {
 		r.Outcome = Skipped
 	}
 	lines := strings.Split(text, "\n")
 	r.Text = lines[0]
 	r.Lines = lines[1:]
-	if f, is := errors.AsType[*failure](err); is {
+	if f, ok := errors.AsType[*failure](err); ok {
 		r.Lines = append(r.Lines, f.lines...)
 	}
 	return r

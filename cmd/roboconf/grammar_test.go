@@ -60,7 +60,7 @@ func TestSuggestedCommandsExist(t *testing.T) {
 			}
 			cmd.InitDefaultHelpFlag()
 			for _, arg := range args {
-				if name, is := strings.CutPrefix(arg, "--"); is && cmd.Flags().Lookup(name) == nil {
+				if name, ok := strings.CutPrefix(arg, "--"); ok && cmd.Flags().Lookup(name) == nil {
 					t.Errorf("roboconf %s has no flag %s", line, arg)
 				}
 			}

@@ -85,7 +85,7 @@ func parseLine(line string) error {
 		return err
 	}
 	for node := range syntax.Preorder(script) {
-		if call, is := node.(*syntax.CallExpr); is && len(call.Args) > 0 && call.Args[0].Lit() == "roboconf" {
+		if call, ok := node.(*syntax.CallExpr); ok && len(call.Args) > 0 && call.Args[0].Lit() == "roboconf" {
 			args, err := expand.Fields(nil, call.Args[1:]...)
 			if err == nil {
 				err = parseArguments(args)

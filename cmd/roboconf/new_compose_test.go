@@ -74,7 +74,7 @@ volumes: {data: {}}
 				t.Fatal(err)
 			}
 			for _, e := range p.Entries {
-				if name, is := strings.CutPrefix(e.Key, "option."); is {
+				if name, ok := strings.CutPrefix(e.Key, "option."); ok {
 					properties["docker.option.run."+name] = e.Value
 				}
 			}

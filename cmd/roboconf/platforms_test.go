@@ -14,7 +14,7 @@ import (
 func TestTargetsSayWhatTheyLack(t *testing.T) {
 	t.Setenv("XDG_CONFIG_HOME", t.TempDir())
 	env := func(name string) (string, bool) { return "x", name == "REGION" }
-	for text, cure := range map[string]string{
+	for text, fix := range map[string]string{
 		"handler = docker\ndocker.image = debian:bookworm-slim": "",
 		"handler = Docker\ndocker.image = ${env:REGION}":        "",
 		"handler = docker\ndocker.image = ${env:NOBODY}":        "export NOBODY=..., then restart roboconf",
@@ -24,8 +24,8 @@ func TestTargetsSayWhatTheyLack(t *testing.T) {
 	} {
 		one := template.Target{ID: "one", Component: "VM", File: "graph/VM/target.properties", Text: text}
 		needs := platforms().CheckTargets([]template.Target{one}, env, nil)
-		if len(needs) != 1 || needs[0].Fix.String() != cure || needs[0].Fine() != (cure == "") {
-			t.Errorf("%q: %+v, want the cure %q", text, needs, cure)
+		if len(needs) != 1 || needs[0].Fix.String() != fix || needs[0].Fine() != (fix == "") {
+			t.Errorf("%q: %+v, want the cure %q", text, needs, fix)
 		}
 	}
 }

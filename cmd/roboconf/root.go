@@ -52,10 +52,10 @@ func run(args []string, s cli.Streams) int {
 	case errors.Is(err, cli.ErrProblems):
 		return cli.ExitProblems
 	case ctx.Err() != nil && !errors.Is(err, build.ErrInterrupted):
-		s.Say("%s: interrupted", ran.CommandPath())
+		s.Notify("%s: interrupted", ran.CommandPath())
 		return cli.ExitUse
 	}
-	s.Say("%s %v", s.ErrStyles().Paint(theme.Severe, ran.CommandPath()+":"), err)
+	s.Notify("%s %v", s.ErrStyles().Paint(theme.Severe, ran.CommandPath()+":"), err)
 	return cli.ExitUse
 }
 

@@ -30,12 +30,12 @@ func acceptSamples(s cli.Streams, root *cobra.Command) {
 			if site := reach.SiteFlag(cmd); len(args) <= at || (site != nil && site.Changed) {
 				return run(cmd, args)
 			}
-			if sample, is := userconfig.NamedSample(args[at]); is && (bare || strings.HasPrefix(args[at], "samples")) {
+			if sample, ok := userconfig.NamedSample(args[at]); ok && (bare || strings.HasPrefix(args[at], "samples")) {
 				args[at], err = userconfig.Sample(sample, s.Language(), os.Getenv)
 				if err != nil {
 					return err
 				} else if bare {
-					s.Say("your copy of the sample is in %s", args[at])
+					s.Notify("your copy of the sample is in %s", args[at])
 				}
 			}
 			return run(cmd, args)

@@ -96,7 +96,7 @@ func rootArguments(root *cobra.Command, args []string) error {
 // flagError adds advice to an error in the flags of a command.
 func flagError(cmd *cobra.Command, err error) error {
 	advice := i18n.Textf("see %s --help", cmd.CommandPath())
-	if invalid, is := errors.AsType[*pflag.InvalidValueError](err); is && errors.Is(err, strconv.ErrRange) {
+	if invalid, ok := errors.AsType[*pflag.InvalidValueError](err); ok && errors.Is(err, strconv.ErrRange) {
 		return i18n.Errorf("--%s %s: the number is out of range; %s", invalid.GetFlag().Name, invalid.GetValue(),
 			advice)
 	}

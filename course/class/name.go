@@ -14,12 +14,12 @@ const MaxName = 40
 // printable keeps the visible characters of a text, with single blanks between its words. So it drops controls, changes
 // of direction, and piles of accents.
 func printable(text string) string {
-	const mostMarks = 3
-	marks := mostMarks // a mark at the start would join what is before the text
+	const maxMarks = 3
+	marks := maxMarks // a mark at the start would join what is before the text
 	return strings.Join(strings.Fields(strings.Map(func(r rune) rune {
 		switch {
 		case unicode.IsSpace(r):
-			marks = mostMarks
+			marks = maxMarks
 		case !unicode.IsPrint(r), r == utf8.RuneError,
 			unicode.In(r, unicode.Variation_Selector, unicode.Other_Default_Ignorable_Code_Point):
 			return -1
@@ -27,7 +27,7 @@ func printable(text string) string {
 			marks = 0
 		default:
 			marks++
-			if marks > mostMarks {
+			if marks > maxMarks {
 				return -1
 			}
 		}

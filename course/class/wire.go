@@ -73,7 +73,7 @@ func resultOf(results []Result, exercise string) Result {
 }
 
 func (p Progress) valid() bool {
-	within := func(n, most int) bool { return n >= 0 && n <= most }
+	within := func(n, limit int) bool { return n >= 0 && n <= limit }
 	return len(p.Results) <= MaxExercises && within(p.Seconds, maxSeconds) &&
 		within(p.At.Steps, maxCount) && within(p.At.Step, p.At.Steps) &&
 		!slices.ContainsFunc(p.Results, func(r Result) bool { return !within(r.Hints, maxCount) })

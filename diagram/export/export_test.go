@@ -112,7 +112,7 @@ func wellFormed(text string) error {
 		if err != nil {
 			return err
 		}
-		if e, is := token.(xml.StartElement); is {
+		if e, ok := token.(xml.StartElement); ok {
 			for _, a := range e.Attr {
 				if a.Name.Local == "id" && ids[a.Value] {
 					return errors.New("id " + a.Value + " comes twice")

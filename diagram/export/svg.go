@@ -78,9 +78,9 @@ func describe(g diagram.Graph, p *diagram.Picture) string {
 		}
 	}
 	text := fmt.Sprintf("%d boxes, %d imports. ", len(p.Boxes), edges)
-	const most = 40
+	const limit = 40
 	for i, e := range g.Edges {
-		if i == most {
+		if i == limit {
 			return text + "And more."
 		}
 		text += e.From + " needs " + e.To + ". "

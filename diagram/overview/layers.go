@@ -94,7 +94,7 @@ func (l *layers) widthOf(row []*item) int {
 	return w
 }
 
-func (l *layers) leastHeight() int {
+func (l *layers) minHeight() int {
 	if l.framed {
 		return 3*len(l.rows) - 2
 	}
@@ -236,12 +236,12 @@ func (l *layers) arrange(width int) {
 		l.place(row, width, func(*item) int { return width / 2 })
 	}
 	best := l.rows
-	least := math.MaxInt
-	for round := 0; round < 6 && least > 0; round++ {
+	minimum := math.MaxInt
+	for round := 0; round < 6 && minimum > 0; round++ {
 		l.sweep(round%2, width, true)
-		if n := l.crossings(); n < least {
+		if n := l.crossings(); n < minimum {
 			best = nil
-			least = n
+			minimum = n
 			for _, row := range l.rows {
 				best = append(best, slices.Clone(row))
 			}
@@ -255,15 +255,15 @@ func (l *layers) arrange(width int) {
 
 // sweep places one layer after the other by the neighbours on one side.
 func (l *layers) sweep(side, width int, reorder bool) {
-	wish := func(it *item) int { return centre(it.near[side], it.middle()) }
+	request := func(it *item) int { return centre(it.near[side], it.middle()) }
 	for k := range l.rows {
 		if side == beneath {
 			k = len(l.rows) - 1 - k
 		}
 		if reorder {
-			slices.SortStableFunc(l.rows[k], func(a, b *item) int { return cmp.Compare(wish(a), wish(b)) })
+			slices.SortStableFunc(l.rows[k], func(a, b *item) int { return cmp.Compare(request(a), request(b)) })
 		}
-		l.place(l.rows[k], width, wish)
+		l.place(l.rows[k], width, request)
 	}
 }
 
@@ -294,8 +294,8 @@ func (l *layers) crossings() (n int) {
 
 // span is an interval that is to be placed.
 type span struct {
-	at      *int
-	wish, w int
+	at           *int
+	preferred, w int
 }
 
 // spread places intervals in their order between two bounds, as near to their wishes as they can be without overlap.
@@ -305,7 +305,7 @@ func spread(spans []span, low, high int) {
 	var pools []pool
 	total := 0
 	for _, s := range spans {
-		p := pool{s.wish - total, 1}
+		p := pool{s.preferred - total, 1}
 		for k := len(pools) - 1; k >= 0 && pools[k].sum*p.n > p.sum*pools[k].n; k-- {
 			p = pool{p.sum + pools[k].sum, p.n + pools[k].n}
 			pools = pools[:k]

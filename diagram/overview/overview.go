@@ -31,17 +31,17 @@ var styles = []style{
 	{false, 1, 12, 30, true},
 }
 
-// mostLayered is the number of connected nodes above which layers are neither readable in a window nor quick.
-const mostLayered = 48
+// maxLayered is the number of connected nodes above which layers are neither readable in a window nor quick.
+const maxLayered = 48
 
 // Layout returns the most generous picture that fits a window, or the smallest one. Edges of unboxed nodes are omitted.
 func Layout(g diagram.Graph, w, h int) *diagram.Picture {
 	d := prepare(g)
 	for _, s := range styles {
-		if len(d.order) > mostLayered {
+		if len(d.order) > maxLayered {
 			break
 		}
-		if l := newLayers(d, s, w); l.width <= w && l.leastHeight() <= h {
+		if l := newLayers(d, s, w); l.width <= w && l.minHeight() <= h {
 			if p := l.draw(w, h); p.W <= w && p.H <= h {
 				return p
 			}
@@ -55,7 +55,7 @@ func Layout(g diagram.Graph, w, h int) *diagram.Picture {
 func Framed(g diagram.Graph, w int) *diagram.Picture {
 	d := prepare(g)
 	for _, s := range styles {
-		if s.framed && s.gap > 0 && len(d.order) <= mostLayered {
+		if s.framed && s.gap > 0 && len(d.order) <= maxLayered {
 			if l := newLayers(d, s, w); l.width <= w {
 				return l.draw(w, math.MaxInt)
 			}
@@ -167,13 +167,13 @@ type caption []diagram.Badge
 
 // captionOf shortens the longest texts of a node until they fit a width, or would mean nothing.
 func captionOf(n diagram.Node, w int) caption {
-	const least = 5
+	const minimum = 5
 	whole := append(caption{{Kind: diagram.Name, Text: n.Name}}, n.Badges...)
 	c := slices.Clone(whole)
-	for most := max(w, least); c.width() > w && most >= least; most-- {
+	for maximum := max(w, minimum); c.width() > w && maximum >= minimum; maximum-- {
 		for i, b := range whole {
 			if b.Kind != diagram.Kind && b.Kind != diagram.States {
-				c[i].Text = shorten(b.Text, most)
+				c[i].Text = shorten(b.Text, maximum)
 			}
 		}
 	}

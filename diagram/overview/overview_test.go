@@ -15,9 +15,9 @@ import (
 var seed = flag.Uint64("seed", 1, "the first seed of the random graphs")
 
 // random returns a chain, a fan, or a graph of any density, with or without cycles.
-func random(seed uint64, most int) (g diagram.Graph) {
+func random(seed uint64, limit int) (g diagram.Graph) {
 	r := rand.New(rand.NewPCG(seed, 0))
-	n := max(1, most-r.IntN(2)*r.IntN(most))
+	n := max(1, limit-r.IntN(2)*r.IntN(limit))
 	shape := r.IntN(6)
 	density := r.Float64() * r.Float64() * 1.5
 	length := []int{2, 10, 60}[r.IntN(3)]

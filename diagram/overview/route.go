@@ -141,9 +141,9 @@ func (c *channel) leave(it *item) {
 		next := inLayer(c.nets[p.net].bottoms, it.layer+1)
 		spans[i] = span{&p.x, centre(next, 0), 2}
 		if len(it.out) == 1 {
-			spans[i].wish = it.middle()
+			spans[i].preferred = it.middle()
 			if to := next[0].middle(); len(next) == 1 && to > it.x && to < it.x+it.w-1 {
-				spans[i].wish = to
+				spans[i].preferred = to
 			}
 		}
 	}
@@ -160,7 +160,7 @@ func (c *channel) enter(it *item) {
 		spans[i] = span{&p.x, it.middle(), p.width()}
 		near := distance(top) <= 1 || len(c.byNet[p.net].tops) == 1
 		if len(it.in) > 1 || (near && top.x > it.x && top.x < it.x+it.w-2 && top.x+p.width() <= it.x+it.room) {
-			spans[i].wish = top.x
+			spans[i].preferred = top.x
 		}
 	}
 	if len(it.in) > 1 {
@@ -171,9 +171,9 @@ func (c *channel) enter(it *item) {
 }
 
 func spreadPins(spans []span, low, high int) {
-	slices.SortStableFunc(spans, func(a, b span) int { return a.wish - b.wish })
+	slices.SortStableFunc(spans, func(a, b span) int { return a.preferred - b.preferred })
 	for i := range spans {
-		spans[i].wish = max(low, min(spans[i].wish, high))
+		spans[i].preferred = max(low, min(spans[i].preferred, high))
 	}
 	spread(spans, low, high)
 }

@@ -18,19 +18,19 @@ func Instances(app *model.Application) diagram.Graph {
 	return instancesOf(app, false, i18n.Text.String)
 }
 
-func instancesOf(app *model.Application, bare bool, say translator) diagram.Graph {
+func instancesOf(app *model.Application, bare bool, translate translator) diagram.Graph {
 	var g diagram.Graph
 	for path, i := range model.Walk(app.Instances) {
 		n := diagram.Node{ID: path, Parent: model.Parent(path), Name: i.Name, Kind: i.Component, Mark: true}
-		n.Summary = say(count(i.Children))
+		n.Summary = translate(count(i.Children))
 		if c := app.Graph.Component(i.Component); c != nil {
 			n.Machine = app.Graph.IsMachine(c)
 		}
 		if c := app.Graph.Component(i.Component); c != nil && !bare {
 			exports := model.ResolvedExports(app.Graph, path, i, "", model.FinderOf(app.Instances))
-			n.Lines = append(needs(app.Graph, c, say), gives(c.Name, exports, say)...)
+			n.Lines = append(needs(app.Graph, c, translate), gives(c.Name, exports, translate)...)
 			if consumers := model.Consumers(app.Graph, i); consumers != nil {
-				n.Lines = slices.Insert(n.Lines, 0, say(i18n.Textf("only for %s", strings.Join(consumers, ", "))))
+				n.Lines = slices.Insert(n.Lines, 0, translate(i18n.Textf("only for %s", strings.Join(consumers, ", "))))
 			}
 		}
 		g.Nodes = append(g.Nodes, n)
@@ -56,7 +56,7 @@ func inside(n int) i18n.Text { return i18n.Textf("%d inside", n) }
 // names. A component that can be deployed on several others is drawn in one of them, and lists the others.
 func Types(types *model.Graph) diagram.Graph { return typesOf(types, i18n.Text.String) }
 
-func typesOf(types *model.Graph, say translator) diagram.Graph {
+func typesOf(types *model.Graph, translate translator) diagram.Graph {
 	var g diagram.Graph
 	parents := homes(types)
 	below := map[string]int{}
@@ -73,9 +73,9 @@ func typesOf(types *model.Graph, say translator) diagram.Graph {
 			Kind:    types.Installer(c),
 			Machine: types.IsMachine(c),
 		}
-		n.Summary = say(inside(below[c.Name]))
-		n.Lines = slices.Concat(kinds(types, c, n.Parent, say),
-			needs(types, c, say), gives(c.Name, types.Exports(c), say))
+		n.Summary = translate(inside(below[c.Name]))
+		n.Lines = slices.Concat(kinds(types, c, n.Parent, translate),
+			needs(types, c, translate), gives(c.Name, types.Exports(c), translate))
 		g.Nodes = append(g.Nodes, n)
 	}
 	for _, d := range bind.Dependencies(types) {
@@ -122,10 +122,10 @@ func within(home map[string]string, name, other string) bool {
 }
 
 // kinds returns what a component extends, and where else it can be deployed.
-func kinds(types *model.Graph, c *model.Component, home string, say translator) []string {
+func kinds(types *model.Graph, c *model.Component, home string, translate translator) []string {
 	var out, also []string
 	if c.Extends.Name != "" {
-		out = append(out, say(i18n.Textf("extends %s", c.Extends.Name)))
+		out = append(out, translate(i18n.Textf("extends %s", c.Extends.Name)))
 	}
 	for _, a := range types.Ancestors(c) {
 		if a.Name != home && a.Name != c.Name {
@@ -133,13 +133,13 @@ func kinds(types *model.Graph, c *model.Component, home string, say translator) 
 		}
 	}
 	if len(also) > 0 {
-		out = append(out, say(i18n.Textf("also in %s", strings.Join(also, ", "))))
+		out = append(out, translate(i18n.Textf("also in %s", strings.Join(also, ", "))))
 	}
 	return out
 }
 
 // needs returns the imports, one line for each prefix.
-func needs(g *model.Graph, c *model.Component, say translator) []string {
+func needs(g *model.Graph, c *model.Component, translate translator) []string {
 	type need struct {
 		names     []string
 		mandatory bool
@@ -166,13 +166,13 @@ func needs(g *model.Graph, c *model.Component, say translator) []string {
 		if !byPrefix[key].mandatory {
 			format = "can use %s: %s"
 		}
-		out = append(out, say(i18n.Textf(format, key, strings.Join(byPrefix[key].names, ", "))))
+		out = append(out, translate(i18n.Textf(format, key, strings.Join(byPrefix[key].names, ", "))))
 	}
 	return out
 }
 
 // gives returns the exports, one line for each prefix. The prefix of the component itself is omitted.
-func gives(own string, exports []model.Variable, say translator) []string {
+func gives(own string, exports []model.Variable, translate translator) []string {
 	byPrefix := map[string][]string{}
 	var order []string
 	for _, v := range exports {
@@ -192,7 +192,7 @@ func gives(own string, exports []model.Variable, say translator) []string {
 		if prefix != "" && prefix != own {
 			line = i18n.Textf("gives %s: %s", prefix, names)
 		}
-		out = append(out, say(line))
+		out = append(out, translate(line))
 	}
 	return out
 }
@@ -258,16 +258,16 @@ type translator = func(i18n.Text) string
 func (k Key) Graph() diagram.Graph { return k.GraphIn(i18n.Text.String) }
 
 // GraphIn returns the graph with translated texts.
-func (k Key) GraphIn(say translator) diagram.Graph {
+func (k Key) GraphIn(translate translator) diagram.Graph {
 	switch {
 	case k.Types:
-		return typesOf(k.App.Graph, say)
+		return typesOf(k.App.Graph, translate)
 	case len(k.Present) == 0:
-		return instancesOf(k.App, k.Bare, say)
+		return instancesOf(k.App, k.Bare, translate)
 	}
 	app := *k.App
 	app.Instances = Merge(k.Present, k.App.Instances)
-	g := instancesOf(&app, k.Bare, say)
+	g := instancesOf(&app, k.Bare, translate)
 	tags := map[string]string{}
 	for _, p := range k.Present {
 		if p.Tag != "" {

@@ -19,8 +19,8 @@ import (
 // Visitors is the ID of the node from which requests come. No service has such a name.
 const Visitors = "(visitors)"
 
-// MostStates is the greatest number of states that the box of a service shows.
-const MostStates = 5
+// MaxStates is the greatest number of states that the box of a service shows.
+const MaxStates = 5
 
 // guessMark ends the label of a line that no import confirms.
 const guessMark = " (?)"
@@ -57,7 +57,7 @@ func (f *Folded) Shows(app *model.Application) bool {
 }
 
 // Fold returns the services of the files and of the run.
-func (k Key) Fold(say translator) *Folded {
+func (k Key) Fold(translate translator) *Folded {
 	app := *k.App
 	if len(k.Present) > 0 {
 		app.Instances = Merge(k.Present, app.Instances)
@@ -65,27 +65,27 @@ func (k Key) Fold(say translator) *Folded {
 	f := &Folded{Services: services.Of(&app), Copies: map[string][]services.Copy{}, NodeOf: map[string]string{}}
 	f.app = k.App
 	for _, s := range f.Services.Services {
-		f.addService(app.Graph, s, say)
+		f.addService(app.Graph, s, translate)
 	}
 	find := model.FinderOf(app.Instances)
-	f.addIdle(find, say)
-	f.connect(app.Graph, find, say)
-	f.addVisitors(say)
+	f.addIdle(find, translate)
+	f.connect(app.Graph, find, translate)
+	f.addVisitors(translate)
 	return f
 }
 
-func (f *Folded) addService(g *model.Graph, s services.Service, say translator) {
+func (f *Folded) addService(g *model.Graph, s services.Service, translate translator) {
 	n := diagram.Node{ID: s.Name, Name: s.Name, Kind: s.Component}
 	count := len(s.Copies)
 	switch {
 	case s.Job:
-		n.Badges = []diagram.Badge{{Kind: diagram.Detail, Text: say("(job)")}}
+		n.Badges = []diagram.Badge{{Kind: diagram.Detail, Text: translate("(job)")}}
 		n.Shape = diagram.Unboxed
 	case s.External:
 		count = 1
-		n.Badges = []diagram.Badge{{Kind: diagram.Detail, Text: say("(external)")}}
+		n.Badges = []diagram.Badge{{Kind: diagram.Detail, Text: translate("(external)")}}
 	case count > 1 && importsItself(g, s.Component):
-		n.Badges = []diagram.Badge{{Kind: diagram.Detail, Text: say("(cluster)")}}
+		n.Badges = []diagram.Badge{{Kind: diagram.Detail, Text: translate("(cluster)")}}
 	}
 	if len(s.Missing) > 0 {
 		n.Badges = append(n.Badges, diagram.Badge{Kind: diagram.Alert, Text: "?" + strings.Join(s.Missing, ",")})
@@ -99,7 +99,7 @@ func importsItself(g *model.Graph, component string) bool {
 		slices.ContainsFunc(bind.Needs(g, c), func(n bind.Need) bool { return bind.Publishes(g, c, n.Prefix) })
 }
 
-func (f *Folded) addIdle(find model.Finder, say translator) {
+func (f *Folded) addIdle(find model.Finder, translate translator) {
 	var order []string
 	machines := map[string][]services.Copy{}
 	for _, at := range f.Services.Idle {
@@ -116,7 +116,7 @@ func (f *Folded) addIdle(find model.Finder, say translator) {
 		all := machines[component]
 		f.add(diagram.Node{
 			ID: all[0].Path, Name: path.Base(all[0].Path), Kind: component, Machine: true, Shape: diagram.Unboxed,
-			Badges: []diagram.Badge{{Kind: diagram.Detail, Text: say("(empty machine)")}},
+			Badges: []diagram.Badge{{Kind: diagram.Detail, Text: translate("(empty machine)")}},
 		}, len(all), all)
 	}
 }
@@ -139,7 +139,7 @@ func (f *Folded) add(n diagram.Node, count int, copies []services.Copy) {
 }
 
 // connect adds the edges. Those of jobs are not drawn, so a service also gets one to what it needs only through a job.
-func (f *Folded) connect(g *model.Graph, find model.Finder, say translator) {
+func (f *Folded) connect(g *model.Graph, find model.Finder, translate translator) {
 	byName := map[string]services.Service{}
 	needs := map[string][]services.Dependency{}
 	known := map[[2]string]bool{}
@@ -152,19 +152,24 @@ func (f *Folded) connect(g *model.Graph, find model.Finder, say translator) {
 	for _, s := range f.Services.Services {
 		byName[s.Name] = s
 		if s.Host != "" {
-			add(diagram.Edge{From: s.Name, To: s.Host, Label: say("runs on")})
+			add(diagram.Edge{From: s.Name, To: s.Host, Label: translate("runs on")})
 		}
 	}
 	for _, d := range f.Services.Dependencies {
 		needs[d.From] = append(needs[d.From], d)
-		add(diagram.Edge{From: d.From, To: d.To, Label: label(g, find, d, byName[d.To], say), Optional: d.Optional})
+		add(diagram.Edge{
+			From:     d.From,
+			To:       d.To,
+			Label:    label(g, find, d, byName[d.To], translate),
+			Optional: d.Optional,
+		})
 	}
 	for _, d := range f.Services.Guessed {
-		add(diagram.Edge{From: d.From, To: d.To, Label: label(g, find, d, byName[d.To], say) + guessMark})
+		add(diagram.Edge{From: d.From, To: d.To, Label: label(g, find, d, byName[d.To], translate) + guessMark})
 	}
 	for k := 0; k < len(f.Graph.Edges); k++ { // a job may need another one
 		if e := f.Graph.Edges[k]; byName[e.To].Job && !byName[e.From].Job {
-			via := say(i18n.Textf("via %s", e.To))
+			via := translate(i18n.Textf("via %s", e.To))
 			for _, d := range needs[e.To] {
 				add(diagram.Edge{From: e.From, To: d.To, Label: via, Optional: e.Optional || d.Optional})
 			}
@@ -174,7 +179,7 @@ func (f *Folded) connect(g *model.Graph, find model.Finder, say translator) {
 
 // label returns what is imported. In place of a prefix that would repeat the name of the box, it has the port of the
 // exporter, its kind, or its first variable. That it has an address says nothing.
-func label(g *model.Graph, find model.Finder, d services.Dependency, to services.Service, say translator) string {
+func label(g *model.Graph, find model.Finder, d services.Dependency, to services.Service, translate translator) string {
 	others := slices.DeleteFunc(slices.Clone(d.Prefixes), func(p string) bool { return p == to.Component })
 	i := find(to.Copies[0].Path)
 	if len(others) > 0 || i == nil {
@@ -191,14 +196,14 @@ func label(g *model.Graph, find model.Finder, d services.Dependency, to services
 		}
 	}
 	if first == "ip" || d.Prefixes == nil {
-		return cmp.Or(string(to.Kind), say("uses"))
+		return cmp.Or(string(to.Kind), translate("uses"))
 	}
 	return cmp.Or(first, to.Component)
 }
 
 // addVisitors leads the visitors to the entries, except those behind another one, such as a backend with a published
 // port. A guess hides no entry.
-func (f *Folded) addVisitors(say translator) {
+func (f *Folded) addVisitors(translate translator) {
 	needs := map[string][]string{}
 	behind := map[string]bool{}
 	for _, e := range f.Graph.Edges {
@@ -228,7 +233,11 @@ func (f *Folded) addVisitors(say translator) {
 		}
 	}
 	if len(f.Graph.Edges) > before {
-		f.Graph.Nodes = append(f.Graph.Nodes, diagram.Node{ID: Visitors, Name: say("visitors"), Shape: diagram.Origin})
+		f.Graph.Nodes = append(f.Graph.Nodes, diagram.Node{
+			ID:    Visitors,
+			Name:  translate("visitors"),
+			Shape: diagram.Origin,
+		})
 	}
 }
 
@@ -241,7 +250,7 @@ func (f *Folded) WithStates() diagram.Graph {
 		states := 1
 		if len(n.Badges) > 0 && n.Badges[0].Kind == diagram.Kind {
 			at = 1
-			states = min(len(f.Copies[n.ID]), MostStates)
+			states = min(len(f.Copies[n.ID]), MaxStates)
 		}
 		if n.Shape != diagram.Origin {
 			room := diagram.Badge{Kind: diagram.States, Text: strings.Repeat(" ", states)}

@@ -50,7 +50,7 @@ func Bases(text string, args map[string]string) (list []Base) {
 		default:
 			for _, option := range strings.Split(strings.Join(i.Flags, ","), ",") {
 				option = strings.TrimPrefix(strings.TrimPrefix(option, "--mount="), "--")
-				if image, is := strings.CutPrefix(option, "from="); is {
+				if image, ok := strings.CutPrefix(option, "from="); ok {
 					add(i.Line, image, Base{})
 				}
 			}

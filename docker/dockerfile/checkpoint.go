@@ -184,8 +184,8 @@ func (t step) fetches() bool { return t.Keyword == "RUN" || File{t.Instruction}.
 
 // mountOptions returns the options of a flag --mount; nil for another flag.
 func mountOptions(flag string) map[string]string {
-	list, is := strings.CutPrefix(flag, "--mount=")
-	if !is {
+	list, ok := strings.CutPrefix(flag, "--mount=")
+	if !ok {
 		return nil
 	}
 	options := map[string]string{"type": "bind"}
@@ -241,7 +241,7 @@ func (s *Steps) files(t step) (list []Input) {
 		had := len(list)
 		unsure := strings.ContainsAny(pattern, `$\`) || strings.Contains(pattern, "**")
 		for _, f := range s.in.Files {
-			if rest, is := below(pattern, "/"+f.Name); is {
+			if rest, ok := below(pattern, "/"+f.Name); ok {
 				list = append(list, f)
 				unsure = unsure || (f.Link && rest == "")
 			}
@@ -316,7 +316,7 @@ func (s *Steps) withoutSource(steps []step, before func(int) string) Checkpoint 
 }
 
 // leaves reports whether a second COPY of a file undoes nothing of a step.
-func (t step) leaves(p Place) bool {
+func (t step) leaves(p ImageFile) bool {
 	return !slices.Contains(t.Args, "chown") && !slices.ContainsFunc(t.commands, func(c command) bool {
 		return c.reach != manifests && (c.reach != namedFiles || c.names(p))
 	})

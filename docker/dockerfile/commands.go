@@ -25,8 +25,8 @@ const (
 // command is a simple command of a RUN.
 type command struct {
 	reach reach
-	paths []string // absolute patterns
-	sets  Place    // for attributes
+	paths []string  // absolute patterns
+	sets  ImageFile // for attributes
 }
 
 var (
@@ -135,7 +135,7 @@ func attributesOf(program, value string) command {
 }
 
 // grant applies the commands of a RUN that set owners and modes.
-func (t step) grant(places []Place) {
+func (t step) grant(places []ImageFile) {
 	for _, c := range t.commands {
 		for n, p := range places {
 			if c.reach == attributes && c.names(p) {
@@ -146,15 +146,15 @@ func (t step) grant(places []Place) {
 	}
 }
 
-func (c command) names(p Place) bool {
+func (c command) names(p ImageFile) bool {
 	return slices.ContainsFunc(c.paths, func(pattern string) bool {
-		_, is := below(pattern, p.Path)
-		return is
+		_, ok := below(pattern, p.Path)
+		return ok
 	})
 }
 
 // reads reports whether a RUN may read or change a file.
-func (t step) reads(p Place) bool {
+func (t step) reads(p ImageFile) bool {
 	return slices.ContainsFunc(t.commands, func(c command) bool {
 		switch c.reach {
 		case namedFiles:

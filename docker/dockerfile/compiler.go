@@ -9,8 +9,8 @@ import (
 // Compiler is a stage whose last step can run again in a container of that stage, which is much faster than a build.
 type Compiler struct {
 	Stage   string
-	Command string           // for a shell, in the folder of the stage
-	Outputs map[string]Place // by their path in the stage; they may be folders
+	Command string               // for a shell, in the folder of the stage
+	Outputs map[string]ImageFile // by their path in the stage; they may be folders
 }
 
 // Compiler returns the only such stage; false if there is none.
@@ -32,7 +32,7 @@ func (f *Flow) compiler() (*stage, Compiler) {
 	if s.name == "" || s.parent != nil || target.parent == s || slices.ContainsFunc(s.steps[:last], unfit) {
 		return nil, Compiler{}
 	}
-	c := Compiler{Stage: s.name, Command: s.steps[last].Text, Outputs: map[string]Place{}}
+	c := Compiler{Stage: s.name, Command: s.steps[last].Text, Outputs: map[string]ImageFile{}}
 	for _, t := range target.steps {
 		for _, p := range c.Outputs { // the order does not matter
 			if t.reads(p) {

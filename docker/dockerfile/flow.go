@@ -30,8 +30,8 @@ type Settings struct {
 	InstallBuilds bool
 }
 
-// Place is a file of an image.
-type Place struct {
+// ImageFile is a file of an image.
+type ImageFile struct {
 	Path  string
 	Owner string      // as in --chown
 	Mode  fs.FileMode // of --chmod; 0 for that of the source
@@ -39,9 +39,9 @@ type Place struct {
 
 // Fate is what becomes of a file. The zero value means that the image does not depend on it.
 type Fate struct {
-	Places   []Place // its copies
-	Read     bool    // a step may make something else of it
-	Compiled []Place // its copies in the stage of Flow.Compiler, which Read leaves out
+	Places   []ImageFile // its copies
+	Read     bool        // a step may make something else of it
+	Compiled []ImageFile // its copies in the stage of Flow.Compiler, which Read leaves out
 }
 
 type stage struct {
@@ -202,21 +202,21 @@ func (f *Flow) Of(name string) (fate Fate) {
 		}
 		fates[s] = fate
 	}
-	unknown := func(p Place) bool { return strings.Contains(p.Path+p.Owner, "$") }
+	unknown := func(p ImageFile) bool { return strings.Contains(p.Path+p.Owner, "$") }
 	fate.Read = fate.Read || slices.ContainsFunc(fate.Places, unknown) || slices.ContainsFunc(fate.Compiled, unknown)
 	return fate
 }
 
 // inlineCopyTouches reports whether a COPY with a here-document may take a file of the context too, or overwrite one
 // of its places.
-func (t step) inlineCopyTouches(name string, places []Place) bool {
+func (t step) inlineCopyTouches(name string, places []ImageFile) bool {
 	sources := t.Args[:len(t.Args)-1]
 	to := resolve(t.dir, t.Args[len(t.Args)-1])
 	takes := func(source string) bool {
 		_, matches := below(source, "/"+name)
 		return matches || isUnclear(source)
 	}
-	overwrites := func(p Place) bool {
+	overwrites := func(p ImageFile) bool {
 		return p.Path == to || path.Dir(p.Path) == to || strings.Contains(to, "$")
 	}
 	return slices.ContainsFunc(sources, takes) || slices.ContainsFunc(places, overwrites)
@@ -237,7 +237,7 @@ func (f *Flow) Origin(place string) (origin string) {
 				continue
 			}
 			for _, name := range f.candidates(t, place) {
-				arrives := slices.ContainsFunc(f.Of(name).Places, func(p Place) bool { return p.Path == place })
+				arrives := slices.ContainsFunc(f.Of(name).Places, func(p ImageFile) bool { return p.Path == place })
 				if arrives && (origin == "" || !f.o.Exists(origin)) {
 					origin = name
 				}
@@ -288,7 +288,7 @@ func (f *Flow) mounts(t step, name string, fates map[*stage]Fate) bool {
 // copy applies a COPY or ADD to the fate of a file. other is its fate in the stage of --from.
 func (f *Flow) copy(fate *Fate, t step, name string, other Fate) {
 	if !t.hasFlag("from") {
-		other.Places = []Place{{Path: "/" + name}}
+		other.Places = []ImageFile{{Path: "/" + name}}
 	}
 	fate.Read = fate.Read || other.Read
 	if other.Compiled != nil {
@@ -297,7 +297,7 @@ func (f *Flow) copy(fate *Fate, t step, name string, other Fate) {
 	sources := t.Args[:len(t.Args)-1]
 	to := resolve(t.dir, t.Args[len(t.Args)-1])
 	for _, source := range sources {
-		fate.Places = slices.DeleteFunc(fate.Places, func(p Place) bool { // another file may take its place
+		fate.Places = slices.DeleteFunc(fate.Places, func(p ImageFile) bool { // another file may take its place
 			rest, covered := below(to, p.Path)
 			single, _ := t.placeOf(path.Base(source), "")
 			if t.hasFlag("from") {
@@ -321,10 +321,10 @@ func (f *Flow) copy(fate *Fate, t step, name string, other Fate) {
 
 // placeOf returns where a COPY puts a file: rest is its path in a copied folder, "" if the source is the file itself.
 // Then a destination without a last slash is a folder only if the image has that one (Dockerfile reference, "COPY").
-func (t step) placeOf(base, rest string) (p Place, sure bool) {
+func (t step) placeOf(base, rest string) (p ImageFile, sure bool) {
 	written := t.Args[len(t.Args)-1]
 	mode, err := strconv.ParseUint(cmp.Or(t.Flag("chmod"), "0"), 8, 9)
-	p = Place{Path: path.Join(resolve(t.dir, written), rest), Owner: t.Flag("chown"), Mode: fs.FileMode(mode)}
+	p = ImageFile{Path: path.Join(resolve(t.dir, written), rest), Owner: t.Flag("chown"), Mode: fs.FileMode(mode)}
 	sure = err == nil && !t.hasFlag("parents", "exclude")
 	switch {
 	case rest != "":
@@ -339,7 +339,7 @@ func (t step) placeOf(base, rest string) (p Place, sure bool) {
 }
 
 // below reports whether a pattern matches an absolute path or one of its folders, and returns the path from there.
-func below(pattern, name string) (rest string, is bool) {
+func below(pattern, name string) (rest string, ok bool) {
 	rest = name[1:]
 	pattern = path.Clean("/" + pattern)[1:]
 	if pattern == "" {

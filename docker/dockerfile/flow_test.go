@@ -106,7 +106,7 @@ func TestFateOfAFile(t *testing.T) {
 
 func TestFlowEndsWithItsTarget(t *testing.T) {
 	got := flowOf("FROM x AS dev | COPY --chown=a:b --chmod=750 . /app | FROM dev | RUN make", "dev").Of("a.c")
-	want := dockerfile.Fate{Places: []dockerfile.Place{{Path: "/app/a.c", Owner: "a:b", Mode: 0o750}}}
+	want := dockerfile.Fate{Places: []dockerfile.ImageFile{{Path: "/app/a.c", Owner: "a:b", Mode: 0o750}}}
 	if !reflect.DeepEqual(got, want) {
 		t.Errorf("got %+v", got)
 	}
@@ -114,7 +114,7 @@ func TestFlowEndsWithItsTarget(t *testing.T) {
 
 func TestCopiesGetTheAttributesOfLaterSteps(t *testing.T) {
 	got := flowOf(all+"RUN chown -R app . && chmod -R +x bin && chmod -R 600 keys", "").Of("bin/start")
-	want := dockerfile.Fate{Places: []dockerfile.Place{{Path: "/app/bin/start", Owner: "app", Mode: 0o755}}}
+	want := dockerfile.Fate{Places: []dockerfile.ImageFile{{Path: "/app/bin/start", Owner: "app", Mode: 0o755}}}
 	if !reflect.DeepEqual(got, want) {
 		t.Errorf("got %+v", got)
 	}
@@ -124,7 +124,7 @@ func TestCompiler(t *testing.T) {
 	got, _ := flowOf(goOnly, "").Compiler()
 	want := dockerfile.Compiler{
 		Stage: "build", Command: "A=1 go build -o shop .",
-		Outputs: map[string]dockerfile.Place{"/src/shop": {Path: "/app/shop", Owner: "app"}},
+		Outputs: map[string]dockerfile.ImageFile{"/src/shop": {Path: "/app/shop", Owner: "app"}},
 	}
 	if !reflect.DeepEqual(got, want) {
 		t.Errorf("got %+v", got)

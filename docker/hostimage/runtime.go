@@ -40,7 +40,7 @@ func RuntimeFolders(text string) []Folder {
 		if line == "[Unit]" {
 			flush()
 		}
-		if key, value, is := strings.Cut(line, "="); is && !strings.ContainsAny(key, " /") {
+		if key, value, ok := strings.Cut(line, "="); ok && !strings.ContainsAny(key, " /") {
 			unit[key] = value
 			continue
 		}

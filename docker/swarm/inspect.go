@@ -52,7 +52,7 @@ func addressOf(n swarm.Node) string {
 func (h *Handler) Facts(ctx context.Context, spec target.Spec) (facts cluster.Facts, err error) {
 	err = h.call(ctx, "inspect the machine", spec, func(ctx context.Context, s session) error {
 		task, n, err := s.running(ctx)
-		if idle, is := errors.AsType[idleError](err); is {
+		if idle, ok := errors.AsType[idleError](err); ok {
 			facts.Kind = i18n.Textf("service %s (%s)", s.name(), idle)
 			return nil
 		} else if err != nil {

@@ -124,9 +124,9 @@ func (n *node) meets(c targetkeys.Constraint) bool {
 		"node.id": n.ID, "node.hostname": n.name(), "node.ip": n.Status.Addr, "node.role": string(n.Spec.Role),
 		"node.platform.os": n.Description.Platform.OS, "node.platform.arch": n.Description.Platform.Architecture,
 	}[c.Attribute]
-	if label, is := strings.CutPrefix(c.Attribute, "node.labels."); is {
+	if label, ok := strings.CutPrefix(c.Attribute, "node.labels."); ok {
 		value = n.Spec.Labels[label]
-	} else if label, is := strings.CutPrefix(c.Attribute, "engine.labels."); is {
+	} else if label, ok := strings.CutPrefix(c.Attribute, "engine.labels."); ok {
 		value = n.Description.Engine.Labels[label]
 	} else if subnet, err := netip.ParsePrefix(c.Value); err == nil && c.Attribute == "node.ip" {
 		address, _ := netip.ParseAddr(value) // no subnet contains an invalid one

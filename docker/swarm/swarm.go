@@ -206,7 +206,7 @@ func (h *Handler) Probe(ctx context.Context, properties map[string]string) error
 
 // reason returns the text of an error without its operation.
 func reason(err error) string {
-	if e, is := errors.AsType[*target.Error](err); is {
+	if e, ok := errors.AsType[*target.Error](err); ok {
 		return e.Reason()
 	}
 	return err.Error()

@@ -50,12 +50,12 @@ func TestRestoredManagerTakesOver(t *testing.T) {
 	if !strings.Contains(said, "the machine /late") || !strings.Contains(said, "after the backup: ci") {
 		t.Error("the machine and the token are not named")
 	}
-	const former = ".local/share/roboconf/manager/program/roboconf "
-	p.Run(t, p.Addresses[3], former+"manage")
+	const previous = ".local/share/roboconf/manager/program/roboconf "
+	p.Run(t, p.Addresses[3], previous+"manage")
 	wait.True(t, "the end of the manager that returned", func() bool {
-		return strings.Contains(p.Run(t, p.Addresses[3], former+"status shop@staging"), "not managed here any more")
+		return strings.Contains(p.Run(t, p.Addresses[3], previous+"status shop@staging"), "not managed here any more")
 	})
-	if said := p.Run(t, p.Addresses[3], former+"down shop@staging"); !strings.Contains(said, "not managed here") {
+	if said := p.Run(t, p.Addresses[3], previous+"down shop@staging"); !strings.Contains(said, "not managed here") {
 		t.Errorf("down on the former host: %s", said)
 	}
 	p.push(t)

@@ -251,8 +251,8 @@ func (p *staging) diff(t *testing.T) ([]api.Step, int) {
 	t.Helper()
 	said, err := p.command(t, "diff", "--format", "json", "--to", "staging", p.dir).Output()
 	var line struct{ Plan api.Plan }
-	if wrong := json.Unmarshal(said, &line); wrong != nil || (err != nil && exitCode(err) != exitProblems) {
-		t.Fatalf("diff: %v\n%s", errors.Join(err, wrong), said)
+	if invalid := json.Unmarshal(said, &line); invalid != nil || (err != nil && exitCode(err) != exitProblems) {
+		t.Fatalf("diff: %v\n%s", errors.Join(err, invalid), said)
 	}
 	return line.Plan.Steps, exitCode(err)
 }

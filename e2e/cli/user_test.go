@@ -114,7 +114,7 @@ func exitCode(err error) int {
 	if err == nil {
 		return 0
 	}
-	if exit, is := errors.AsType[*exec.ExitError](err); is {
+	if exit, ok := errors.AsType[*exec.ExitError](err); ok {
 		return exit.ExitCode()
 	}
 	return -1

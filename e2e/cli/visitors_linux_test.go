@@ -188,11 +188,11 @@ func pushAndReturn(t *testing.T, changes int) {
 	s.findFront(t, deployment.In(s.dir, "here"))
 	s.servesAtOnce(t, said)
 	for range changes {
-		former := maps.Clone(s.files)
+		previous := maps.Clone(s.files)
 		s.change(chance, false)
 		s.write(t)
 		s.apply(t, "push", "--upgrade", "--to", "here", s.dir)
-		s.files = former
+		s.files = previous
 		s.apply(t, "back", "--upgrade", "--at", "here", s.dir)
 	}
 }

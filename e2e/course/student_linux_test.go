@@ -42,10 +42,10 @@ func sit(t *testing.T, cmd *exec.Cmd) *student {
 func (s *student) solve(number int, e *course.Exercise) {
 	began := time.Now()
 	awaited := sights[e.Name]
-	look := coursetest.FrenchOnly(s.t, e)
-	s.look = look
+	scan := coursetest.FrenchOnly(s.t, e)
+	s.look = scan
 	if slices.ContainsFunc(e.Cues, func(c course.Cue) bool { return c.Pane == "logs" }) {
-		s.look = func(screen string) { look(logRows.ReplaceAllString(screen, "")) }
+		s.look = func(screen string) { scan(logRows.ReplaceAllString(screen, "")) }
 	}
 	s.see(fmt.Sprintf("━ Exercice %d/", number))
 	for _, in := range coursetest.Mistakes(e) {

@@ -140,7 +140,7 @@ func ownAddress(t *testing.T) string {
 		t.Fatal(err)
 	}
 	for _, a := range list {
-		if n, is := a.(*net.IPNet); is && n.IP.To4() != nil && !n.IP.IsLoopback() {
+		if n, ok := a.(*net.IPNet); ok && n.IP.To4() != nil && !n.IP.IsLoopback() {
 			return n.IP.String()
 		}
 	}

@@ -85,8 +85,8 @@ func TestABuildSeesTheProjectWithoutItsModel(t *testing.T) {
 				t.Errorf("after an edit of the model: %s, not %s; %v", again, first, err)
 			}
 			_, err = p.build("ENV A=b\nRUN echo why$A; exit 3\n")
-			failed, is := errors.AsType[*docker.BuildError](err)
-			if !is || failed.Line != 3 || !slices.Contains(failed.Output, "whyb") {
+			failed, ok := errors.AsType[*docker.BuildError](err)
+			if !ok || failed.Line != 3 || !slices.Contains(failed.Output, "whyb") {
 				t.Errorf("a failing step: %#v", err)
 			}
 			second, err := p.build("ENV A=" + p.name + "\n")

@@ -110,8 +110,8 @@ func TestContract(t *testing.T) {
 					}
 				})
 				defer func() {
-					if why := recover(); why != nil {
-						cut = why == any(died{})
+					if reason := recover(); reason != nil {
+						cut = reason == any(died{})
 					}
 				}()
 				if err := targettest.Do(t.Context(), h, op, s); err != nil {

@@ -23,17 +23,17 @@ func BenchmarkHosts(b *testing.B) {
 	agent := bigAgent(b)
 	for _, n := range []int{1, 10, 30} {
 		b.Run(fmt.Sprintf("n=%d", n), func(b *testing.B) {
-			const most = 15 // addresses of one SSH server; OpenSSH listens on 16 (MAX_LISTEN_SOCKS)
+			const limit = 15 // addresses of one SSH server; OpenSSH listens on 16 (MAX_LISTEN_SOCKS)
 			var farms []*farm
-			for i := 0; i < n; i += most {
-				farms = append(farms, newFarm(b, min(n-i, most)))
+			for i := 0; i < n; i += limit {
+				farms = append(farms, newFarm(b, min(n-i, limit)))
 			}
 			properties := joined(b, agent, farms...)
 			key := farms[0].path("client_key")
 			var ours, bare time.Duration
 			for b.Loop() {
 				bare += eachHost(b, n, func(i int) error {
-					return farms[i/most].bare(b.Context(), i%most+1, key, agent)
+					return farms[i/limit].bare(b.Context(), i%limit+1, key, agent)
 				})
 				h := ssh.New()
 				specs := make([]target.Spec, n)

@@ -37,9 +37,9 @@ with app.engine.begin() as db:
     alembic.context.run_migrations()
 `
 
-func (p *project) writeMigration(name, former, statement string) {
+func (p *project) writeMigration(name, previous, statement string) {
 	const text = "from alembic import op\nrevision = %q\ndown_revision = %q or None\ndef upgrade():\n    op.execute(%q)\n"
-	p.write("db/versions/"+name+".py", fmt.Sprintf(text, name, former, statement))
+	p.write("db/versions/"+name+".py", fmt.Sprintf(text, name, previous, statement))
 }
 
 // Alembic refuses a database that is newer than its files, so the former release must do without it.

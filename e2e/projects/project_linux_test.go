@@ -107,7 +107,7 @@ func (p *project) command(program string, args ...string) *exec.Cmd {
 // try runs a command in the project, and returns its output and its exit code.
 func (p *project) try(program string, args ...string) (string, int) {
 	out, err := p.command(program, args...).CombinedOutput()
-	if exit, is := errors.AsType[*exec.ExitError](err); is {
+	if exit, ok := errors.AsType[*exec.ExitError](err); ok {
 		return string(out), exit.ExitCode()
 	}
 	p.must(err)

@@ -191,7 +191,7 @@ func (b *background) after(change func(), pattern string) {
 
 func (p project) watch() *background {
 	cmd := p.command("roboconf", "up", "--watch")
-	if _, is := p.t.(*testing.T); is {
+	if _, ok := p.t.(*testing.T); ok {
 		cmd.Env = append(cmd.Env, "GOGC=25") // its size must show what it keeps, not its garbage
 	}
 	b := p.start(cmd)

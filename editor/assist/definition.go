@@ -92,8 +92,8 @@ func nearest(g langquery.Snapshot, use names.Use, declared []Spot) []Spot {
 	return declared
 }
 
-// mostRecipes limits the number of recipe files in an answer.
-const mostRecipes = 20
+// maxRecipes limits the number of recipe files in an answer.
+const maxRecipes = 20
 
 // recipes returns the scripts, templates, manifests or target definitions of a component.
 func recipes(g langquery.Snapshot, component string) (list []Spot) {
@@ -107,7 +107,7 @@ func recipes(g langquery.Snapshot, component string) (list []Spot) {
 			continue
 		}
 		for _, file := range slices.Sorted(slices.Values(files)) {
-			if isRecipe(file) && len(list) < mostRecipes {
+			if isRecipe(file) && len(list) < maxRecipes {
 				list = append(list, Spot{Place: source.Place{File: g.Result.RecipePath(super.Name, file)}})
 			}
 		}

@@ -79,7 +79,7 @@ func undotted(name string) string {
 
 // contextService returns the service whose image is a context of a build; nil if the context is none.
 func (c *conversion) contextService(context string) *service {
-	if name, is := strings.CutPrefix(context, types.ServicePrefix); is {
+	if name, ok := strings.CutPrefix(context, types.ServicePrefix); ok {
 		return c.named(name)
 	}
 	return nil

@@ -229,7 +229,7 @@ func (c *conversion) run() (*Application, error) {
 	if c.refused != nil {
 		return nil, c.refused
 	}
-	c.tellFields(nil, ofFile, "", reflect.ValueOf(*c.project))
+	c.noteFields(nil, ofFile, "", reflect.ValueOf(*c.project))
 	c.noteNetworks()
 	if !slices.ContainsFunc(c.services, func(s *service) bool { return s.keys[image.KeyVariableFiles] != "" }) {
 		for _, name := range sortedKeys(c.foreign) {
@@ -285,7 +285,7 @@ type service struct {
 
 // put sets a key of the recipe.
 func (s *service) put(key, value string) {
-	if _, has := s.keys[key]; !has {
+	if _, ok := s.keys[key]; !ok {
 		s.order = append(s.order, key)
 	}
 	s.keys[key] = value

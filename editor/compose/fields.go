@@ -91,9 +91,9 @@ func structures(v reflect.Value) (found []reflect.Value) {
 	return found
 }
 
-// tellFields adds notes for the keys of a structure, as defined in a table. Keys that are not in the table are reported
+// noteFields adds notes for the keys of a structure, as defined in a table. Keys that are not in the table are reported
 // as lost.
-func (c *conversion) tellFields(s *service, table map[string]treatment, path string, v reflect.Value) {
+func (c *conversion) noteFields(s *service, table map[string]treatment, path string, v reflect.Value) {
 	for _, f := range fieldsOf(v.Type()) {
 		value := v.FieldByIndex(f.index)
 		if empty(value) || (path == "" && f.key == "name") {
@@ -103,7 +103,7 @@ func (c *conversion) tellFields(s *service, table map[string]treatment, path str
 		t, known := table[at]
 		if structure(f.typ) != nil && (!known || (t.Fate == "" && !t.whole)) {
 			for _, inner := range structures(value) {
-				c.tellFields(s, table, at, inner)
+				c.noteFields(s, table, at, inner)
 			}
 			continue
 		}

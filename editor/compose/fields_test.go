@@ -23,8 +23,8 @@ func TestEveryFieldOfTheLibraryHasItsTreatment(t *testing.T) {
 		"file":    {ofFile, reflect.TypeFor[types.Project]()},
 	} {
 		seen := map[string]bool{"include": true, "version": true, "x-...": true} // the library resolves these itself
-		var look func(path string, typ reflect.Type)
-		look = func(path string, typ reflect.Type) {
+		var scan func(path string, typ reflect.Type)
+		scan = func(path string, typ reflect.Type) {
 			for _, f := range fieldsOf(typ) {
 				at := strings.TrimPrefix(path+"."+f.key, ".")
 				entry, known := walk.table[at]
@@ -32,13 +32,13 @@ func TestEveryFieldOfTheLibraryHasItsTreatment(t *testing.T) {
 				seen[at] = true
 				switch {
 				case inner != nil && (!known || (entry.Fate == "" && !entry.whole)):
-					look(at, inner)
+					scan(at, inner)
 				case !known && at != "name":
 					t.Errorf("%s: nothing says what becomes of %s", name, at)
 				}
 			}
 		}
-		look("", walk.typ)
+		scan("", walk.typ)
 		for key := range walk.table {
 			if !seen[key] {
 				t.Errorf("%s: the library has no %s", name, key)

@@ -105,15 +105,15 @@ func descend(node *yaml.Node, keys []string) (line, depth int, value *yaml.Node)
 	return line, depth, node
 }
 
-// mostMerges limits how deep merge keys are followed, because they can form a cycle.
-const mostMerges = 4
+// maxMerges limits how deep merge keys are followed, because they can form a cycle.
+const maxMerges = 4
 
 // child returns a key of a mapping with its value, also from the mappings that it merges; nil if there is none.
 func child(node *yaml.Node, name string, merges int) (key, value *yaml.Node) {
 	if node != nil && node.Alias != nil {
 		node = node.Alias
 	}
-	if node == nil || node.Kind != yaml.MappingNode || merges > mostMerges {
+	if node == nil || node.Kind != yaml.MappingNode || merges > maxMerges {
 		return nil, nil
 	}
 	var merged []*yaml.Node

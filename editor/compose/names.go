@@ -66,17 +66,17 @@ func (c *conversion) nameInstances() {
 	taken := map[string]bool{}
 	for _, valid := range []bool{true, false} {
 		for _, s := range c.services {
-			wish := instanceName(s.Name)
-			if (wish == s.Name && s.GetScale() <= 1) != valid {
+			request := instanceName(s.Name)
+			if (request == s.Name && s.GetScale() <= 1) != valid {
 				continue
 			}
-			for slices.ContainsFunc(copyNames(wish, s.GetScale()), func(name string) bool { return taken[name] }) {
-				wish += "_"
+			for slices.ContainsFunc(copyNames(request, s.GetScale()), func(name string) bool { return taken[name] }) {
+				request += "_"
 			}
-			for _, name := range copyNames(wish, s.GetScale()) {
+			for _, name := range copyNames(request, s.GetScale()) {
 				taken[name] = true
 			}
-			s.instance = wish
+			s.instance = request
 		}
 	}
 }

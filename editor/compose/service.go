@@ -50,7 +50,7 @@ func (c *conversion) convert(s *service) {
 			c.note(s.Name, Changed, "labels", "%s: %s", written, resolvedNow)
 		}
 	}
-	c.tellFields(s, ofService, "", reflect.ValueOf(s.ServiceConfig))
+	c.noteFields(s, ofService, "", reflect.ValueOf(s.ServiceConfig))
 	c.refuseInvalid(s)
 }
 
@@ -297,7 +297,7 @@ func (c *conversion) convertLifecycle(s *service) {
 	case "always", "unless-stopped", "any":
 		restart = image.RestartAlways
 	case load.RestartOnFailure:
-		if n, err := strconv.Atoi(limit); err != nil || n <= 0 || n > mostRetries {
+		if n, err := strconv.Atoi(limit); err != nil || n <= 0 || n > maxRetries {
 			restart = kind
 		}
 	default:
@@ -316,5 +316,5 @@ func (c *conversion) convertLifecycle(s *service) {
 	}
 }
 
-// mostRetries is the highest limit that the key restart accepts.
-const mostRetries = 1000
+// maxRetries is the highest limit that the key restart accepts.
+const maxRetries = 1000

@@ -39,7 +39,7 @@ func wantKeys(t *testing.T, app *Application, component, lines string) {
 	}
 	for line := range strings.SplitSeq(lines, "\n") {
 		key, want, wanted := strings.Cut(strings.TrimLeft(line, "\t"), " =")
-		if value, has := got[key]; has != wanted || value != strings.TrimPrefix(want, " ") {
+		if value, ok := got[key]; ok != wanted || value != strings.TrimPrefix(want, " ") {
 			t.Errorf("%s: want %q in\n%s", component, line, text)
 		}
 	}

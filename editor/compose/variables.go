@@ -81,18 +81,18 @@ func splitOutside(text string) (parts []string) {
 const deepest = 50
 
 // nesting returns the greatest depth of nested variables in a text.
-func nesting(text string) (most int) {
+func nesting(text string) (maximum int) {
 	depth := 0
 	for i := range len(text) {
 		switch {
 		case text[i] == '{' && i > 0 && text[i-1] == '$':
 			depth++
-			most = max(most, depth)
+			maximum = max(maximum, depth)
 		case text[i] == '}' && depth > 0:
 			depth--
 		}
 	}
-	return most
+	return maximum
 }
 
 // closing returns the end of the first ${...} of a text. The pattern of the library would extend it to the last brace.

@@ -20,7 +20,7 @@ func (p *Project) Assets(requiresScript bool) Assets {
 		return Assets{}
 	}
 	// The choice of the language has noted that this file is not built.
-	p.Findings = slices.DeleteFunc(p.Findings, func(f Finding) bool { return f.At == Place{File: "package.json"} })
+	p.Findings = slices.DeleteFunc(p.Findings, func(f Finding) bool { return f.At == SourceLine{File: "package.json"} })
 	manager := "npm"
 	install := "npm install"
 	files := p.Glob("package.json", ".npmrc")

@@ -40,7 +40,7 @@ func (p *Project) Code(name string) string {
 // Interpreter returns the name of the program that the first line of a script names; "" for another file.
 func (p *Project) Interpreter(name string) string {
 	first, _, _ := strings.Cut(p.Code(name), "\n")
-	if line, is := strings.CutPrefix(first, "#!"); is {
+	if line, ok := strings.CutPrefix(first, "#!"); ok {
 		for word := range strings.FieldsSeq(line) {
 			if path.Base(word) != "env" && !strings.HasPrefix(word, "-") {
 				return path.Base(word)

@@ -25,7 +25,7 @@ var (
 )
 
 // baseLine returns the line at a place, with the definition of its base folder if that is a variable of the same file.
-func (p *Project) baseLine(at Place) string {
+func (p *Project) baseLine(at SourceLine) string {
 	line := p.LineAt(at)
 	if m := constant.FindStringSubmatch(line); m != nil { // another line may join it to a folder
 		line += regexp.MustCompile(`.*(?:join\w*\(|resolve\(| / ).*\b` + m[1] + `\b.*`).FindString(p.Code(at.File))
@@ -50,7 +50,7 @@ func baseOf(file, line string) string {
 
 // findData adds the files and folders in which the code keeps data, because a new image would lose them.
 func (p *Project) findData(d *Description) {
-	add := func(at Place, name string) {
+	add := func(at SourceLine, name string) {
 		folder := name[len(strings.TrimSuffix(name, "/")):]
 		name = strings.TrimPrefix(name, "/")
 		if besideFile.MatchString(p.baseLine(at)) {
@@ -67,9 +67,9 @@ func (p *Project) findData(d *Description) {
 	for _, name := range p.Keep {
 		name = path.Clean(name)
 		if !filepath.IsLocal(name) || name == "." {
-			p.Fail(Place{File: "--keep " + name}, "name a file or a folder inside the project")
+			p.Fail(SourceLine{File: "--keep " + name}, "name a file or a folder inside the project")
 		} else if p.hasCode(name) {
-			p.Fail(Place{File: "--keep " + name},
+			p.Fail(SourceLine{File: "--keep " + name},
 				"a volume would hide the changes of its source files; name the files with data")
 		} else if p.HasDir(name) || (!p.Has(name) && path.Ext(name) == "") {
 			name += "/"
@@ -140,11 +140,11 @@ func joined(quoted string) string {
 
 // writtenFile returns the first file of JSON or CSV that a source file writes, by its name or by a constant; "" for
 // none.
-func (p *Project) writtenFile(source string) (Place, string) {
+func (p *Project) writtenFile(source string) (SourceLine, string) {
 	text := p.Code(source)
 	if tooling.MatchString(source) || !slices.ContainsFunc([]string{".json", ".csv", ".pkl", ".pickle"},
 		func(end string) bool { return strings.Contains(text, end) }) {
-		return Place{}, ""
+		return SourceLine{}, ""
 	}
 	for _, call := range writes.FindAllStringSubmatchIndex(text, -1) {
 		argument := text[max(call[2], call[4], call[6]):max(call[3], call[5], call[7])]
@@ -159,12 +159,12 @@ func (p *Project) writtenFile(source string) (Place, string) {
 			return placeOf(source, text, offset), joined(name)
 		}
 	}
-	return Place{}, ""
+	return SourceLine{}, ""
 }
 
 func (d *Description) splitData() (files, folders []string) {
 	for _, name := range d.Data {
-		if dir, is := strings.CutSuffix(name, "/"); is {
+		if dir, ok := strings.CutSuffix(name, "/"); ok {
 			folders = append(folders, dir)
 		} else {
 			files = append(files, name)

@@ -221,7 +221,7 @@ func (p *Project) choose(languages []Language) (Language, error) {
 	p.Manifest = found[at].manifest
 	for _, other := range found {
 		if other.Name != found[at].Name && !other.Weak {
-			p.Note(Place{File: other.manifest}, "it is not built, because this is taken for a %s project; "+
+			p.Note(SourceLine{File: other.manifest}, "it is not built, because this is taken for a %s project; "+
 				"if it is %s: roboconf init --from %s", found[at].Name, other.Name, other.manifest)
 		}
 	}

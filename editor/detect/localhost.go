@@ -17,8 +17,8 @@ type Local struct {
 	Password string `json:"password,omitempty"`
 	Database string `json:"database,omitempty"`
 	// Legacy is set if its driver needs an old server. At is then empty unless the address is fixed too.
-	Legacy bool  `json:"legacy,omitempty"`
-	At     Place `json:"-"`
+	Legacy bool       `json:"legacy,omitempty"`
+	At     SourceLine `json:"-"`
 }
 
 const (
@@ -115,11 +115,11 @@ func (p *Project) searchFixed(pattern *regexp.Regexp) []Match {
 }
 
 // settingsAround returns the settings of a connection near a line. The nearest one of each kind counts.
-func (p *Project) settingsAround(at Place) Local {
+func (p *Project) settingsAround(at SourceLine) Local {
 	l := Local{At: at}
 	ended := map[bool]bool{} // whether the block has ended above, and below
 	for _, distance := range []int{0, 1, -1, 2, -2, 3, -3, 4, -4, 5, -5} {
-		line := p.LineAt(Place{at.File, at.Line + distance})
+		line := p.LineAt(SourceLine{at.File, at.Line + distance})
 		ended[distance > 0] = ended[distance > 0] || strings.HasPrefix(strings.TrimSpace(line), "}")
 		if ended[distance > 0] || hasDefault.MatchString(line) {
 			continue

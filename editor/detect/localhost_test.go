@@ -72,7 +72,7 @@ func TestServersOnLocalhost(t *testing.T) {
 		p.findLocalServers(d)
 		got := d.Needs[0].Local
 		if got != nil {
-			got.At = Place{}
+			got.At = SourceLine{}
 		}
 		if (got == nil) != (c.want == nil) || (got != nil && *got != *c.want) {
 			t.Errorf("%s in %s: got %+v, want %+v", c.service, c.code, got, c.want)

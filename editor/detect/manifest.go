@@ -19,13 +19,13 @@ import (
 func (p *Project) JSON(name string, into any) bool {
 	text := withoutComments(p.Text(name))
 	err := json.Unmarshal([]byte(text), into)
-	if wrong, is := errors.AsType[*json.UnmarshalTypeError](err); (is && wrong.Field != "") || err == nil {
+	if invalid, ok := errors.AsType[*json.UnmarshalTypeError](err); (ok && invalid.Field != "") || err == nil {
 		return true
 	}
-	if syntax, is := errors.AsType[*json.SyntaxError](err); is && p.Has(name) {
+	if syntax, ok := errors.AsType[*json.SyntaxError](err); ok && p.Has(name) {
 		p.Fail(placeOf(name, text, int(syntax.Offset)-1), "this is not valid JSON: %v", err)
 	} else if p.Has(name) {
-		p.Fail(Place{File: name}, "this is no JSON object")
+		p.Fail(SourceLine{File: name}, "this is no JSON object")
 	}
 	return false
 }
@@ -46,8 +46,8 @@ func withoutComments(text string) string {
 func (p *Project) TOML(name string, into any) bool {
 	err := toml.Unmarshal([]byte(p.Text(name)), into)
 	if err != nil {
-		at := Place{File: name}
-		if placed, is := errors.AsType[*toml.DecodeError](err); is {
+		at := SourceLine{File: name}
+		if placed, ok := errors.AsType[*toml.DecodeError](err); ok {
 			at.Line, _ = placed.Position()
 		}
 		p.Fail(at, "this is not valid TOML: %s", strings.TrimPrefix(err.Error(), "toml: "))
@@ -61,10 +61,10 @@ func (p *Project) XML(name string, into any) bool {
 	d.Entity = xml.HTMLEntity
 	d.CharsetReader = func(_ string, decoded io.Reader) (io.Reader, error) { return decoded, nil }
 	err := d.Decode(into)
-	if syntax, is := errors.AsType[*xml.SyntaxError](err); is {
-		p.Fail(Place{name, syntax.Line}, "this is not valid XML: %s", syntax.Msg)
+	if syntax, ok := errors.AsType[*xml.SyntaxError](err); ok {
+		p.Fail(SourceLine{name, syntax.Line}, "this is not valid XML: %s", syntax.Msg)
 	} else if err != nil && p.Has(name) {
-		p.Fail(Place{File: name}, "this is not valid XML: %v", err)
+		p.Fail(SourceLine{File: name}, "this is not valid XML: %v", err)
 	}
 	return err == nil
 }
@@ -72,23 +72,23 @@ func (p *Project) XML(name string, into any) bool {
 // WarnUnlessUTF8 adds a finding if a file is saved in an encoding that a tool of the build cannot read.
 func (p *Project) WarnUnlessUTF8(name, tool string) {
 	if _, form, err := textfile.Read(p.fsys, name); err == nil && p.Has(name) && form.Encoding != textfile.UTF8 {
-		p.Warn(Place{File: name}, "it is saved as %s, which %s cannot read; save it as UTF-8", form.Encoding, tool)
+		p.Warn(SourceLine{File: name}, "it is saved as %s, which %s cannot read; save it as UTF-8", form.Encoding, tool)
 	}
 }
 
 // Declared returns the version of a runtime that the project declares outside of its manifest; "" for none. It is the
 // first word of the first of the files, such as .nvmrc, or else the entry of one of the tools in the file of asdf or
 // mise.
-func (p *Project) Declared(files []string, tools ...string) (string, Place) {
+func (p *Project) Declared(files []string, tools ...string) (string, SourceLine) {
 	for _, name := range append(slices.Clone(files), ".tool-versions") {
 		for n, line := range strings.Split(p.Text(name), "\n") {
 			line, _, _ = strings.Cut(line, "#")
 			words := strings.Fields(line)
 			switch {
 			case name != ".tool-versions" && len(words) > 0:
-				return strings.Trim(words[0], `"'`), Place{name, n + 1}
+				return strings.Trim(words[0], `"'`), SourceLine{name, n + 1}
 			case len(words) > 1 && slices.Contains(tools, words[0]):
-				return words[1], Place{name, n + 1}
+				return words[1], SourceLine{name, n + 1}
 			}
 		}
 	}
@@ -96,10 +96,10 @@ func (p *Project) Declared(files []string, tools ...string) (string, Place) {
 		var mise struct{ Tools map[string]any } // a value is a text, a list or a table
 		p.TOML(name, &mise)
 		for _, tool := range tools {
-			if version, is := mise.Tools[tool].(string); is {
+			if version, ok := mise.Tools[tool].(string); ok {
 				return version, p.Find(name, tool)
 			}
 		}
 	}
-	return "", Place{}
+	return "", SourceLine{}
 }

@@ -48,14 +48,14 @@ type Project struct {
 	err      error
 }
 
-// Place is a line of a file of the project.
-type Place struct {
+// SourceLine is a line of a file of the project.
+type SourceLine struct {
 	File string
 	Line int // from 1; 0 for the whole file
 }
 
 // String returns FILE:LINE.
-func (p Place) String() string {
+func (p SourceLine) String() string {
 	if p.Line == 0 {
 		return p.File
 	}
@@ -64,7 +64,7 @@ func (p Place) String() string {
 
 // Finding is something that was assumed or left out, with its fix.
 type Finding struct {
-	At   Place
+	At   SourceLine
 	Text i18n.Text
 	// Urgent is set if the program will hardly work until the user acts.
 	Urgent bool
@@ -84,8 +84,8 @@ func NewProject(fsys fs.FS, files []string, c Choices) *Project {
 
 // Has reports whether the project has a file.
 func (p *Project) Has(name string) bool {
-	_, has := slices.BinarySearch(p.Files, name)
-	return has
+	_, ok := slices.BinarySearch(p.Files, name)
+	return ok
 }
 
 // HasDir reports whether the project has a file below a folder.
@@ -126,7 +126,7 @@ func (p *Project) Glob(patterns ...string) (names []string) {
 func (p *Project) Text(name string) string {
 	text, err := p.read(name)
 	if err != nil {
-		p.Fail(Place{File: name}, "%v", err)
+		p.Fail(SourceLine{File: name}, "%v", err)
 	}
 	return text
 }
@@ -136,7 +136,7 @@ func (p *Project) read(name string) (string, error) {
 		return text, nil
 	}
 	text, form, err := textfile.Read(p.fsys, name)
-	if failed, is := errors.AsType[*fs.PathError](err); is {
+	if failed, ok := errors.AsType[*fs.PathError](err); ok {
 		err = failed.Err
 	}
 	if err = cmp.Or(err, form.Err()); err != nil {
@@ -147,12 +147,12 @@ func (p *Project) read(name string) (string, error) {
 }
 
 // Find returns the first line of a file that has a text; the whole file if there is none.
-func (p *Project) Find(name, text string) Place {
+func (p *Project) Find(name, text string) SourceLine {
 	return placeOf(name, p.Text(name), strings.Index(p.Text(name), text))
 }
 
 // LineAt returns the line at a place; "" for a whole file.
-func (p *Project) LineAt(at Place) string {
+func (p *Project) LineAt(at SourceLine) string {
 	n := 0
 	for line := range strings.SplitSeq(p.Code(at.File), "\n") {
 		n++
@@ -163,22 +163,22 @@ func (p *Project) LineAt(at Place) string {
 	return ""
 }
 
-func placeOf(name, text string, offset int) Place {
+func placeOf(name, text string, offset int) SourceLine {
 	if offset < 0 {
-		return Place{File: name}
+		return SourceLine{File: name}
 	}
-	return Place{name, 1 + strings.Count(text[:min(offset, len(text))], "\n")}
+	return SourceLine{name, 1 + strings.Count(text[:min(offset, len(text))], "\n")}
 }
 
 // Match is a match of Search.
 type Match struct {
-	At Place
+	At SourceLine
 	// Groups has the whole match, then its groups.
 	Groups []string
 }
 
 // Search reads at most this many files and bytes, so that a large project takes no longer.
-const mostSearched, largestSearched, bytesSearched = 600, 128 << 10, 1 << 20
+const maxSearched, largestSearched, bytesSearched = 600, 128 << 10, 1 << 20
 
 var (
 	codeFile = regexp.MustCompile(`\.(py|[cm]?[jt]s|go|java|kt|rb|php|properties|ya?ml|prisma|sh)$|(^|/)\.?env[._-]\w+$|` +
@@ -217,7 +217,7 @@ func (p *Project) codeFiles() []string {
 	p.code = []string{}
 	left := int64(bytesSearched)
 	for _, name := range names {
-		if len(p.code) == mostSearched || left <= 0 {
+		if len(p.code) == maxSearched || left <= 0 {
 			break
 		}
 		if !codeFile.MatchString(path.Base(name)) || otherCode.MatchString(name) {
@@ -231,12 +231,12 @@ func (p *Project) codeFiles() []string {
 }
 
 // Note adds a finding about something that was assumed or left out.
-func (p *Project) Note(at Place, format i18n.Text, args ...any) {
+func (p *Project) Note(at SourceLine, format i18n.Text, args ...any) {
 	p.add(Finding{at, i18n.Textf(format, args...), false})
 }
 
 // Warn adds a finding on which the user must act.
-func (p *Project) Warn(at Place, format i18n.Text, args ...any) {
+func (p *Project) Warn(at SourceLine, format i18n.Text, args ...any) {
 	p.add(Finding{at, i18n.Textf(format, args...), true})
 }
 
@@ -247,14 +247,14 @@ func (p *Project) add(f Finding) {
 }
 
 // Fail refuses the project. The first failure counts.
-func (p *Project) Fail(at Place, format i18n.Text, args ...any) {
+func (p *Project) Fail(at SourceLine, format i18n.Text, args ...any) {
 	if p.err == nil {
 		p.err = i18n.Errorf("%s: %s", at, i18n.Textf(format, args...))
 	}
 }
 
 // ChooseApp returns the one of several programs that the user chose, or else the first, which a finding names.
-func (p *Project) ChooseApp(at Place, names []string) string {
+func (p *Project) ChooseApp(at SourceLine, names []string) string {
 	p.Apps = names
 	switch {
 	case len(names) == 0:

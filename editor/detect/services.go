@@ -122,7 +122,7 @@ func ParseNeeds(words []string) ([]Service, error) {
 type Need struct {
 	Service Service
 	Driver  string // "" if the user asked for it
-	At      Place
+	At      SourceLine
 	// Local is set if the code looks for the service on its own machine.
 	Local *Local
 	// Schema is the SQL file that creates its tables; "" if the program does that, or has none.
@@ -130,7 +130,7 @@ type Need struct {
 }
 
 // Need proposes a service, unless it is proposed already.
-func (d *Description) Need(s Service, driver string, at Place) {
+func (d *Description) Need(s Service, driver string, at SourceLine) {
 	if !slices.ContainsFunc(d.Needs, func(n Need) bool { return n.Service == s }) {
 		d.Needs = append(d.Needs, Need{Service: s, Driver: driver, At: at})
 	}
@@ -145,7 +145,7 @@ func (p *Project) settleNeeds(d *Description) {
 	if p.Needs != nil {
 		d.Needs = nil
 		for _, s := range p.Needs {
-			d.Need(s, "", Place{})
+			d.Need(s, "", SourceLine{})
 		}
 	} else if at := slices.IndexFunc(d.Needs, func(n Need) bool { return n.Service == MariaDB }); at >= 0 &&
 		slices.ContainsFunc(d.Needs, func(n Need) bool { return n.Service == PostgreSQL }) {

@@ -16,7 +16,7 @@ func (p *Project) settleRelease(d *Description, hasDriver bool) {
 	case line != "" || slices.ContainsFunc(p.Commands(), migration.MatchString):
 		d.Release = line
 	case d.Release != "" && !d.needsSQL() && !inFiles:
-		p.Note(Place{File: p.Manifest}, "no migration runs, because the application has no database of its own; "+
+		p.Note(SourceLine{File: p.Manifest}, "no migration runs, because the application has no database of its own; "+
 			"for one, write into a Procfile: release: %s", d.Release)
 		d.Release = ""
 	case d.Release == "" && d.Setup != "" && inFiles && len(d.Needs) == 0 && p.keepsPlainSQLite(d):
@@ -85,7 +85,8 @@ func (p *Project) findSchema(s Service) string {
 	}
 	at := slices.IndexFunc(files, func(name string) bool { return path.Base(name) == "schema.sql" })
 	if at < 0 && len(files) > 1 {
-		p.Note(Place{File: files[0]}, "no tables are created, because %s has some too; name the right file schema.sql",
+		p.Note(SourceLine{File: files[0]},
+			"no tables are created, because %s has some too; name the right file schema.sql",
 			files[1])
 		return ""
 	}

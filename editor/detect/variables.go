@@ -90,7 +90,7 @@ func (d *Description) Bindings(p *Project, s Service) map[string]string {
 	variables := map[string]string{}
 	urls := d.urlVariables(p, s)
 	url := "{url}"
-	if own, has := d.Variables[s][urls[0]]; has {
+	if own, ok := d.Variables[s][urls[0]]; ok {
 		url = own
 	}
 	for _, name := range urls {

@@ -31,7 +31,7 @@ type Found struct {
 
 // In searches all text files of an application, including unsaved text, until there are most hits. It reads files from
 // the disk that were not read yet.
-func In(ws *workspace.Workspace, q text.Query, most int) Found {
+func In(ws *workspace.Workspace, q text.Query, limit int) Found {
 	f := Found{Query: q}
 	if q.Text == "" {
 		return f
@@ -42,13 +42,13 @@ func In(ws *workspace.Workspace, q text.Query, most int) Found {
 		if err != nil || doc.Text == "" {
 			continue // deleted since, or not a text
 		}
-		spans := q.All(doc.Text, most-len(f.Hits)+1)
+		spans := q.All(doc.Text, limit-len(f.Hits)+1)
 		if len(spans) == 0 {
 			continue
 		}
-		f.More = len(f.Hits)+len(spans) > most
+		f.More = len(f.Hits)+len(spans) > limit
 		if f.More {
-			spans = spans[:most-len(f.Hits)]
+			spans = spans[:limit-len(f.Hits)]
 		}
 		if len(spans) > 0 {
 			f.Files++

@@ -51,9 +51,9 @@ func TestIn(t *testing.T) {
 	ws := application(t, files)
 	ws.Edit("readme", "nothing but Tomcat\n") // unsaved text counts
 	for _, c := range []struct {
-		q    text.Query
-		most int
-		want string
+		q     text.Query
+		limit int
+		want  string
 	}{
 		{text.Query{}, 9, ""},
 		{text.Query{Text: "tomcat"}, 9, `graph/main.graph:1 [Tomcat]
@@ -65,8 +65,8 @@ recipes/start.sh:2 echo [tomcat]
 `},
 		{text.Query{Text: "tomcat", Case: true}, 1, "graph/main.graph:2 \timports: [tomcat]\n"},
 	} {
-		f := In(ws, c.q, c.most)
-		if got := written(f); got != c.want || f.More != (c.most == 1) {
+		f := In(ws, c.q, c.limit)
+		if got := written(f); got != c.want || f.More != (c.limit == 1) {
 			t.Errorf("%+v: more %v\n%s", c.q, f.More, got)
 		}
 	}

@@ -24,7 +24,7 @@ var (
 // suspect returns why an image may keep data that its recipe does not show: the file whose code seems to, or the name
 // of an image or a folder whose code cannot be read. It returns "" if there is no such sign.
 func (a Application) suspect(component string) (found string) {
-	const mostFiles, largest = 3000, 1 << 18
+	const maxFiles, largest = 3000, 1 << 18
 	spec := a.Snapshot.Result.Images[component]
 	if spec == nil {
 		return ""
@@ -44,7 +44,7 @@ func (a Application) suspect(component string) (found string) {
 		switch {
 		case err != nil:
 			return err
-		case count > mostFiles:
+		case count > maxFiles:
 			return fs.ErrInvalid
 		case e.IsDir() && foreignFolder.MatchString(e.Name()):
 			return fs.SkipDir

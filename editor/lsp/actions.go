@@ -22,8 +22,8 @@ var actionKinds = [...]string{
 
 // The actions of the server itself, in addition to those of package refactor.
 const (
-	idCureFile = "lsp.cure"
-	idRecipes  = "lsp.recipes"
+	idFixFile = "lsp.cure"
+	idRecipes = "lsp.recipes"
 )
 
 // resolves reports whether the client requests the edit of an action after the user has chosen it.
@@ -52,7 +52,7 @@ func (q *query) offered(in source.Span, only []string) []offered {
 			kind = actionKinds[a.Kind]
 		}
 		list = append(list, offered{
-			a.ID, q.say(a.Title), kind, a.Code, a.Preferred, func() source.Change { return a.Change },
+			a.ID, q.translate(a.Title), kind, a.Code, a.Preferred, func() source.Change { return a.Change },
 		})
 	}
 	if c, ok := q.left.change(q); ok {
@@ -62,8 +62,8 @@ func (q *query) offered(in source.Span, only []string) []offered {
 	}
 	if wantsKind(only, protocol.SourceFixAll) && len(only) > 0 {
 		list = append(list, offered{
-			idCureFile, q.words("Fix all findings with a single fix"), protocol.SourceFixAll, "", false,
-			func() source.Change { return texts(refactor.Cure(q.site.snapshot, "", q.file)) },
+			idFixFile, q.words("Fix all findings with a single fix"), protocol.SourceFixAll, "", false,
+			func() source.Change { return texts(refactor.ApplyFixes(q.site.snapshot, "", q.file)) },
 		})
 	}
 	return slices.DeleteFunc(list, func(o offered) bool { return !wantsKind(only, o.kind) })
@@ -142,7 +142,7 @@ func resolveAction(q *query, a protocol.CodeAction) (protocol.CodeAction, error)
 // find returns an action for the current text.
 func (q *query) find(data protocol.ActionData) (offered, error) {
 	only := []string(nil)
-	if data.ID == idCureFile {
+	if data.ID == idFixFile {
 		only = []string{protocol.SourceFixAll}
 	}
 	for _, o := range q.offered(q.text.Span(data.Range), only) {

@@ -147,7 +147,7 @@ func (q *query) fixAll(args []json.RawMessage) (any, error) {
 		}
 		code = c
 	}
-	c := texts(refactor.Cure(q.site.snapshot, code, ""))
+	c := texts(refactor.ApplyFixes(q.site.snapshot, code, ""))
 	if c.Empty() {
 		return protocol.ApplyEditResult{FailureReason: q.words("No finding has exactly one fix.")}, nil
 	}
@@ -240,6 +240,6 @@ func (s *server) makeExecutable(paths []string) {
 		if err != nil {
 			s.Log.Warn("make executable", "file", path, "why", err)
 		}
-		s.look(path)
+		s.reload(path)
 	}
 }

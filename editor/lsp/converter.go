@@ -114,5 +114,5 @@ func (d *converter) location(dir string, p source.Place) protocol.Location {
 	return protocol.Location{URI: d.uri(pathOf(dir, p.File)), Range: d.textOf(dir, p.File).Range(p.Span)}
 }
 
-// say returns a phrase in the language of the client.
-func (d *converter) say(p diag.Phrase) string { return p.In(d.client.language) }
+// translate returns a phrase in the language of the client.
+func (d *converter) translate(p diag.Phrase) string { return p.In(d.client.language) }

@@ -72,7 +72,7 @@ func change(t *protocol.Text, changes []protocol.ContentChange, e protocol.Encod
 // didSave reads the disk again: the text of the client is now the content of the file.
 func (s *server) didSave(p protocol.DocumentParams) {
 	if path, err := p.TextDocument.URI.Path(); err == nil {
-		s.look(path)
+		s.reload(path)
 	}
 }
 
@@ -91,7 +91,7 @@ func (s *server) didClose(p protocol.DocumentParams) {
 	if w, file, ok := s.group.Find(path); ok {
 		w.Revert(file)
 		s.touched(w)
-		s.look(path) // the client may have saved it just before
+		s.reload(path) // the client may have saved it just before
 		return
 	}
 	delete(s.sites.alone, path)

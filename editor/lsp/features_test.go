@@ -120,17 +120,17 @@ func TestPullAndPushNeverTellTwice(t *testing.T) {
 // If there are too many diagnostics, the severe ones are sent.
 func TestTooManyFindingsKeepTheSeriousOnes(t *testing.T) {
 	var list []diag.Problem
-	for range most + 50 {
+	for range maxDiagnostics + 50 {
 		list = append(list, diag.Problem{Code: diag.XTrailingComma})
 	}
 	list = append(list, diag.Problem{Code: diag.PPropertyEndsWithSemiColon})
 	got := worst(list)
-	if len(got) != most || got[most-1].Code != diag.PPropertyEndsWithSemiColon {
+	if len(got) != maxDiagnostics || got[maxDiagnostics-1].Code != diag.PPropertyEndsWithSemiColon {
 		t.Errorf("%d findings, the last is %s", len(got), got[len(got)-1].Code)
 	}
 	d := converter{client: newClient(protocol.ClientCapabilities{}, diag.English)}
 	items := d.diagnostics(protocol.NewText("", protocol.UTF8), list)
-	if len(items) != most+1 || !strings.HasPrefix(items[most].Message, "51 more") {
+	if len(items) != maxDiagnostics+1 || !strings.HasPrefix(items[maxDiagnostics].Message, "51 more") {
 		t.Errorf("%d items: %s", len(items), items[len(items)-1].Message)
 	}
 }

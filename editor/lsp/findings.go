@@ -16,9 +16,9 @@ import (
 	"github.com/roboconf/workbench/present/locale"
 )
 
-// most is the maximum number of diagnostics that are sent for one file, the most severe first. Clients become slow
-// with thousands.
-const most = 200
+// maxDiagnostics is the maximum number of diagnostics that are sent for one file, the most severe first. Clients become
+// slow with thousands.
+const maxDiagnostics = 200
 
 // board holds what was published for each file, by path.
 type board map[string]posting
@@ -205,7 +205,7 @@ var severities = [...]protocol.Severity{
 
 // diagnostics converts the problems of one file for the protocol.
 func (d *converter) diagnostics(text *protocol.Text, problems []diag.Problem) []protocol.Diagnostic {
-	list := make([]protocol.Diagnostic, 0, min(len(problems), most+1))
+	list := make([]protocol.Diagnostic, 0, min(len(problems), maxDiagnostics+1))
 	for _, p := range worst(problems) {
 		list = append(list, d.diagnostic(text, p))
 	}
@@ -217,19 +217,19 @@ func (d *converter) diagnostics(text *protocol.Text, problems []diag.Problem) []
 
 // worst returns the findings to send, in their order.
 func worst(problems []diag.Problem) []diag.Problem {
-	if len(problems) <= most {
+	if len(problems) <= maxDiagnostics {
 		return problems
 	}
 	var count [diag.Hint + 1]int
 	for _, p := range problems {
 		count[p.Level()]++
 	}
-	left := most
+	left := maxDiagnostics
 	for level, n := range count {
 		count[level] = min(n, left)
 		left -= count[level]
 	}
-	list := make([]diag.Problem, 0, most)
+	list := make([]diag.Problem, 0, maxDiagnostics)
 	for _, p := range problems {
 		if count[p.Level()] > 0 {
 			count[p.Level()]--
@@ -275,7 +275,7 @@ func (d *converter) diagnostic(text *protocol.Text, p diag.Problem) protocol.Dia
 		for _, r := range p.Related {
 			if !r.Exact && !r.Place.IsZero() && d.site != nil {
 				one.RelatedInformation = append(one.RelatedInformation,
-					protocol.RelatedInformation{Location: d.location("", r.Place), Message: d.say(r.Message)})
+					protocol.RelatedInformation{Location: d.location("", r.Place), Message: d.translate(r.Message)})
 			}
 		}
 	}

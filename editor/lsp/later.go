@@ -18,8 +18,8 @@ type later struct {
 	made          bool
 }
 
-// mostLater is the maximum number of renamings that are tracked for undo.
-const mostLater = 20
+// maxLater is the maximum number of renamings that are tracked for undo.
+const maxLater = 20
 
 // follow prepares the remaining moves of a change.
 func (q *query) follow(moves []source.Move, edits []source.Edit) *later {
@@ -44,7 +44,7 @@ func (s *server) keep(l *later) {
 		return
 	}
 	s.later = append(s.later, l)
-	if len(s.later) > mostLater {
+	if len(s.later) > maxLater {
 		s.later = s.later[1:]
 	}
 }

@@ -121,8 +121,8 @@ func (q *query) symbolKind(k langquery.Kind) uint32 {
 	return kindOf(k, symbolKinds[:], q.client.Workspace.Symbol.SymbolKind, 18)
 }
 
-// mostSymbols limits the number of symbols in an answer.
-const mostSymbols = 200
+// maxSymbols limits the number of symbols in an answer.
+const maxSymbols = 200
 
 func search(q *query, p protocol.WorkspaceSymbolParams) ([]protocol.SymbolInformation, error) {
 	list := []protocol.SymbolInformation{}
@@ -132,13 +132,13 @@ func search(q *query, p protocol.WorkspaceSymbolParams) ([]protocol.SymbolInform
 		}
 		d := q.converter
 		d.site = at
-		for _, f := range assist.Search(at.snapshot, p.Query, mostSymbols) {
+		for _, f := range assist.Search(at.snapshot, p.Query, maxSymbols) {
 			list = append(list, protocol.SymbolInformation{
 				Name: f.Name, Kind: q.symbolKind(f.Kind), ContainerName: f.Container, Location: d.location("", f.Place),
 			})
 		}
 	}
-	return list[:min(len(list), mostSymbols)], nil
+	return list[:min(len(list), maxSymbols)], nil
 }
 
 func selections(q *query, p protocol.SelectionRangeParams) ([]protocol.SelectionRange, error) {

@@ -55,7 +55,7 @@ func rename(q *query, p protocol.RenameParams) (*protocol.WorkspaceEdit, error) 
 	q.after = func(s *server) {
 		if rest != nil {
 			s.left = rest
-			s.tellPerson(rest.notice)
+			s.showMessage(rest.notice)
 		}
 		s.keep(moves)
 	}
@@ -90,8 +90,8 @@ func (s *server) move(dir string, moves []source.Move) {
 			})
 			continue
 		}
-		s.tellPerson(m.From + " → " + m.To)
-		s.look(pathOf(dir, m.To))
+		s.showMessage(m.From + " → " + m.To)
+		s.reload(pathOf(dir, m.To))
 	}
 }
 
@@ -109,8 +109,8 @@ func moveFile(dir string, m source.Move) error {
 	return os.Rename(from, to)
 }
 
-// tellPerson displays a message to the user.
-func (s *server) tellPerson(sentence string) {
+// showMessage displays a message to the user.
+func (s *server) showMessage(sentence string) {
 	s.notify("window/showMessage", protocol.MessageParams{Type: protocol.MessageInfo, Message: sentence})
 }
 

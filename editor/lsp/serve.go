@@ -95,7 +95,7 @@ func read(ctx context.Context, in io.Reader, to chan<- arrival) {
 		content, err := r.Read()
 		var a arrival
 		if skipped := (*rpc.BadFrame)(nil); errors.As(err, &skipped) {
-			a.skipped = skipped.Why
+			a.skipped = skipped.Reason
 		} else if err != nil {
 			return
 		} else {

@@ -244,8 +244,8 @@ func isBelow(path, dir string) bool {
 		strings.HasPrefix(path, strings.TrimSuffix(dir, string(filepath.Separator))+string(filepath.Separator))
 }
 
-// look reads the application of a path again, on its own goroutine.
-func (s *server) look(path string) {
+// reload reads the application of a path again, on its own goroutine.
+func (s *server) reload(path string) {
 	w, _, ok := s.group.Find(path)
 	if !ok {
 		s.openAround(path)
@@ -279,7 +279,7 @@ func (s *server) looked(w *workspace.Workspace, changed bool, err error) {
 		s.askAgain()
 	}
 	if again {
-		s.look(pathOf(dir, "descriptor"))
+		s.reload(pathOf(dir, "descriptor"))
 	}
 }
 
@@ -300,7 +300,7 @@ func (s *server) watch(dir string) {
 		ctx, stop := context.WithCancel(s.ctx)
 		s.sites.watched[dir] = stop
 		s.begin(func(context.Context) {
-			err := watch.Dir(ctx, dir, func(watch.Look) { s.post(func() { s.look(pathOf(dir, "descriptor")) }) })
+			err := watch.Dir(ctx, dir, func(watch.Rescan) { s.post(func() { s.reload(pathOf(dir, "descriptor")) }) })
 			if err != nil && ctx.Err() == nil {
 				s.Log.Warn("watch", "app", dir, "why", err)
 			}
@@ -312,7 +312,7 @@ func (s *server) watch(dir string) {
 func (s *server) didChangeWatchedFiles(p protocol.WatchedFilesParams) {
 	for _, c := range p.Changes {
 		if path, err := c.URI.Path(); err == nil {
-			s.look(path)
+			s.reload(path)
 		}
 	}
 }

@@ -11,8 +11,8 @@ import (
 	"github.com/roboconf/workbench/model/syntax"
 )
 
-// looks are the types of tokens for a class, the best first. The first one that the client supports is used.
-var looks = map[syntax.Class][]string{
+// tokenTypes are the types of tokens for a class, the best first. The first one that the client supports is used.
+var tokenTypes = map[syntax.Class][]string{
 	syntax.ClassComment:  {"comment"},
 	syntax.ClassKeyword:  {"keyword"},
 	syntax.ClassProperty: {"property"},
@@ -43,14 +43,14 @@ func newLegend(c *protocol.SemanticTokensCapabilities) legend {
 	l.multiline = c.MultilineTokenSupport
 	l.declares = slices.Contains(c.TokenModifiers, "declaration")
 	for class := syntax.ClassPlain; class <= syntax.ClassBad; class++ {
-		i := slices.IndexFunc(looks[class], func(t string) bool { return slices.Contains(c.TokenTypes, t) })
+		i := slices.IndexFunc(tokenTypes[class], func(t string) bool { return slices.Contains(c.TokenTypes, t) })
 		if i < 0 {
 			continue
 		}
-		number := slices.Index(l.types, looks[class][i])
+		number := slices.Index(l.types, tokenTypes[class][i])
 		if number < 0 {
 			number = len(l.types)
-			l.types = append(l.types, looks[class][i])
+			l.types = append(l.types, tokenTypes[class][i])
 		}
 		l.of[class] = uint32(number)
 	}

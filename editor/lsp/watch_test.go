@@ -29,7 +29,7 @@ func TestServerWatchesForWhoCannot(t *testing.T) {
 		toClient.Close()
 		ended <- code
 	}()
-	say := func(m string) {
+	report := func(m string) {
 		if _, err := toServer.Write(rpc.Frame([]byte(m))); err != nil {
 			t.Error(err)
 		}
@@ -52,21 +52,21 @@ func TestServerWatchesForWhoCannot(t *testing.T) {
 			return strings.Contains(m, word)
 		})
 	}
-	say(fmt.Sprintf(`{"jsonrpc":"2.0","id":1,"method":"initialize","params":{"capabilities":{},"rootUri":%q}}`,
+	report(fmt.Sprintf(`{"jsonrpc":"2.0","id":1,"method":"initialize","params":{"capabilities":{},"rootUri":%q}}`,
 		protocol.FileURI(dir)))
 	receive(`"id":1`)
-	say(`{"jsonrpc":"2.0","method":"initialized","params":{}}`)
+	report(`{"jsonrpc":"2.0","method":"initialized","params":{}}`)
 	graph := filepath.Join(dir, "graph", "main.graph")
-	say(fmt.Sprintf(`{"jsonrpc":"2.0","id":2,"method":"textDocument/hover","params":{"textDocument":{"uri":%q},`+
+	report(fmt.Sprintf(`{"jsonrpc":"2.0","id":2,"method":"textDocument/hover","params":{"textDocument":{"uri":%q},`+
 		`"position":{"line":0,"character":0}}}`, protocol.FileURI(graph)))
 	receive(`"id":2`)
 	if err := os.WriteFile(graph, []byte("?\n"), 0o666); err != nil {
 		t.Fatal(err)
 	}
 	receive("P_UNRECOGNIZED_BLOCK")
-	say(`{"jsonrpc":"2.0","id":3,"method":"shutdown"}`)
+	report(`{"jsonrpc":"2.0","id":3,"method":"shutdown"}`)
 	receive(`"id":3`)
-	say(`{"jsonrpc":"2.0","method":"exit"}`)
+	report(`{"jsonrpc":"2.0","method":"exit"}`)
 	if code := <-ended; code != 0 {
 		t.Errorf("ends with %d", code)
 	}

@@ -63,7 +63,7 @@ func mergeFile(name, before, own, now string) (merged string, conflicts []i18n.T
 	old := split(before)
 	wanted := split(now)
 	for _, key := range keysOfBoth(old, wanted) {
-		current, has := split(own)[key]
+		current, ok := split(own)[key]
 		switch want := wanted[key]; {
 		case old[key].value == want.value || current.value == want.value:
 		case current.value != old[key].value && want.value == "":
@@ -71,7 +71,7 @@ func mergeFile(name, before, own, now string) (merged string, conflicts []i18n.T
 		case current.value != old[key].value:
 			conflicts = append(conflicts, i18n.Textf("your edit of %s stays; the project now says: %s", key,
 				strings.Join(strings.Fields(now[want.start:want.end]), " ")))
-		case has:
+		case ok:
 			own = own[:current.start] + now[want.start:want.end] + own[current.end:]
 		default:
 			own += now[want.start:want.end]

@@ -45,8 +45,8 @@ func newBook(g langquery.Snapshot) *book {
 	return &book{Snapshot: g, types: g.Result.App.Graph, families: make(map[[2]string]string)}
 }
 
-// look restricts the search to one name.
-func (b *book) look(n Name) {
+// restrictTo restricts the search to one name.
+func (b *book) restrictTo(n Name) {
 	b.only = true
 	b.name = n
 	if n.Kind == Variable {

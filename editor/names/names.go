@@ -92,7 +92,7 @@ func Uses(g langquery.Snapshot, n Name) []Use {
 		return nil
 	}
 	b := newBook(g)
-	b.look(n)
+	b.restrictTo(n)
 	b.everywhere()
 	slices.SortFunc(b.out, compare)
 	return slices.Compact(b.out)
@@ -105,7 +105,7 @@ func Hidden(g langquery.Snapshot, n Name) []source.Place {
 		return nil
 	}
 	b := newBook(g)
-	b.look(n)
+	b.restrictTo(n)
 	for _, file := range g.Result.All {
 		if b.sort(file) == commandFile {
 			b.command(file)

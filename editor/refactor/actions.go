@@ -10,8 +10,8 @@ import (
 	"github.com/roboconf/workbench/model/syntax"
 )
 
-// place is a part of a file, with the block around it.
-type place struct {
+// selection is a part of a file, with the block around it.
+type selection struct {
 	langquery.Snapshot
 	notes   *notes
 	graph   *model.Graph
@@ -27,9 +27,9 @@ func Actions(g langquery.Snapshot, file string, in source.Span) []Action {
 	if g.Result == nil {
 		return nil
 	}
-	p := place{Snapshot: g, notes: newNotes(), graph: g.Result.App.Graph, file: file, in: in}
+	p := selection{Snapshot: g, notes: newNotes(), graph: g.Result.App.Graph, file: file, in: in}
 	p.body, p.inBlock = bodyAt(g.Result, file, in.Start)
-	list := p.cures()
+	list := p.fixes()
 	list = append(list, p.inserts()...)
 	list = append(list, p.extract()...)
 	list = append(list, p.moves()...)
@@ -39,13 +39,13 @@ func Actions(g langquery.Snapshot, file string, in source.Span) []Action {
 		list[i].Edits = ordered(list[i].Edits)
 	}
 	return slices.DeleteFunc(list, func(a Action) bool {
-		cures := a.Kind == QuickFix || a.Kind == FixFile || a.Kind == FixAll
-		return !cures && (harms(g.Result, a.Edits) || !possible(p.notes, g.Result, a.Change))
+		fixes := a.Kind == QuickFix || a.Kind == FixFile || a.Kind == FixAll
+		return !fixes && (harms(g.Result, a.Edits) || !possible(p.notes, g.Result, a.Change))
 	})
 }
 
 // component returns the component around the place, if it is the declaration that the model uses.
-func (p place) component() *model.Component {
+func (p selection) component() *model.Component {
 	if !p.inBlock || p.body.node.Kind() != syntax.Component {
 		return nil
 	}
@@ -56,8 +56,8 @@ func (p place) component() *model.Component {
 	return t
 }
 
-// cures returns the fixes of the findings at the place.
-func (p place) cures() (list []Action) {
+// fixes returns the fixes of the findings at the place.
+func (p selection) fixes() (list []Action) {
 	var codes []many
 	for _, problem := range p.Problems {
 		if !p.touches(problem) {
@@ -76,27 +76,27 @@ func (p place) cures() (list []Action) {
 		}
 	}
 	for _, m := range codes {
-		list = append(list, p.everywhere(m.code, m.most)...)
+		list = append(list, p.everywhere(m.code, m.limit)...)
 	}
 	return list
 }
 
 // touches reports whether a finding is displayed at the place.
-func (p place) touches(problem diag.Problem) bool {
+func (p selection) touches(problem diag.Problem) bool {
 	if p.meets(problem.Place) {
 		return true
 	}
 	return slices.ContainsFunc(problem.Related, func(r diag.Related) bool { return r.Exact && p.meets(r.Place) })
 }
 
-func (p place) meets(at source.Place) bool {
+func (p selection) meets(at source.Place) bool {
 	return at.File == p.file && at.Span.Start <= p.in.End && p.in.Start <= at.Span.End
 }
 
 // many is a code whose findings can be fixed together, up to a number.
 type many struct {
-	code diag.Code
-	most int
+	code  diag.Code
+	limit int
 }
 
 // atOnce is the number of findings up to which a fix of all is computed before the user selects it, so that the list
@@ -109,7 +109,7 @@ func atOnce(f diag.Fix) int {
 }
 
 // everywhere returns the fixes for all findings of a code: in the file, and in the project.
-func (p place) everywhere(code diag.Code, most int) (list []Action) {
+func (p selection) everywhere(code diag.Code, limit int) (list []Action) {
 	here := 0
 	all := 0
 	for _, problem := range p.Problems {
@@ -121,23 +121,23 @@ func (p place) everywhere(code diag.Code, most int) (list []Action) {
 			here++
 		}
 	}
-	if here > 1 && here <= most {
+	if here > 1 && here <= limit {
 		list = append(list, Action{
 			ID: "fix.file", Kind: FixFile, Code: code, Title: diag.Say("Fix all findings of this kind in the file"),
-			Change: Cure(p.Snapshot, code, p.file),
+			Change: ApplyFixes(p.Snapshot, code, p.file),
 		})
 	}
-	if all > here && all > 1 && all <= most {
+	if all > here && all > 1 && all <= limit {
 		list = append(list, Action{
 			ID: "fix.all", Kind: FixAll, Code: code, Title: diag.Say("Fix all findings of this kind in the project"),
-			Change: Cure(p.Snapshot, code, ""),
+			Change: ApplyFixes(p.Snapshot, code, ""),
 		})
 	}
 	return slices.DeleteFunc(list, func(a Action) bool { return a.Empty() })
 }
 
 // skeletons returns the action that creates missing files of the recipe.
-func (p place) skeletons() []Action {
+func (p selection) skeletons() []Action {
 	t := p.component()
 	if t == nil || p.graph.Installer(t) == "" || !model.IsTypeName(t.Name) {
 		return nil
@@ -152,7 +152,7 @@ func (p place) skeletons() []Action {
 
 // convert returns the actions that convert the syntax of version 0.1 to the current one: in the file, and in the
 // project.
-func (p place) convert() (list []Action) {
+func (p selection) convert() (list []Action) {
 	here := false
 	elsewhere := false
 	for _, problem := range p.Problems {
@@ -178,5 +178,5 @@ func (p place) convert() (list []Action) {
 
 // modernize converts the syntax of version 0.1 in a file, or in the whole project if file is "".
 func modernize(g langquery.Snapshot, file string) source.Change {
-	return Cure(g, diag.XLegacySyntax, file)
+	return ApplyFixes(g, diag.XLegacySyntax, file)
 }

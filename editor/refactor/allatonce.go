@@ -26,15 +26,15 @@ func certain(p diag.Problem, fixes []diag.Fix) (diag.Fix, bool) {
 	return diag.Fix{}, false
 }
 
-// Cure applies all fixes without a choice for a code (for all codes if it is ""), to one file or, if file is "", to the
-// project. Overlapping fixes are applied in further rounds. Without a code, it neither removes nor creates anything
-// that may be intended. No round causes a new severe finding of the families P_ and PM_ (DIA-52).
-func Cure(g langquery.Snapshot, code diag.Code, file string) source.Change {
+// ApplyFixes applies all fixes without a choice for a code (for all codes if it is ""), to one file or, if file is "",
+// to the project. Overlapping fixes are applied in further rounds. Without a code, it neither removes nor creates
+// anything that may be intended. No round causes a new severe finding of the families P_ and PM_ (DIA-52).
+func ApplyFixes(g langquery.Snapshot, code diag.Code, file string) source.Change {
 	n := newNotes()
 	m := &fixSet{edits: map[string][]source.Edit{}, files: map[string]bool{}, moved: map[string]bool{}}
 	for _, p := range g.Problems {
 		if (code != "" && p.Code != code) || (file != "" && p.Place.File != file) ||
-			(cures[p.Code] == nil && len(p.Fixes) == 0) {
+			(fixFinders[p.Code] == nil && len(p.Fixes) == 0) {
 			continue
 		}
 		fix, ok := certain(p, n.fixes(g, p))

@@ -64,7 +64,7 @@ func BenchmarkCure(b *testing.B) {
 			b.ReportAllocs()
 			n := 0
 			for b.Loop() {
-				n = len(refactor.Cure(g, "", "").Edits)
+				n = len(refactor.ApplyFixes(g, "", "").Edits)
 			}
 			if n == 0 {
 				b.Fatal("nothing was cured")
@@ -76,7 +76,7 @@ func BenchmarkCure(b *testing.B) {
 	b.Run("recipes", func(b *testing.B) {
 		g := snapshotOf(folder(gen.Application(2_000, 1_800)), load.Options{})
 		for b.Loop() {
-			if len(refactor.Cure(g, diag.ProjNoResourceDirectory, "").Files) == 0 {
+			if len(refactor.ApplyFixes(g, diag.ProjNoResourceDirectory, "").Files) == 0 {
 				b.Fatal("nothing was made")
 			}
 		}

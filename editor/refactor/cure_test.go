@@ -37,7 +37,7 @@ func TestFixesThatMeetWait(t *testing.T) {
 			fix(source.Edit{Place: source.Place{File: "unread.graph"}}),
 		},
 	}
-	c := refactor.Cure(g, "", "")
+	c := refactor.ApplyFixes(g, "", "")
 	if got := source.Apply("0123456789", c.Edits); got != "012;345six789" {
 		t.Errorf("got %q", got)
 	}
@@ -49,10 +49,10 @@ func TestFixesThatMeetWait(t *testing.T) {
 // settled cures round after round; each makes nothing of the text worse, and some round is the last.
 func settled(t testing.TB, name string, files folder, o load.Options, code diag.Code) folder {
 	t.Helper()
-	const most = 60
-	for range most {
+	const limit = 60
+	for range limit {
 		g := snapshotOf(files, o)
-		c := refactor.Cure(g, code, "")
+		c := refactor.ApplyFixes(g, code, "")
 		if c.Empty() {
 			return files
 		}
@@ -63,7 +63,7 @@ func settled(t testing.TB, name string, files folder, o load.Options, code diag.
 		}
 		files = after
 	}
-	t.Fatalf("%s: after %d rounds, there is still something to cure", name, most)
+	t.Fatalf("%s: after %d rounds, there is still something to cure", name, limit)
 	return nil
 }
 
@@ -94,10 +94,11 @@ func TestCureLeavesChoices(t *testing.T) {
 		"graph/main.graph": "" +
 			"VM {\n\tinstaller: target;\n\texports: ip;\n}\nLonely {\n\tinstaller: script;\n}\nfacet orphan {\n}\n",
 	}
-	if c := refactor.Cure(snapshotOf(files, load.Options{}), "", ""); !c.Empty() {
+	if c := refactor.ApplyFixes(snapshotOf(files, load.Options{}), "", ""); !c.Empty() {
 		t.Errorf("changes %+v", c)
 	}
-	if c := refactor.Cure(snapshotOf(files, load.Options{}), diag.ProjNoResourceDirectory, ""); len(c.Files) == 0 {
+	if c := refactor.ApplyFixes(snapshotOf(files, load.Options{}),
+		diag.ProjNoResourceDirectory, ""); len(c.Files) == 0 {
 		t.Error("no recipe, although somebody asked for it")
 	}
 }
@@ -110,7 +111,7 @@ func TestMissingFolders(t *testing.T) {
 			"Web {\n\tinstaller: script;\n\timports: Db.ip, Db.port;\n}\n" +
 			"Db {\n\tinstaller: puppet;\n\texports: ip, port = 3306;\n}\nSite {\n\tinstaller: file;\n}\n",
 	}
-	after := done(t, files, refactor.Cure(snapshotOf(files, load.Options{}), diag.ProjNoResourceDirectory, ""))
+	after := done(t, files, refactor.ApplyFixes(snapshotOf(files, load.Options{}), diag.ProjNoResourceDirectory, ""))
 	for _, p := range snapshotOf(after, load.Options{}).Problems {
 		if strings.HasPrefix(string(p.Code), "REC_") ||
 			p.Code == diag.ProjNoResourceDirectory || p.Code == diag.XMissingScript {
@@ -131,7 +132,7 @@ func TestMissingFolders(t *testing.T) {
 func TestCureOneFile(t *testing.T) {
 	files := messy("A {\n\tinstaller: target\n\texports: ip\n}\n", "instance of A {\n\tname: a\n}\n")
 	g := snapshotOf(files, load.Options{})
-	c := refactor.Cure(g, diag.PPropertyEndsWithSemiColon, "graph/main.graph")
+	c := refactor.ApplyFixes(g, diag.PPropertyEndsWithSemiColon, "graph/main.graph")
 	after := done(t, files, c)
 	if len(c.Edits) != 2 || after["instances/main.instances"] != files["instances/main.instances"] {
 		t.Errorf("edits %v", c.Edits)

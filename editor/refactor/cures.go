@@ -5,8 +5,8 @@ import (
 	"github.com/roboconf/workbench/model/load"
 )
 
-// cures are the functions that search fixes for each code.
-var cures = map[diag.Code]func(*cure){
+// fixFinders are the functions that search fixes for each code.
+var fixFinders = map[diag.Code]func(*fixSearch){
 	diag.POneBlockPerLine:           textAfter,
 	diag.ProjNoResourceDirectory:    recipeFolder,
 	diag.POCBracketExtraCharacters:  textAfter,

@@ -17,7 +17,7 @@ import (
 func Delete(r *load.Result, path string) ([]source.Edit, error) {
 	b, err := blockOf(r, path)
 	if err == nil {
-		err = b.alone(path)
+		err = b.checkNotReplicated(path)
 	}
 	var edits []source.Edit
 	switch {
@@ -33,8 +33,8 @@ func Delete(r *load.Result, path string) ([]source.Edit, error) {
 	return edits, nil
 }
 
-// alone returns an error if an ancestor has a count.
-func (b *block) alone(path string) error {
+// checkNotReplicated returns an error if an ancestor has a count.
+func (b *block) checkNotReplicated(path string) error {
 	for _, i := range b.branch[:len(b.branch)-1] {
 		if i.Count >= 2 {
 			return i18n.Errorf("it is declared once for the %d copies of the instance %s, so it would go from all of them; "+

@@ -12,7 +12,7 @@ import (
 
 // extraction moves entries of one or several components to a new facet. Imports stay, because facets have none.
 type extraction struct {
-	place
+	selection
 	owners   []*model.Component
 	bodies   []body
 	exports  []string // entries as written
@@ -20,22 +20,22 @@ type extraction struct {
 }
 
 // extract offers to create a facet from the selected entries, or from the common entries of the selected components.
-func (p place) extract() []Action {
-	e := extraction{place: p}
+func (p selection) extract() []Action {
+	e := extraction{selection: p}
 	if !e.gather() {
 		return nil
 	}
 	if len(e.exports) == 0 && len(e.children) == 0 {
 		return nil
 	}
-	name := model.FreeName(e.wish(), func(name string) bool {
+	name := model.FreeName(e.preferredName(), func(name string) bool {
 		return p.graph.Component(name) != nil || p.graph.Facet(name) != nil
 	})
 	title := diag.Say("Extract the facet %s", name)
 	return []Action{{ID: "extract.facet", Kind: Extract, Title: title, Change: source.Change{Edits: e.edits(name)}}}
 }
 
-func (e *extraction) wish() string {
+func (e *extraction) preferredName() string {
 	if len(e.owners) == 1 {
 		return e.owners[0].Name + "Facet"
 	}

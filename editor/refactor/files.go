@@ -86,7 +86,7 @@ func stem(file string) string { return strings.TrimSuffix(path.Base(file), path.
 // itself. It is empty for unknown kinds.
 func NewFile(r *load.Result, name string) source.File {
 	inner := strings.TrimPrefix(name, r.Base+"/")
-	if f, is := newRecipeFile(r, inner); is {
+	if f, ok := newRecipeFile(r, inner); ok {
 		return source.File{Name: name, Text: f.Text, Executable: f.Executable}
 	}
 	f := source.File{Name: name, Text: starters[inner]}

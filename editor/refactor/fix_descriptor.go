@@ -11,12 +11,12 @@ import (
 	"github.com/roboconf/workbench/model/syntax"
 )
 
-func (c *cure) descriptorFile() string {
+func (c *fixSearch) descriptorFile() string {
 	return inProject(c.Result, "descriptor/application.properties")
 }
 
 // key offers to set a key of the descriptor, whether it exists or not.
-func (c *cure) key(title diag.Phrase, key, value string) {
+func (c *fixSearch) key(title diag.Phrase, key, value string) {
 	text, ok := c.Text(c.descriptorFile())
 	if !ok || c.Result.Descriptor == nil {
 		return
@@ -37,8 +37,8 @@ func (c *cure) key(title diag.Phrase, key, value string) {
 }
 
 // addKey offers a missing key, unless the finding has a fix.
-func addKey(key string, value func(*cure) string) func(*cure) {
-	return func(c *cure) {
+func addKey(key string, value func(*fixSearch) string) func(*fixSearch) {
+	return func(c *fixSearch) {
 		if len(c.fixes) > 0 {
 			return
 		}
@@ -49,24 +49,24 @@ func addKey(key string, value func(*cure) string) func(*cure) {
 }
 
 // replaceKey offers another value for a key.
-func replaceKey(key string, value func(*cure) string) func(*cure) {
-	return func(c *cure) {
+func replaceKey(key string, value func(*fixSearch) string) func(*fixSearch) {
+	return func(c *fixSearch) {
 		if v := value(c); v != "" {
 			c.key(diag.Say("Set %s to %s", key, v), key, v)
 		}
 	}
 }
 
-func always(value string) func(*cure) string { return func(*cure) string { return value } }
+func always(value string) func(*fixSearch) string { return func(*fixSearch) string { return value } }
 
 // applicationName returns a default name, which the user can change later.
-func applicationName(c *cure) string { return "application" }
+func applicationName(c *fixSearch) string { return "application" }
 
 // ofBuild reports whether a build tool sets a value, so that it cannot be corrected here.
 func ofBuild(value string) bool { return strings.Contains(value, "${") }
 
 // validName returns the name of the application without invalid characters.
-func validName(c *cure) string {
+func validName(c *fixSearch) string {
 	if ofBuild(c.Result.App.Descriptor.DisplayName) {
 		return ""
 	}
@@ -78,7 +78,7 @@ func validName(c *cure) string {
 }
 
 // validVersion returns a valid version with the same numbers, else the default one.
-func validVersion(c *cure) string {
+func validVersion(c *fixSearch) string {
 	if ofBuild(c.Result.App.Descriptor.Version) {
 		return ""
 	}
@@ -93,9 +93,9 @@ func validVersion(c *cure) string {
 }
 
 // graphEntry returns the probable entry file: main.graph, else the only graph file.
-func graphEntry(c *cure) string { return c.entry("graph", ".graph", "main.graph") }
+func graphEntry(c *fixSearch) string { return c.entry("graph", ".graph", "main.graph") }
 
-func (c *cure) entry(dir, ext, usual string) string {
+func (c *fixSearch) entry(dir, ext, usual string) string {
 	var found []string
 	for _, f := range c.filesOf(dir, ext) {
 		if f == usual {
@@ -110,7 +110,7 @@ func (c *cure) entry(dir, ext, usual string) string {
 }
 
 // filesOf returns the files of a language, relative to its folder.
-func (c *cure) filesOf(dir, ext string) (found []string) {
+func (c *fixSearch) filesOf(dir, ext string) (found []string) {
 	root := inProject(c.Result, dir) + "/"
 	for _, f := range c.Result.All {
 		if inside, ok := strings.CutPrefix(f, root); ok && strings.HasSuffix(strings.ToLower(f), ext) {
@@ -121,7 +121,7 @@ func (c *cure) filesOf(dir, ext string) (found []string) {
 }
 
 // exportsPrefix returns a prefix derived from the name of the application.
-func exportsPrefix(c *cure) string {
+func exportsPrefix(c *fixSearch) string {
 	prefix := asID(load.PlainName(c.Result.App.Descriptor.DisplayName))
 	if prefix == "" {
 		return "Application"
@@ -130,7 +130,7 @@ func exportsPrefix(c *cure) string {
 }
 
 // validPrefix returns the prefix without invalid characters.
-func validPrefix(c *cure) string {
+func validPrefix(c *fixSearch) string {
 	if prefix := asID(c.Result.App.Descriptor.ExportsPrefix); prefix != "" {
 		return prefix
 	}
@@ -138,7 +138,7 @@ func validPrefix(c *cure) string {
 }
 
 // externalForm adds an alias to an external export: its local name.
-func externalForm(c *cure) {
+func externalForm(c *fixSearch) {
 	word := syntax.Trim(c.word(c.p.Place))
 	if _, local := model.SplitName(word); model.IsID(word) && model.IsID(local) {
 		c.put(diag.Say("Write %s", word+" as "+local), c.p.Place, word+" as "+local)
@@ -147,7 +147,7 @@ func externalForm(c *cure) {
 }
 
 // dropExternal offers to remove an external export.
-func (c *cure) dropExternal() {
+func (c *fixSearch) dropExternal() {
 	e, ok := c.Result.Descriptor.Key(load.KeyExports)
 	text, read := c.Text(c.p.Place.File)
 	if !ok || !read || c.p.Place.Span.Len() == 0 || !within(c.p.Place.Span, e.ValueSpan) {
@@ -170,16 +170,16 @@ func (c *cure) dropExternal() {
 }
 
 // invalidVariable renames the type of an external export if its name is invalid.
-func invalidVariable(c *cure) {
+func invalidVariable(c *fixSearch) {
 	prefix, _ := model.SplitName(c.detail(diag.KindVariable))
 	c.renameType(prefix)
 }
 
 // unknownExternal removes an external export of an unknown variable.
-func unknownExternal(c *cure) { c.dropExternal() }
+func unknownExternal(c *fixSearch) { c.dropExternal() }
 
 // takenAlias sets a unique alias for an external export.
-func takenAlias(c *cure) {
+func takenAlias(c *fixSearch) {
 	for _, e := range c.Result.App.Descriptor.Exports {
 		if e.Span != c.p.Place.Span {
 			continue
@@ -207,7 +207,7 @@ var descriptorKeys = []string{
 }
 
 // unknownKey corrects a misspelt key, or removes it.
-func unknownKey(c *cure) {
+func unknownKey(c *fixSearch) {
 	var free []string
 	for _, key := range descriptorKeys {
 		if _, there := c.Result.Descriptor.Key(key); !there {
@@ -222,13 +222,13 @@ func unknownKey(c *cure) {
 	c.dropKey(diag.Say("Remove the key"), e)
 }
 
-func (c *cure) dropKey(title diag.Phrase, e load.Entry) {
+func (c *fixSearch) dropKey(title diag.Phrase, e load.Entry) {
 	whole := source.Span{Start: e.KeySpan.Start, End: max(e.KeySpan.End, e.ValueSpan.End)}
 	c.dropLine(title, source.Place{File: c.p.Place.File, Span: whole})
 }
 
 // entryAt returns the key of the descriptor whose lines contain a place.
-func (c *cure) entryAt(at source.Place) (load.Entry, bool) {
+func (c *fixSearch) entryAt(at source.Place) (load.Entry, bool) {
 	if c.Result.Descriptor == nil || at.File != c.descriptorFile() {
 		return load.Entry{}, false
 	}

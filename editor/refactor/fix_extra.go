@@ -12,8 +12,8 @@ import (
 )
 
 // unlessKnown searches a fix only if the finding itself has none.
-func unlessKnown(find func(*cure)) func(*cure) {
-	return func(c *cure) {
+func unlessKnown(find func(*fixSearch)) func(*fixSearch) {
+	return func(c *fixSearch) {
 		if len(c.fixes) == 0 {
 			find(c)
 		}
@@ -22,7 +22,7 @@ func unlessKnown(find func(*cure)) func(*cure) {
 
 // legacy converts old syntax for which the finding itself has no fix: the installer of a facet, a channel beside
 // channels.
-func legacy(c *cure) {
+func legacy(c *fixSearch) {
 	b, p, ok := c.property()
 	switch {
 	case !ok:
@@ -34,7 +34,7 @@ func legacy(c *cure) {
 }
 
 // facetInstaller moves the installer of a facet to the components that use it.
-func (c *cure) facetInstaller(b body, p syntax.Node) {
+func (c *fixSearch) facetInstaller(b body, p syntax.Node) {
 	f := c.graph.Facet(b.word(b.node.Name()))
 	if f == nil {
 		return
@@ -55,7 +55,7 @@ func (c *cure) facetInstaller(b body, p syntax.Node) {
 
 // takesFrom reports whether a component needs its own installer when the facet loses it: no super component sets one,
 // and none of them has the facet.
-func (c *cure) takesFrom(t *model.Component, f *model.Facet) bool {
+func (c *fixSearch) takesFrom(t *model.Component, f *model.Facet) bool {
 	for _, super := range c.graph.Supers(t) {
 		if super.Installer.Name != "" || (super != t && slices.Contains(c.graph.FacetsOf(super), f)) {
 			return false
@@ -65,7 +65,7 @@ func (c *cure) takesFrom(t *model.Component, f *model.Facet) bool {
 }
 
 // channel writes the current name. If there are two lists, it merges them.
-func (c *cure) channel(b body, p syntax.Node) {
+func (c *fixSearch) channel(b body, p syntax.Node) {
 	modern, there := b.property("channels")
 	if !there {
 		return
@@ -75,7 +75,7 @@ func (c *cure) channel(b body, p syntax.Node) {
 }
 
 // repeatedExport removes the unused declarations: all but the last (DSL-43).
-func repeatedExport(c *cure) {
+func repeatedExport(c *fixSearch) {
 	b, _, ok := c.property()
 	if !ok {
 		return
@@ -108,7 +108,7 @@ func bareName(entry string) string {
 
 // repeatedImport removes the first of two equal imports, because the last flags are used. An import that a wildcard
 // includes is removed itself.
-func repeatedImport(c *cure) {
+func repeatedImport(c *fixSearch) {
 	b, _, ok := c.property()
 	if !ok {
 		return
@@ -141,10 +141,10 @@ func reference(entry string) string {
 	return list[0].Prefix + "." + list[0].Name
 }
 
-func dropNamed(c *cure) { c.dropEntry(diag.Say("Remove %s", c.word(c.p.Place)), c.p.Place) }
+func dropNamed(c *fixSearch) { c.dropEntry(diag.Say("Remove %s", c.word(c.p.Place)), c.p.Place) }
 
 // oneSuper keeps one of several extended components.
-func oneSuper(c *cure) {
+func oneSuper(c *fixSearch) {
 	b, p, ok := c.property()
 	if !ok {
 		return
@@ -158,7 +158,7 @@ func oneSuper(c *cure) {
 }
 
 // instanceInType moves an instance from a type to an instances file.
-func instanceInType(c *cure) {
+func instanceInType(c *fixSearch) {
 	b, ok := c.body()
 	entry := c.Result.App.Descriptor.InstanceEntry
 	if !ok || b.node.Kind() != syntax.Instance {
@@ -186,7 +186,7 @@ var states = []string{
 }
 
 // unknownState corrects a misspelt state, or removes it.
-func unknownState(c *cure) {
+func unknownState(c *fixSearch) {
 	c.replaceBy(c.p.Place, c.like(c.word(c.p.Place), states))
 	c.dropProperty(diag.Say("Remove the property"), c.p.Place)
 }
@@ -198,7 +198,7 @@ var metaNames = []string{
 }
 
 // unknownMeta writes the correct meta-variable: one with the same ending, or a similar one.
-func unknownMeta(c *cure) {
+func unknownMeta(c *fixSearch) {
 	word := c.word(c.p.Place)
 	name := strings.ToUpper(strings.TrimSuffix(strings.TrimPrefix(word, "$("), ")"))
 	var near []string
@@ -218,7 +218,7 @@ func unknownMeta(c *cure) {
 }
 
 // freePort sets another value for the second of two equal ports.
-func freePort(c *cure) {
+func freePort(c *fixSearch) {
 	at := c.exact()
 	used := map[int]bool{}
 	for _, i := range model.Walk(c.Result.App.Instances) {
@@ -242,7 +242,7 @@ func freePort(c *cure) {
 }
 
 // deadlock makes one of the imports of a cycle optional.
-func deadlock(c *cure) {
+func deadlock(c *fixSearch) {
 	for _, r := range c.p.Related {
 		b, p, ok := c.propertyAt(r.Place)
 		if !ok || b.word(p.Name()) != "imports" {
@@ -257,27 +257,27 @@ func deadlock(c *cure) {
 }
 
 // unusedFacet removes a facet without effect, with all references to it.
-func unusedFacet(c *cure) {
+func unusedFacet(c *fixSearch) {
 	if f := c.graph.Facet(c.p.On); f != nil {
 		c.removeFacet(f)
 	}
 }
 
 // unheld adds a component that no root can contain to the children of machines.
-func unheld(c *cure) {
+func unheld(c *fixSearch) {
 	if t := c.component(); t != nil {
 		c.holders(t)
 	}
 }
 
 // shadowedVariable removes a variable that is already inherited with the same value.
-func shadowedVariable(c *cure) { c.dropExport(diag.Say("Remove the variable")) }
+func shadowedVariable(c *fixSearch) { c.dropExport(diag.Say("Remove the variable")) }
 
 // unusedExport removes a variable that no component imports.
-func unusedExport(c *cure) { c.dropExport(diag.Say("Stop exporting it")) }
+func unusedExport(c *fixSearch) { c.dropExport(diag.Say("Stop exporting it")) }
 
 // dropExport removes a variable with all its declarations in the block.
-func (c *cure) dropExport(title diag.Phrase) {
+func (c *fixSearch) dropExport(title diag.Phrase) {
 	b, _, ok := c.property()
 	if !ok {
 		return
@@ -300,7 +300,7 @@ func (c *cure) dropExport(title diag.Phrase) {
 }
 
 // ownValue sets the variable in the component, so that it does not depend on the inherited values.
-func ownValue(c *cure) {
+func ownValue(c *fixSearch) {
 	t := c.component()
 	_, local := model.SplitName(c.detail(diag.KindVariable))
 	if t == nil || local == "" {
@@ -324,7 +324,7 @@ func ownValue(c *cure) {
 }
 
 // ownRandom declares an inherited random port again.
-func ownRandom(c *cure) {
+func ownRandom(c *fixSearch) {
 	t := c.component()
 	_, local := model.SplitName("." + c.detail(diag.KindVariable))
 	if t == nil || !model.IsID(local) {
@@ -336,7 +336,7 @@ func ownRandom(c *cure) {
 }
 
 // valuelessExport adds a default to a variable.
-func valuelessExport(c *cure) {
+func valuelessExport(c *fixSearch) {
 	if _, value, ok := c.exportAt(c.p.Place); ok && value.Len() == 0 {
 		end := source.Place{File: c.p.Place.File, Span: source.Span{Start: value.Start, End: value.Start}}
 		c.put(diag.Say("Give it a default"), end, " = "+placeholder)
@@ -344,7 +344,7 @@ func valuelessExport(c *cure) {
 }
 
 // emptyDefault removes an empty default, or sets one that other tools accept.
-func emptyDefault(c *cure) {
+func emptyDefault(c *fixSearch) {
 	entry, value, ok := c.exportAt(c.p.Place)
 	if !ok || value.Len() == 0 {
 		return
@@ -355,7 +355,7 @@ func emptyDefault(c *cure) {
 }
 
 // wrongPort removes the value of a random port.
-func wrongPort(c *cure) {
+func wrongPort(c *fixSearch) {
 	at := c.exact()
 	b, p, ok := c.propertyAt(at)
 	if !ok {
@@ -369,7 +369,7 @@ func wrongPort(c *cure) {
 }
 
 // unboundPrefix writes a prefix that an open application exports, or removes the import.
-func unboundPrefix(c *cure) {
+func unboundPrefix(c *fixSearch) {
 	var known []string
 	for _, n := range c.Beside {
 		if n.Result == nil {
@@ -387,7 +387,7 @@ func unboundPrefix(c *cure) {
 }
 
 // localPrefix sets a unique prefix for the exports.
-func localPrefix(c *cure) {
+func localPrefix(c *fixSearch) {
 	prefix := model.FreeName(exportsPrefix(c), func(name string) bool {
 		return c.graph.Component(name) != nil || c.graph.Facet(name) != nil
 	})
@@ -395,4 +395,4 @@ func localPrefix(c *cure) {
 }
 
 // unusedLine removes the line of the finding.
-func unusedLine(c *cure) { c.dropLine(diag.Say("Remove the line"), c.p.Place) }
+func unusedLine(c *fixSearch) { c.dropLine(diag.Say("Remove the line"), c.p.Place) }

@@ -22,7 +22,7 @@ func languageOf(r *load.Result, file string) (dir, ext string) {
 }
 
 // unreachableFile corrects an import, creates the missing file, or removes the import.
-func unreachableFile(c *cure) {
+func unreachableFile(c *fixSearch) {
 	dir, ext := languageOf(c.Result, c.p.Place.File)
 	root := inProject(c.Result, dir)
 	location := c.word(c.p.Place)
@@ -61,7 +61,7 @@ func unreachableFile(c *cure) {
 }
 
 // imports returns the places where a file is imported. A missing file is reported only once.
-func (c *cure) imports(root, file string) (found []source.Place) {
+func (c *fixSearch) imports(root, file string) (found []source.Place) {
 	for _, name := range slices.Sorted(maps.Keys(c.Result.Files)) {
 		f := c.Result.Files[name]
 		if f.Tree == nil || !strings.HasPrefix(name, root+"/") {
@@ -81,8 +81,8 @@ func (c *cure) imports(root, file string) (found []source.Place) {
 }
 
 // missingEntry names another entry file, or creates the missing one.
-func missingEntry(key, dir, ext string) func(*cure) {
-	return func(c *cure) {
+func missingEntry(key, dir, ext string) func(*fixSearch) {
+	return func(c *fixSearch) {
 		e, ok := c.Result.Descriptor.Key(key)
 		if !ok {
 			return
@@ -102,7 +102,7 @@ func missingEntry(key, dir, ext string) func(*cure) {
 }
 
 // firstFile returns a first graph with a machine, or a first instances file with an instance of each root.
-func (c *cure) firstFile(name, ext string) source.File {
+func (c *fixSearch) firstFile(name, ext string) source.File {
 	if ext == ".graph" {
 		return source.File{
 			Name: name,
@@ -121,7 +121,7 @@ func (c *cure) firstFile(name, ext string) source.File {
 }
 
 // noGraph creates the graph that the descriptor names.
-func noGraph(c *cure) {
+func noGraph(c *fixSearch) {
 	entry := c.Result.App.Descriptor.GraphEntry
 	if entry == "" || !strings.HasPrefix(inProject(c.Result, "graph", entry), inProject(c.Result, "graph")+"/") {
 		entry = "main.graph"
@@ -131,7 +131,7 @@ func noGraph(c *cure) {
 }
 
 // noDescriptor creates a descriptor that names the existing files.
-func noDescriptor(c *cure) {
+func noDescriptor(c *fixSearch) {
 	text := "name = application\nversion = 1.0\ndsl-id = roboconf-1.0\ngraph-entry-point = " + graphEntry(c) + "\n"
 	if len(c.filesOf("instances", ".instances")) > 0 {
 		text += "instance-entry-point = " + c.entry("instances", ".instances", "model.instances") + "\n"
@@ -140,7 +140,7 @@ func noDescriptor(c *cure) {
 }
 
 // noInstances creates the missing folder of instances, or removes the key.
-func noInstances(c *cure) {
+func noInstances(c *fixSearch) {
 	e, ok := c.Result.Descriptor.Key(load.KeyInstanceEntry)
 	if !ok {
 		return
@@ -153,7 +153,7 @@ func noInstances(c *cure) {
 }
 
 // strayFile moves a file to the folder of its language.
-func strayFile(c *cure) {
+func strayFile(c *fixSearch) {
 	dir := "graph"
 	if strings.EqualFold(path.Ext(c.p.Place.File), ".instances") {
 		dir = "instances"
@@ -163,7 +163,7 @@ func strayFile(c *cure) {
 }
 
 // unimported makes an instances file the entry file, if the descriptor names none.
-func unimported(c *cure) {
+func unimported(c *fixSearch) {
 	dir, _ := languageOf(c.Result, c.p.Place.File)
 	location := strings.TrimPrefix(c.p.Place.File, inProject(c.Result, dir)+"/")
 	if len(c.fixes) > 0 {
@@ -175,8 +175,8 @@ func unimported(c *cure) {
 }
 
 // extension changes the extension of a file to the one that its folder requires.
-func extension(ext string) func(*cure) {
-	return func(c *cure) {
+func extension(ext string) func(*fixSearch) {
+	return func(c *fixSearch) {
 		file := c.p.Place.File
 		bare := strings.TrimSuffix(file, path.Ext(file))
 		if strings.HasSuffix(strings.ToLower(file), ".properties") && ext == ".measures" {
@@ -190,7 +190,7 @@ func extension(ext string) func(*cure) {
 }
 
 // wrongKind removes the import of a file of the other language.
-func wrongKind(c *cure) {
+func wrongKind(c *fixSearch) {
 	for _, r := range c.p.Related {
 		if f := c.Result.Files[r.Place.File]; f != nil && f.Tree != nil && !r.Place.IsZero() {
 			c.dropLine(diag.Say("Remove the import"), r.Place)
@@ -199,7 +199,7 @@ func wrongKind(c *cure) {
 }
 
 // outsideImport writes the normal path of a file inside the folder.
-func outsideImport(c *cure) {
+func outsideImport(c *fixSearch) {
 	dir, ext := languageOf(c.Result, c.p.Place.File)
 	location := c.word(c.p.Place)
 	for _, f := range c.filesOf(dir, ext) {
@@ -210,12 +210,12 @@ func outsideImport(c *cure) {
 }
 
 // recipeEntry renames the entry file of a recipe to main.graph.
-func recipeEntry(c *cure) {
+func recipeEntry(c *fixSearch) {
 	c.offerMove(diag.Say("Call it %s", "main.graph"), c.p.Place.File, inProject(c.Result, "graph/main.graph"))
 }
 
 // missingCommand creates the missing command, or names an existing one.
-func missingCommand(c *cure) {
+func missingCommand(c *fixSearch) {
 	name := c.detail(diag.KindName)
 	known := c.commandNames()
 	if base := strings.TrimSuffix(path.Base(name), ".commands"); base != name && slices.Contains(known, base) {
@@ -228,7 +228,7 @@ func missingCommand(c *cure) {
 	}
 }
 
-func (c *cure) commandNames() (found []string) {
+func (c *fixSearch) commandNames() (found []string) {
 	for _, f := range c.filesOf("commands", ".commands") {
 		found = append(found, strings.TrimSuffix(path.Base(f), ".commands"))
 	}
@@ -236,7 +236,7 @@ func (c *cure) commandNames() (found []string) {
 }
 
 // commandComponent names an existing component, or declares the missing one.
-func commandComponent(c *cure) {
+func commandComponent(c *fixSearch) {
 	name := c.word(c.p.Place)
 	c.replaceBy(c.p.Place, c.like(name, componentNames(c.graph.Components())))
 	if o, ok := c.lastComponent(); ok && declarable(name) {
@@ -246,7 +246,7 @@ func commandComponent(c *cure) {
 }
 
 // sameCommand renames the second of two commands with the same name.
-func sameCommand(c *cure) {
+func sameCommand(c *fixSearch) {
 	dir, name := path.Split(c.p.Place.File)
 	bare := strings.TrimSuffix(name, path.Ext(name))
 	known := c.commandNames()

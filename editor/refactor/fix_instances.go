@@ -11,7 +11,7 @@ import (
 )
 
 // misplaced moves an instance to an allowed place: below an existing instance, or below a new one around it.
-func misplaced(c *cure) {
+func misplaced(c *fixSearch) {
 	i := c.instance()
 	if i == nil {
 		return
@@ -43,7 +43,7 @@ func misplaced(c *cure) {
 }
 
 // wrap adds the missing parent instances around a block.
-func (c *cure) wrap(b body, t *model.Component) {
+func (c *fixSearch) wrap(b body, t *model.Component) {
 	n := 0
 	for _, over := range c.graph.Ancestors(t) {
 		way := wayUp(c.graph, over)
@@ -135,7 +135,7 @@ func unindented(text, by string) string {
 }
 
 // moveBelow offers to move a block below instances that can contain it.
-func (c *cure) moveBelow(b body, t *model.Component) {
+func (c *fixSearch) moveBelow(b body, t *model.Component) {
 	n := 0
 	done := map[source.Place]bool{}
 	eachInstance(c.Result.App.Instances, func(branch []*model.Instance) bool {
@@ -179,7 +179,7 @@ func (b body) insideText(other body) source.Edit {
 }
 
 // moveOut offers to make a block a root instance.
-func (c *cure) moveOut(b body) {
+func (c *fixSearch) moveOut(b body) {
 	text := unindented(b.span().Of(b.text), indentOf(b.text, b.span().Start))
 	f := c.Result.Files[b.file]
 	start, chunk := f.Tree.ChunkAt(b.base)
@@ -193,7 +193,7 @@ func (c *cure) moveOut(b body) {
 }
 
 // repeatedInstance renames or removes one of several instances with the same path.
-func repeatedInstance(c *cure) {
+func repeatedInstance(c *fixSearch) {
 	b, ok := c.body()
 	if !ok || b.node.Kind() != syntax.Instance {
 		return
@@ -212,24 +212,24 @@ func repeatedInstance(c *cure) {
 }
 
 // uselessProperty takes a property of an instance away.
-func uselessProperty(c *cure) { c.dropProperty(diag.Say("Remove the property"), c.exact()) }
+func uselessProperty(c *fixSearch) { c.dropProperty(diag.Say("Remove the property"), c.exact()) }
 
 // neverInstantiated adds an instance where it can stand.
-func neverInstantiated(c *cure) {
+func neverInstantiated(c *fixSearch) {
 	if t := c.component(); t != nil {
 		c.addInstances(t)
 	}
 }
 
 // addInstances offers to add an instance of a component: as a root, or below existing instances.
-func (c *cure) addInstances(t *model.Component) {
+func (c *fixSearch) addInstances(t *model.Component) {
 	for _, a := range additions(c.Snapshot, c.notes, t) {
 		c.fixes = append(c.fixes, diag.Fix{Title: a.Title, Edits: a.Edits, Files: a.Files})
 	}
 }
 
 // unsatisfied adds an instance that exports the prefix, or makes the import optional.
-func unsatisfied(c *cure) {
+func unsatisfied(c *fixSearch) {
 	full := c.detail(diag.KindVariable)
 	prefix, _ := model.SplitName(full + ".")
 	if t := c.graph.Component(prefix); t != nil {

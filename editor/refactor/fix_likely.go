@@ -16,7 +16,7 @@ import (
 
 // isSoftware reports whether a root that is no machine is probably software that lacks a parent: its installer runs
 // recipes, and it is not used like a machine.
-func (c *cure) isSoftware(t *model.Component) bool {
+func (c *fixSearch) isSoftware(t *model.Component) bool {
 	if installer := meantInstaller(c.graph, t); installer == model.MachineInstaller ||
 		!slices.Contains(installers, installer) {
 		return false
@@ -28,7 +28,7 @@ func (c *cure) isSoftware(t *model.Component) bool {
 }
 
 // hosts returns the names of the components below whose instances those of t are written.
-func (c *cure) hosts(t *model.Component) map[string]bool {
+func (c *fixSearch) hosts(t *model.Component) map[string]bool {
 	found := map[string]bool{}
 	eachInstance(c.Result.App.Instances, func(branch []*model.Instance) bool {
 		if n := len(branch); n > 1 && branch[n-1].Component == t.Name {
@@ -40,10 +40,10 @@ func (c *cure) hosts(t *model.Component) map[string]bool {
 }
 
 // otherInstaller offers the installers that run recipes, in place of an unknown one.
-func otherInstaller(c *cure) { c.replaceBy(c.p.Place, []string{"script", "puppet", "file"}) }
+func otherInstaller(c *fixSearch) { c.replaceBy(c.p.Place, []string{"script", "puppet", "file"}) }
 
 // dependencies offers imports in place of a property such as depends_on, if all its entries are types.
-func (c *cure) dependencies(b body, p syntax.Node) {
+func (c *fixSearch) dependencies(b body, p syntax.Node) {
 	if b.node.Kind() != syntax.Component || !decl.MeansImports(b.word(p.Name())) {
 		return
 	}
@@ -69,7 +69,7 @@ func (c *cure) dependencies(b body, p syntax.Node) {
 }
 
 // sharedPort gives an instance a port of its own, or lets the platform choose one for each instance.
-func sharedPort(c *cure) {
+func sharedPort(c *fixSearch) {
 	i := c.instance()
 	if i == nil {
 		return
@@ -112,7 +112,7 @@ func sharedPort(c *cure) {
 }
 
 // nextPort returns the next number after a port that no variable has. Within one run of fixes it returns each once.
-func (c *cure) nextPort(port int) int {
+func (c *fixSearch) nextPort(port int) int {
 	if c.notes.values == nil {
 		c.notes.values = map[string]bool{}
 		for _, t := range c.graph.Components() {

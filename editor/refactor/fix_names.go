@@ -14,7 +14,7 @@ import (
 
 // renameType renames a type with an invalid name, with all references and its recipe folder. It returns false if old is
 // not such a type. Other fixes would correct the name in one place only.
-func (c *cure) renameType(old string) bool {
+func (c *fixSearch) renameType(old string) bool {
 	n := names.Name{Kind: names.Component, Text: old}
 	if c.graph.Component(old) == nil {
 		n.Kind = names.Facet
@@ -40,7 +40,7 @@ func (c *cure) renameType(old string) bool {
 
 // renameVariable renames an exported variable with an invalid name where it is exported, imported and set. It returns
 // false if old is not such a variable. Other fixes would correct the name in one place only, or remove an import.
-func (c *cure) renameVariable(old string) bool {
+func (c *fixSearch) renameVariable(old string) bool {
 	to := asID(load.PlainName(old))
 	if old == "" || model.IsID(old) || !model.IsID(to) {
 		return false
@@ -77,7 +77,7 @@ func (c *cure) renameVariable(old string) bool {
 }
 
 // settings renames a variable where instances set it.
-func (c *cure) settings(old, to string) (edits []source.Edit) {
+func (c *fixSearch) settings(old, to string) (edits []source.Edit) {
 	c.bodies(old, func(b body) {
 		if b.node.Kind() != syntax.Instance {
 			return
@@ -94,7 +94,7 @@ func (c *cure) settings(old, to string) (edits []source.Edit) {
 }
 
 // bodies calls do for the top-level blocks of all files that contain a text.
-func (c *cure) bodies(text string, do func(body)) {
+func (c *fixSearch) bodies(text string, do func(body)) {
 	for _, file := range (&renamer{Snapshot: c.Snapshot}).files() {
 		f := c.Result.Files[file]
 		if f.Tree == nil || !strings.Contains(f.Text, text) {
@@ -107,7 +107,7 @@ func (c *cure) bodies(text string, do func(body)) {
 }
 
 // entries calls do for the entries of all lists of types, in the files that contain a text.
-func (c *cure) entries(text string, do func(property string, l list, entry source.Span)) {
+func (c *fixSearch) entries(text string, do func(property string, l list, entry source.Span)) {
 	c.bodies(text, func(b body) {
 		if k := b.node.Kind(); k != syntax.Component && k != syntax.Facet {
 			return
@@ -125,7 +125,7 @@ func (c *cure) entries(text string, do func(property string, l list, entry sourc
 
 // unreadMentions returns the places in lists that name a type, including invalid names, which are not in the model: an
 // entry is the name, or starts with it and a dot.
-func (c *cure) unreadMentions(old string) (found []source.Place) {
+func (c *fixSearch) unreadMentions(old string) (found []source.Place) {
 	c.entries(old, func(_ string, l list, s source.Span) {
 		if entry := s.Of(l.body.text); entry == old || strings.HasPrefix(entry, old+".") {
 			found = append(found, source.Place{

@@ -13,10 +13,10 @@ import (
 )
 
 // emptyValue removes a property without a value.
-func emptyValue(c *cure) { c.dropProperty(diag.Say("Remove the property"), c.p.Place) }
+func emptyValue(c *fixSearch) { c.dropProperty(diag.Say("Remove the property"), c.p.Place) }
 
 // emptyEntry removes the extra comma of a list. An invalid item is removed if no name is similar.
-func emptyEntry(c *cure) {
+func emptyEntry(c *fixSearch) {
 	b, p, ok := c.property()
 	if !ok {
 		return
@@ -29,7 +29,7 @@ func emptyEntry(c *cure) {
 }
 
 // badName corrects an invalid name: to that of a similar type, or by removing invalid characters.
-func badName(c *cure) {
+func badName(c *fixSearch) {
 	word := c.word(c.p.Place)
 	if c.renameType(word) {
 		return
@@ -50,7 +50,7 @@ func badName(c *cure) {
 	}
 }
 
-func (c *cure) typeNames() (names []string) {
+func (c *fixSearch) typeNames() (names []string) {
 	for _, t := range c.graph.Components() {
 		names = append(names, t.Name)
 	}
@@ -79,7 +79,7 @@ func cleaned(word, others string) string {
 }
 
 // quotedInstaller removes the quotes of an installer.
-func quotedInstaller(c *cure) {
+func quotedInstaller(c *fixSearch) {
 	word := c.word(c.p.Place)
 	if bare := syntax.Trim(strings.Trim(word, `"'`)); bare != word && model.IsFlexID(bare) {
 		c.put(diag.Say("Write %s", bare), c.p.Place, bare)
@@ -93,7 +93,7 @@ var installers = []string{"script", "puppet", "file", "logger", model.MachineIns
 
 // badExport corrects "port: 80" and "port 80" (missing equals sign), "ip port" (missing comma), and quotes around a
 // name.
-func badExport(c *cure) {
+func badExport(c *fixSearch) {
 	word := c.word(c.p.Place)
 	// one quote: it is a part of a value
 	if _, local := model.SplitName(word); c.renameVariable(local) || strings.Count(word, `"`)%2 == 1 {
@@ -116,14 +116,14 @@ func badExport(c *cure) {
 }
 
 // externalExport removes the keyword external, which is only valid in imports.
-func externalExport(c *cure) {
+func externalExport(c *fixSearch) {
 	if fields := strings.Fields(c.word(c.p.Place)); len(fields) == 2 && model.IsID(fields[1]) {
 		c.put(diag.Say("Write %s", fields[1]), c.p.Place, fields[1])
 	}
 }
 
 // invalidImport corrects Type* (missing dot).
-func invalidImport(c *cure) {
+func invalidImport(c *fixSearch) {
 	word := c.word(c.p.Place)
 	if prefix, local := model.SplitName(word); c.renameType(prefix) || c.renameVariable(local) {
 		return
@@ -136,7 +136,7 @@ func invalidImport(c *cure) {
 
 // incompleteImport adds the type of an imported variable: a type with that name and a wildcard, or each type that
 // exports the variable.
-func incompleteImport(c *cure) {
+func incompleteImport(c *fixSearch) {
 	word := strings.TrimSuffix(c.word(c.p.Place), ".")
 	var exporters []string
 	for _, t := range c.graph.Components() {
@@ -154,7 +154,7 @@ func incompleteImport(c *cure) {
 }
 
 // ownerAt returns the name of the type that contains the finding.
-func (c *cure) ownerAt() string {
+func (c *fixSearch) ownerAt() string {
 	b, ok := bodyAt(c.Result, c.p.Place.File, c.p.Place.Span.Start)
 	if !ok {
 		return ""
@@ -171,7 +171,7 @@ func has(exports []model.Variable, full string) bool {
 }
 
 // unknownProperty corrects a misspelt property, or removes it.
-func unknownProperty(c *cure) {
+func unknownProperty(c *fixSearch) {
 	b, p, ok := c.property()
 	if !ok {
 		return
@@ -191,7 +191,7 @@ func unknownProperty(c *cure) {
 
 // repeatedProperty combines two properties with the same name: lists are merged, one of two equal values is removed,
 // and for different values the user chooses one.
-func repeatedProperty(c *cure) {
+func repeatedProperty(c *fixSearch) {
 	b, again, ok := c.property()
 	if !ok {
 		return
@@ -242,7 +242,7 @@ func (b body) merged(first, again syntax.Node) string {
 }
 
 // missingName gives an instance a free name.
-func missingName(c *cure) {
+func missingName(c *fixSearch) {
 	b, ok := c.body()
 	if !ok || b.node.Kind() != syntax.Instance {
 		return
@@ -252,7 +252,7 @@ func missingName(c *cure) {
 }
 
 // invalidName corrects the name of an instance.
-func invalidName(c *cure) {
+func invalidName(c *fixSearch) {
 	b, ok := c.body()
 	if !ok {
 		return
@@ -277,7 +277,7 @@ func invalidName(c *cure) {
 }
 
 // pathAt returns the path of the instance whose header begins at a place; "" if there is none.
-func (c *cure) pathAt(at source.Place) (found string) {
+func (c *fixSearch) pathAt(at source.Place) (found string) {
 	eachInstance(c.Result.App.Instances, func(branch []*model.Instance) bool {
 		i := branch[len(branch)-1]
 		if header := i.Place(i.Header); header.File == at.File && header.Span.Start == at.Span.Start {
@@ -289,10 +289,10 @@ func (c *cure) pathAt(at source.Place) (found string) {
 }
 
 // freeInstance returns a free name for an instance, similar to wish. Within one run of fixes it returns each name once.
-func (c *cure) freeInstance(wish string) string {
-	wish = strings.ToLower(asID(wish))
-	if wish == "" {
-		wish = "instance"
+func (c *fixSearch) freeInstance(request string) string {
+	request = strings.ToLower(asID(request))
+	if request == "" {
+		request = "instance"
 	}
 	if c.notes.names == nil {
 		c.notes.names = map[string]bool{}
@@ -305,7 +305,7 @@ func (c *cure) freeInstance(wish string) string {
 			return true
 		})
 	}
-	name := model.FreeName(wish, func(name string) bool { return c.notes.names[name] })
+	name := model.FreeName(request, func(name string) bool { return c.notes.names[name] })
 	c.notes.names[name] = true
 	return name
 }
@@ -336,14 +336,14 @@ func pathOf(branch []*model.Instance) string {
 }
 
 // dottedName replaces the dots in the name of a type, and in all references.
-func dottedName(c *cure) {
+func dottedName(c *fixSearch) {
 	if b, ok := bodyAt(c.Result, c.p.Place.File, c.p.Place.Span.Start); ok && b.node.Kind() != syntax.Instance {
 		c.renameType(c.word(c.p.Place))
 	}
 }
 
 // references returns the places where types and instances name a type, without its declaration.
-func (c *cure) references(name string) (found []source.Place) {
+func (c *fixSearch) references(name string) (found []source.Place) {
 	add := func(o model.Origin, refs ...model.Ref) {
 		for _, ref := range refs {
 			if ref.Name == name && o.File != "" {

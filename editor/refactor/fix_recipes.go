@@ -14,14 +14,14 @@ import (
 )
 
 // recipeFiles creates the missing files that the installer of the component needs.
-func recipeFiles(c *cure) {
+func recipeFiles(c *fixSearch) {
 	if t := c.component(); t != nil {
 		c.offerFiles(diag.Say("Create the recipe of %s", t.Name), c.notes.skeleton(c.Result, t))
 	}
 }
 
 // noScripts gives a recipe a service, or a start script if it has settings already. Other files stay where they are.
-func noScripts(c *cure) {
+func noScripts(c *fixSearch) {
 	t := c.component()
 	if t == nil {
 		return
@@ -37,8 +37,8 @@ func noScripts(c *cure) {
 }
 
 // targetKey adds a key to a target definition.
-func targetKey(key string) func(*cure) {
-	return func(c *cure) {
+func targetKey(key string) func(*fixSearch) {
+	return func(c *fixSearch) {
 		t := c.component()
 		if t == nil {
 			return
@@ -53,7 +53,7 @@ func targetKey(key string) func(*cure) {
 }
 
 // setKey sets a key of a properties file, whether it exists or not.
-func (c *cure) setKey(file, text, key, value string) {
+func (c *fixSearch) setKey(file, text, key, value string) {
 	title := diag.Say("Set %s to %s", key, value)
 	p, err := load.ParseProperties(text)
 	if err != nil {
@@ -69,7 +69,7 @@ func (c *cure) setKey(file, text, key, value string) {
 }
 
 // freeTarget returns an id that no other definition of the folder has.
-func (c *cure) freeTarget(dir, file, component string) string {
+func (c *fixSearch) freeTarget(dir, file, component string) string {
 	taken := map[string]bool{}
 	for _, f := range c.Result.Resources[path.Base(dir)] {
 		if isTargetDefinition(f) && path.Join(dir, f) != file {
@@ -78,15 +78,15 @@ func (c *cure) freeTarget(dir, file, component string) string {
 			}
 		}
 	}
-	wish := strings.ToLower(asID(strings.TrimSuffix(path.Base(file), path.Ext(file))))
-	if wish == "target" || wish == "" {
-		wish = strings.ToLower(component)
+	request := strings.ToLower(asID(strings.TrimSuffix(path.Base(file), path.Ext(file))))
+	if request == "target" || request == "" {
+		request = strings.ToLower(component)
 	}
-	return model.FreeName(model.TargetID(wish), func(id string) bool { return taken[id] })
+	return model.FreeName(model.TargetID(request), func(id string) bool { return taken[id] })
 }
 
 // sameTarget sets a unique id for all but the first of several definitions.
-func sameTarget(c *cure) {
+func sameTarget(c *fixSearch) {
 	t := c.component()
 	if t == nil {
 		return
@@ -108,7 +108,7 @@ func sameTarget(c *cure) {
 }
 
 // allByName replaces a wildcard by single variables.
-func allByName(c *cure) {
+func allByName(c *fixSearch) {
 	t := c.component()
 	if t == nil {
 		return
@@ -130,7 +130,7 @@ func allByName(c *cure) {
 }
 
 // byName replaces one import with a wildcard by single imports with the same flags.
-func (c *cure) byName(at source.Place, i model.Import) (source.Edit, bool) {
+func (c *fixSearch) byName(at source.Place, i model.Import) (source.Edit, bool) {
 	b, p, ok := c.propertyAt(at)
 	if !ok {
 		return source.Edit{}, false
@@ -149,7 +149,7 @@ func (c *cure) byName(at source.Place, i model.Import) (source.Edit, bool) {
 }
 
 // fileInstruction writes a valid action, or removes the line.
-func fileInstruction(c *cure) {
+func fileInstruction(c *fixSearch) {
 	if word := c.word(c.p.Place); !slices.Contains(recipe.Verbs, strings.ToLower(word)) {
 		c.replaceBy(c.p.Place, c.like(strings.ToLower(word), recipe.Verbs))
 	}
@@ -158,7 +158,7 @@ func fileInstruction(c *cure) {
 
 // recipeFolder creates the folder of a component with the files that its installer needs. If a folder differs only in
 // letter case, it offers to rename that one.
-func recipeFolder(c *cure) {
+func recipeFolder(c *fixSearch) {
 	t := c.graph.Component(c.p.On)
 	other := func(p diag.Problem) bool { return p.Code == diag.XPathCase && p.On == c.p.On }
 	if t == nil || slices.ContainsFunc(c.Problems, other) {

@@ -6,7 +6,7 @@ import (
 )
 
 // secondSource leaves a consumer with one server: it removes the count that makes copies, or the second instance.
-func secondSource(c *cure) {
+func secondSource(c *fixSearch) {
 	second := c.instance()
 	if second == nil {
 		return

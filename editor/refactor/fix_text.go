@@ -11,7 +11,7 @@ import (
 )
 
 // fromTree uses the fixes of the parser for a syntax error, if the loader did not.
-func fromTree(c *cure) {
+func fromTree(c *fixSearch) {
 	if f := c.Result.Files[c.p.Place.File]; len(c.fixes) == 0 && f != nil && f.Tree != nil {
 		c.fixes = f.CuresOf(syntax.Error{Code: c.p.Code, Span: c.p.Place.Span})
 	}
@@ -19,7 +19,7 @@ func fromTree(c *cure) {
 
 // textAfter fixes text after a bracket or a semicolon that cannot be on its own line: it becomes a comment, or is
 // removed.
-func textAfter(c *cure) {
+func textAfter(c *fixSearch) {
 	fromTree(c)
 	if len(c.fixes) > 0 {
 		return
@@ -44,7 +44,7 @@ func textAfter(c *cure) {
 }
 
 // unknownLine fixes an invalid line: a typing error is corrected, otherwise the line becomes a comment, or is removed.
-func unknownLine(c *cure) {
+func unknownLine(c *fixSearch) {
 	fromTree(c)
 	if len(c.fixes) > 0 || c.p.Place.IsZero() {
 		return
@@ -64,7 +64,7 @@ func unknownLine(c *cure) {
 }
 
 // colon corrects "name = value;" or "name value;" inside a block.
-func (c *cure) colon(line string) {
+func (c *fixSearch) colon(line string) {
 	if c.p.Code == diag.PUnrecognizedBlock {
 		return
 	}
@@ -110,7 +110,7 @@ var propertyNames = map[syntax.Kind][]string{
 }
 
 // mixedFile moves the instances of a file that mixes both languages to another file.
-func mixedFile(c *cure) {
+func mixedFile(c *fixSearch) {
 	f := c.Result.Files[c.p.Place.File]
 	if f == nil || f.Tree == nil || !strings.HasPrefix(f.Name, inProject(c.Result, "graph")+"/") {
 		return
@@ -141,7 +141,7 @@ func mixedFile(c *cure) {
 
 // appendTo adds text at the end of a file, which is created if it is missing; false if the last block of the file is
 // not closed.
-func (c *cure) appendTo(name, text string) ([]source.File, []source.Edit, bool) {
+func (c *fixSearch) appendTo(name, text string) ([]source.File, []source.Edit, bool) {
 	f := c.Result.Files[name]
 	if f == nil {
 		return []source.File{{Name: name, Text: text}}, nil, !c.exists(name)

@@ -12,7 +12,7 @@ import (
 )
 
 // inexistingChild declares the missing type, or removes the name. The finding itself suggests similar names.
-func inexistingChild(c *cure) {
+func inexistingChild(c *fixSearch) {
 	at := c.exact()
 	name := c.detail(diag.KindName)
 	c.declare(diag.Say("Declare the component %s", name), name, "script")
@@ -21,7 +21,7 @@ func inexistingChild(c *cure) {
 }
 
 // inexistingComponent does the same for an extended component, and for the component of an instance.
-func inexistingComponent(c *cure) {
+func inexistingComponent(c *fixSearch) {
 	at := c.exact()
 	name := c.detail(diag.KindComponent)
 	if i := c.instance(); i != nil {
@@ -37,7 +37,7 @@ func inexistingComponent(c *cure) {
 }
 
 // inexistingFacet does the same for facets.
-func inexistingFacet(c *cure) {
+func inexistingFacet(c *fixSearch) {
 	at := c.exact()
 	name := c.detail(diag.KindFacet)
 	c.declareFacet(name)
@@ -52,7 +52,7 @@ func componentNames(list []*model.Component) (out []string) {
 }
 
 // after returns the end of the construct with a declaration.
-func (c *cure) after(o model.Origin) (body, source.Span, bool) {
+func (c *fixSearch) after(o model.Origin) (body, source.Span, bool) {
 	b, ok := bodyOf(c.Result, o)
 	end := b.node
 	if !ok {
@@ -63,7 +63,7 @@ func (c *cure) after(o model.Origin) (body, source.Span, bool) {
 }
 
 // origin returns the place of the type that the finding is about.
-func (c *cure) origin() model.Origin {
+func (c *fixSearch) origin() model.Origin {
 	if t := c.graph.Component(c.p.On); t != nil {
 		return t.Origin
 	}
@@ -83,7 +83,7 @@ func declarable(name string) bool {
 }
 
 // declare offers a new component after the type that the finding is about.
-func (c *cure) declare(title diag.Phrase, name, installer string) {
+func (c *fixSearch) declare(title diag.Phrase, name, installer string) {
 	if !declarable(name) {
 		return
 	}
@@ -91,14 +91,14 @@ func (c *cure) declare(title diag.Phrase, name, installer string) {
 }
 
 // declareFacet offers a new facet after the type that the finding is about.
-func (c *cure) declareFacet(name string) {
+func (c *fixSearch) declareFacet(name string) {
 	if declarable(name) {
 		c.insertAfter(diag.Say("Declare the facet %s", name), c.origin(), "facet "+name+" {")
 	}
 }
 
 // insertAfter offers a new block after a declaration.
-func (c *cure) insertAfter(title diag.Phrase, o model.Origin, header string, properties ...string) {
+func (c *fixSearch) insertAfter(title diag.Phrase, o model.Origin, header string, properties ...string) {
 	if b, at, ok := c.after(o); ok {
 		c.offer(title, b.edit(at, blockAfter(b.text, at.Start, header, properties...)))
 	}
@@ -123,7 +123,7 @@ func blockAfter(text string, at int, header string, properties ...string) string
 
 // declareFor offers to declare the component of an instance: a machine for a root, else a child of the component of its
 // parent.
-func (c *cure) declareFor(name string) {
+func (c *fixSearch) declareFor(name string) {
 	if !declarable(name) {
 		return
 	}
@@ -147,7 +147,7 @@ func (c *cure) declareFor(name string) {
 }
 
 // lastComponent returns the place for new components: after the last one of the entry file.
-func (c *cure) lastComponent() (model.Origin, bool) {
+func (c *fixSearch) lastComponent() (model.Origin, bool) {
 	all := c.graph.Components()
 	for _, t := range slices.Backward(all) {
 		if t.File == c.Result.GraphFile {
@@ -161,10 +161,10 @@ func (c *cure) lastComponent() (model.Origin, bool) {
 }
 
 // instance returns the instance that the finding is about.
-func (c *cure) instance() *model.Instance { return model.Find(c.Result.App.Instances, c.p.On) }
+func (c *fixSearch) instance() *model.Instance { return model.Find(c.Result.App.Instances, c.p.On) }
 
 // noInstaller sets an installer: target for a root; for others the user chooses.
-func noInstaller(c *cure) {
+func noInstaller(c *fixSearch) {
 	t := c.component()
 	if t == nil {
 		return
@@ -183,7 +183,7 @@ func noInstaller(c *cure) {
 }
 
 // rootInstaller makes a root component a machine, or a child of one.
-func rootInstaller(c *cure) {
+func rootInstaller(c *fixSearch) {
 	t := c.component()
 	if t == nil {
 		return
@@ -199,7 +199,7 @@ func rootInstaller(c *cure) {
 }
 
 // holders offers to make a component a child of those in whose instances it is written, then of machines.
-func (c *cure) holders(t *model.Component) {
+func (c *fixSearch) holders(t *model.Component) {
 	if !model.IsTypeName(t.Name) {
 		return
 	}
@@ -239,7 +239,7 @@ func below(g *model.Graph, t *model.Component) map[*model.Component]bool {
 }
 
 // orphanFacet removes a facet that no component has, or adds it to a component.
-func orphanFacet(c *cure) {
+func orphanFacet(c *fixSearch) {
 	f := c.graph.Facet(c.p.On)
 	if f == nil || !model.IsTypeName(f.Name) {
 		return
@@ -256,7 +256,7 @@ func orphanFacet(c *cure) {
 
 // candidates returns the components to which a facet can be added, those of its file first. It leaves out components
 // that would then contain themselves, lose their place, or have instances without a value.
-func (c *cure) candidates(f *model.Facet) (out []*model.Component) {
+func (c *fixSearch) candidates(f *model.Facet) (out []*model.Component) {
 	holding := c.heldBy(f)
 	over := c.holdersOf(f)
 	open := slices.ContainsFunc(c.graph.FacetExports(f), func(v model.Variable) bool {
@@ -279,7 +279,7 @@ func (c *cure) candidates(f *model.Facet) (out []*model.Component) {
 }
 
 // heldBy returns the components that the children of a facet can contain, at any depth.
-func (c *cure) heldBy(f *model.Facet) map[*model.Component]bool {
+func (c *fixSearch) heldBy(f *model.Facet) map[*model.Component]bool {
 	all := map[*model.Component]bool{}
 	for _, ref := range f.Children {
 		if t := c.graph.Component(ref.Name); t != nil {
@@ -290,7 +290,7 @@ func (c *cure) heldBy(f *model.Facet) map[*model.Component]bool {
 }
 
 // holdersOf returns the components that have a facet, or one that it extends, among their children.
-func (c *cure) holdersOf(f *model.Facet) (list []*model.Component) {
+func (c *fixSearch) holdersOf(f *model.Facet) (list []*model.Component) {
 	names := map[string]bool{f.Name: true}
 	for _, super := range c.graph.SuperFacets(f) {
 		names[super.Name] = true
@@ -316,7 +316,7 @@ func overlap(set map[*model.Component]bool, list []*model.Component) bool {
 }
 
 // instantiated reports whether there is an instance of a component, or of one that extends it.
-func (c *cure) instantiated(t *model.Component) bool {
+func (c *fixSearch) instantiated(t *model.Component) bool {
 	for _, i := range model.Walk(c.Result.App.Instances) {
 		if of := c.graph.Component(i.Component); of != nil && c.graph.Extends(of, t) {
 			return true
@@ -326,7 +326,7 @@ func (c *cure) instantiated(t *model.Component) bool {
 }
 
 // removeFacet removes the block of a facet and all references to it.
-func (c *cure) removeFacet(f *model.Facet) {
+func (c *fixSearch) removeFacet(f *model.Facet) {
 	twice := slices.ContainsFunc(c.Problems, func(p diag.Problem) bool {
 		return p.Code == diag.COAlreadyDefinedFacet && p.On == f.Name
 	})
@@ -339,7 +339,7 @@ func (c *cure) removeFacet(f *model.Facet) {
 }
 
 // unreferred removes a name from all lists.
-func (c *cure) unreferred(name string) (edits []source.Edit) {
+func (c *fixSearch) unreferred(name string) (edits []source.Edit) {
 	for _, at := range c.references(name) {
 		b, p, ok := c.propertyAt(at)
 		if !ok {
@@ -353,7 +353,7 @@ func (c *cure) unreferred(name string) (edits []source.Edit) {
 }
 
 // withoutType removes the block of a type with its comments; nil if its brackets are uncertain.
-func (c *cure) withoutType(o model.Origin) []source.Edit {
+func (c *fixSearch) withoutType(o model.Origin) []source.Edit {
 	b, ok := bodyOf(c.Result, o)
 	if !ok {
 		return nil
@@ -362,7 +362,7 @@ func (c *cure) withoutType(o model.Origin) []source.Edit {
 }
 
 // repeatedType removes an unused declaration.
-func repeatedType(c *cure) {
+func repeatedType(c *fixSearch) {
 	b, ok := c.body()
 	if !ok {
 		return
@@ -375,7 +375,7 @@ func repeatedType(c *cure) {
 }
 
 // cycle removes one step of a cycle: an extended type, or a child.
-func cycle(c *cure) {
+func cycle(c *fixSearch) {
 	if t := c.graph.Component(c.p.On); t != nil && c.p.Code == diag.RMCycleInComponents {
 		way := strings.Split(c.detail(diag.KindCycle), " -> ")
 		for _, ref := range t.Children {

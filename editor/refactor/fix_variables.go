@@ -14,7 +14,7 @@ import (
 const placeholder = "change-me"
 
 // unresolvable corrects an import, exports the variable, declares an exporter, or removes the import.
-func unresolvable(c *cure) {
+func unresolvable(c *fixSearch) {
 	full := c.detail(diag.KindVariable)
 	prefix, local := model.SplitName(full)
 	at := c.exact()
@@ -40,7 +40,7 @@ func unresolvable(c *cure) {
 
 // export offers to export a variable from a type. If the platform does not set it, it gets a placeholder, so that no
 // instance lacks a value.
-func (c *cure) export(o model.Origin, local string) {
+func (c *fixSearch) export(o model.Origin, local string) {
 	b, ok := bodyOf(c.Result, o)
 	if !ok {
 		return
@@ -57,7 +57,7 @@ func exported(local string) string {
 }
 
 // declareExporter offers to declare a component that exports the variable, beside the importing one.
-func (c *cure) declareExporter(prefix, local string) {
+func (c *fixSearch) declareExporter(prefix, local string) {
 	t := c.graph.Component(c.p.On)
 	if t == nil || !declarable(prefix) || (local != "*" && !model.IsID(local)) {
 		return
@@ -82,7 +82,7 @@ func (c *cure) declareExporter(prefix, local string) {
 }
 
 // facetVariable adds the facet that declares a variable to a component.
-func facetVariable(c *cure) {
+func facetVariable(c *fixSearch) {
 	prefix, _ := model.SplitName(c.detail(diag.KindVariable))
 	f := c.graph.Facet(prefix)
 	if f == nil {
@@ -100,10 +100,10 @@ func facetVariable(c *cure) {
 }
 
 // markOptional offers to remove the import. The finding itself has the fix that makes it optional.
-func markOptional(c *cure) { c.dropEntry(diag.Say("Remove the import"), c.exact()) }
+func markOptional(c *fixSearch) { c.dropEntry(diag.Say("Remove the import"), c.exact()) }
 
 // randomKind writes the only valid kind, or makes the variable a normal one.
-func randomKind(c *cure) {
+func randomKind(c *fixSearch) {
 	random, _, ok := c.export1()
 	if !ok || random.Span.Len() == 0 {
 		return
@@ -112,7 +112,7 @@ func randomKind(c *cure) {
 }
 
 // randomValue removes the default of a random variable, or its random kind.
-func randomValue(c *cure) {
+func randomValue(c *fixSearch) {
 	random, value, ok := c.export1()
 	if !ok {
 		return
@@ -126,7 +126,7 @@ func randomValue(c *cure) {
 }
 
 // export1 returns the places of random[...] and of the default, with the equals sign, for the export of the finding.
-func (c *cure) export1() (random, value source.Place, ok bool) {
+func (c *fixSearch) export1() (random, value source.Place, ok bool) {
 	at := c.exact()
 	b, p, found := c.propertyAt(at)
 	if !found {
@@ -153,7 +153,7 @@ func (c *cure) export1() (random, value source.Place, ok bool) {
 }
 
 // missingValue sets the variable on the instance, or adds a default.
-func missingValue(c *cure) {
+func missingValue(c *fixSearch) {
 	full := c.detail(diag.KindVariable)
 	_, local := model.SplitName(full)
 	i := c.instance()
@@ -180,7 +180,7 @@ func alone(g *model.Graph, t *model.Component, local string) bool {
 }
 
 // valuesElsewhere returns up to two values that other instances of the component set.
-func (c *cure) valuesElsewhere(component, name, local string) (values []string) {
+func (c *fixSearch) valuesElsewhere(component, name, local string) (values []string) {
 	for _, i := range model.Walk(c.Result.App.Instances) {
 		if i.Component != component || len(values) == 2 {
 			continue
@@ -206,7 +206,7 @@ func written(value string) string {
 }
 
 // giveDefault offers a default where the variable is declared.
-func (c *cure) giveDefault(at source.Place) {
+func (c *fixSearch) giveDefault(at source.Place) {
 	if at == c.p.Place || at.IsZero() {
 		return
 	}
@@ -217,7 +217,7 @@ func (c *cure) giveDefault(at source.Place) {
 }
 
 // exportAt returns the export whose name is at a place: the whole entry, and the text after its name.
-func (c *cure) exportAt(at source.Place) (entry, value source.Span, ok bool) {
+func (c *fixSearch) exportAt(at source.Place) (entry, value source.Span, ok bool) {
 	b, p, found := c.propertyAt(at)
 	if !found {
 		return entry, value, false
@@ -232,7 +232,7 @@ func (c *cure) exportAt(at source.Place) (entry, value source.Span, ok bool) {
 }
 
 // magicVariable corrects the name of an override, exports the variable, or removes the override.
-func magicVariable(c *cure) {
+func magicVariable(c *fixSearch) {
 	at := c.exact()
 	name := c.detail(diag.KindVariable)
 	i := c.instance()

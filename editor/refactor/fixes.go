@@ -29,8 +29,8 @@ type notes struct {
 func newNotes() *notes { return &notes{} }
 
 func (n *notes) fixes(g langquery.Snapshot, p diag.Problem) []diag.Fix {
-	c := &cure{Snapshot: g, notes: n, graph: g.Result.App.Graph, p: p, fixes: slices.Clone(p.Fixes)}
-	if find := cures[p.Code]; find != nil {
+	c := &fixSearch{Snapshot: g, notes: n, graph: g.Result.App.Graph, p: p, fixes: slices.Clone(p.Fixes)}
+	if find := fixFinders[p.Code]; find != nil {
 		find(c)
 	}
 	c.nearNames()
@@ -41,8 +41,8 @@ func (n *notes) fixes(g langquery.Snapshot, p diag.Problem) []diag.Fix {
 // atMost is the maximal number of similar fixes, because a longer list does not help the user.
 const atMost = 5
 
-// cure searches the fixes for one finding.
-type cure struct {
+// fixSearch searches the fixes for one finding.
+type fixSearch struct {
 	langquery.Snapshot
 	notes *notes
 	graph *model.Graph
@@ -51,14 +51,14 @@ type cure struct {
 }
 
 // offer adds a fix that changes texts.
-func (c *cure) offer(title diag.Phrase, edits ...source.Edit) {
+func (c *fixSearch) offer(title diag.Phrase, edits ...source.Edit) {
 	if len(edits) > 0 {
 		c.fixes = append(c.fixes, diag.Fix{Title: title, Edits: edits})
 	}
 }
 
 // offerFiles adds a fix that creates files and applies edits.
-func (c *cure) offerFiles(title diag.Phrase, files []source.File, edits ...source.Edit) {
+func (c *fixSearch) offerFiles(title diag.Phrase, files []source.File, edits ...source.Edit) {
 	files = slices.DeleteFunc(slices.Clone(files), func(f source.File) bool { return c.exists(f.Name) })
 	if len(files) > 0 {
 		c.fixes = append(c.fixes, diag.Fix{Title: title, Files: files, Edits: edits})
@@ -66,21 +66,21 @@ func (c *cure) offerFiles(title diag.Phrase, files []source.File, edits ...sourc
 }
 
 // offerMove adds a fix that renames a file, if the new name is free.
-func (c *cure) offerMove(title diag.Phrase, from, to string, edits ...source.Edit) {
+func (c *fixSearch) offerMove(title diag.Phrase, from, to string, edits ...source.Edit) {
 	if from != to && !c.exists(to) {
 		c.fixes = append(c.fixes, diag.Fix{Title: title, Moves: []source.Move{{From: from, To: to}}, Edits: edits})
 	}
 }
 
 // put offers to replace the text at a place.
-func (c *cure) put(title diag.Phrase, at source.Place, with string) {
+func (c *fixSearch) put(title diag.Phrase, at source.Place, with string) {
 	if !at.IsZero() {
 		c.offer(title, source.Edit{Place: at, With: with})
 	}
 }
 
 // replaceBy offers to replace a word by each of several names.
-func (c *cure) replaceBy(at source.Place, names []string) {
+func (c *fixSearch) replaceBy(at source.Place, names []string) {
 	if at.IsZero() {
 		return
 	}
@@ -93,7 +93,7 @@ func (c *cure) replaceBy(at source.Place, names []string) {
 }
 
 // nearNames offers each name that the finding suggests (DIA-45).
-func (c *cure) nearNames() {
+func (c *fixSearch) nearNames() {
 	for _, r := range c.p.Related {
 		if r.Place.Span.Len() == 0 {
 			continue // the name of a file is meant, not a word in it
@@ -120,19 +120,19 @@ func sameChange(a, b diag.Fix) bool {
 }
 
 // like returns the names that a word may stand for.
-func (c *cure) like(word string, known []string) []string { return near.Names(word, known) }
+func (c *fixSearch) like(word string, known []string) []string { return near.Names(word, known) }
 
 // text returns the text of a file; "" if it cannot be read.
-func (c *cure) text(file string) string {
+func (c *fixSearch) text(file string) string {
 	text, _ := c.Text(file)
 	return text
 }
 
 // word returns the text at a place.
-func (c *cure) word(at source.Place) string { return syntax.Clean(at.Span.Of(c.text(at.File))) }
+func (c *fixSearch) word(at source.Place) string { return syntax.Clean(at.Span.Of(c.text(at.File))) }
 
 // detail returns the first detail of a kind; "" if there is none.
-func (c *cure) detail(kind diag.DetailKind) string {
+func (c *fixSearch) detail(kind diag.DetailKind) string {
 	for _, d := range c.p.Details {
 		if d.Kind == kind {
 			return d.Text
@@ -142,7 +142,7 @@ func (c *cure) detail(kind diag.DetailKind) string {
 }
 
 // exact returns the exact word that the finding is about.
-func (c *cure) exact() source.Place {
+func (c *fixSearch) exact() source.Place {
 	for _, r := range c.p.Related {
 		if r.Exact {
 			return r.Place
@@ -152,17 +152,17 @@ func (c *cure) exact() source.Place {
 }
 
 // body returns the block that contains the finding; false if its brackets are uncertain.
-func (c *cure) body() (body, bool) {
+func (c *fixSearch) body() (body, bool) {
 	b, ok := bodyAt(c.Result, c.p.Place.File, c.p.Place.Span.Start)
 	return b, ok && b.sound()
 }
 
 // property returns the property of the finding, with its block.
-func (c *cure) property() (body, syntax.Node, bool) {
+func (c *fixSearch) property() (body, syntax.Node, bool) {
 	return c.propertyAt(c.p.Place)
 }
 
-func (c *cure) propertyAt(at source.Place) (body, syntax.Node, bool) {
+func (c *fixSearch) propertyAt(at source.Place) (body, syntax.Node, bool) {
 	b, ok := bodyAt(c.Result, at.File, at.Span.Start)
 	if !ok {
 		return b, b.node, false
@@ -172,7 +172,7 @@ func (c *cure) propertyAt(at source.Place) (body, syntax.Node, bool) {
 }
 
 // dropEntry offers to remove the entry of a list.
-func (c *cure) dropEntry(title diag.Phrase, at source.Place) {
+func (c *fixSearch) dropEntry(title diag.Phrase, at source.Place) {
 	if b, p, ok := c.propertyAt(at); ok {
 		if l := b.list(p); l.at(at.Span.Start) >= 0 {
 			c.offer(title, l.without(l.at(at.Span.Start))...)
@@ -181,14 +181,14 @@ func (c *cure) dropEntry(title diag.Phrase, at source.Place) {
 }
 
 // dropProperty offers to remove the line of a property.
-func (c *cure) dropProperty(title diag.Phrase, at source.Place) {
+func (c *fixSearch) dropProperty(title diag.Phrase, at source.Place) {
 	if b, p, ok := c.propertyAt(at); ok {
 		c.offer(title, b.remove(p))
 	}
 }
 
 // dropLine offers to remove all lines that a place touches.
-func (c *cure) dropLine(title diag.Phrase, at source.Place) {
+func (c *fixSearch) dropLine(title diag.Phrase, at source.Place) {
 	if text, ok := c.Text(at.File); ok && at.Span.End <= len(text) {
 		c.put(title, source.Place{File: at.File, Span: wholeLines(text, at.Span)}, "")
 	}
@@ -204,7 +204,7 @@ func wholeLines(text string, s source.Span) source.Span {
 }
 
 // component returns the component that the finding is about.
-func (c *cure) component() *model.Component {
+func (c *fixSearch) component() *model.Component {
 	for _, name := range []string{c.p.On, c.detail(diag.KindComponent)} {
 		if found := c.graph.Component(name); found != nil && found.File != "" {
 			return found
@@ -214,7 +214,7 @@ func (c *cure) component() *model.Component {
 }
 
 // exists reports whether a file, or a folder with files, has a name.
-func (c *cure) exists(name string) bool { return c.notes.exists(c.Result, name) }
+func (c *fixSearch) exists(name string) bool { return c.notes.exists(c.Result, name) }
 
 func (n *notes) exists(r *load.Result, name string) bool {
 	if n.files == nil {

@@ -15,7 +15,7 @@ import (
 )
 
 // harmless returns the fixes that cause no new severe finding in the text (DIA-52).
-func (c *cure) harmless() []diag.Fix {
+func (c *fixSearch) harmless() []diag.Fix {
 	for i := range c.fixes {
 		c.fixes[i].Edits = ordered(c.fixes[i].Edits)
 	}
@@ -27,7 +27,7 @@ func (c *cure) harmless() []diag.Fix {
 
 // helps reports whether edits reduce the number of errors in the file of the finding. A fix of one line may only move
 // the error to the next.
-func (c *cure) helps(edits []source.Edit) bool {
+func (c *fixSearch) helps(edits []source.Edit) bool {
 	f := c.Result.Files[c.p.Place.File]
 	if f == nil || f.Tree == nil || len(edits) == 0 {
 		return true

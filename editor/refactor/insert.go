@@ -101,7 +101,7 @@ func ownExports(g *model.Graph, t *model.Component) []model.Variable {
 
 // additions returns the actions that add an instance of a component: as a root, or below each possible parent.
 func additions(g langquery.Snapshot, n *notes, t *model.Component) (list []Action) {
-	c := &cure{Snapshot: g, notes: n, graph: g.Result.App.Graph}
+	c := &fixSearch{Snapshot: g, notes: n, graph: g.Result.App.Graph}
 	add := func(parent string, title diag.Phrase) {
 		name := c.freeInstance(t.Name)
 		change, err := Instantiate(g.Result, parent, t.Name, name)
@@ -135,7 +135,7 @@ func additions(g langquery.Snapshot, n *notes, t *model.Component) (list []Actio
 }
 
 // inserts returns what can be added at a place: children, imports, instances.
-func (p place) inserts() (list []Action) {
+func (p selection) inserts() (list []Action) {
 	switch t := p.component(); {
 	case t != nil:
 		list = append(list, p.children(t)...)
@@ -152,7 +152,7 @@ func (p place) inserts() (list []Action) {
 }
 
 // children returns the actions that add a child to a component, types of the same file first.
-func (p place) children(t *model.Component) (list []Action) {
+func (p selection) children(t *model.Component) (list []Action) {
 	b, ok := bodyOf(p.Result, t.Origin)
 	if !ok {
 		return nil
@@ -198,7 +198,7 @@ func over(g *model.Graph, t *model.Component) map[*model.Component]bool {
 
 // imports returns the actions that add an import to a component: all variables of a type, or single ones if its
 // installer needs that.
-func (p place) imports(t *model.Component) (list []Action) {
+func (p selection) imports(t *model.Component) (list []Action) {
 	b, ok := bodyOf(p.Result, t.Origin)
 	if !ok {
 		return nil
@@ -238,7 +238,7 @@ func (p place) imports(t *model.Component) (list []Action) {
 }
 
 // below returns the instances that may be added to the one around the place.
-func (p place) below() (list []Action) {
+func (p selection) below() (list []Action) {
 	path := p.instancePath()
 	i := model.Find(p.Result.App.Instances, path)
 	if i == nil {
@@ -248,7 +248,7 @@ func (p place) below() (list []Action) {
 	if holder == nil {
 		return nil
 	}
-	c := &cure{Snapshot: p.Snapshot, notes: p.notes, graph: p.graph}
+	c := &fixSearch{Snapshot: p.Snapshot, notes: p.notes, graph: p.graph}
 	for _, child := range firstOf(p.graph.Children(holder), 2*atMost) {
 		change, err := Instantiate(p.Result, path, child.Name, c.freeInstance(child.Name))
 		if err == nil && !atLimit(p.Result.App, child.Name) && !hasOtherImage(p.Result, path, child.Name) {
@@ -264,7 +264,7 @@ func (p place) below() (list []Action) {
 }
 
 // instancePath returns the path of the innermost instance around the place.
-func (p place) instancePath() string {
+func (p selection) instancePath() string {
 	at := p.body.base + p.body.node.Head().Start
 	path := ""
 	eachInstance(p.Result.App.Instances, func(branch []*model.Instance) bool {
@@ -276,10 +276,10 @@ func (p place) instancePath() string {
 	return path
 }
 
-func (p place) inInstance() bool { return p.inBlock && p.body.node.Kind() == syntax.Instance }
+func (p selection) inInstance() bool { return p.inBlock && p.body.node.Kind() == syntax.Instance }
 
 // instancesTop reports whether the place is in a file of instances, outside of all blocks.
-func (p place) instancesTop() bool {
+func (p selection) instancesTop() bool {
 	f := p.Result.Files[p.file]
 	return !p.inBlock && f != nil && f.Tree != nil &&
 		p.file == inProject(p.Result, "instances", p.Result.App.Descriptor.InstanceEntry)

@@ -177,14 +177,14 @@ func line(files folder, p diag.Problem) string {
 
 // cured applies each fix of each finding, alone: the finding is gone, or there are fewer of its kind, and nothing of
 // the text is worse.
-func cured(t testing.TB, name string, files folder, o load.Options, most int) map[diag.Code]int {
+func cured(t testing.TB, name string, files folder, o load.Options, limit int) map[diag.Code]int {
 	t.Helper()
 	g := snapshotOf(files, o)
 	fixed := map[diag.Code]int{}
 	tried := map[diag.Code]int{}
 	for _, p := range g.Problems {
 		tried[p.Code]++
-		if tried[p.Code] > most {
+		if tried[p.Code] > limit {
 			continue
 		}
 		for _, f := range refactor.Fixes(g, p) {

@@ -12,7 +12,7 @@ import (
 )
 
 // moves offers to move the component or facet to another file of the graph, existing or new, with the necessary import.
-func (p place) moves() (list []Action) {
+func (p selection) moves() (list []Action) {
 	if !p.inBlock || !p.body.sound() || p.body.node.Kind() == syntax.Instance {
 		return nil
 	}
@@ -30,7 +30,7 @@ func (p place) moves() (list []Action) {
 	if !strings.HasSuffix(text, "\n") {
 		text += syntax.LineEnd(b.text[whole.Start:])
 	}
-	c := &cure{Snapshot: p.Snapshot, notes: p.notes, graph: p.graph}
+	c := &fixSearch{Snapshot: p.Snapshot, notes: p.notes, graph: p.graph}
 	root := inProject(p.Result, "graph")
 	if !p.onlyConstruct() {
 		for _, file := range p.Result.Reached {
@@ -53,7 +53,7 @@ func (p place) moves() (list []Action) {
 	return append(list, p.moveToNew(root, name, text, cut)...)
 }
 
-func (p place) originOf(name string) model.Origin {
+func (p selection) originOf(name string) model.Origin {
 	if t := p.graph.Component(name); t != nil {
 		return t.Origin
 	}
@@ -64,7 +64,7 @@ func (p place) originOf(name string) model.Origin {
 }
 
 // moveToNew creates a file with the type, and imports it in the old file.
-func (p place) moveToNew(root, name, text string, cut source.Edit) []Action {
+func (p selection) moveToNew(root, name, text string, cut source.Edit) []Action {
 	location := strings.ToLower(name) + ".graph"
 	file := path.Join(root, location)
 	if p.notes.exists(p.Result, file) || !strings.HasPrefix(p.file, root+"/") ||
@@ -79,7 +79,7 @@ func (p place) moveToNew(root, name, text string, cut source.Edit) []Action {
 }
 
 // importing removes a block from the file and imports the file to which it moves.
-func (p place) importing(location string, cut source.Edit) []source.Edit {
+func (p selection) importing(location string, cut source.Edit) []source.Edit {
 	text := p.body.text
 	end := syntax.LineEnd(p.body.text)
 	at, below := p.importSpot()
@@ -104,7 +104,7 @@ func (p place) importing(location string, cut source.Edit) []source.Edit {
 }
 
 // importSpot returns the offset for a new import: below existing imports, else above the first block with its comment.
-func (p place) importSpot() (at int, below bool) {
+func (p selection) importSpot() (at int, below bool) {
 	block := block{body: p.body}
 	at = top(p.body.text)
 	found := false
@@ -124,7 +124,7 @@ func (p place) importSpot() (at int, below bool) {
 }
 
 // onlyConstruct reports whether the type is the only declaration of the file, which would be empty without it.
-func (p place) onlyConstruct() bool {
+func (p selection) onlyConstruct() bool {
 	for at, chunk := range p.Result.Files[p.file].Tree.Chunks() {
 		if k := chunk.Item().Kind(); at != p.body.base && k != syntax.Blank && k != syntax.Comment {
 			return false

@@ -70,9 +70,9 @@ func run(t *testing.T, table []change) {
 		t.Run(c.name, func(t *testing.T) {
 			r := read(c.before)
 			edits, err := c.do(r)
-			if why, refuses := strings.CutPrefix(c.after, "refuses "); refuses {
-				if err == nil || !strings.Contains(err.Error(), why) {
-					t.Fatalf("says %v, want %q", err, why)
+			if reason, refuses := strings.CutPrefix(c.after, "refuses "); refuses {
+				if err == nil || !strings.Contains(err.Error(), reason) {
+					t.Fatalf("says %v, want %q", err, reason)
 				}
 				return
 			}

@@ -104,8 +104,8 @@ func (r *renamer) levels() (found []level) {
 	if first == nil {
 		return nil
 	}
-	var look func(above string, list []*model.Instance)
-	look = func(above string, list []*model.Instance) {
+	var scan func(above string, list []*model.Instance)
+	scan = func(above string, list []*model.Instance) {
 		l := level{above: above}
 		for _, i := range list {
 			if i.File == first.File && i.Base == first.Base && i.Header == first.Header {
@@ -113,13 +113,13 @@ func (r *renamer) levels() (found []level) {
 			} else {
 				l.siblings = append(l.siblings, i)
 			}
-			look(above+"/"+i.Name, i.Children)
+			scan(above+"/"+i.Name, i.Children)
 		}
 		if len(l.renamed) > 0 {
 			found = append(found, l)
 		}
 	}
-	look("", r.Result.App.Instances)
+	scan("", r.Result.App.Instances)
 	return found
 }
 

@@ -118,8 +118,8 @@ func (b baseline) describe(ctx context.Context, root, manifest, dockerfile strin
 	return p, err
 }
 
-// mostCandidates limits the files that an error proposes.
-const mostCandidates = 6
+// maxCandidates limits the files that an error proposes.
+const maxCandidates = 6
 
 // nothingToConvert returns the error for a folder without a program, with what to do instead.
 func nothingToConvert(root string) error {
@@ -143,10 +143,10 @@ func nothingToConvert(root string) error {
 	switch {
 	case len(candidates) > 0:
 		advice = i18n.Textf("choose a file with --from: %s",
-			strings.Join(candidates[:min(len(candidates), mostCandidates)], ", "))
+			strings.Join(candidates[:min(len(candidates), maxCandidates)], ", "))
 	case len(projects) > 0:
 		advice = i18n.Textf("name the folder of a project: %s",
-			strings.Join(projects[:min(len(projects), mostCandidates)], ", "))
+			strings.Join(projects[:min(len(projects), maxCandidates)], ", "))
 	}
 	folder := i18n.Raw(root)
 	if root == "." {

@@ -31,10 +31,10 @@ func TestInitKeepsTheReleaseOfItsFirstRun(t *testing.T) {
 		}
 	}
 	unchanged()
-	former := strings.NewReplacer("docker.debian = 13\n", "", `"docker.debian = 13",`, "", " on Debian 13", "")
+	previous := strings.NewReplacer("docker.debian = 13\n", "", `"docker.debian = 13",`, "", " on Debian 13", "")
 	for _, name := range []string{compose.TargetFile, "Dockerfile", baselineFile} {
 		text, _ := os.ReadFile(filepath.Join(first.Model, name))
-		old := former.Replace(string(text))
+		old := previous.Replace(string(text))
 		if err := first.replace(name, old); err != nil || old == string(text) {
 			t.Fatalf("%s does not name Debian 13: %v", name, err)
 		}

@@ -51,7 +51,7 @@ func Summary(app *compose.Application) []i18n.Text {
 		}
 		cells := i18n.Raw(row)
 		load := loading(app.Services[n])
-		if before, after, has := strings.Cut(row, load.String()); has {
+		if before, after, ok := strings.Cut(row, load.String()); ok {
 			cells = i18n.Join("", i18n.Raw(before), load, i18n.Raw(after))
 		}
 		lines = append(lines, i18n.Join("", cells, last[n]))

@@ -89,14 +89,14 @@ func fold1(s string) (rune, int) {
 	if r == utf8.RuneError && n == 1 {
 		return -1 - rune(s[0]), 1
 	}
-	least := r
+	minimum := r
 	for f := unicode.SimpleFold(r); f != r; f = unicode.SimpleFold(f) {
-		least = min(least, f)
+		minimum = min(minimum, f)
 	}
-	if 'A' <= least && least <= 'Z' {
-		least += 'a' - 'A'
+	if 'A' <= minimum && minimum <= 'Z' {
+		minimum += 'a' - 'A'
 	}
-	return least, n
+	return minimum, n
 }
 
 // Next returns the first match that starts at or after an offset. After the end, the search continues at the start.

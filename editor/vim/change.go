@@ -9,7 +9,7 @@ import (
 )
 
 // do executes a command at every cursor.
-func (k *Keys) do(b *text.Buffer, c command) Wish {
+func (k *Keys) do(b *text.Buffer, c command) Request {
 	if c.op != 0 {
 		return k.operate(b, c)
 	}

@@ -50,7 +50,7 @@ func (g motionText) trimmed(at, to int, change bool) int {
 }
 
 // operate executes an operator on its texts.
-func (k *Keys) operate(b *text.Buffer, c command) Wish {
+func (k *Keys) operate(b *text.Buffer, c command) Request {
 	g := groundOf(b)
 	cursors := b.Cursors()
 	var spans []text.Cursor

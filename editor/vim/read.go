@@ -22,8 +22,8 @@ const (
 // times returns how often a command is repeated.
 func (c command) times() int { return max(c.count, 1) }
 
-// most is the greatest count.
-const most = 9999
+// maxCount is the greatest count.
+const maxCount = 9999
 
 // state is the state of a sequence of keys.
 type state uint8
@@ -101,7 +101,7 @@ func (c command) operator(op byte, keys string) (command, state) {
 	c.op = op
 	count, keys := number(keys)
 	if count > 0 {
-		c.count = min(count*c.times(), most)
+		c.count = min(count*c.times(), maxCount)
 	}
 	switch {
 	case keys == "":
@@ -157,7 +157,7 @@ func (c command) with(act, arg string) (command, state) {
 // number removes a count from the start of the keys; 0 alone is a motion.
 func number(keys string) (count int, rest string) {
 	for keys != "" && ((keys[0] >= '1' && keys[0] <= '9') || (count > 0 && keys[0] == '0')) {
-		count = min(count*10+int(keys[0]-'0'), most)
+		count = min(count*10+int(keys[0]-'0'), maxCount)
 		keys = keys[1:]
 	}
 	return count, keys

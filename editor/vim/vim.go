@@ -19,20 +19,20 @@ const (
 // String returns the name of the mode as vim shows it.
 func (m Mode) String() string { return [...]string{"NORMAL", "INSERT", "VISUAL", "V-LINE"}[m] }
 
-// Wish is an action that the caller must execute, because it needs more than the buffer.
-type Wish uint8
+// Request is an action that the caller must execute, because it needs more than the buffer.
+type Request uint8
 
 // The requested actions.
 const (
-	Nothing  Wish = iota
-	Copied        // Clip has new content, for example for the system clipboard
-	Ask           // open a command line; ReadLine parses its text
-	Find          // ask for a text and search it from the cursor
-	Next          // go to the next match
-	Previous      // go to the previous match
-	Word          // search the word at the cursor
-	Leave         // save and close the text
-	Refused       // the command would change a locked text
+	Nothing  Request = iota
+	Copied           // Clip has new content, for example for the system clipboard
+	Ask              // open a command line; ReadLine parses its text
+	Find             // ask for a text and search it from the cursor
+	Next             // go to the next match
+	Previous         // go to the previous match
+	Word             // search the word at the cursor
+	Leave            // save and close the text
+	Refused          // the command would change a locked text
 )
 
 // Keys is the state of the key commands. The zero value is in normal mode. One value can be used for several texts.
@@ -68,7 +68,7 @@ func (k *Keys) Mode() Mode { return k.mode }
 func (k *Keys) Pending() string { return k.pending }
 
 // Type processes a key in a mode in which keys are commands.
-func (k *Keys) Type(b *text.Buffer, key string) Wish {
+func (k *Keys) Type(b *text.Buffer, key string) Request {
 	k.pending += key
 	c, s := read(k.pending, k.selecting())
 	if s == unfinished {
@@ -87,7 +87,7 @@ func (k *Keys) Type(b *text.Buffer, key string) Wish {
 		k.change = c
 		k.typed = ""
 	}
-	wish := k.do(b, c)
+	request := k.do(b, c)
 	if k.mode == Insert {
 		head := b.Cursor().Head
 		k.session = session{b, since, again, head, head, b.Version()}
@@ -95,7 +95,7 @@ func (k *Keys) Type(b *text.Buffer, key string) Wish {
 		b.Join(since)
 	}
 	k.rest(b)
-	return wish
+	return request
 }
 
 // Escape cancels an incomplete command, or ends insert mode or a selection. It reports whether there was one.

@@ -223,7 +223,7 @@ func TestKeys(t *testing.T) {
 }
 
 func TestWishes(t *testing.T) {
-	for keys, want := range map[string]Wish{
+	for keys, want := range map[string]Request{
 		":":  Ask,
 		"/":  Find,
 		"n":  Next,

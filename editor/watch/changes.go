@@ -19,8 +19,8 @@ const (
 	burstLimit = 2 * time.Second
 	// fewPaths is how many one save touches: the file, a backup, a temporary file, a swap file.
 	fewPaths = 4
-	// mostPaths is where reading all files is faster than a list.
-	mostPaths = 2000
+	// maxPaths is where reading all files is faster than a list.
+	maxPaths = 2000
 )
 
 // Burst has changes that came close together.
@@ -49,7 +49,7 @@ func NewChanges() *Changes { return &Changes{wake: make(chan struct{}, 1), paths
 
 // Watch sets the folders, without their subfolders. The most important ones come first, because systems have limits. It
 // returns why not all changes are reported; "" if they are. Then a burst with All comes after each interval.
-func (c *Changes) Watch(folders []string, interval time.Duration) (why i18n.Text) {
+func (c *Changes) Watch(folders []string, interval time.Duration) (cause i18n.Text) {
 	c.mu.Lock()
 	var err error
 	if c.sys == nil {
@@ -61,7 +61,7 @@ func (c *Changes) Watch(folders []string, interval time.Duration) (why i18n.Text
 	c.folders = now
 	c.mu.Unlock()
 	if err != nil {
-		why = reason(err)
+		cause = reason(err)
 		folders = nil
 		before = nil
 	}
@@ -71,21 +71,21 @@ func (c *Changes) Watch(folders []string, interval time.Duration) (why i18n.Text
 		}
 	}
 	for _, dir := range folders {
-		if err := sys.add(dir); err != nil && !os.IsNotExist(err) && !os.IsPermission(err) && why == "" {
-			why = reason(err)
+		if err := sys.add(dir); err != nil && !os.IsNotExist(err) && !os.IsPermission(err) && cause == "" {
+			cause = reason(err)
 		}
 	}
-	if why == "" && len(folders) > 0 && remote(folders[0]) {
-		why = silentFileSystem
+	if cause == "" && len(folders) > 0 && remote(folders[0]) {
+		cause = silentFileSystem
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.polling = 0
-	if why != "" {
+	if cause != "" {
 		c.polling = interval
 	}
 	c.signal()
-	return why
+	return cause
 }
 
 func (c *Changes) signal() {
@@ -102,7 +102,7 @@ func (c *Changes) note(e fsnotify.Event) Kind {
 	if c.first.IsZero() {
 		c.first = time.Now()
 	}
-	c.all = c.all || len(c.paths) >= mostPaths
+	c.all = c.all || len(c.paths) >= maxPaths
 	if !c.all {
 		c.paths[e.Name] = true
 	}

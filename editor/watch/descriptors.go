@@ -7,10 +7,10 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 )
 
-// mostDescriptors is how many files one watch may keep open. On macOS and BSD, fsnotify opens each file of a watched
+// maxDescriptors is how many files one watch may keep open. On macOS and BSD, fsnotify opens each file of a watched
 // folder ("kqueue" in its README), and a process of macOS may have as few as 10,240 (OPEN_MAX in setrlimit(2)). The
 // workbench has several watches, and needs the rest for its files and connections.
-const mostDescriptors = 3000
+const maxDescriptors = 3000
 
 var errDescriptors = i18n.Errorf("this system needs an open file for each watched file, and there are too many")
 
@@ -24,7 +24,7 @@ func newDescriptors() *descriptors {
 	if runtime.GOOS == "linux" || runtime.GOOS == "windows" {
 		return nil
 	}
-	return &descriptors{left: mostDescriptors, folders: map[string]int{}}
+	return &descriptors{left: maxDescriptors, folders: map[string]int{}}
 }
 
 // reserve counts a folder as it is now. After an error it no longer counts, and must not be watched.

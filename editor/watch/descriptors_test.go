@@ -21,8 +21,8 @@ func TestFoldersBeyondTheDescriptorsArePolled(t *testing.T) {
 		}
 	}
 	save()
-	if why := c.Watch(folders, time.Millisecond); why.String() != errDescriptors.Error() {
-		t.Fatalf("reason %q", why)
+	if reason := c.Watch(folders, time.Millisecond); reason.String() != errDescriptors.Error() {
+		t.Fatalf("reason %q", reason)
 	}
 	if b, _ := c.Next(t.Context()); !b.All {
 		t.Errorf("no poll: %+v", b)

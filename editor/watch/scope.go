@@ -26,9 +26,9 @@ type Scope interface {
 type scopeFinder func(dir string) *Scope
 
 // StartScoped is Start with the scope that find returns at each look. If it returns false, all files count.
-func StartScoped[S Scope](ctx context.Context, dir string, find func(context.Context, string) (S, bool)) <-chan Look {
+func StartScoped[S Scope](ctx context.Context, dir string, find func(context.Context, string) (S, bool)) <-chan Rescan {
 	return start(ctx, dir, func(dir string) *Scope {
-		if scope, has := find(ctx, dir); has {
+		if scope, ok := find(ctx, dir); ok {
 			return new(Scope(scope))
 		}
 		return nil
@@ -37,23 +37,23 @@ func StartScoped[S Scope](ctx context.Context, dir string, find func(context.Con
 
 // watchSources watches the folders of the sources. It returns their scope, nil for none, and the reason why the system
 // cannot report all their changes.
-func (w *watcher) watchSources() (scope *Scope, why i18n.Text) {
+func (w *watcher) watchSources() (scope *Scope, cause i18n.Text) {
 	if w.findScope == nil {
 		return nil, ""
 	}
 	scope = w.findScope()
-	former := w.scope.Swap(scope)
+	previous := w.scope.Swap(scope)
 	if scope == nil {
 		return nil, ""
 	}
 	for _, dir := range (*scope).Folders() {
-		if err := w.sys.add(dir); err != nil && !os.IsNotExist(err) && why == "" {
-			why = reason(err)
+		if err := w.sys.add(dir); err != nil && !os.IsNotExist(err) && cause == "" {
+			cause = reason(err)
 		}
 		// What was created in a new folder between its listing and its watch is found by a second listing.
-		w.again = w.again || (former != nil && !(*former).HasFolder(dir))
+		w.again = w.again || (previous != nil && !(*previous).HasFolder(dir))
 	}
-	return scope, why
+	return scope, cause
 }
 
 // kindOf is the function kindOf, with the scope of the last look. The goroutine of the system calls it.

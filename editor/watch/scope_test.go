@@ -46,16 +46,16 @@ func TestScopeSelectsEvents(t *testing.T) {
 func TestSourceOutsideIsWatched(t *testing.T) {
 	b := beside{t.TempDir(), t.TempDir()}
 	ctx, stop := context.WithCancel(t.Context())
-	looks := StartScoped(ctx, b.model, func(context.Context, string) (beside, bool) { return b, true })
-	first := <-looks
+	scans := StartScoped(ctx, b.model, func(context.Context, string) (beside, bool) { return b, true })
+	first := <-scans
 	if err := os.WriteFile(filepath.Join(b.source, "app.py"), nil, 0o644); err != nil {
 		t.Fatal(err)
 	}
-	if look := <-looks; !look.Source || (first.Source && first.Polling == "") {
-		t.Errorf("the looks are %+v and %+v", first, look)
+	if scan := <-scans; !scan.Source || (first.Source && first.Polling == "") {
+		t.Errorf("the looks are %+v and %+v", first, scan)
 	}
 	for stop(); ; {
-		if _, open := <-looks; !open {
+		if _, open := <-scans; !open {
 			return
 		}
 	}

@@ -26,8 +26,8 @@ const (
 
 var usualPace = Pace{Quiet: debounceDelay, Brief: saveDelay, Limit: limit, Poll: pollInterval}
 
-// Look means that the folder should be read again. Maybe nothing has changed.
-type Look struct {
+// Rescan means that the folder should be read again. Maybe nothing has changed.
+type Rescan struct {
 	// Polling is the reason why looks are made at regular intervals; "" if the system reports changes.
 	Polling i18n.Text
 	// Source means that a file of a source may have changed; see Scope.
@@ -40,11 +40,11 @@ type Look struct {
 //
 // If the system cannot report changes (too many watches, a network file system, a deleted folder), Dir calls changed
 // every two seconds and tries again.
-func Dir(ctx context.Context, dir string, changed func(Look)) error {
+func Dir(ctx context.Context, dir string, changed func(Rescan)) error {
 	return watchDir(ctx, dir, nil, changed)
 }
 
-func watchDir(ctx context.Context, dir string, find scopeFinder, changed func(Look)) error {
+func watchDir(ctx context.Context, dir string, find scopeFinder, changed func(Rescan)) error {
 	abs, err := filepath.Abs(dir)
 	if err != nil {
 		return fmt.Errorf("watch %s: %w", dir, err)
@@ -62,25 +62,25 @@ func watchDir(ctx context.Context, dir string, find scopeFinder, changed func(Lo
 
 // Start runs Dir on its own goroutine, which ends with ctx. The channel holds only the newest look. It is closed when
 // the watch has ended.
-func Start(ctx context.Context, dir string) <-chan Look { return start(ctx, dir, nil) }
+func Start(ctx context.Context, dir string) <-chan Rescan { return start(ctx, dir, nil) }
 
-func start(ctx context.Context, dir string, find scopeFinder) <-chan Look {
-	looks := make(chan Look, 1)
+func start(ctx context.Context, dir string, find scopeFinder) <-chan Rescan {
+	scans := make(chan Rescan, 1)
 	go func() {
-		defer close(looks)
-		err := watchDir(ctx, dir, find, func(l Look) {
+		defer close(scans)
+		err := watchDir(ctx, dir, find, func(l Rescan) {
 			select {
-			case older := <-looks: // it is replaced
+			case older := <-scans: // it is replaced
 				l.Source = l.Source || older.Source
 			default:
 			}
-			looks <- l // this is the only sender, so there is room
+			scans <- l // this is the only sender, so there is room
 		})
 		if err != nil {
-			looks <- Look{Polling: i18n.FromError(err)}
+			scans <- Rescan{Polling: i18n.FromError(err)}
 		}
 	}()
-	return looks
+	return scans
 }
 
 // system reports changes in folders.
@@ -98,7 +98,7 @@ type system interface {
 
 type watcher struct {
 	dir     string
-	changed func(Look)
+	changed func(Rescan)
 	open    func() (system, error)
 	sys     system // nil if there is none
 	pace    Pace
@@ -121,12 +121,12 @@ func (w *watcher) run(ctx context.Context) error {
 	timer := time.NewTimer(0)
 	defer timer.Stop()
 	k := Nothing
-	w.look()
+	w.rescan()
 	w.pace.looked = time.Now()
 	for {
 		look, wait := w.pace.Step(time.Now(), k)
 		if look {
-			w.look()
+			w.rescan()
 			k = Nothing
 			continue
 		}
@@ -176,19 +176,19 @@ func (w *watcher) saved(path string) bool {
 
 var inRecipe = regexp.MustCompile(`/graph/[^/]+/(files|scripts|templates)/`)
 
-// look watches all current folders, then calls changed. Watches come first, so that every later change is reported by
+// rescan watches all current folders, then calls changed. Watches come first, so that every later change is reported by
 // the system, and every earlier one is seen by the caller.
-func (w *watcher) look() {
+func (w *watcher) rescan() {
 	w.known = map[string]bool{}
 	w.touched = map[string]bool{}
 	source := w.source.Swap(false)
 	w.again = false
-	why := w.watch()
+	reason := w.watch()
 	if w.again {
-		why = w.watch()
+		reason = w.watch()
 	}
-	w.pace.Polling(why != "")
-	w.changed(Look{Polling: why, Source: source || (why != "" && w.scope.Load() != nil)})
+	w.pace.Polling(reason != "")
+	w.changed(Rescan{Polling: reason, Source: source || (reason != "" && w.scope.Load() != nil)})
 }
 
 // watch returns the reason why the system cannot report all changes, "" if it can.
@@ -203,7 +203,7 @@ func (w *watcher) watch() i18n.Text {
 	if info, err := os.Stat(w.dir); err != nil || !info.IsDir() {
 		return "the folder was deleted"
 	}
-	scope, why := w.watchSources()
+	scope, cause := w.watchSources()
 	_ = filepath.WalkDir(w.dir, func(path string, d fs.DirEntry, err error) error {
 		switch {
 		case err != nil:
@@ -215,15 +215,15 @@ func (w *watcher) watch() i18n.Text {
 			return fs.SkipDir
 		}
 		// The folder is read after this, so that new subfolders are reported.
-		if err := w.sys.add(path); err != nil && !os.IsNotExist(err) && why == "" {
-			why = reason(err)
+		if err := w.sys.add(path); err != nil && !os.IsNotExist(err) && cause == "" {
+			cause = reason(err)
 		}
 		return nil
 	})
-	if why == "" && remote(w.dir) {
-		why = silentFileSystem
+	if cause == "" && remote(w.dir) {
+		cause = silentFileSystem
 	}
-	return why
+	return cause
 }
 
 const silentFileSystem = "a network file system tells nothing of what others write"

@@ -47,7 +47,7 @@ func (f *fake) take() (Kind, string, bool) {
 	return k, f.path, f.lost
 }
 
-func (f *fake) say(k Kind, lost bool) {
+func (f *fake) emit(k Kind, lost bool) {
 	f.mu.Lock()
 	f.kind = max(f.kind, k)
 	f.lost = lost
@@ -59,12 +59,12 @@ func (f *fake) say(k Kind, lost bool) {
 }
 
 // story runs a watcher in virtual time. Each opened system is the next one of the list; nil fails to open.
-func story(t *testing.T, progress func(dir string, looks *journal), systems ...*fake) {
+func story(t *testing.T, progress func(dir string, scans *journal), systems ...*fake) {
 	t.Helper()
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
 		start := time.Now()
-		var looks journal
+		var scans journal
 		for _, f := range systems {
 			if f != nil {
 				f.wake = make(chan struct{}, 1)
@@ -80,12 +80,12 @@ func story(t *testing.T, progress func(dir string, looks *journal), systems ...*
 			}
 			return f, nil
 		}
-		w.changed = func(l Look) { looks.add(fmt.Sprintf("%v %s", time.Since(start), l.Polling)) }
+		w.changed = func(l Rescan) { scans.add(fmt.Sprintf("%v %s", time.Since(start), l.Polling)) }
 		ctx, stop := context.WithCancel(t.Context())
 		done := make(chan error)
 		go func() { done <- w.run(ctx) }()
 		synctest.Wait()
-		progress(dir, &looks)
+		progress(dir, &scans)
 		stop()
 		if err := <-done; err != nil {
 			t.Error(err)
@@ -123,16 +123,16 @@ func pass(d time.Duration, j *journal) []string {
 
 func TestBurstsAreToldOnce(t *testing.T) {
 	f := &fake{}
-	story(t, func(_ string, looks *journal) {
-		pass(time.Second, looks) // the first looks, while the watch is set up
+	story(t, func(_ string, scans *journal) {
+		pass(time.Second, scans) // the first looks, while the watch is set up
 		for range 100 {
-			f.say(Touched, false)
+			f.emit(Touched, false)
 			time.Sleep(time.Millisecond) // virtual
 		}
-		if got := pass(time.Second, looks); len(got) != 1 || got[0] != "1.174s " {
+		if got := pass(time.Second, scans); len(got) != 1 || got[0] != "1.174s " {
 			t.Errorf("looks %q", got)
 		}
-		if got := pass(time.Hour, looks); len(got) != 0 {
+		if got := pass(time.Hour, scans); len(got) != 0 {
 			t.Errorf("an idle hour has looks %q", got)
 		}
 	}, f)
@@ -154,7 +154,7 @@ func TestOnlyACompleteSaveOfARecipeIsToldAtOnce(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			f := &fake{}
-			story(t, func(dir string, looks *journal) {
+			story(t, func(dir string, scans *journal) {
 				save := func(writes ...write) []string {
 					for _, w := range writes {
 						path := filepath.Join(dir, w.name)
@@ -164,12 +164,12 @@ func TestOnlyACompleteSaveOfARecipeIsToldAtOnce(t *testing.T) {
 							t.Fatal(err)
 						}
 						f.path = path
-						f.say(Touched, false)
+						f.emit(Touched, false)
 						synctest.Wait()
 					}
-					return pass(time.Second, looks)
+					return pass(time.Second, scans)
 				}
-				pass(time.Second, looks)
+				pass(time.Second, scans)
 				save(write{app, "old"}, write{page, "old"}, write{model, "old"})
 				if got := save(c.writes...); !slices.Equal(got, []string{c.want}) {
 					t.Errorf("looks %q, want %q", got, c.want)
@@ -182,15 +182,15 @@ func TestOnlyACompleteSaveOfARecipeIsToldAtOnce(t *testing.T) {
 func TestALostSystemIsReplaced(t *testing.T) {
 	first := &fake{}
 	second := &fake{}
-	story(t, func(_ string, looks *journal) {
-		pass(time.Second, looks)
-		first.say(Nothing, true)
-		if got := pass(100*time.Millisecond, looks); len(got) != 1 || got[0] != "1.075s " {
+	story(t, func(_ string, scans *journal) {
+		pass(time.Second, scans)
+		first.emit(Nothing, true)
+		if got := pass(100*time.Millisecond, scans); len(got) != 1 || got[0] != "1.075s " {
 			t.Errorf("looks %q", got)
 		}
-		pass(time.Second, looks)
-		second.say(Touched, false)
-		if got := pass(100*time.Millisecond, looks); len(got) != 1 {
+		pass(time.Second, scans)
+		second.emit(Touched, false)
+		if got := pass(100*time.Millisecond, scans); len(got) != 1 {
 			t.Errorf("the new system tells nothing: %q", got)
 		}
 	}, first, second)
@@ -198,26 +198,26 @@ func TestALostSystemIsReplaced(t *testing.T) {
 
 func TestLimitsFallBackToPolling(t *testing.T) {
 	f := &fake{refuse: syscall.ENOSPC}
-	story(t, func(_ string, looks *journal) {
-		pass(time.Second, looks)
-		got := pass(10*time.Second, looks)
+	story(t, func(_ string, scans *journal) {
+		pass(time.Second, scans)
+		got := pass(10*time.Second, scans)
 		if len(got) != 5 || !strings.Contains(got[0], "max_user_watches") {
 			t.Errorf("looks %q", got)
 		}
 		f.mu.Lock()
 		f.refuse = nil
 		f.mu.Unlock()
-		pass(3*time.Second, looks)
-		if got := pass(time.Hour, looks); len(got) != 0 {
+		pass(3*time.Second, scans)
+		if got := pass(time.Hour, scans); len(got) != 0 {
 			t.Errorf("polls on although the system tells again: %q", got)
 		}
 	}, f)
 }
 
 func TestNoSystemAtAll(t *testing.T) {
-	story(t, func(_ string, looks *journal) {
-		pass(time.Second, looks)
-		if got := pass(10*time.Second, looks); len(got) != 5 || !strings.Contains(got[0], "max_user_instances") {
+	story(t, func(_ string, scans *journal) {
+		pass(time.Second, scans)
+		if got := pass(10*time.Second, scans); len(got) != 5 || !strings.Contains(got[0], "max_user_instances") {
 			t.Errorf("looks %q", got)
 		}
 	}, nil)
@@ -225,24 +225,24 @@ func TestNoSystemAtAll(t *testing.T) {
 
 func TestAFolderThatComesBack(t *testing.T) {
 	f := &fake{}
-	story(t, func(dir string, looks *journal) {
-		pass(time.Second, looks)
+	story(t, func(dir string, scans *journal) {
+		pass(time.Second, scans)
 		if err := os.Remove(dir); err != nil {
 			t.Fatal(err)
 		}
-		f.say(Moved, false)
-		if got := pass(3*time.Second, looks); len(got) < 2 || !strings.Contains(got[0], "the folder was deleted") {
+		f.emit(Moved, false)
+		if got := pass(3*time.Second, scans); len(got) < 2 || !strings.Contains(got[0], "the folder was deleted") {
 			t.Errorf("looks %q", got)
 		}
 		if err := os.MkdirAll(filepath.Join(dir, "sub", ".git"), 0o755); err != nil {
 			t.Fatal(err)
 		}
-		pass(3*time.Second, looks)
+		pass(3*time.Second, scans)
 		if !slices.Contains(f.dirs, filepath.Join(dir, "sub")) ||
 			slices.Contains(f.dirs, filepath.Join(dir, "sub", ".git")) {
 			t.Errorf("watched %q", f.dirs)
 		}
-		if got := pass(time.Hour, looks); len(got) != 0 {
+		if got := pass(time.Hour, scans); len(got) != 0 {
 			t.Errorf("polls on: %q", got)
 		}
 	}, f)
@@ -259,13 +259,13 @@ func TestReasons(t *testing.T) {
 type folder struct {
 	t     *testing.T
 	dir   string
-	looks wait.Log[reading]
+	scans wait.Log[reading]
 	seen  wait.Revision // of the last reading that a test waited for
 }
 
 // reading is the content of a folder at a look.
 type reading struct {
-	Look
+	Rescan
 	texts map[string]string
 }
 
@@ -275,8 +275,8 @@ func watched(t *testing.T) *folder {
 	ctx, stop := context.WithCancel(t.Context())
 	done := make(chan error, 1)
 	go func() {
-		done <- Dir(ctx, f.dir, func(l Look) { f.looks.Add(reading{l, f.read()}) })
-		f.looks.End(errors.New("the watch has ended"))
+		done <- Dir(ctx, f.dir, func(l Rescan) { f.scans.Add(reading{l, f.read()}) })
+		f.scans.End(errors.New("the watch has ended"))
 	}()
 	t.Cleanup(func() {
 		stop()
@@ -285,7 +285,7 @@ func watched(t *testing.T) *folder {
 		}
 	})
 	var first reading
-	first, f.seen = f.looks.For(t, 0, "the first look", func(reading) bool { return true })
+	first, f.seen = f.scans.For(t, 0, "the first look", func(reading) bool { return true })
 	if first.Polling != "" {
 		t.Fatalf("the temporary folder is polled, not watched: %s", first.Polling)
 	}
@@ -314,7 +314,7 @@ func (f *folder) shows(files ...string) {
 	for i := 0; i < len(files); i += 2 {
 		want[files[i]] = files[i+1]
 	}
-	_, f.seen = f.looks.For(f.t, f.seen, fmt.Sprint("the files ", want), func(r reading) bool {
+	_, f.seen = f.scans.For(f.t, f.seen, fmt.Sprint("the files ", want), func(r reading) bool {
 		return maps.Equal(r.texts, want)
 	})
 }

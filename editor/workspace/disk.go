@@ -198,7 +198,7 @@ func hiddenPath(name string) bool {
 }
 
 // text returns the text of a file; has is false if it does not exist or cannot be read.
-func (d *disk) text(name string) (text string, has bool) {
+func (d *disk) text(name string) (text string, ok bool) {
 	f := d.files[name]
 	if f == nil {
 		return "", false

@@ -235,8 +235,8 @@ func (s *Snapshot) aside(name string) []source.Move {
 	}
 	for at := name; at != "."; at = path.Dir(at) {
 		if info, err := fs.Stat(s.FS, at); err == nil && (at == name || !info.IsDir()) {
-			wish := path.Join(path.Dir(at), strings.TrimPrefix(path.Base(at), ".")+".restored")
-			return []source.Move{{From: at, To: model.FreeName(wish, taken)}}
+			request := path.Join(path.Dir(at), strings.TrimPrefix(path.Base(at), ".")+".restored")
+			return []source.Move{{From: at, To: model.FreeName(request, taken)}}
 		}
 	}
 	return nil

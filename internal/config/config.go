@@ -44,7 +44,7 @@ func Names(fsys fs.FS, folder string) []string { return namesWith(fsys, folder, 
 func namesWith(fsys fs.FS, folder, ext string) (names []string) {
 	entries, _ := fs.ReadDir(fsys, folder) // without the folder there are none
 	for _, e := range entries {
-		if name, is := strings.CutSuffix(e.Name(), ext); is && !e.IsDir() && !textfile.IsHidden(e.Name()) {
+		if name, ok := strings.CutSuffix(e.Name(), ext); ok && !e.IsDir() && !textfile.IsHidden(e.Name()) {
 			names = append(names, name)
 		}
 	}

@@ -33,8 +33,8 @@ func mistakesOf(v *properties.Values, h targetkeys.Handler) []targetkeys.Mistake
 	})
 }
 
-// dataCanCure reports whether the data of an instance replace a value that a rule has read.
-func dataCanCure(m targetkeys.Mistake, h targetkeys.Handler, instances func() []*model.Instance) bool {
+// dataCanFix reports whether the data of an instance replace a value that a rule has read.
+func dataCanFix(m targetkeys.Mistake, h targetkeys.Handler, instances func() []*model.Instance) bool {
 	return slices.ContainsFunc(append([]string{m.Key}, m.With...), func(key string) bool {
 		k, _ := targetkeys.Known(h.Keys, key)
 		return k.Model && len(namedBy(instances(), key)) > 0

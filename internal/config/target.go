@@ -73,7 +73,7 @@ func ReadTarget(fsys fs.FS, name string, instances func() []*model.Instance) (*p
 		checkVolumes(fsys, v, h, instances)
 	}
 	for _, m := range mistakesOf(v, h) {
-		if m.Kind == targetkeys.Invalid && dataCanCure(m, h, instances) {
+		if m.Kind == targetkeys.Invalid && dataCanFix(m, h, instances) {
 			m.Kind = targetkeys.Doubtful
 		}
 		report(v, m)

@@ -33,12 +33,12 @@ func (v Variable) Key() string {
 }
 
 // VariableOf reverses Variable.Key.
-func VariableOf(key string) (v Variable, is bool) {
-	v.Name, is = strings.CutPrefix(key, EnvPrefix)
+func VariableOf(key string) (v Variable, ok bool) {
+	v.Name, ok = strings.CutPrefix(key, EnvPrefix)
 	if rest, own := strings.CutPrefix(v.Name, "@"); own && !strings.HasPrefix(rest, ".") {
 		v.Component, v.Name, _ = strings.Cut(rest, ".")
 	}
-	return v, is
+	return v, ok
 }
 
 var variableName = regexp.MustCompile(`^\w[\w.-]*$`)
@@ -71,7 +71,7 @@ func ReadLab(fsys fs.FS) (*properties.Values, error) {
 
 func checkVariables(values *properties.Values) {
 	for _, e := range values.File.Entries {
-		if v, is := VariableOf(e.Key); is && !IsVariableName(v.Name) {
+		if v, ok := VariableOf(e.Key); ok && !IsVariableName(v.Name) {
 			values.Add(diag.XEnvironmentName, e.KeySpan, detail(diag.KindName, e.Key))
 		}
 	}
@@ -81,7 +81,7 @@ func checkVariables(values *properties.Values) {
 func VariablesIn(f *properties.File) Variables {
 	all := Variables{}
 	for _, e := range f.Entries {
-		if v, is := VariableOf(e.Key); is && IsVariableName(v.Name) {
+		if v, ok := VariableOf(e.Key); ok && IsVariableName(v.Name) {
 			all[v] = f.Exact(e)
 		}
 	}
@@ -126,7 +126,7 @@ func SetVariable(text string, v Variable, value string) string {
 		line = strings.TrimSuffix(line, "\n") + "\r\n"
 		end = "\r\n"
 	}
-	if _, has := properties.Parse(text).Find(v.Key()); has {
+	if _, ok := properties.Parse(text).Find(v.Key()); ok {
 		return replaceLines(text, v.Key(), line)
 	}
 	if text != "" && !strings.HasSuffix(text, "\n") {

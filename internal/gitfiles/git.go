@@ -82,7 +82,7 @@ func askGit(ctx context.Context, dir string) (files []File, known bool, err erro
 func hasIndex(top string) bool {
 	repository := filepath.Join(top, ".git")
 	text, _ := os.ReadFile(repository) // empty for a folder
-	if named, is := strings.CutPrefix(strings.TrimSpace(string(text)), "gitdir: "); is {
+	if named, ok := strings.CutPrefix(strings.TrimSpace(string(text)), "gitdir: "); ok {
 		repository = named
 		if !filepath.IsAbs(named) {
 			repository = filepath.Join(top, named)

@@ -101,7 +101,7 @@ func withUsualCause(err error) Text {
 			cause = known.text
 		}
 	}
-	if number, is := errors.AsType[syscall.Errno](err); is {
+	if number, ok := errors.AsType[syscall.Errno](err); ok {
 		cause = systemErrors[number]
 	}
 	before, ends := strings.CutSuffix(err.Error(), string(cause))

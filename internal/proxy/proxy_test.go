@@ -83,9 +83,9 @@ func took(t *testing.T, from, to net.Conn, size int) time.Duration {
 
 func TestTroublesOfALink(t *testing.T) {
 	for _, c := range []struct {
-		name         string
-		trouble      Trouble
-		least, limit time.Duration // for 1000 bytes
+		name           string
+		trouble        Trouble
+		minimum, limit time.Duration // for 1000 bytes
 	}{
 		{"whole", Trouble{}, 0, 0},
 		{"delay", Trouble{Delay: 2 * time.Second}, 2 * time.Second, 2 * time.Second},
@@ -104,8 +104,8 @@ func TestTroublesOfALink(t *testing.T) {
 							d += took(t, way[0], way[1], 1000)
 						}
 					}
-					if d < c.least || d > c.limit {
-						t.Errorf("it took %s, want %s to %s", d, c.least, c.limit)
+					if d < c.minimum || d > c.limit {
+						t.Errorf("it took %s, want %s to %s", d, c.minimum, c.limit)
 					}
 				}
 				k.Set(Trouble{})

@@ -11,9 +11,9 @@ import (
 )
 
 const (
-	piece  = 16 << 10 // maximum size of one read
-	most   = 4 << 20  // maximum number of delayed bytes in one direction; then the sender must wait
-	slices = 20       // minimum number of pieces per second with a limited rate, so that data arrives evenly
+	piece           = 16 << 10 // maximum size of one read
+	maxDelayedBytes = 4 << 20  // maximum number of delayed bytes in one direction; then the sender must wait
+	slices          = 20       // minimum number of pieces per second with a limited rate, so that data arrives evenly
 )
 
 // pump forwards one direction of a connection. Delayed data waits in a queue, which is empty when there are no
@@ -43,7 +43,7 @@ func (k *Link) pump(from, to net.Conn) {
 	for err == nil && (!p.ended || len(p.queue) > 0) {
 		err = p.next(k.now.Load())
 	}
-	if half, can := to.(interface{ CloseWrite() error }); can && err == nil && half.CloseWrite() == nil {
+	if half, ok := to.(interface{ CloseWrite() error }); ok && err == nil && half.CloseWrite() == nil {
 		return // the other direction may continue
 	}
 	// after an error, or if one direction cannot be closed alone, both end
@@ -62,7 +62,7 @@ func (p *pump) next(s *state) error {
 		<-s.over
 	case len(p.queue) > 0 && !time.Now().Before(p.queue[0].due):
 		return p.deliver()
-	case p.ended || p.size >= most:
+	case p.ended || p.size >= maxDelayedBytes:
 		wait := time.NewTimer(time.Until(p.queue[0].due))
 		defer wait.Stop()
 		select {

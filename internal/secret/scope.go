@@ -55,7 +55,7 @@ func (s Scope) Set(name, value string) error {
 	if err != nil {
 		return err
 	}
-	if former, err := s.Value(name); former != value && !errors.Is(err, ErrNone) {
+	if previous, err := s.Value(name); previous != value && !errors.Is(err, ErrNone) {
 		all[name]++
 	}
 	if err := s.Own.writeCount(name, all[name]); err != nil {

@@ -96,13 +96,13 @@ func (s *subject) unserved() (found []diag.Problem) {
 	return found
 }
 
-// mostExporters is the number of exporters that a finding points to.
-const mostExporters = 3
+// maxExporters is the number of exporters that a finding points to.
+const maxExporters = 3
 
 func (s *subject) unservedImport(k int, i model.Import, exporters []int) diag.Problem {
 	l := &s.instances[k]
 	p := onInstance(diag.XUnsatisfiedImport, s.path(k), l.Instance, detail(diag.KindVariable, i.Full()))
-	for _, e := range exporters[:min(len(exporters), mostExporters)] {
+	for _, e := range exporters[:min(len(exporters), maxExporters)] {
 		if other := s.instances[e].Instance; e != k {
 			words := diag.Say("%s is only for %s", s.path(e), strings.Join(model.Consumers(s.graph, other), ", "))
 			p.Related = append(p.Related, related(other.Place(model.ForOverride(s.graph, other).Span), words)...)

@@ -133,8 +133,8 @@ func explosion(s *subject) (found []diag.Problem) {
 	if limit == 0 {
 		limit = DefaultMaxInstances
 	}
-	most := s.result.MaxInstances() // copies above this number do not exist
-	limit = min(limit, most)
+	maximum := s.result.MaxInstances() // copies above this number do not exist
+	limit = min(limit, maximum)
 	times := make([]int, len(s.instances)) // number of copies of each instance
 	total := 0
 	for k := range s.instances {
@@ -144,12 +144,12 @@ func explosion(s *subject) (found []diag.Problem) {
 			times[k] = multiply(times[k], times[l.parent])
 		}
 		total = min(total+times[k], math.MaxInt32)
-		cut := total > most
+		cut := total > maximum
 		if l.copied == nil || (!cut && (total <= limit || found != nil)) {
 			continue
 		}
 		if cut {
-			limit = most
+			limit = maximum
 		}
 		p := onInstance(diag.XCountExplosion, s.path(k), l.copied,
 			detail(diag.KindValue, strconv.Itoa(total)), detail(diag.KindExpected, strconv.Itoa(limit)))

@@ -100,8 +100,8 @@ func TestCorpus(t *testing.T) {
 		if run == nil {
 			continue // of an unknown kind
 		}
-		if why := believedWrong[e.Path]; why != "" {
-			t.Logf("%s is not followed: %s", e.Path, why)
+		if reason := believedWrong[e.Path]; reason != "" {
+			t.Logf("%s is not followed: %s", e.Path, reason)
 			continue
 		}
 		total[e.Kind]++

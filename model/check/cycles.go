@@ -17,7 +17,7 @@ func containmentCycles(s *subject) (found []diag.Problem) {
 		}
 		c := cycle[0]
 		p := onType(diag.RMCycleInComponents, c.Name, c.Origin, detail(diag.KindCycle, circle(names)))
-		for _, step := range cycle[1:min(len(cycle)-1, mostSteps)] {
+		for _, step := range cycle[1:min(len(cycle)-1, maxSteps)] {
 			p.Related = append(p.Related, related(header(step.Origin), diag.Say("a step of the cycle"))...)
 		}
 		found = append(found, p)
@@ -33,7 +33,7 @@ func componentCycles(s *subject) (found []diag.Problem) {
 			continue
 		}
 		p := onType(diag.RMCycleInComponentsInheritance, c.Name, c.Origin, detail(diag.KindCycle, inheritance(c.Name)))
-		for _, super := range supers[:min(len(supers), mostSteps)] {
+		for _, super := range supers[:min(len(supers), maxSteps)] {
 			p.Related = append(p.Related, related(super.Place(super.Extends.Span), diag.Say("a step of the cycle"))...)
 		}
 		found = append(found, p)
@@ -69,7 +69,7 @@ func (s *subject) facetCircle(f *model.Facet, steps map[*model.Facet][]diag.Rela
 	all := []diag.Related{}
 	for _, up := range members {
 		for _, ref := range up.Extends {
-			if next := s.graph.Facet(ref.Name); len(all) < mostSteps && next != nil && s.graph.FacetExtends(next, f) {
+			if next := s.graph.Facet(ref.Name); len(all) < maxSteps && next != nil && s.graph.FacetExtends(next, f) {
 				all = append(all, related(up.Place(ref.Span), diag.Say("a step of the cycle"))...)
 			}
 		}
@@ -79,13 +79,13 @@ func (s *subject) facetCircle(f *model.Facet, steps map[*model.Facet][]diag.Rela
 	}
 }
 
-// mostSteps is the maximum number of steps of a cycle that are shown for each member.
-const mostSteps = 24
+// maxSteps is the maximum number of steps of a cycle that are shown for each member.
+const maxSteps = 24
 
 // circle returns A -> B -> A (MOD-62). A long cycle is shortened in the middle.
 func circle(names []string) string {
-	if len(names) > mostSteps {
-		names = slices.Concat(names[:mostSteps-2], []string{"..."}, names[len(names)-2:])
+	if len(names) > maxSteps {
+		names = slices.Concat(names[:maxSteps-2], []string{"..."}, names[len(names)-2:])
 	}
 	return strings.Join(names, " -> ")
 }

@@ -15,8 +15,8 @@ import (
 	"github.com/roboconf/workbench/model/source"
 )
 
-// mostRefused limits the findings of one kind, because a folder such as node_modules may have thousands of links.
-const mostRefused = 20
+// maxRefused limits the findings of one kind, because a folder such as node_modules may have thousands of links.
+const maxRefused = 20
 
 // inventory describes the files that a manager would store. It does not depend on the graph.
 type inventory struct {
@@ -146,7 +146,7 @@ func (inv *inventory) add(base, name string, d fs.DirEntry) int64 {
 		if d.Type()&fs.ModeSymlink != 0 {
 			code = diag.XSymbolicLink
 		}
-		if len(inv.found) < mostRefused {
+		if len(inv.found) < maxRefused {
 			inv.found = append(inv.found, onFile(code, path.Join(base, name)))
 		}
 		return 0
@@ -166,7 +166,7 @@ func (inv *inventory) add(base, name string, d fs.DirEntry) int64 {
 		inv.recipes[dir] = size
 	}
 	size.files, size.bytes = size.files+1, size.bytes+info.Size()
-	if !recipe.ValidName(file) && len(size.odd) < mostRefused {
+	if !recipe.ValidName(file) && len(size.odd) < maxRefused {
 		size.odd = append(size.odd, file)
 	}
 	if strings.Contains(file, ".measures") {

@@ -79,8 +79,8 @@ func configuration(s *subject) []diag.Problem {
 func (s *subject) variableOwners(values *properties.Values) {
 	g := s.app.Graph
 	for _, entry := range values.File.Entries {
-		v, is := config.VariableOf(entry.Key)
-		if c := g.Component(v.Component); !is || v.Component == "" || (c != nil && !g.IsMachine(c)) {
+		v, ok := config.VariableOf(entry.Key)
+		if c := g.Component(v.Component); !ok || v.Component == "" || (c != nil && !g.IsMachine(c)) {
 			continue
 		}
 		keys := modelKeys{list: func() (list []string) {
@@ -151,9 +151,9 @@ func modelNames(e config.Environment, exports, machines *modelKeys) {
 // externalServices reports the keys of an environment that name no binding, and URLs that do not fit theirs.
 func (s *subject) externalServices(e config.Environment, bindings *modelKeys) {
 	for _, entry := range e.File.Entries {
-		path, is := strings.CutPrefix(entry.Key, config.BindPrefix)
+		path, ok := strings.CutPrefix(entry.Key, config.BindPrefix)
 		switch {
-		case !is || !strings.HasPrefix(path, "/"):
+		case !ok || !strings.HasPrefix(path, "/"):
 		case bindings.has(entry.Key):
 			if reason := external.Check(s.app, path, entry.Value); reason.Text != "" {
 				e.Refuse(entry, reason)

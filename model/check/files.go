@@ -134,7 +134,7 @@ func (r *recipes) serves(name string) bool {
 func (r *recipes) wanted() map[string]bool {
 	out := make(map[string]bool)
 	for _, c := range r.graph.Components() {
-		if _, has := r.folderOf(c); !has {
+		if _, ok := r.folderOf(c); !ok {
 			out[r.folderLike(c)] = true
 		}
 	}
@@ -144,7 +144,7 @@ func (r *recipes) wanted() map[string]bool {
 // bare returns the components without a folder of their own.
 func (r *recipes) bare() (names []string) {
 	for _, c := range r.graph.Components() {
-		if _, has := r.files[c.Name]; !has && c.Name != "" {
+		if _, ok := r.files[c.Name]; !ok && c.Name != "" {
 			names = append(names, c.Name)
 		}
 	}

@@ -307,7 +307,7 @@ func TestFileFixes(t *testing.T) {
 		},
 	} {
 		t.Run(string(c.code), func(t *testing.T) {
-			files := cure(t, folderOf(plain, c.files), c.code)
+			files := fix(t, folderOf(plain, c.files), c.code)
 			if f := files[c.holds]; f == nil || string(f.Data) != c.text {
 				t.Errorf("%s holds %v, want %q", c.holds, f, c.text)
 			}

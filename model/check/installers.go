@@ -79,7 +79,7 @@ func (s *subject) installerWithSuffix(name string) string {
 	s.again = true
 	prefix := path.Join(s.result.Base, model.InstallerFile(name)) + "."
 	for _, file := range s.result.All {
-		if suffix, is := strings.CutPrefix(file, prefix); is &&
+		if suffix, ok := strings.CutPrefix(file, prefix); ok &&
 			slices.Contains([]string{"sh", "py", "rb", "pl"}, suffix) {
 			return file
 		}

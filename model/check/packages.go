@@ -68,9 +68,9 @@ func lockedPackages(s *subject) (found []diag.Problem) {
 	}
 	text, _, _ := textfile.Read(s.fsys, file) // without a text, no package is locked
 	lock, err := packages.ParseLock(text)
-	if wrong, ok := errors.AsType[*packages.LockError](err); ok {
+	if invalid, ok := errors.AsType[*packages.LockError](err); ok {
 		lines := source.NewLines(text)
-		at := lines.Span(min(wrong.Line, lines.Count()))
+		at := lines.Span(min(invalid.Line, lines.Count()))
 		return []diag.Problem{
 			{Code: diag.XPackageLock, Place: source.Place{File: file, Span: at}, Range: lines.Range(at)},
 		}

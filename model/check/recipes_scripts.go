@@ -57,8 +57,8 @@ func (r *recipes) toldAbove(c *model.Component, dir string) bool {
 	if super == nil {
 		return false
 	}
-	above, has := r.folderOf(super)
-	told := has && above == dir && strings.EqualFold(r.graph.Installer(super), r.graph.Installer(c))
+	above, ok := r.folderOf(super)
+	told := ok && above == dir && strings.EqualFold(r.graph.Installer(super), r.graph.Installer(c))
 	r.again = r.again || told
 	return told
 }
@@ -97,12 +97,12 @@ func (r *recipes) ambiguous(c *model.Component, dir, action string, rivals []str
 	p := onType(diag.XAmbiguousScript, c.Name, c.Origin, detail(diag.KindName, action))
 	for i, file := range rivals {
 		p.Details = append(p.Details, detail(diag.KindFile, file))
-		say := diag.Say("could be used")
+		text := diag.Say("could be used")
 		if i == 0 {
-			say = diag.Say("this one is used")
+			text = diag.Say("this one is used")
 		}
 		f := r.open(dir, file)
-		p.Related = append(p.Related, related(f.place(f.firstLine()), say)...)
+		p.Related = append(p.Related, related(f.place(f.firstLine()), text)...)
 	}
 	return p
 }

@@ -85,9 +85,9 @@ func (r *recipes) legacyTarget(dir string) diag.Problem {
 // target checks one definition; ids are those of the definitions before it.
 func (r *recipes) target(c *model.Component, dir, file string, ids map[string]source.Place) (found []diag.Problem) {
 	f := r.open(dir, file)
-	report := func(code diag.Code, d diag.Detail, at source.Span, say diag.Phrase) *diag.Problem {
+	report := func(code diag.Code, d diag.Detail, at source.Span, text diag.Phrase) *diag.Problem {
 		p := onType(code, c.Name, c.Origin, d)
-		p.Related = related(f.place(at), say)
+		p.Related = related(f.place(at), text)
 		found = append(found, p)
 		return &found[len(found)-1]
 	}

@@ -377,9 +377,9 @@ func changed(t *testing.T, files fstest.MapFS, c source.Change) fstest.MapFS {
 	return out
 }
 
-// cure applies the fixes of a code until there are none. It fails if such a problem remains, or if there is a new
+// fix applies the fixes of a code until there are none. It fails if such a problem remains, or if there is a new
 // severe one (DIA-52).
-func cure(t *testing.T, files fstest.MapFS, code diag.Code) fstest.MapFS {
+func fix(t *testing.T, files fstest.MapFS, code diag.Code) fstest.MapFS {
 	t.Helper()
 	_, before := check.Dir(files, load.Options{})
 	found := before
@@ -533,7 +533,7 @@ func TestRecipeFixes(t *testing.T) {
 		},
 	} {
 		t.Run(string(c.code), func(t *testing.T) {
-			files := cure(t, recipeProject(tiers, sound(), c.recipes), c.code)
+			files := fix(t, recipeProject(tiers, sound(), c.recipes), c.code)
 			if f := files[c.holds]; f == nil || !strings.Contains(string(f.Data), c.text) {
 				t.Errorf("%s holds %v, want %q", c.holds, f, c.text)
 			}

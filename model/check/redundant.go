@@ -9,9 +9,9 @@ import (
 )
 
 // redundant returns a finding about a name in a list that has no effect, with the place that already includes it.
-func (s *subject) redundant(owner, name string, at source.Place, why []diag.Related) diag.Problem {
+func (s *subject) redundant(owner, name string, at source.Place, reasons []diag.Related) diag.Problem {
 	p := onWord(diag.XRedundantReference, owner, at, detail(diag.KindName, name))
-	p.Related = why
+	p.Related = reasons
 	p.Fixes = s.dropEntry(diag.Say("Remove %s", name), at)
 	return p
 }
@@ -29,8 +29,8 @@ func redundantFacets(s *subject, c *model.Component) (found []diag.Problem) {
 		}
 		switch by := s.extended(f, c.Facets); {
 		case super != nil && s.graph.HasFacet(super, f):
-			why := related(header(super.Origin), diag.Say("already has it"))
-			found = append(found, s.redundant(c.Name, f.Name, c.Place(ref.Span), why))
+			reasons := related(header(super.Origin), diag.Say("already has it"))
+			found = append(found, s.redundant(c.Name, f.Name, c.Place(ref.Span), reasons))
 		case by != nil:
 			found = append(found,
 				s.redundant(c.Name, f.Name, c.Place(ref.Span), related(header(by.Origin), diag.Say("extends it"))))
@@ -155,7 +155,7 @@ func placesOf(up lister) map[string]source.Place {
 // covered returns a name in a list of children that allows at least the same children and more (MOD-40): a component
 // that the child extends, or a facet that it has. A component hides a facet with the same name.
 func (s *subject) covered(listed map[string]source.Place, name string) (at source.Place, ok bool) {
-	look := func(other string, super bool) bool {
+	scan := func(other string, super bool) bool {
 		at, ok = listed[other]
 		if ok && other != name && (super || s.graph.Component(other) == nil) {
 			return true
@@ -166,12 +166,12 @@ func (s *subject) covered(listed map[string]source.Place, name string) (at sourc
 	}
 	if c := s.graph.Component(name); c != nil {
 		for _, super := range s.graph.Supers(c)[1:] {
-			if !s.graph.Extends(super, c) && look(super.Name, true) {
+			if !s.graph.Extends(super, c) && scan(super.Name, true) {
 				return at, ok
 			}
 		}
 		for _, f := range s.graph.FacetsOf(c) {
-			if look(f.Name, false) {
+			if scan(f.Name, false) {
 				return at, ok
 			}
 		}
@@ -179,7 +179,7 @@ func (s *subject) covered(listed map[string]source.Place, name string) (at sourc
 	}
 	f := s.graph.Facet(name)
 	for _, up := range s.graph.SuperFacets(f) {
-		if !s.graph.FacetExtends(up, f) && look(up.Name, false) {
+		if !s.graph.FacetExtends(up, f) && scan(up.Name, false) {
 			return at, ok
 		}
 	}
@@ -195,8 +195,8 @@ func redundantImports(s *subject, c *model.Component) (found []diag.Problem) {
 	for _, i := range c.Imports {
 		for _, other := range s.graph.Imports(super) {
 			if sameReference(i, other) {
-				why := related(s.declaration(super, other), diag.Say("already imported"))
-				found = append(found, s.redundant(c.Name, i.Full(), c.Place(i.Span), why))
+				reasons := related(s.declaration(super, other), diag.Say("already imported"))
+				found = append(found, s.redundant(c.Name, i.Full(), c.Place(i.Span), reasons))
 			}
 		}
 	}

@@ -81,7 +81,7 @@ func ruleCommands(s *subject) (found []diag.Problem) {
 			p := onRule(diag.RuleUnknownCommand, f, c.Span, detail(diag.KindName, c.Text))
 			if fix := asKnownCommands(c, f.Place(c.Span), commands); fix != nil {
 				p.Fixes = fix
-			} else if wrong, is := wrongParameters(f, c, commands); is {
+			} else if wrong, ok := wrongParameters(f, c, commands); ok {
 				p = wrong
 			} else {
 				if known == nil {

@@ -226,11 +226,11 @@ func (r scaler) declaredBounds() []diag.Problem {
 }
 
 // bounds returns a finding about the bounds, with a fix that writes other ones if the rule is valid with them.
-func (r scaler) bounds(reason diag.Phrase, least, most int) diag.Problem {
+func (r scaler) bounds(reason diag.Phrase, minimum, limit int) diag.Problem {
 	p := r.problem(diag.XRuleScaleBounds, r.Bounds, reason)
-	outside := func(m rule.Minimum) bool { return m.Count < least || m.Count > most }
-	if least <= most && !slices.ContainsFunc(r.Minimums, outside) {
-		with := strconv.Itoa(least) + " and " + strconv.Itoa(most)
+	outside := func(m rule.Minimum) bool { return m.Count < minimum || m.Count > limit }
+	if minimum <= limit && !slices.ContainsFunc(r.Minimums, outside) {
+		with := strconv.Itoa(minimum) + " and " + strconv.Itoa(limit)
 		p.Fixes = []diag.Fix{load.Replacement(diag.Say("Replace %s by %s", r.Bounds.Of(r.Text()), with), p.Place, with)}
 	}
 	return p
@@ -254,15 +254,16 @@ func (s *subject) invariantBounds(r scaler) (found []diag.Problem) {
 			if each == 0 || room < 0 {
 				continue
 			}
-			least := r.declared + (room+each-1)/each*step
-			most := r.declared + room/each*step
+			minimum := r.declared + (room+each-1)/each*step
+			maximum := r.declared + room/each*step
 			var p diag.Problem
 			switch {
-			case l.Kind == rollout.AtMost && most+step <= r.Max:
+			case l.Kind == rollout.AtMost && maximum+step <= r.Max:
 				p = r.bounds(diag.Say("%s allows only %s %s",
-					l.Cite(), strconv.Itoa(most), r.Component.Text), r.Min, most)
-			case l.Kind == rollout.AtLeast && room > 0 && least > r.Min:
-				p = r.bounds(diag.Say("%s needs %s %s", l.Cite(), strconv.Itoa(least), r.Component.Text), least, r.Max)
+					l.Cite(), strconv.Itoa(maximum), r.Component.Text), r.Min, maximum)
+			case l.Kind == rollout.AtLeast && room > 0 && minimum > r.Min:
+				p = r.bounds(diag.Say("%s needs %s %s",
+					l.Cite(), strconv.Itoa(minimum), r.Component.Text), minimum, r.Max)
 			default:
 				continue
 			}

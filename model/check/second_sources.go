@@ -82,10 +82,10 @@ func (s *subject) importsPackageFacet(c *model.Component, name string) bool {
 // secondSource returns a finding on the second of several sources, or on the count that makes it.
 func secondSource(code diag.Code, consumer, variable string, sources []*services.Source) diag.Problem {
 	var paths []string
-	for _, source := range sources[:min(len(sources), mostExporters)] {
+	for _, source := range sources[:min(len(sources), maxExporters)] {
 		paths = append(paths, source.Path())
 	}
-	if len(sources) > mostExporters {
+	if len(sources) > maxExporters {
 		paths = append(paths, "…")
 	}
 

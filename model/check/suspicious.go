@@ -11,7 +11,7 @@ import (
 )
 
 func suspiciousDefault(s *subject, v *model.Variable, owner string, o *model.Origin) []diag.Problem {
-	if reason, is := s.suspicious(v.Value.Text, o, v.ValueSpan); is {
+	if reason, ok := s.suspicious(v.Value.Text, o, v.ValueSpan); ok {
 		return []diag.Problem{suspiciousValue(owner, v.Name, o.Place(v.ValueSpan), reason)}
 	}
 	return nil
@@ -19,7 +19,7 @@ func suspiciousDefault(s *subject, v *model.Variable, owner string, o *model.Ori
 
 // suspiciousOverride reports a value of an instance that has foreign punctuation, or that the address replaces.
 func (v *valueCheck) suspiciousOverride(o *model.Override, m model.Match) []diag.Problem {
-	reason, is := v.suspicious(o.Value, &v.Origin, o.ValueSpan)
+	reason, ok := v.suspicious(o.Value, &v.Origin, o.ValueSpan)
 	if (m.Full >= 0 || len(m.Local) > 0) && model.IsAddress(o.Name) && v.Origin.File != "" {
 		k := m.Full
 		if k < 0 {
@@ -27,10 +27,10 @@ func (v *valueCheck) suspiciousOverride(o *model.Override, m model.Match) []diag
 		}
 		if model.IsAddress(v.exports[k].Name) {
 			reason = ignoredAddress()
-			is = true
+			ok = true
 		}
 	}
-	if !is {
+	if !ok {
 		return nil
 	}
 	return []diag.Problem{suspiciousValue(v.path(v.at), o.Name, valuePlace(&v.Origin, o.Span, o.ValueSpan), reason)}
@@ -48,7 +48,7 @@ func ignoredAddress() diag.Phrase {
 
 // suspicious finds the punctuation of other languages in a value of a graph or instances file. Between double quotes,
 // all text is meant.
-func (s *subject) suspicious(value string, o *model.Origin, span source.Span) (reason diag.Phrase, is bool) {
+func (s *subject) suspicious(value string, o *model.Origin, span source.Span) (reason diag.Phrase, ok bool) {
 	switch {
 	case inSingleQuotes(value):
 		reason = diag.Say("single quotes are part of it; use double quotes")

@@ -124,7 +124,7 @@ func TestByteFixes(t *testing.T) {
 		"mark": {diag.XByteOrderMark, "descriptor/application.properties", "\uFEFF" + keysOnly, keysOnly},
 	} {
 		t.Run(name, func(t *testing.T) {
-			files := cure(t, folderOf(plain, map[string]string{c.file: c.text}), c.code)
+			files := fix(t, folderOf(plain, map[string]string{c.file: c.text}), c.code)
 			if got := string(files[c.file].Data); got != c.after {
 				t.Errorf("got %q, want %q", got, c.after)
 			}

@@ -234,38 +234,38 @@ func meaningOf(files fstest.MapFS) (string, []diag.Problem) {
 		return text
 	}
 	var b strings.Builder
-	say := func(values ...any) { fmt.Fprintln(&b, values...) }
-	say(r.App.Descriptor, r.App.Graph.Policy("Server"))
+	report := func(values ...any) { fmt.Fprintln(&b, values...) }
+	report(r.App.Descriptor, r.App.Graph.Policy("Server"))
 	for _, c := range r.App.Graph.Components() {
-		say(c.Name, r.App.Graph.IsMachine(c))
+		report(c.Name, r.App.Graph.IsMachine(c))
 		for _, v := range r.App.Graph.Exports(c) {
-			say(v.Name, v.Value)
+			report(v.Name, v.Value)
 		}
 	}
 	for path, i := range model.Walk(r.App.Instances) {
-		say(path, i.Component)
+		report(path, i.Component)
 		for _, o := range i.Overrides {
-			say(o.Name, o.Value)
+			report(o.Name, o.Value)
 		}
 	}
 	halt := command.Parse("halt.commands", "halt", text("commands/halt.commands"))
 	context := command.Context{Graph: r.App.Graph, Instances: command.Of(r.App.Instances)}
 	for _, in := range command.Run(halt, context).Instructions {
-		say(in.Kind, in.For, in.Path.Text)
+		report(in.Kind, in.For, in.Path.Text)
 	}
 	calm := rule.Parse("calm.drl", text("rules.autonomic/calm.drl")).Rule
-	say(calm.Name.Text, calm.SleepPeriod, len(calm.Events), len(calm.Commands))
-	most := properties.Parse(text("probes/Server.measures.properties")).Value("most")
-	for _, s := range probe.Parse("", text("probes/Server.measures"), map[string]string{"most": most}).Sections {
-		say(s.Valid, s.Measure)
+	report(calm.Name.Text, calm.SleepPeriod, len(calm.Events), len(calm.Commands))
+	maximum := properties.Parse(text("probes/Server.measures.properties")).Value("most")
+	for _, s := range probe.Parse("", text("probes/Server.measures"), map[string]string{"most": maximum}).Sections {
+		report(s.Valid, s.Measure)
 	}
 	for _, j := range job.Of(r.App.Scripts) {
-		say(j.Name, j.Command, j.Enabled)
+		report(j.Name, j.Command, j.Enabled)
 	}
 	settings, _ := check.ReadSettings(files)
 	durations, _ := profile.Parse("", text(".roboconf/profile"))
 	line, _ := durations.Line("Server", "start")
-	say(settings, line, properties.Parse(text("graph/VM/target.properties")).Value("docker.image"))
+	report(settings, line, properties.Parse(text("graph/VM/target.properties")).Value("docker.image"))
 	environment, _ := config.ReadEnvironment(files, "cloud")
 	target, _ := config.ReadTarget(files, "amazon", nil)
 	prices, _ := config.PricesOf(files, "iaas-ec2")
@@ -273,9 +273,9 @@ func meaningOf(files fstest.MapFS) (string, []diag.Problem) {
 	for _, v := range []*properties.Values{environment.Values, target, prices, preferences} {
 		for _, key := range slices.Sorted(maps.Keys(v.Map)) {
 			if d, err := scalar.Seconds(v.Map[key]); err == nil {
-				say(key, d)
+				report(key, d)
 			} else {
-				say(key, v.Map[key])
+				report(key, v.Map[key])
 			}
 		}
 	}

@@ -233,8 +233,8 @@ type mention struct {
 	start bool
 }
 
-// mostRead is the maximum size of a recipe file that is searched. Larger files count as using everything.
-const mostRead = 1 << 20
+// maxRead is the maximum size of a recipe file that is searched. Larger files count as using everything.
+const maxRead = 1 << 20
 
 // mentions reports whether a file of a recipe folder contains a word. A file that cannot be read may contain any word.
 func (s *subject) mentions(r *recipes, dir string, m mention) bool {
@@ -242,7 +242,7 @@ func (s *subject) mentions(r *recipes, dir string, m mention) bool {
 		return true // its program is not searched, and an installer may rename the variables
 	}
 	for n := range r.files[dir] {
-		if text, ok := s.opened(r, dir, n); !ok || len(text) > mostRead || m.in(text) {
+		if text, ok := s.opened(r, dir, n); !ok || len(text) > maxRead || m.in(text) {
 			return true
 		}
 	}

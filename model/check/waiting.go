@@ -28,7 +28,7 @@ func deadlocks(s *subject) (found []diag.Problem) {
 			words := diag.Say("%s waits for %s", w.Component.Name, w.Import.Prefix)
 			p.Related = append(p.Related, related(s.declaration(w.Component, w.Import), words)...)
 		}
-		for k, c := range d.Chain[1:min(len(d.Chain), mostSteps)] {
+		for k, c := range d.Chain[1:min(len(d.Chain), maxSteps)] {
 			if holder := d.Chain[k]; s.graph.MayContain(c, holder) {
 				p.Related = append(p.Related,
 					related(header(c.Origin), diag.Say("%s runs on %s", holder.Name, c.Name))...)

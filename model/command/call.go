@@ -6,9 +6,9 @@ import (
 	"github.com/roboconf/workbench/model/diag"
 )
 
-// mostNested limits how many instructions of executed commands are followed in one check, because repetitions can
+// maxNested limits how many instructions of executed commands are followed in one check, because repetitions can
 // multiply them.
-const mostNested = 1000
+const maxNested = 1000
 
 // calls is the chain of commands that execute each other, the first one being checked.
 type calls struct {
@@ -23,7 +23,7 @@ func (r *runner) call(in *Instruction) {
 	if f == nil {
 		return
 	}
-	if in.Later || slices.Contains(r.calls.names, f.Command) || *r.calls.nested > mostNested {
+	if in.Later || slices.Contains(r.calls.names, f.Command) || *r.calls.nested > maxNested {
 		r.vague = true
 		return
 	}
@@ -48,6 +48,6 @@ func (r *runner) exhausted() bool {
 		return false
 	}
 	*r.calls.nested++
-	r.vague = r.vague || *r.calls.nested > mostNested
-	return *r.calls.nested > mostNested
+	r.vague = r.vague || *r.calls.nested > maxNested
+	return *r.calls.nested > maxNested
 }

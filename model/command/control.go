@@ -14,9 +14,9 @@ const maxTimes = 100
 // read parses an instruction with its conditions and repetitions. known reports whether its first word is valid, ok
 // whether its form is.
 func read(t text) (in *Instruction, ok, known bool) {
-	if first, _, is := t.word("repeat"); is {
-		r, is := readRepetition(t)
-		if !is || len(t.s) > longest {
+	if first, _, found := t.word("repeat"); found {
+		r, found := readRepetition(t)
+		if !found || len(t.s) > longest {
 			return incomplete(first.span()), false, true
 		}
 		in, ok, known = read(r.rest)
@@ -28,7 +28,7 @@ func read(t text) (in *Instruction, ok, known bool) {
 		in.precede(r.word, r.times)
 		return in, ok, true
 	}
-	if first, rest, is := t.word("if"); is {
+	if first, rest, found := t.word("if"); found {
 		in, ok = readCondition(first.span(), rest)
 		return in, ok, true
 	}
@@ -69,8 +69,8 @@ func readRepetition(t text) (r repetition, ok bool) {
 // readCondition parses the text after "if". Because a path can contain blanks, the instruction begins where the text
 // has the form of one for the first time. Because each of its words is tried, the text has a limit.
 func readCondition(first source.Span, rest text) (in *Instruction, ok bool) {
-	exists, rest, is := rest.word("exists")
-	if !is || len(rest.s) > longest {
+	exists, rest, found := rest.word("exists")
+	if !found || len(rest.s) > longest {
 		return incomplete(first), false
 	}
 	in = &Instruction{}

@@ -178,12 +178,12 @@ func outermost(variables []source.Span) (kept []source.Span) {
 
 // replace replaces variables by their values. lookup returns false for an unknown name; names are at most most bytes
 // long. Values are not searched for variables again (CMD-30).
-func (t text) replace(most int, lookup func(name string, at source.Span) (value, bool)) text {
+func (t text) replace(limit int, lookup func(name string, at source.Span) (value, bool)) text {
 	var out text
 	var b, raw strings.Builder
 	at := 0
 	for _, v := range t.variables() {
-		if v.Start < at || v.Len() > most+len("$()") {
+		if v.Start < at || v.Len() > limit+len("$()") {
 			continue
 		}
 		span := t.sub(v.Start, v.End).span()

@@ -27,11 +27,11 @@ func (in *Instruction) readWait(rest text) bool {
 	}
 	_, last, _ := after.from(limit).word("for")
 	_, last, at := last.word("at")
-	most, last, ok := last.word("most")
+	maximum, last, ok := last.word("most")
 	if !at || !ok {
 		return false
 	}
-	in.words = append(in.words, source.Span{Start: after.from(limit).span().Start, End: most.span().End})
+	in.words = append(in.words, source.Span{Start: after.from(limit).span().Start, End: maximum.span().End})
 	in.length = last.part()
 	left, right, ok := in.split(after.sub(0, limit), "is", true, false)
 	in.Status = right.part()

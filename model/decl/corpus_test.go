@@ -98,14 +98,14 @@ func findings(tree *syntax.Tree) []string {
 	for start, c := range tree.Chunks() {
 		for _, p := range decl.Of(c, decl.Options{}).Problems {
 			if ofText(string(p.Code)) {
-				found = append(found, say(tree, start, p))
+				found = append(found, translate(tree, start, p))
 			}
 		}
 	}
 	return found
 }
 
-func say(tree *syntax.Tree, start int, p diag.Problem) string {
+func translate(tree *syntax.Tree, start int, p diag.Problem) string {
 	words := fmt.Sprint(tree.Lines().Line(start+p.Place.Span.Start), " ", p.Code)
 	for _, d := range p.Details {
 		words += fmt.Sprintf(" %s=%s", d.Kind, d.Text)

@@ -48,8 +48,8 @@ func DidYouMean(names []string) Phrase {
 	return Say("did you mean %s, %s or %s?", names[:3]...)
 }
 
-// mostListed is the number of names that oneOf lists.
-const mostListed = 20
+// maxListed is the number of names that oneOf lists.
+const maxListed = 20
 
 // oneOf returns a phrase that lists the names that are valid in place of an unknown one.
 func oneOf(known []string) Phrase {
@@ -58,7 +58,7 @@ func oneOf(known []string) Phrase {
 		if name == "" || slices.Contains(names, name) {
 			continue
 		}
-		if len(names) == mostListed {
+		if len(names) == maxListed {
 			names = append(names, "…")
 			break
 		}

@@ -89,8 +89,8 @@ const commandsExt = ".commands"
 
 // instructions returns the instructions of a script as they are written; nil if it is no command.
 func instructions(s model.Script) (list []*command.Instruction) {
-	name, is := strings.CutSuffix(path.Base(s.Name), commandsExt)
-	if !is {
+	name, ok := strings.CutSuffix(path.Base(s.Name), commandsExt)
+	if !ok {
 		return nil
 	}
 	for _, l := range command.Parse(s.Name, name, s.Text).Lines() {

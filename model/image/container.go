@@ -83,8 +83,8 @@ func ParseVolume(text string) (Volume, error) {
 	return v, nil
 }
 
-// mostPorts limits a range, because an engine starts a process for each published port.
-const mostPorts = 1000
+// maxPorts limits a range, because an engine starts a process for each published port.
+const maxPorts = 1000
 
 // ParsePorts parses the short syntax of ports in Compose. It returns items of machine.ports, one for each port of the
 // container.
@@ -98,7 +98,7 @@ func ParsePorts(text string) (items []string, err error) {
 		host = "0"
 		hostOK = true
 	}
-	if !ok || !hostOK || last-first >= mostPorts ||
+	if !ok || !hostOK || last-first >= maxPorts ||
 		(last > first && hostFirst != 0 && hostLast-hostFirst != last-first) {
 		return nil, errPorts
 	}

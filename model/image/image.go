@@ -160,7 +160,7 @@ func isData(key string) bool {
 func (s *Spec) Family(prefix string) map[string]string {
 	found := map[string]string{}
 	for key, value := range s.Values {
-		if name, is := strings.CutPrefix(key, prefix); is && name != "" {
+		if name, ok := strings.CutPrefix(key, prefix); ok && name != "" {
 			found[name] = value
 		}
 	}
@@ -172,7 +172,7 @@ func (s *Spec) List(key string) []string { return Items(s.Values[key]) }
 
 // Items splits a list: a JSON array of strings, or items that are separated by commas.
 func Items(value string) []string {
-	if list, is := Array(value); is {
+	if list, ok := Array(value); ok {
 		return list
 	}
 	var list []string
@@ -186,7 +186,7 @@ func Items(value string) []string {
 }
 
 // Array parses a JSON array of strings, the form that a Dockerfile has for a command without a shell.
-func Array(value string) (list []string, is bool) {
+func Array(value string) (list []string, ok bool) {
 	return list, strings.HasPrefix(value, "[") && json.Unmarshal([]byte(value), &list) == nil
 }
 

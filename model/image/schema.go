@@ -94,7 +94,7 @@ func word(value string) (string, *properties.Invalid) {
 // words accepts a command: a line that is split like one of a shell, or an Array. A line may begin with the program
 // "[".
 func words(value string) (string, *properties.Invalid) {
-	if _, is := Array(value); !is && strings.HasPrefix(value, `["`) {
+	if _, ok := Array(value); !ok && strings.HasPrefix(value, `["`) {
 		return invalid(diag.Say("write a JSON array of strings, such as %s", `["python", "app.py"]`))
 	}
 	return value, nil

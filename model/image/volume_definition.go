@@ -152,7 +152,7 @@ func (d VolumeDefinition) Properties(name string) map[string]string {
 func VolumeDefinitionIn(machine map[string]string, name string) (VolumeDefinition, error) {
 	items := Items(machine[VolumePrefix+name])
 	for _, key := range slices.Sorted(maps.Keys(machine)) {
-		if option, is := strings.CutPrefix(key, VolumeOptionPrefix+name+"/"); is {
+		if option, ok := strings.CutPrefix(key, VolumeOptionPrefix+name+"/"); ok {
 			items = append(items, "option."+option+"="+machine[key])
 		}
 	}
@@ -162,11 +162,11 @@ func VolumeDefinitionIn(machine map[string]string, name string) (VolumeDefinitio
 
 // DefinedVolume returns the name of the volume that a property of a machine defines; "" for any other property.
 func DefinedVolume(key string) string {
-	if rest, is := strings.CutPrefix(key, VolumeOptionPrefix); is {
+	if rest, ok := strings.CutPrefix(key, VolumeOptionPrefix); ok {
 		name, _, _ := strings.Cut(rest, "/")
 		return name
 	}
-	if name, is := strings.CutPrefix(key, VolumePrefix); is {
+	if name, ok := strings.CutPrefix(key, VolumePrefix); ok {
 		return name
 	}
 

@@ -30,31 +30,31 @@ func propose(p *diag.Problem, word string, names, all []string, at source.Place)
 // has all guesses left.
 type Guesses struct{ made int }
 
-// mostGuesses is more than a user will read.
-const mostGuesses = 200
+// maxGuesses is more than a user will read.
+const maxGuesses = 200
 
 // Among returns the names to compare with; nil if the limit is reached.
 func (g *Guesses) Among(known *near.Known) *near.Known {
 	g.made++
-	if g.made > mostGuesses {
+	if g.made > maxGuesses {
 		return nil
 	}
 	return known
 }
 
 // Left reports whether there are guesses left.
-func (g *Guesses) Left() bool { return g.made < mostGuesses }
+func (g *Guesses) Left() bool { return g.made < maxGuesses }
 
-// mostBeside is the maximum number of related places of the same kind.
-const mostBeside = 16
+// maxBeside is the maximum number of related places of the same kind.
+const maxBeside = 16
 
 // others returns the first places of a list as related places of a finding, without the place of the finding itself.
 func others(all []source.Place, own source.Place, message diag.Phrase) (beside []diag.Related) {
 	for _, at := range all {
-		if at != own && len(beside) < mostBeside {
+		if at != own && len(beside) < maxBeside {
 			beside = append(beside, diag.Related{Place: at, Message: message})
 		}
-		if len(beside) == mostBeside {
+		if len(beside) == maxBeside {
 			break
 		}
 	}

@@ -93,7 +93,7 @@ type Result struct {
 // result for the same folder, from which unchanged parts are reused.
 func Dir(fsys fs.FS, o Options, prev *Result) *Result {
 	l := newLoader(openFolder(fsys), o, prev)
-	l.look()
+	l.listFolder()
 	l.Recipe = o.Recipe || l.looksLikeRecipe()
 	if l.Recipe {
 		l.describeRecipe()
@@ -163,8 +163,8 @@ func newLoader(f folder, o Options, prev *Result) *loader {
 	return l
 }
 
-// look lists the folder.
-func (l *loader) look() {
+// listFolder lists the folder.
+func (l *loader) listFolder() {
 	var old *listing
 	if l.prev != nil {
 		old = l.prev.listing

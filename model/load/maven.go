@@ -70,12 +70,12 @@ func (p mavenProject) value(name string) (string, bool) {
 	return "", false
 }
 
-// mostNested is the maximum depth of values that refer to other values. Deeper ones are treated as a cycle.
-const mostNested = 10
+// maxNested is the maximum depth of values that refer to other values. Deeper ones are treated as a cycle.
+const maxNested = 10
 
 // fill replaces placeholders in a text. Those that only the parent project defines stay.
 func (p mavenProject) fill(text string) string {
-	for range mostNested {
+	for range maxNested {
 		next := placeholder.ReplaceAllStringFunc(text, func(s string) string {
 			if v, known := p.value(s[2 : len(s)-1]); known {
 				return v

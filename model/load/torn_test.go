@@ -10,7 +10,7 @@ import (
 // In a long text with many errors, fixes are computed only for the first ones, because each fix parses the text
 // again.
 func TestCuresOfALongTornTextAreFew(t *testing.T) {
-	for blocks, most := range map[int]int{100: triedFixes, 20_000: 9} {
+	for blocks, maximum := range map[int]int{100: triedFixes, 20_000: 9} {
 		text := strings.Repeat("a {\n", blocks) + strings.Repeat("}\n", blocks)
 		f := &File{Name: "x.graph", Text: text, Tree: syntax.Parse(text)}
 		tried := 0
@@ -19,8 +19,8 @@ func TestCuresOfALongTornTextAreFew(t *testing.T) {
 				tried++
 			}
 		}
-		if tried == 0 || tried > most {
-			t.Errorf("%d blocks: cures for %d errors, want 1 to %d", blocks, tried, most)
+		if tried == 0 || tried > maximum {
+			t.Errorf("%d blocks: cures for %d errors, want 1 to %d", blocks, tried, maximum)
 		}
 	}
 }

@@ -9,8 +9,8 @@ import (
 	"sync"
 )
 
-// most is the maximum number of suggestions (DIA-45).
-const most = 3
+// maxSuggestions is the maximum number of suggestions (DIA-45).
+const maxSuggestions = 3
 
 // Classes of similarity, the best first (DIA-46).
 const (
@@ -112,8 +112,8 @@ func (k *Known) search(word string) []string {
 			cmp.Compare(a.distance, b.distance), strings.Compare(a.name, b.name))
 	})
 	found = slices.Compact(found)
-	names := make([]string, 0, most)
-	for _, c := range found[:min(most, len(found))] {
+	names := make([]string, 0, maxSuggestions)
+	for _, c := range found[:min(maxSuggestions, len(found))] {
 		names = append(names, c.name)
 	}
 	return names
@@ -173,7 +173,7 @@ func Distance(a, b string, limit int) int {
 	for i := 1; i <= len(a); i++ {
 		before, last, row = last, row, before
 		row[0] = i
-		least := i
+		minimum := i
 		for j := 1; j <= len(b); j++ {
 			cost := 1
 			if a[i-1] == b[j-1] {
@@ -183,9 +183,9 @@ func Distance(a, b string, limit int) int {
 			if i > 1 && j > 1 && a[i-1] == b[j-2] && a[i-2] == b[j-1] {
 				row[j] = min(row[j], before[j-2]+1)
 			}
-			least = min(least, row[j])
+			minimum = min(minimum, row[j])
 		}
-		if least > limit {
+		if minimum > limit {
 			return limit + 1
 		}
 	}

@@ -61,10 +61,10 @@ func FuzzFar(f *testing.F) {
 		if len(a)+len(b) > 200 {
 			return // names are short
 		}
-		least := far(letters(a), letters(b))
+		minimum := far(letters(a), letters(b))
 		d := Distance(a, b, 200)
-		if least > d {
-			t.Errorf("%q, %q: at least %d, is %d", a, b, least, d)
+		if minimum > d {
+			t.Errorf("%q, %q: at least %d, is %d", a, b, minimum, d)
 		}
 	})
 }

@@ -58,7 +58,7 @@ func ParseLock(text string) (Lock, error) {
 		if line == "" || line[0] == '#' {
 			continue
 		}
-		if number, is := strings.CutPrefix(line, "format "); is && !strings.Contains(number, " ") {
+		if number, ok := strings.CutPrefix(line, "format "); ok && !strings.Contains(number, " ") {
 			if format, _ := strconv.Atoi(number); format != lockFormat {
 				return nil, &LockError{Line: n + 1, Newer: max(format, 0)}
 			}

@@ -228,16 +228,16 @@ func (f *File) nagios(s *Section) bool {
 
 // isAddress reports whether a text is a host, optionally with a port. An IPv6 address is in brackets.
 func isAddress(s string) bool {
-	host, port, has := strings.Cut(s, ":")
+	host, port, ok := strings.Cut(s, ":")
 	if end := strings.Index(s, "]"); strings.HasPrefix(s, "[") && end > 0 {
 		host = s[:end]
-		port, has = strings.CutPrefix(s[end+1:], ":")
+		port, ok = strings.CutPrefix(s[end+1:], ":")
 	}
 	if host == "" || strings.ContainsAny(s, blanks) {
 		return false
 	}
 	n, err := strconv.Atoi(port)
-	return (!has && port == "") || (err == nil && n >= 1 && n <= 65535) || strings.Contains(s, "{{")
+	return (!ok && port == "") || (err == nil && n >= 1 && n <= 65535) || strings.Contains(s, "{{")
 }
 
 // common checks the content of the handlers that only this tool has: Check SOURCE THAT CONDITION.

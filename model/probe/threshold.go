@@ -48,8 +48,8 @@ func (f *File) inRange(check measure.Check, c Comparison, line Word) {
 	if !ok || !check.Numeric() || check.Handler == "prometheus" {
 		return
 	}
-	most, reason := highest(check)
-	if n < 0 || n > most || (n == 0 && c.Operator == "<") || (n == most && c.Operator == ">") {
+	maximum, reason := highest(check)
+	if n < 0 || n > maximum || (n == 0 && c.Operator == "<") || (n == maximum && c.Operator == ">") {
 		at := Word{c.Value, f.valueSpan(c, line)}
 		f.report(diag.XProbeRange, at, diag.Detail{
 			Kind: diag.KindValue,

@@ -259,7 +259,7 @@ func (s Schema) meant(key string, missing *near.Known) (names []string, exact bo
 func (s Schema) family(key string) []string {
 	// more than two edits of the fixed part are not a slip
 	best := ""
-	least := 3
+	minimum := 3
 	for _, k := range s.Keys {
 		prefix, _, open := strings.Cut(k.Name, "<")
 		if !open {
@@ -269,9 +269,9 @@ func (s Schema) family(key string) []string {
 			return []string{k.Name}
 		}
 		for n := max(len(prefix)-2, 1); n <= len(prefix)+2 && n < len(key); n++ {
-			if d := near.Distance(strings.ToLower(key[:n]), prefix, least); d < least {
+			if d := near.Distance(strings.ToLower(key[:n]), prefix, minimum); d < minimum {
 				best = prefix + key[n:]
-				least = d
+				minimum = d
 			}
 		}
 	}

@@ -114,7 +114,7 @@ func hasPathBackslash(written string) bool {
 func escapeSuspicious(written string) string {
 	codes := map[byte]string{'t': `\u0009`, 'n': `\u000a`, 'f': `\u000c`, 'r': `\u000d`}
 	written = escapeSequence.ReplaceAllStringFunc(written, func(s string) string {
-		if code, is := codes[s[1]]; is {
+		if code, ok := codes[s[1]]; ok {
 			return code + s[2:]
 		}
 		return s

@@ -53,36 +53,36 @@ func Amount(value string) (string, *Invalid) {
 }
 
 // Integer returns the type of whole numbers in a range.
-func Integer(least, most int) Type {
+func Integer(minimum, limit int) Type {
 	return func(value string) (string, *Invalid) {
 		n, err := strconv.Atoi(value)
-		if err == nil && n >= least && n <= most {
+		if err == nil && n >= minimum && n <= limit {
 			return value, nil
 		}
 		switch _, err := scalar.Number(value); {
 		case err != nil && cause(err) != scalar.NotNumber:
 			return "", &Invalid{Reason: reason(err)}
-		case least == math.MinInt:
+		case minimum == math.MinInt:
 			return "", &Invalid{Reason: diag.Say("write a whole number")}
-		case most == math.MaxInt:
-			return "", &Invalid{Reason: diag.Say("write a whole number of at least %s", strconv.Itoa(least))}
+		case limit == math.MaxInt:
+			return "", &Invalid{Reason: diag.Say("write a whole number of at least %s", strconv.Itoa(minimum))}
 		}
 		return "", &Invalid{
-			Reason: diag.Say("write a whole number from %s to %s", strconv.Itoa(least), strconv.Itoa(most)),
+			Reason: diag.Say("write a whole number from %s to %s", strconv.Itoa(minimum), strconv.Itoa(limit)),
 		}
 	}
 }
 
 // Duration returns the type of durations in a range. parse is scalar.Duration or scalar.Seconds.
-func Duration(parse func(string) (time.Duration, error), least, most time.Duration, examples ...string) Type {
+func Duration(parse func(string) (time.Duration, error), minimum, limit time.Duration, examples ...string) Type {
 	return func(value string) (string, *Invalid) {
 		switch d, err := parse(value); {
 		case err != nil:
 			return "", &Invalid{reason(err), examples}
-		case d < least:
-			return "", &Invalid{diag.Say("the shortest duration is %s", least.String()), examples}
-		case d > most:
-			return "", &Invalid{diag.Say("the longest duration is %s", most.String()), examples}
+		case d < minimum:
+			return "", &Invalid{diag.Say("the shortest duration is %s", minimum.String()), examples}
+		case d > limit:
+			return "", &Invalid{diag.Say("the longest duration is %s", limit.String()), examples}
 		}
 		return value, nil
 	}

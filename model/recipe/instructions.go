@@ -128,7 +128,7 @@ func isAddress(s string) bool {
 	if err != nil {
 		return false
 	}
-	if sum, has := strings.CutPrefix(u.Fragment, "sha256="); has {
+	if sum, ok := strings.CutPrefix(u.Fragment, "sha256="); ok {
 		if b, err := hex.DecodeString(sum); err != nil || len(b) != 32 {
 			return false
 		}

@@ -55,10 +55,10 @@ func ConditionOf(event string) (c Condition, ok bool) {
 }
 
 // Select returns the one of these values that the condition compares.
-func (c Condition) Select(mean, least, greatest float64) float64 {
+func (c Condition) Select(mean, minimum, greatest float64) float64 {
 	switch c.Aggregation {
 	case Min:
-		return least
+		return minimum
 	case Max:
 		return greatest
 	}

@@ -30,15 +30,15 @@ type Minimum struct {
 
 // Least returns the least number of instances at a time.
 func (s *Scale) Least(now time.Time) int {
-	least := s.Min
+	minimum := s.Min
 	for _, m := range s.Minimums {
 		for day := -1; day <= 0; day++ {
 			if from, to, ok := m.period(now, day); ok && !now.Before(from) && now.Before(to) {
-				least = max(least, m.Count)
+				minimum = max(minimum, m.Count)
 			}
 		}
 	}
-	return min(least, s.Max)
+	return min(minimum, s.Max)
 }
 
 // NextChange returns when a minimum begins or ends next; zero if there are none.

@@ -185,21 +185,21 @@ func (l *line) bounds() {
 		}
 	}
 	l.expect("between")
-	least := l.count()
+	minimum := l.count()
 	first := l.last
-	if least == 0 {
+	if minimum == 0 {
 		l.fail(first, diag.Say("the minimum must be 1 or more, because nothing measures the load of no instance"), "1")
 	}
 	l.expect("and")
-	most := l.count()
+	maximum := l.count()
 	both := source.Span{Start: first.Span.Start, End: l.last.Span.End}
-	if least > most {
+	if minimum > maximum {
 		l.fail(Word{l.plain(both), both}, diag.Say("the minimum %s is above the maximum %s", first.Text, l.last.Text),
 			l.last.Text+" and "+first.Text)
 	}
 	if !l.failed {
-		l.Rule.Scale.Min = least
-		l.Rule.Scale.Max = most
+		l.Rule.Scale.Min = minimum
+		l.Rule.Scale.Max = maximum
 		l.Bounds = both
 	}
 }

@@ -156,17 +156,17 @@ func TestMinimumsByTimeOfDay(t *testing.T) {
 		now, _ := time.Parse(time.DateOnly, "2027-"+c.start)
 		var got []string
 		for len(got) <= strings.Count(c.want, ",") {
-			least := s.Least(now)
+			minimum := s.Least(now)
 			next := s.NextChange(now)
 			if !next.After(now) {
 				t.Fatalf("%s: after %s comes %s", c.lines, now, next)
 			}
 			for ; now.Before(next); now = now.Add(15 * time.Minute) {
-				if s.Least(now) != least {
+				if s.Least(now) != minimum {
 					t.Fatalf("%s: the minimum changes at %s, before %s", c.lines, now, next)
 				}
 			}
-			if s.Least(next) != least {
+			if s.Least(next) != minimum {
 				got = append(got, fmt.Sprint(next.Format("01-02 15:04="), s.Least(next)))
 			}
 		}

@@ -38,18 +38,18 @@ func fold(app *model.Application, m *Map) *folder {
 			}
 		}
 	}
-	f.walk(app.Instances, place{service: -1})
+	f.walk(app.Instances, placement{service: -1})
 	return f
 }
 
-// place is where instances are.
-type place struct {
+// placement is where instances are.
+type placement struct {
 	path, machine string
 	server        *model.Instance // their parent, unless that is a machine
 	service, copy int             // the nearest copy above them; service is -1 for none
 }
 
-func (f *folder) walk(list []*model.Instance, up place) {
+func (f *folder) walk(list []*model.Instance, up placement) {
 	for _, i := range list {
 		at := up
 		at.path = up.path + "/" + i.Name

@@ -151,11 +151,11 @@ func (t *Tree) closeAlone(line source.Span) (diag.Phrase, []source.Edit) {
 	return diag.Say("Remove the text"), []source.Edit{replace(after, "")}
 }
 
-// mostOpen is the maximum number of open blocks that a fix closes. Each closing line is indented by its depth, so the
+// maxOpen is the maximum number of open blocks that a fix closes. Each closing line is indented by its depth, so the
 // text grows with the square.
-const mostOpen = 100
+const maxOpen = 100
 
-// closeBlocks returns the edits that close all open blocks of a chunk at an offset; none for more than mostOpen.
+// closeBlocks returns the edits that close all open blocks of a chunk at an offset; none for more than maxOpen.
 func (t *Tree) closeBlocks(c *Chunk, at int) []source.Edit {
 	depth := 0
 	for i := range c.nodes {
@@ -163,7 +163,7 @@ func (t *Tree) closeBlocks(c *Chunk, at int) []source.Edit {
 			depth++
 		}
 	}
-	if depth > mostOpen {
+	if depth > maxOpen {
 		return nil
 	}
 	end := LineEnd(t.text[t.entries[0].start:])

@@ -120,7 +120,7 @@ func entriesOf(files string) iter.Seq2[string, string] {
 			english := ""
 			for line := range strings.SplitSeq(string(text), "\n") {
 				line = strings.ReplaceAll(line, "¶", "\n")
-				if french, is := strings.CutPrefix(line, "\t"); is && !yield(english, french) {
+				if french, ok := strings.CutPrefix(line, "\t"); ok && !yield(english, french) {
 					return
 				}
 				english = line

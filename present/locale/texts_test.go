@@ -81,7 +81,7 @@ func constantTexts(t *testing.T) map[string]string {
 		}
 		for _, f := range parsed {
 			ast.Inspect(f, func(n ast.Node) bool {
-				if e, is := n.(ast.Expr); is && known.constant(e) != "" {
+				if e, ok := n.(ast.Expr); ok && known.constant(e) != "" {
 					found[strings.TrimSpace(known.constant(e))] = files.Position(e.Pos()).String()
 					return false // of a text in several parts, the whole counts
 				}
@@ -99,8 +99,8 @@ func constantTexts(t *testing.T) map[string]string {
 type typed map[ast.Expr]types.TypeAndValue
 
 func isText(t types.Type) bool {
-	named, is := types.Unalias(t).(*types.Named)
-	return is && named.Obj().Name() == "Text" && named.Obj().Pkg().Path() == i18nPackage
+	named, ok := types.Unalias(t).(*types.Named)
+	return ok && named.Obj().Name() == "Text" && named.Obj().Pkg().Path() == i18nPackage
 }
 
 // constant returns the value of a constant Text; "" for anything else.
@@ -151,8 +151,8 @@ func (k typed) misusedCall(call *ast.CallExpr) string {
 		return ""
 	}
 	// go vet checks only formats that are strings.
-	f, is := k[call.Fun].Type.(*types.Signature)
-	if !is || !f.Variadic() || call.Ellipsis.IsValid() {
+	f, ok := k[call.Fun].Type.(*types.Signature)
+	if !ok || !f.Variadic() || call.Ellipsis.IsValid() {
 		return ""
 	}
 	at := f.Params().Len() - 2

@@ -409,13 +409,13 @@ func (a *Agent) settle(o message.Outcome, reason i18n.Text) {
 }
 
 // move changes the state of an instance and notifies the manager.
-func (a *Agent) move(i int32, to lifecycle.State, why message.Why) {
+func (a *Agent) move(i int32, to lifecycle.State, reason message.Why) {
 	a.insts[i].state = to
-	a.notify(i, why)
+	a.notify(i, reason)
 }
 
 // notify sends the complete status of an instance to the manager.
-func (a *Agent) notify(i int32, why message.Why) {
+func (a *Agent) notify(i int32, reason message.Why) {
 	a.dirty = true
 	in := &a.insts[i]
 	in.stateSeq++
@@ -423,7 +423,7 @@ func (a *Agent) notify(i int32, why message.Why) {
 		e message.Envelope
 		b message.InstanceChanged
 	}{b: message.InstanceChanged{
-		Path: in.path, Status: in.state, Imports: in.flat(), Problem: in.problem, StateSeq: in.stateSeq, Why: why,
+		Path: in.path, Status: in.state, Imports: in.flat(), Problem: in.problem, StateSeq: in.stateSeq, Why: reason,
 		Outdated: a.outdatedDigest(i), Version: in.version, Crashes: in.crashes, NeedsRestart: in.needsRestart(),
 	}}
 	a.post(&p.e, &p.b)

@@ -23,12 +23,12 @@ func TestFirstWords(t *testing.T) {
 	hello := a.Step(time.Unix(1, 0), fsm.Connected{})
 	listener := at(hello, func(e fsm.Effect) bool { return e == fsm.Effect(fsm.Bind{To: message.Agent("app", "/vm")}) })
 	beat := at(hello, func(e fsm.Effect) bool {
-		p, is := e.(fsm.Publish)
-		if !is {
+		p, ok := e.(fsm.Publish)
+		if !ok {
 			return false
 		}
-		b, is := p.Msg.Body.(*message.AgentHeartbeat)
-		return is && p.To == message.Manager("app") && b.ModelRequired && b.Address == "10.0.0.7" && b.BootID == "b"
+		b, ok := p.Msg.Body.(*message.AgentHeartbeat)
+		return ok && p.To == message.Manager("app") && b.ModelRequired && b.Address == "10.0.0.7" && b.BootID == "b"
 	})
 	if listener < 0 || beat < listener {
 		t.Errorf("it listens at %d, speaks at %d: %v", listener, beat, hello)
@@ -41,8 +41,8 @@ func TestFirstWords(t *testing.T) {
 		return e == fsm.Effect(fsm.Bind{To: message.Importers("app", "Db", false)})
 	})
 	asks := at(begun, func(e fsm.Effect) bool {
-		p, is := e.(fsm.Publish)
-		return is && p.To == message.Exporters("app", "Db", false)
+		p, ok := e.(fsm.Publish)
+		return ok && p.To == message.Exporters("app", "Db", false)
 	})
 	if listener < 0 || asks < listener {
 		t.Errorf("it listens for Db at %d, asks for it at %d", listener, asks)

@@ -362,11 +362,11 @@ func (in *instance) walk(c *jsoncodec.Coder, kinds []*kind) {
 		c.Texts("For", &add.For, omitempty)
 	})
 	jsoncodec.List(c, "Ears", &in.requestBindings, omitempty, func(to *message.Target) { walkTarget(c, to) })
-	if c.Reading || in.former != nil {
+	if c.Reading || in.previous != nil {
 		c.Object("Former", jsoncodec.Optional, func() {
-			former := jsoncodec.New(c, &in.former)
-			walkVariables(c, "Own", &former.Own)
-			walkVariables(c, "Machine", &former.Machine)
+			previous := jsoncodec.New(c, &in.previous)
+			walkVariables(c, "Own", &previous.Own)
+			walkVariables(c, "Machine", &previous.Machine)
 		})
 	}
 	if c.Reading || in.owed != nil {

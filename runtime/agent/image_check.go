@@ -23,7 +23,7 @@ func (m *memory) coherent() error {
 		if in.parent < 0 {
 			// a machine has no start recipe
 			root = int32(i)
-			in.former = nil
+			in.previous = nil
 			in.service = service{}
 		}
 		m.followUps = m.followUps || in.followUp

@@ -61,7 +61,7 @@ func (s *step) walk(c *jsoncodec.Coder) {
 	jsoncodec.Int(c, "Inst", &s.inst, omitempty)
 	jsoncodec.Int(c, "Pos", &s.pos, omitempty)
 	jsoncodec.Int(c, "Op", &s.op, omitempty)
-	c.Any("Why", &s.why)
+	c.Any("Why", &s.reason)
 	if c.Reading || s.news != nil {
 		c.Object("News", omitempty, func() {
 			n := jsoncodec.New(c, &s.news)

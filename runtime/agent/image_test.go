@@ -322,13 +322,13 @@ func dump(a *Agent) string {
 		if in.owed != nil {
 			fmt.Fprintf(&b, " owes %+v", *in.owed)
 		}
-		fmt.Fprintf(&b, " keeps %+v %+v", in.policy, in.former)
+		fmt.Fprintf(&b, " keeps %+v %+v", in.policy, in.previous)
 		in.decl = nil
 		in.kind = nil
 		in.problem = nil
 		in.owed = nil
 		in.policy = nil
-		in.former = nil
+		in.previous = nil
 		in.sent = nil
 		in.listed = nil
 		in.vars = nil

@@ -109,16 +109,16 @@ func (a *Agent) updateImporters(n *news, pos int32) {
 	for k := int(pos); k < len(list); k++ {
 		i := list[k]
 		own := a.newsFor(i, n)
-		change, why, did := a.record(i, own)
+		change, reason, did := a.record(i, own)
 		if !did {
 			continue
 		}
-		a.notify(i, why)
+		a.notify(i, reason)
 		if !a.reacts(i) {
 			continue
 		}
 		a.push(step{what: stepImport, news: n, pos: int32(k) + 1})
-		a.react(i, own, change, why)
+		a.react(i, own, change, reason)
 		return
 	}
 }
@@ -146,11 +146,11 @@ func (a *Agent) reacts(i int32) bool {
 }
 
 // react starts, updates or stops an instance because of a changed import (LC-58).
-func (a *Agent) react(i int32, n *news, change message.Import, why message.Why) {
+func (a *Agent) react(i int32, n *news, change message.Import, reason message.Why) {
 	in := &a.insts[i]
 	switch {
 	case in.state == lifecycle.Unresolved:
-		a.start(i, why)
+		a.start(i, reason)
 	case a.missing(i) == "":
 		c := &Change{Prefix: n.prefix, Import: change, Status: lifecycle.DeployedStarted}
 		if n.lost {
@@ -163,7 +163,7 @@ func (a *Agent) react(i int32, n *news, change message.Import, why message.Why) 
 		in.owed = c
 		a.run(i, lifecycle.Update, c)
 	case n.lost && !a.outlivesImports(i):
-		a.stop(i, why)
+		a.stop(i, reason)
 	}
 }
 
@@ -174,31 +174,31 @@ func (a *Agent) outlivesImports(i int32) bool {
 }
 
 // record stores the news in the imports of an instance. did reports whether something changed (LC-53 to LC-56).
-func (a *Agent) record(i int32, n *news) (change message.Import, why message.Why, did bool) {
+func (a *Agent) record(i int32, n *news) (change message.Import, reason message.Why, did bool) {
 	in := &a.insts[i]
 	k := in.kind.index(n.prefix)
 	if k < 0 || !a.concerns(in, &in.kind.prefixes[k], n) {
-		return change, why, false
+		return change, reason, false
 	}
-	why = message.Why{Prefix: n.prefix, Path: n.path}
+	reason = message.Why{Prefix: n.prefix, Path: n.path}
 	list := in.imports[k]
 	at := slices.IndexFunc(list, func(held message.Import) bool { return held.App == n.app && held.Path == n.path })
 	change = message.Import{Prefix: n.prefix, App: n.app, Path: n.path}
 	switch {
 	case n.lost && (at < 0 || a.jobDone(n.source)):
-		return change, why, false
+		return change, reason, false
 	case n.lost:
 		change = list[at]
-		why.Kind = message.WhyImportLost
+		reason.Kind = message.WhyImportLost
 		list = slices.Concat(list[:at:at], list[at+1:])
 	default:
 		change.Vars = in.kind.prefixes[k].tailor(n.vars)
 		if at >= 0 && slices.EqualFunc(list[at].Vars, change.Vars, sameVariable) {
-			return change, why, false
+			return change, reason, false
 		}
-		why.Kind = message.WhyImportAdded
+		reason.Kind = message.WhyImportAdded
 		if at >= 0 {
-			why.Kind = message.WhyImportChanged
+			reason.Kind = message.WhyImportChanged
 			list = slices.Clone(list)
 			list[at] = change
 		} else {
@@ -211,7 +211,7 @@ func (a *Agent) record(i int32, n *news) (change message.Import, why message.Why
 	if in.process == noProcess && !in.pausing() {
 		in.fails = 0
 	}
-	return change, why, true
+	return change, reason, true
 }
 
 // concerns reports whether an instance imports from a source. It never imports from itself (LC-53). It imports from

@@ -48,11 +48,11 @@ func (a *Agent) importJobs(i int32) {
 // skipJob makes a job started without its recipe, and without its imports (LC-177).
 func (a *Agent) skipJob(i int32) {
 	in := &a.insts[i]
-	why := message.Why{Kind: message.WhyDoneBefore}
+	reason := message.Why{Kind: message.WhyDoneBefore}
 	in.skip = false
 	in.problem = nil
-	a.beginStart(i, why)
-	a.endStart(i, why)
+	a.beginStart(i, reason)
+	a.endStart(i, reason)
 }
 
 // failedJob reports whether a job has failed with a version that it keeps. A new model is no reason to repeat that.

@@ -210,7 +210,7 @@ func (a *Agent) unfinished() []step {
 		steps = append(steps, step{what: stepImport, news: n})
 	}
 	for _, i := range a.again {
-		steps = append(steps, step{what: stepThenStart, inst: i, why: message.Why{Kind: message.WhyReboot}})
+		steps = append(steps, step{what: stepThenStart, inst: i, reason: message.Why{Kind: message.WhyReboot}})
 	}
 	a.again = nil
 	for _, i := range a.order {

@@ -99,7 +99,7 @@ type instance struct {
 	weight       model.Value             // if set, it is published in place of its own (LC-161)
 
 	policy          *model.Policy    // set while it keeps the policy and kind of an earlier model; immutable
-	former          *message.Values  // those that it keeps, while the model has others; immutable
+	previous        *message.Values  // those that it keeps, while the model has others; immutable
 	vars            []model.Variable // effective exports
 	groups          []group          // the same by prefix, plus the variables for other applications
 	known           bool             // vars and groups are up to date

@@ -96,7 +96,7 @@ func (a *Agent) execute(i int32, r *message.InstanceRequest, action lifecycle.Ac
 	case lifecycle.DoDeploy:
 		a.deploy(i, r.Version)
 	case lifecycle.DoDeployStart:
-		a.push(step{what: stepThenStart, inst: i, why: onRequest})
+		a.push(step{what: stepThenStart, inst: i, reason: onRequest})
 		a.deploy(i, r.Version)
 	case lifecycle.DoStart, lifecycle.DoRetry:
 		in.crashes = 0
@@ -109,7 +109,7 @@ func (a *Agent) execute(i int32, r *message.InstanceRequest, action lifecycle.Ac
 	case lifecycle.DoUndeploy:
 		a.undeploy(i, onRequest)
 	case lifecycle.DoStopUndeploy:
-		a.push(step{what: stepThenRemove, inst: i, why: onRequest})
+		a.push(step{what: stepThenRemove, inst: i, reason: onRequest})
 		a.stop(i, onRequest)
 	}
 }
@@ -153,14 +153,14 @@ func (a *Agent) deployed(r running, e Ended) {
 }
 
 // start starts an instance, or lets it wait for its parent or its imports (LC-21).
-func (a *Agent) start(i int32, why message.Why) {
+func (a *Agent) start(i int32, reason message.Why) {
 	in := &a.insts[i]
 	back := in.state
 	if back != lifecycle.DeployedStopped && !back.Waits() {
 		return
 	}
 	if in.followUp { // what its last process left is stopped first
-		a.push(step{what: stepStart, inst: i, why: why})
+		a.push(step{what: stepStart, inst: i, reason: reason})
 		a.followUp(i)
 		return
 	}
@@ -181,13 +181,13 @@ func (a *Agent) start(i int32, why message.Why) {
 		a.settle(message.Done, i18n.Textf("%s waits for %s", in.path, missing))
 		return
 	}
-	a.beginStart(i, why)
+	a.beginStart(i, reason)
 	a.run(i, lifecycle.Start, nil)
 	a.running.back = back
 }
 
 // beginStart announces the start of an instance, which gets the present imports.
-func (a *Agent) beginStart(i int32, why message.Why) {
+func (a *Agent) beginStart(i int32, reason message.Why) {
 	in := &a.insts[i]
 	if !in.retry.IsZero() {
 		in.retry = time.Time{}
@@ -201,7 +201,7 @@ func (a *Agent) beginStart(i int32, why message.Why) {
 		in.process = processStarting
 		in.since = a.now
 	}
-	a.move(i, lifecycle.Starting, why)
+	a.move(i, lifecycle.Starting, reason)
 }
 
 // waitForParent implements step 2 of LC-21.
@@ -247,10 +247,10 @@ func (a *Agent) started(r running, e Ended) {
 }
 
 // endStart makes an instance started, and publishes its exports.
-func (a *Agent) endStart(i int32, why message.Why) {
+func (a *Agent) endStart(i int32, reason message.Why) {
 	a.insts[i].tried = false
 	a.insts[i].fails = 0
-	a.move(i, lifecycle.DeployedStarted, why)
+	a.move(i, lifecycle.DeployedStarted, reason)
 	if in := &a.insts[i]; in.keepsExports {
 		in.keepsExports = false
 		a.republish(i)
@@ -263,18 +263,18 @@ func (a *Agent) endStart(i int32, why message.Why) {
 
 func (a *Agent) startFailed(r running) {
 	in := &a.insts[r.inst]
-	why := message.Why{Kind: message.WhyFailed, Detail: r.op.String()}
-	why.Then, why.ThenText = i18n.Split(a.scheduleRetry(r.inst, !r.cancelled))
-	if why.Then != "" && a.result.Outcome == message.Failed {
-		a.result.SetReason(i18n.Textf("%s; %s", a.result.Words(), why.ThenText))
+	reason := message.Why{Kind: message.WhyFailed, Detail: r.op.String()}
+	reason.Then, reason.ThenText = i18n.Split(a.scheduleRetry(r.inst, !r.cancelled))
+	if reason.Then != "" && a.result.Outcome == message.Failed {
+		a.result.SetReason(i18n.Textf("%s; %s", a.result.Words(), reason.ThenText))
 	}
 	if in.process != noProcess {
 		in.process = noProcess
-		a.serviceDown(r.inst, why)
+		a.serviceDown(r.inst, reason)
 		return
 	}
 	in.tried = r.back == lifecycle.WaitingForAncestor
-	a.move(r.inst, r.back, why)
+	a.move(r.inst, r.back, reason)
 	if r.back == lifecycle.DeployedStopped && !a.firstRules {
 		a.suspended(r.inst) // children may wait since before an upgrade
 	}
@@ -282,12 +282,12 @@ func (a *Agent) startFailed(r running) {
 
 // startChildren starts the waiting children of a started instance. Their own children follow later (LC-21, step 6).
 func (a *Agent) startChildren(p int32) {
-	why := message.Why{Kind: message.WhyParentStarted, Path: a.insts[p].path}
+	reason := message.Why{Kind: message.WhyParentStarted, Path: a.insts[p].path}
 	var steps []step
 	for _, c := range a.insts[p].children {
 		if in := &a.insts[c]; in.state == lifecycle.WaitingForAncestor && !in.kind.machine {
 			in.tried = false
-			steps = append(steps, step{what: stepStart, inst: c, why: why})
+			steps = append(steps, step{what: stepStart, inst: c, reason: reason})
 		}
 	}
 	// Breadth first: the pending starts for other parents come before the children of this one.
@@ -300,7 +300,7 @@ func (a *Agent) startChildren(p int32) {
 }
 
 // stop stops an instance (LC-22). why is a request or a lost import.
-func (a *Agent) stop(i int32, why message.Why) {
+func (a *Agent) stop(i int32, reason message.Why) {
 	var steps []step
 	for _, d := range a.deepestFirst(i) {
 		in := &a.insts[d]
@@ -310,9 +310,10 @@ func (a *Agent) stop(i int32, why message.Why) {
 		if !in.active() {
 			continue
 		}
-		in.resumes = why.Kind == message.WhyImportLost && (in.process != noProcess || a.insts[i].process != noProcess)
+		in.resumes = reason.Kind == message.WhyImportLost &&
+			(in.process != noProcess || a.insts[i].process != noProcess)
 		if d == i {
-			a.beginStop(d, why)
+			a.beginStop(d, reason)
 		} else {
 			a.beginStop(d, message.Why{Kind: message.WhyAncestor, Path: a.insts[i].path})
 		}
@@ -320,16 +321,16 @@ func (a *Agent) stop(i int32, why message.Why) {
 			steps = append(steps, step{what: stepRun, inst: d, op: lifecycle.Stop})
 		}
 	}
-	a.push(step{what: stepStopped, inst: i, why: why})
+	a.push(step{what: stepStopped, inst: i, reason: reason})
 	a.push(steps...)
 }
 
 // beginStop announces the stop of an instance.
-func (a *Agent) beginStop(i int32, why message.Why) {
+func (a *Agent) beginStop(i int32, reason message.Why) {
 	if in := &a.insts[i]; in.failedIn(lifecycle.Unready, lifecycle.Finished) {
 		in.problem = nil
 	}
-	a.move(i, lifecycle.Stopping, why)
+	a.move(i, lifecycle.Stopping, reason)
 	if !a.insts[i].keepsExports {
 		a.unlisten(i)
 		a.withdraw(i)
@@ -343,8 +344,8 @@ func (a *Agent) stopsAlone(i int32) bool {
 }
 
 // stopped sets the final states after a stop (LC-22, step 5).
-func (a *Agent) stopped(i int32, why message.Why) {
-	lost := why.Kind == message.WhyImportLost
+func (a *Agent) stopped(i int32, reason message.Why) {
+	lost := reason.Kind == message.WhyImportLost
 	changed := a.rewrite(i, func(d int32, s lifecycle.State) lifecycle.State {
 		switch {
 		case s == lifecycle.WaitingForAncestor && lost,
@@ -358,7 +359,7 @@ func (a *Agent) stopped(i int32, why message.Why) {
 		return lifecycle.WaitingForAncestor
 	})
 	a.endDrain(i)
-	a.notifyBelow(i, changed, why)
+	a.notifyBelow(i, changed, reason)
 }
 
 // rewrite changes the states of i and its descendants without notifications. It returns the instances that changed.
@@ -377,11 +378,11 @@ func (a *Agent) rewrite(i int32, next func(d int32, s lifecycle.State) lifecycle
 }
 
 // notifyBelow notifies the manager of instances that changed because of i.
-func (a *Agent) notifyBelow(i int32, changed []int32, why message.Why) {
+func (a *Agent) notifyBelow(i int32, changed []int32, reason message.Why) {
 	follow := message.Why{Kind: message.WhyAncestor, Path: a.insts[i].path}
 	for _, d := range changed {
 		if d == i {
-			a.notify(d, why)
+			a.notify(d, reason)
 		} else {
 			a.notify(d, follow)
 		}
@@ -389,7 +390,7 @@ func (a *Agent) notifyBelow(i int32, changed []int32, why message.Why) {
 }
 
 // undeploy undeploys an instance with everything below it (LC-23).
-func (a *Agent) undeploy(i int32, why message.Why) {
+func (a *Agent) undeploy(i int32, reason message.Why) {
 	a.failed = false
 	var affected []int32
 	for _, d := range a.deepestFirst(i) {
@@ -397,7 +398,7 @@ func (a *Agent) undeploy(i int32, why message.Why) {
 			continue
 		}
 		affected = append(affected, d)
-		reason := why
+		reason := reason
 		if d != i {
 			reason = message.Why{Kind: message.WhyAncestor, Path: a.insts[i].path}
 		}
@@ -405,7 +406,7 @@ func (a *Agent) undeploy(i int32, why message.Why) {
 		a.unlisten(d)
 		a.withdraw(d)
 	}
-	a.push(step{what: stepUndeployed, inst: i, why: why})
+	a.push(step{what: stepUndeployed, inst: i, reason: reason})
 	for _, d := range slices.Backward(affected) {
 		if d == i || a.cfg.Cascade == DeepestFirst { // LC-45
 			a.push(step{what: stepRun, inst: d, op: lifecycle.Undeploy})
@@ -417,7 +418,7 @@ func (a *Agent) undeploy(i int32, why message.Why) {
 }
 
 // undeployed sets the final states after an undeployment (LC-23, step 4).
-func (a *Agent) undeployed(i int32, why message.Why) {
+func (a *Agent) undeployed(i int32, reason message.Why) {
 	end := lifecycle.NotDeployed
 	if a.failed {
 		end = lifecycle.DeployedStopped
@@ -433,7 +434,7 @@ func (a *Agent) undeployed(i int32, why message.Why) {
 			a.forgetVersion(d)
 		}
 	}
-	a.notifyBelow(i, changed, why)
+	a.notifyBelow(i, changed, reason)
 }
 
 // unarm stops an instance that only waits, with its waiting descendants (LC-24).

@@ -84,12 +84,12 @@ func (a *Agent) mayRepeat(i int32) bool {
 // The manager sees it starting, so that no plan interrupts it (LC-178).
 func (a *Agent) dueStart(i int32) step {
 	if !a.mayRepeat(i) {
-		return step{what: stepStart, inst: i, why: message.Why{Kind: message.WhyRetry}}
+		return step{what: stepStart, inst: i, reason: message.Why{Kind: message.WhyRetry}}
 	}
 	a.keepExports(i, true)
 	if !a.insts[i].keepsExports {
 		a.unlisten(i)
 	}
 	a.insts[i].state = lifecycle.DeployedStopped
-	return step{what: stepStart, inst: i, why: onRequest}
+	return step{what: stepStart, inst: i, reason: onRequest}
 }

@@ -20,8 +20,8 @@ func (a *Agent) computeExports(i int32) {
 	in.known = true
 	in.vars = bare(model.ResolvedExports(a.model.Graph, in.path, in.decl, a.address(), a.find))
 	in.groups = a.groupsOf(in, in.vars)
-	if in.former != nil {
-		a.useFormerValues(in)
+	if in.previous != nil {
+		a.usePreviousValues(in)
 	}
 }
 

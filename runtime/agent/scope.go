@@ -291,7 +291,7 @@ func (a *Agent) reconcile(m *message.ModelSet) {
 	for _, i := range a.order {
 		if in := &a.insts[i]; in.state == lifecycle.Unresolved &&
 			a.missing(i) == "" && !in.pausing() && !a.failedJob(i) {
-			a.push(step{what: stepStart, inst: i, why: message.Why{Kind: message.WhyModel}})
+			a.push(step{what: stepStart, inst: i, reason: message.Why{Kind: message.WhyModel}})
 		}
 	}
 	for _, prefix := range externals(before, a.bindings) {
@@ -389,7 +389,7 @@ func (a *Agent) reset(m *message.AgentReset) {
 	if a.model != nil {
 		for _, i := range a.deepestFirst(a.order[0]) {
 			if in := &a.insts[i]; in.parent >= 0 && in.state != lifecycle.NotDeployed {
-				steps = append(steps, step{what: stepReset, inst: i, why: message.Why{Kind: message.WhyReset}})
+				steps = append(steps, step{what: stepReset, inst: i, reason: message.Why{Kind: message.WhyReset}})
 			}
 		}
 	}
@@ -402,9 +402,9 @@ func (a *Agent) clear(s step) {
 	case lifecycle.NotDeployed: // removed together with its parent
 	case lifecycle.DeployedStarted, lifecycle.Starting:
 		a.push(s)
-		a.stop(s.inst, s.why)
+		a.stop(s.inst, s.reason)
 	default:
-		a.undeploy(s.inst, s.why)
+		a.undeploy(s.inst, s.reason)
 	}
 }
 

@@ -118,10 +118,10 @@ func (a *Agent) serviceFinished(i int32) {
 }
 
 // serve makes a service started, and publishes its exports.
-func (a *Agent) serve(i int32, why message.Why) {
+func (a *Agent) serve(i int32, reason message.Why) {
 	in := &a.insts[i]
 	in.tried = false
-	a.move(i, lifecycle.DeployedStarted, why)
+	a.move(i, lifecycle.DeployedStarted, reason)
 	a.listen(i)
 	if in.live { // so far only for those that do not wait until it is ready
 		a.publish(i, "")
@@ -149,14 +149,14 @@ func (a *Agent) serviceFailed(i int32, e ServiceChanged) {
 			in.process = noProcess
 		}
 	}
-	why := message.Why{Kind: message.WhyFailed, Detail: operation}
-	why.Then, why.ThenText = i18n.Split(a.scheduleRetry(i, !e.Final))
+	reason := message.Why{Kind: message.WhyFailed, Detail: operation}
+	reason.Then, reason.ThenText = i18n.Split(a.scheduleRetry(i, !e.Final))
 	if operation == lifecycle.Crashed {
-		why.Kind = message.WhyCrashed
-		why.Detail = in.problem.Message
-		why.DetailText = in.problem.Text
+		reason.Kind = message.WhyCrashed
+		reason.Detail = in.problem.Message
+		reason.DetailText = in.problem.Text
 	}
-	a.serviceDown(i, why)
+	a.serviceDown(i, reason)
 }
 
 func (a *Agent) serviceFailure(operation string, e ServiceChanged) *lifecycle.Failure {
@@ -172,12 +172,12 @@ func (a *Agent) serviceFailure(operation string, e ServiceChanged) *lifecycle.Fa
 
 // serviceDown sets the state of a service that has failed. While a try follows it is UNRESOLVED, because it then
 // starts by itself, and its children wait for it.
-func (a *Agent) serviceDown(i int32, why message.Why) {
+func (a *Agent) serviceDown(i int32, reason message.Why) {
 	a.stopServing(i)
 	if a.insts[i].retry.IsZero() {
-		a.move(i, lifecycle.DeployedStopped, why)
+		a.move(i, lifecycle.DeployedStopped, reason)
 	} else {
-		a.move(i, lifecycle.Unresolved, why)
+		a.move(i, lifecycle.Unresolved, reason)
 	}
 }
 
@@ -262,17 +262,17 @@ func (a *Agent) cleanUp(i int32) {
 // suspendChildren stops the descendants of a service that does not serve. Scripts of children are left out as in a stop
 // of the parent (LC-45), unless its process goes on.
 func (a *Agent) suspendChildren(i int32) {
-	why := message.Why{Kind: message.WhyAncestor, Path: a.insts[i].path}
+	reason := message.Why{Kind: message.WhyAncestor, Path: a.insts[i].path}
 	var steps []step
 	for _, d := range a.deepestFirst(i) {
 		in := &a.insts[d]
 		switch {
 		case d == i:
 		case in.state == lifecycle.Unresolved:
-			a.move(d, lifecycle.WaitingForAncestor, why)
+			a.move(d, lifecycle.WaitingForAncestor, reason)
 		case in.active():
 			in.resumes = true
-			a.beginStop(d, why)
+			a.beginStop(d, reason)
 			if a.stopsAlone(d) || (in.parent == i && a.insts[i].process == processUnready) {
 				steps = append(steps, step{what: stepRun, inst: d, op: lifecycle.Stop})
 			}

@@ -167,19 +167,19 @@ func (a *Agent) superseded(r running) {
 	if r.superseded != byStop && !repeated {
 		in.problem = lifecycle.Failure{Time: a.now, Operation: r.op.String()}.Because(supersessionWords[r.superseded])
 	}
-	why := message.Why{Kind: message.WhyInterrupted, Detail: r.op.String()}
+	reason := message.Why{Kind: message.WhyInterrupted, Detail: r.op.String()}
 	switch r.op {
 	case lifecycle.Update:
-		a.notify(i, why)
+		a.notify(i, reason)
 	case lifecycle.Start:
 		in.process = processLeft
 		in.fails = 1
 		in.tried = r.back == lifecycle.WaitingForAncestor
 		a.needFollowUp(i) // the script may have left a daemon
-		a.move(i, r.back, why)
+		a.move(i, r.back, reason)
 	default:
 		a.forgetVersion(i)
-		a.move(i, lifecycle.NotDeployed, why)
+		a.move(i, lifecycle.NotDeployed, reason)
 		if r.superseded == byStop {
 			a.answerStops(in.path)
 		}

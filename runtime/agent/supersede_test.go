@@ -25,8 +25,8 @@ func hanging(t *testing.T, op lifecycle.Operation) (*carrier, string) {
 
 func (x *carrier) cancelled() bool {
 	return slices.ContainsFunc(x.effects, func(e fsm.Effect) bool {
-		_, is := e.(Cancel)
-		return is
+		_, ok := e.(Cancel)
+		return ok
 	})
 }
 

@@ -291,7 +291,7 @@ func (a *Agent) written(e Written) {
 // scripted records the result of the scripts in the status of the machine. A failure does not stop the other work.
 func (a *Agent) scripted(e Written) {
 	root := &a.insts[a.order[0]]
-	why := message.Why{Kind: message.WhyRecipe, Detail: scriptOperation}
+	reason := message.Why{Kind: message.WhyRecipe, Detail: scriptOperation}
 	if e.Error == "" {
 		if root.problem == nil || root.problem.Operation != scriptOperation {
 			return
@@ -301,10 +301,10 @@ func (a *Agent) scripted(e Written) {
 		root.problem = lifecycle.Failure{Time: a.now, Operation: scriptOperation, ExitCode: e.ExitCode}.Because(e.Error)
 		a.settle(message.Failed, e.Error)
 		a.result.ExitCode = e.ExitCode
-		why.Kind = message.WhyFailed
+		reason.Kind = message.WhyFailed
 	}
 	if root.state == lifecycle.DeployedStarted {
-		a.notify(a.order[0], why)
+		a.notify(a.order[0], reason)
 	}
 }
 

@@ -38,7 +38,7 @@ func (a *Agent) requestUpgrade(i int32, r *message.InstanceRequest) {
 	case need != message.UpToDate && a.await(r.Files):
 	case started:
 		a.upgradeStarted(i, r)
-	case in.process == processStarting && need == message.UpToDate && in.former == nil: // the result waits for it
+	case in.process == processStarting && need == message.UpToDate && in.previous == nil: // the result waits for it
 	default:
 		if in.state == lifecycle.Starting {
 			a.abort(i)
@@ -75,7 +75,7 @@ func (a *Agent) upgrade(i int32) {
 		return
 	}
 	from, need := in.need(r)
-	outdated := in.former != nil
+	outdated := in.previous != nil
 	a.takeModel(i)
 	if need == message.UpToDate {
 		if !r.Version.IsZero() {
@@ -123,13 +123,13 @@ func (a *Agent) upgraded(r running, e Ended) {
 		in.version = request.Version
 		in.next = message.InstanceVersion{}
 		in.halfUpgraded = false
-		why := message.Why{Kind: message.WhyUpgrade, Detail: r.upgrade.String()}
+		reason := message.Why{Kind: message.WhyUpgrade, Detail: r.upgrade.String()}
 		if r.op == lifecycle.Update {
-			a.notify(i, why)
+			a.notify(i, reason)
 			a.push(step{what: stepOwed, inst: i})
 			return
 		}
-		a.move(i, lifecycle.DeployedStopped, why)
+		a.move(i, lifecycle.DeployedStopped, reason)
 		a.start(i, onRequest)
 		if in.state == lifecycle.DeployedStopped { // its parent is stopped
 			a.suspended(i)

@@ -50,8 +50,8 @@ func (a *Agent) keepVersions(m *message.ModelSet) []*message.Values {
 		in := &a.insts[i]
 		keeps := a.keeps(i, m)
 		switch {
-		case in.former != nil:
-			list[i] = in.former
+		case in.previous != nil:
+			list[i] = in.previous
 		case keeps, in.state == lifecycle.DeployedStarted:
 			list[i] = a.modelValues(i)
 		}
@@ -68,7 +68,7 @@ func (a *Agent) keepVersions(m *message.ModelSet) []*message.Values {
 // takeModel gives an instance that does not run the values, imports and policy of the current model.
 func (a *Agent) takeModel(i int32) {
 	in := &a.insts[i]
-	if in.former != nil {
+	if in.previous != nil {
 		a.dropValues(i)
 	}
 	in.policy = nil
@@ -106,8 +106,8 @@ func (a *Agent) keepValues(started []*message.Values) {
 		if (in.policy == nil && !a.model.KeepValues) || values.Digest() == a.modelValues(i).Digest() {
 			values = nil
 		}
-		if in.former != values || (values != nil && !a.holdsValues(i)) {
-			in.former = values
+		if in.previous != values || (values != nil && !a.holdsValues(i)) {
+			in.previous = values
 			a.notify(i, message.Why{Kind: message.WhyModel})
 		}
 	}
@@ -117,10 +117,10 @@ func (a *Agent) keepValues(started []*message.Values) {
 func (a *Agent) outdatedDigest(i int32) string {
 	in := &a.insts[i]
 	switch {
-	case in.former == nil:
+	case in.previous == nil:
 		return ""
 	case a.holdsValues(i):
-		return in.former.Digest()
+		return in.previous.Digest()
 	}
 	a.dropValues(i)
 	return ""
@@ -135,20 +135,20 @@ func (a *Agent) holdsValues(i int32) bool {
 }
 
 func (a *Agent) dropValues(i int32) {
-	a.insts[i].former = nil
+	a.insts[i].previous = nil
 	a.insts[i].known = false
 	for _, d := range a.below(i) {
 		a.insts[d].above = nil
 	}
 }
 
-// useFormerValues replaces the exports of the model by those that an instance was started with. Prefixes that left the
-// model are left out, because the manager could not withdraw them if the machine died.
-func (a *Agent) useFormerValues(in *instance) {
+// usePreviousValues replaces the exports of the model by those that an instance was started with. Prefixes that left
+// the model are left out, because the manager could not withdraw them if the machine died.
+func (a *Agent) usePreviousValues(in *instance) {
 	current := in.groups
-	in.vars = in.former.Own
+	in.vars = in.previous.Own
 	if !model.IsStandIn(in.decl) {
-		in.vars = model.WithAddress(in.former.Own, a.address())
+		in.vars = model.WithAddress(in.previous.Own, a.address())
 	}
 	in.groups = slices.DeleteFunc(a.groupsOf(in, in.vars), func(g group) bool {
 		return !slices.ContainsFunc(current, func(c group) bool {
@@ -161,8 +161,8 @@ func (a *Agent) useFormerValues(in *instance) {
 // parentValues returns the values of the parent of an instance, for recipes of that instance and of those below it.
 func (a *Agent) parentValues(i int32) []model.Variable {
 	in := &a.insts[i]
-	if in.former != nil && a.insts[in.parent].kind.machine {
-		return model.WithAddress(in.former.Machine, a.address())
+	if in.previous != nil && a.insts[in.parent].kind.machine {
+		return model.WithAddress(in.previous.Machine, a.address())
 	}
 	return a.final(in.parent)
 }

@@ -13,12 +13,12 @@ import (
 // step is a small part of the work for a message. The remaining steps are plain data on a stack, so that the agent
 // can be copied at any point.
 type step struct {
-	what what
-	inst int32
-	pos  int32 // stepImport: next position in the list of importers; stepSweep: next position in order
-	op   lifecycle.Operation
-	why  message.Why
-	news *news
+	what   what
+	inst   int32
+	pos    int32 // stepImport: next position in the list of importers; stepSweep: next position in order
+	op     lifecycle.Operation
+	reason message.Why
+	news   *news
 }
 
 type what uint8
@@ -110,10 +110,10 @@ func (a *Agent) proceed() {
 func (a *Agent) perform(s step) {
 	switch s.what {
 	case stepStart:
-		a.start(s.inst, s.why)
+		a.start(s.inst, s.reason)
 	case stepThenStart:
 		if in := &a.insts[s.inst]; in.state == lifecycle.DeployedStopped && !in.halfUpgraded {
-			a.start(s.inst, s.why)
+			a.start(s.inst, s.reason)
 		}
 	case stepArmed:
 		if a.insts[s.inst].state == lifecycle.Unresolved && a.missing(s.inst) == "" {
@@ -121,16 +121,16 @@ func (a *Agent) perform(s step) {
 		}
 	case stepThenRemove:
 		if a.insts[s.inst].state == lifecycle.DeployedStopped {
-			a.undeploy(s.inst, s.why)
+			a.undeploy(s.inst, s.reason)
 		}
 	case stepChildren:
 		a.startChildren(s.inst)
 	case stepRun:
 		a.run(s.inst, s.op, nil)
 	case stepStopped:
-		a.stopped(s.inst, s.why)
+		a.stopped(s.inst, s.reason)
 	case stepUndeployed:
-		a.undeployed(s.inst, s.why)
+		a.undeployed(s.inst, s.reason)
 	case stepImport:
 		a.updateImporters(s.news, s.pos)
 	case stepSweep:

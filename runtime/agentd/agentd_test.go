@@ -385,13 +385,13 @@ func TestManyAgents(t *testing.T) {
 	var turn sync.Mutex
 	var mu sync.Mutex
 	inside := 0
-	most := 0
+	maximum := 0
 	c.Plugins = nil
 	c.Any = watcher{mock.New("any", mock.Options{}), func(d int) {
 		mu.Lock()
 		defer mu.Unlock()
 		inside += d
-		most = max(most, inside)
+		maximum = max(maximum, inside)
 	}}
 	c.Turn = &turn
 	root := t.TempDir()
@@ -423,8 +423,8 @@ func TestManyAgents(t *testing.T) {
 	}
 	mu.Lock()
 	defer mu.Unlock()
-	if most != 1 {
-		t.Errorf("LC-136: %d recipes ran at once", most)
+	if maximum != 1 {
+		t.Errorf("LC-136: %d recipes ran at once", maximum)
 	}
 }
 

@@ -71,8 +71,8 @@ func (h *effectHandler) change(ctx context.Context, e agent.SwitchBus) {
 
 // toOther connects to another broker. It returns nil without an error if the agent already uses it.
 func (h *effectHandler) toOther(until context.Context, e agent.SwitchBus) (*bus.Switch, error) {
-	s, can := h.bus.(*bus.Switch)
-	if !can {
+	s, ok := h.bus.(*bus.Switch)
+	if !ok {
 		return nil, errors.New("this agent cannot change its broker")
 	}
 	opener, err := h.c.Switch(e.To.Kind, e.To.Settings)

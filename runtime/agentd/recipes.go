@@ -91,19 +91,19 @@ func (h *effectHandler) cancelRun(id uint64) {
 }
 
 // cancelRecipe kills the running recipe, if any, for a reason.
-func (h *effectHandler) cancelRecipe(why error) {
+func (h *effectHandler) cancelRecipe(cause error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if h.running != 0 {
-		h.kill(why)
+		h.kill(cause)
 	}
 }
 
 // kill cancels the running recipe, or the one about to start. The caller holds mu.
-func (h *effectHandler) kill(why error) {
-	h.cancelled = why
+func (h *effectHandler) kill(cause error) {
+	h.cancelled = cause
 	if h.cancel != nil {
-		h.cancel(why)
+		h.cancel(cause)
 	}
 }
 
@@ -280,7 +280,7 @@ func explain(p plugin.Plugin, c *plugin.Call, r plugin.Result, output *cause.Out
 		r.Cause.Output = cmp.Or(r.Cause.Output, output.Last())
 		return r.Cause
 	}
-	if _, is := p.(external.Plugin); is {
+	if _, ok := p.(external.Plugin); ok {
 		found := output.Cause(cause.Folders{Recipe: c.Dir, Config: c.ConfigDir, Work: c.Dir})
 		found.File = cmp.Or(found.File, model.InstallerFile(c.View.Installer))
 		return found

@@ -45,14 +45,14 @@ func (s *secretClient) take(m *message.Envelope) bool {
 	if m.From.Kind == message.FromManager {
 		s.unanswered.Store(false)
 	}
-	give, is := m.Body.(*message.SecretGive)
-	if r := s.pending.Load(); is && r != nil && r.corr == m.Corr {
+	give, ok := m.Body.(*message.SecretGive)
+	if r := s.pending.Load(); ok && r != nil && r.corr == m.Corr {
 		select {
 		case r.answer <- give:
 		default: // the request was repeated
 		}
 	}
-	return is
+	return ok
 }
 
 // fetchSecrets gets the secrets of a recipe before it runs. It asks for those that it has too, because they may have

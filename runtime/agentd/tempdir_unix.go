@@ -16,7 +16,7 @@ import (
 func tempDirKeeper(environ []string) func() error {
 	dir := ""
 	for _, variable := range environ {
-		if value, is := strings.CutPrefix(variable, "TMPDIR="); is {
+		if value, ok := strings.CutPrefix(variable, "TMPDIR="); ok {
 			dir = value
 		}
 	}

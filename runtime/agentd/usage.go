@@ -27,15 +27,15 @@ type usageSample struct {
 
 // takeUsageQuery reports whether a message from the bus asks for figures. Only the newest query waits.
 func (h *effectHandler) takeUsageQuery(m *message.Envelope) bool {
-	_, is := m.Body.(*message.UsageQuery)
-	if is && m.From.Kind == message.FromManager {
+	_, ok := m.Body.(*message.UsageQuery)
+	if ok && m.From.Kind == message.FromManager {
 		select {
 		case <-h.usageQueries:
 		default:
 		}
 		h.usageQueries <- m // one goroutine calls the listener
 	}
-	return is
+	return ok
 }
 
 // serveUsage answers queries until the context ends. It works beside the state machine.

@@ -46,14 +46,14 @@ func WithGrant(ctx context.Context, g Grant) context.Context {
 }
 
 // GrantOf returns the grant of a request. One that came over the socket has none, and may do everything.
-func GrantOf(ctx context.Context) (g Grant, has bool) {
-	g, has = ctx.Value(grantKey{}).(Grant)
-	return g, has
+func GrantOf(ctx context.Context) (g Grant, ok bool) {
+	g, ok = ctx.Value(grantKey{}).(Grant)
+	return g, ok
 }
 
 // Require returns ErrForbidden unless the request of a context has a role.
 func Require(ctx context.Context, role Role) error {
-	if g, has := GrantOf(ctx); has && !g.Role.Includes(role) {
+	if g, ok := GrantOf(ctx); ok && !g.Role.Includes(role) {
 		return ErrForbidden.With("role", string(role)).Errorf(
 			"this needs the role %s, and %s has the role %s", role, g.Name, g.Role)
 	}

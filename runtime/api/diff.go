@@ -46,9 +46,9 @@ func ParseOrigin(text string) Origin {
 
 // brief returns the start of a text, with blanks for control characters.
 func brief(text string) string {
-	const most = 120
+	const limit = 120
 	runes := []rune(strings.Join(strings.FieldsFunc(text, unicode.IsControl), " "))
-	return string(runes[:min(len(runes), most)])
+	return string(runes[:min(len(runes), limit)])
 }
 
 // DiffQuery selects two sets of files. By default they are the current release and the one before it.

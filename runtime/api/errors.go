@@ -107,8 +107,8 @@ func (e *Error) Words() i18n.Text { return e.Message }
 
 // Is reports whether an error has the same code.
 func (e *Error) Is(target error) bool {
-	other, is := target.(*Error)
-	return is && other.Code == e.Code
+	other, ok := target.(*Error)
+	return ok && other.Code == e.Code
 }
 
 // Status returns the status of a response with only this error.
@@ -151,7 +151,7 @@ func Arg(err error, name string) string { return ArgText(err, name).String() }
 
 // ArgText is Arg for an argument that is shown to users.
 func ArgText(err error, name string) i18n.Text {
-	if e, is := errors.AsType[*Error](err); is {
+	if e, ok := errors.AsType[*Error](err); ok {
 		return e.Args[name]
 	}
 	return ""

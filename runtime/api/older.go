@@ -15,7 +15,7 @@ func (r *Report) UnmarshalJSON(data []byte) error {
 		return json.Unmarshal(data, (*fields)(r))
 	}
 	*r = Report{Text: i18n.Raw(line)}
-	if what, is := strings.CutPrefix(line, "not undeployed cleanly: "); is {
+	if what, ok := strings.CutPrefix(line, "not undeployed cleanly: "); ok {
 		r.Unclean = i18n.Raw(what)
 	}
 	return nil

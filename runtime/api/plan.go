@@ -120,17 +120,17 @@ const NoInstances i18n.Text = "the files have no instance at all: check instance
 // Blocked returns ErrBlocked if no step is done, because new machines cannot be created, nothing would be left, or an
 // invariant would be broken.
 func (p Plan) Blocked() error {
-	why := p.Blockers
+	reasons := p.Blockers
 	if planline.HasTopic(p.Lines, planline.NoInstances) {
 		return ErrBlocked.Errorf(NoInstances)
 	}
 	if p.Expenses != nil {
-		why = slices.Concat(p.Expenses.Refused, why)
+		reasons = slices.Concat(p.Expenses.Refused, reasons)
 	}
-	if len(why) == 0 {
+	if len(reasons) == 0 {
 		return nil
 	}
-	return ErrBlocked.Errorf("the plan is refused: %s", i18n.Join("; ", why...))
+	return ErrBlocked.Errorf("the plan is refused: %s", i18n.Join("; ", reasons...))
 }
 
 // RestartsManager reports whether the manager is restarted for the plan. A newer program alone is no reason.

@@ -66,7 +66,7 @@ type Execution struct {
 
 // RequestFor describes an operation, as text if that says all of it.
 func RequestFor(op operation.Op) (OperationRequest, error) {
-	if bind, is := op.(operation.Bind); is && len(bind.Apps) == 0 {
+	if bind, ok := op.(operation.Bind); ok && len(bind.Apps) == 0 {
 		op = operation.Bind{Prefix: bind.Prefix}
 	}
 	words := operation.Words(op)

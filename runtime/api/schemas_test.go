@@ -111,7 +111,7 @@ func (s *schemas) comment(t reflect.Type, field string) string {
 	if field != "" {
 		text = strings.TrimPrefix(strings.TrimPrefix(text, field+" is "), field+" are ")
 		text = goName.ReplaceAllStringFunc(text, func(word string) string {
-			if f, is := t.FieldByName(word); is && !f.Anonymous {
+			if f, ok := t.FieldByName(word); ok && !f.Anonymous {
 				return "`" + jsonName(f) + "`"
 			}
 			return word

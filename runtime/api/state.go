@@ -128,7 +128,7 @@ func (v View) With(c StateChange) View {
 		}
 		a.Statuses = slices.Clone(a.Statuses)
 		for i, st := range a.Statuses {
-			if now, is := changed[st.Path]; is {
+			if now, ok := changed[st.Path]; ok {
 				a.Statuses[i] = now
 			}
 		}

@@ -56,9 +56,9 @@ func Elapsed(d time.Duration) string {
 
 // Few joins the first items of a list, and counts the others in a form that needs no translation.
 func Few(items []string) string {
-	const most = 4
-	if len(items) > most {
-		return fmt.Sprintf("%s (+%d)", strings.Join(items[:most], ", "), len(items)-most)
+	const limit = 4
+	if len(items) > limit {
+		return fmt.Sprintf("%s (+%d)", strings.Join(items[:limit], ", "), len(items)-limit)
 	}
 	return strings.Join(items, ", ")
 }

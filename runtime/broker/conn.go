@@ -296,8 +296,8 @@ func (c *conn) hurry() {
 }
 
 // force closes the connection from another goroutine, with or without the broker's lock.
-func (c *conn) force(why string) {
-	c.bye(wire.Errorf(wire.ConnectionForced, "%s", why))
+func (c *conn) force(reason string) {
+	c.bye(wire.Errorf(wire.ConnectionForced, "%s", reason))
 	c.cancel()
 }
 
@@ -332,8 +332,8 @@ func (c *conn) relieve() {
 	})
 }
 
-// tellBlocked informs a publisher that it is blocked, or no longer. The broker's lock is held.
-func (c *conn) tellBlocked(reason string) {
+// notifyBlocked informs a publisher that it is blocked, or no longer. The broker's lock is held.
+func (c *conn) notifyBlocked(reason string) {
 	switch {
 	case !c.able.blocked || c.over || (reason != "" && !c.publisher) || c.toldBlock == (reason != ""):
 		return
@@ -355,10 +355,10 @@ func (c *conn) mayPublish() {
 	c.b.mu.Lock()
 	if !c.publisher {
 		c.publisher = true
-		c.tellBlocked(c.b.blocked)
+		c.notifyBlocked(c.b.blocked)
 	}
 	for c.b.blocked != "" && !c.closing.Load() {
-		c.tellBlocked(c.b.blocked)
+		c.notifyBlocked(c.b.blocked)
 		c.confirmAll()
 		unblocked := c.b.unblocked
 		c.b.mu.Unlock()

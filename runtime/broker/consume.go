@@ -237,8 +237,8 @@ func (ch *channel) mayUse(q *mailbox) error {
 		"of the original declaration.", q.name)
 }
 
-// tellGone informs the consumers of a queue that it was deleted.
-func (b *Broker) tellGone(q *mailbox) {
+// notifyQueueDeleted informs the consumers of a queue that it was deleted.
+func (b *Broker) notifyQueueDeleted(q *mailbox) {
 	for _, c := range slices.Clone(q.ready.Consumers()) {
 		ch := c.channel
 		delete(ch.consumers, c.tag)

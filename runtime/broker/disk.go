@@ -68,7 +68,7 @@ func (d *disk) drop(m *message) {
 }
 
 // append adds a record, and starts a new segment if the current one is full.
-func (d *disk) append(wait bool) journal.Place {
+func (d *disk) append(wait bool) journal.Location {
 	at := d.log.Append(d.buf, wait)
 	if d.log.Full() {
 		d.log.Rotate(d.snapshot())
@@ -285,8 +285,8 @@ func (b *Broker) tidyOldest() bool {
 }
 
 // rewrite writes some messages of a segment again. It returns the batch to wait for.
-func (b *Broker) rewrite(alive *living, most int) (batch uint64) {
-	for range min(most, alive.n) {
+func (b *Broker) rewrite(alive *living, limit int) (batch uint64) {
+	for range min(limit, alive.n) {
 		m := alive.root.next
 		refs := make([]record.Ref, 0, len(m.places))
 		for _, p := range m.places {

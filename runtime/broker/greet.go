@@ -74,7 +74,7 @@ func (c *conn) turnAway(err error) error {
 		return err
 	}
 	c.closing.Store(true)
-	if c.say(&wire.ConnectionClose{
+	if c.writeNow(&wire.ConnectionClose{
 		ReplyCode: e.Code,
 		ReplyText: short(e.Text),
 		ClassID:   e.Method.Class(),
@@ -91,8 +91,8 @@ func (c *conn) turnAway(err error) error {
 	}
 }
 
-// say writes a method immediately.
-func (c *conn) say(m wire.Method) error {
+// writeNow writes a method immediately.
+func (c *conn) writeNow(m wire.Method) error {
 	frame, err := wire.AppendMethod(nil, 0, m)
 	if err != nil {
 		return err
@@ -125,7 +125,7 @@ func hear[M wire.Method](c *conn) (M, error) {
 		}
 		if _, ok := m.(*wire.ConnectionClose); ok {
 			return want, errors.Join(errors.New("it closed the connection during the negotiation"),
-				c.say(&wire.ConnectionCloseOk{}))
+				c.writeNow(&wire.ConnectionCloseOk{}))
 		}
 		return want, wire.Errorf(wire.CommandInvalid, "method %d of class %d during the negotiation",
 			m.ID().Number(), m.ID().Class())
@@ -149,7 +149,7 @@ func (c *conn) authenticate() error {
 	if t := c.b.cfg.TLS; t != nil && t.ClientCAs != nil {
 		mechanisms = "PLAIN EXTERNAL"
 	}
-	err := c.say(&wire.ConnectionStart{
+	err := c.writeNow(&wire.ConnectionStart{
 		VersionMajor: 0, VersionMinor: 9, Mechanisms: []byte(mechanisms), Locales: []byte("en_US"),
 		ServerProperties: wire.Table{
 			{Name: "product", Value: "Roboconf Workbench"},
@@ -240,7 +240,11 @@ func (c *conn) refuseLogin(name string, m *wire.ConnectionStartOk) error {
 func (c *conn) tune() error {
 	beat := max(c.b.cfg.Heartbeat, 0)
 	seconds := uint16(min((beat+time.Second-1)/time.Second, 65535))
-	if err := c.say(&wire.ConnectionTune{ChannelMax: channelMax, FrameMax: frameMax, Heartbeat: seconds}); err != nil {
+	if err := c.writeNow(&wire.ConnectionTune{
+		ChannelMax: channelMax,
+		FrameMax:   frameMax,
+		Heartbeat:  seconds,
+	}); err != nil {
 		return err
 	}
 	m, err := hear[*wire.ConnectionTuneOk](c)
@@ -274,5 +278,5 @@ func (c *conn) openHost() error {
 		breach.Method = m.ID()
 		return breach
 	}
-	return c.say(&wire.ConnectionOpenOk{})
+	return c.writeNow(&wire.ConnectionOpenOk{})
 }

@@ -50,8 +50,8 @@ type declaration struct {
 }
 
 // refusal returns the error for an invalid argument.
-func refusal(name string, value any, why string) error {
-	return wire.Errorf(wire.PreconditionFailed, "invalid arg '%s' for queue: %v: %s", name, value, why)
+func refusal(name string, value any, reason string) error {
+	return wire.Errorf(wire.PreconditionFailed, "invalid arg '%s' for queue: %v: %s", name, value, reason)
 }
 
 // newDeclaration parses the arguments of a queue. It rejects unsupported arguments, so that no client relies on them.
@@ -138,10 +138,10 @@ func count(f wire.Field) (int64, error) {
 	return n, nil
 }
 
-func milliseconds(f wire.Field, least int64) (int64, error) {
+func milliseconds(f wire.Field, minimum int64) (int64, error) {
 	n, ok := wire.Int(f.Value)
-	if !ok || n < least || n > 1<<32-1 {
-		return -1, refusal(f.Name, f.Value, fmt.Sprintf("it is a number of milliseconds, from %d to 2^32", least))
+	if !ok || n < minimum || n > 1<<32-1 {
+		return -1, refusal(f.Name, f.Value, fmt.Sprintf("it is a number of milliseconds, from %d to 2^32", minimum))
 	}
 	return n * int64(time.Millisecond), nil
 }

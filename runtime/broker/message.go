@@ -22,12 +22,12 @@ type message struct {
 	// On disk: its segment, the positions stored with it, and its neighbours in the list of the segment.
 	segment    uint64
 	recorded   int
-	places     []place
+	places     []queuePosition
 	prev, next *message
 }
 
-// place is the position of a message in a queue.
-type place struct {
+// queuePosition is the position of a message in a queue.
+type queuePosition struct {
 	queue *mailbox
 	entry *entry
 }

@@ -79,7 +79,7 @@ type raw struct {
 
 func newRaw(c net.Conn) *raw { return &raw{Conn: c, frames: wire.NewReader(c, 128<<10)} }
 
-func (r *raw) say(t testing.TB, channel uint16, methods ...wire.Method) {
+func (r *raw) send(t testing.TB, channel uint16, methods ...wire.Method) {
 	t.Helper()
 	for _, m := range methods {
 		frame, err := wire.AppendMethod(nil, channel, m)
@@ -118,7 +118,7 @@ func (r *raw) greet(t testing.TB, beat uint16) {
 		t.Fatal(err)
 	}
 	r.hear(t)
-	r.say(t, 0, &wire.ConnectionStartOk{
+	r.send(t, 0, &wire.ConnectionStartOk{
 		Mechanism: "PLAIN", Response: []byte("\x00" + owner.Name + "\x00" + owner.Password), Locale: "en_US",
 		ClientProperties: wire.Table{
 			{
@@ -133,7 +133,7 @@ func (r *raw) greet(t testing.TB, beat uint16) {
 	if tune, ok := r.hear(t).(*wire.ConnectionTune); !ok || tune.Heartbeat != 10 {
 		t.Fatalf("%+v", tune)
 	}
-	r.say(t, 0, &wire.ConnectionTuneOk{
+	r.send(t, 0, &wire.ConnectionTuneOk{
 		ChannelMax: 100,
 		FrameMax:   4096,
 		Heartbeat:  beat,
@@ -196,9 +196,9 @@ func TestQuietClientsStay(t *testing.T) {
 func TestSlowGreetingsEnd(t *testing.T) {
 	inMemory(t, broker.Config{}, func(t *testing.T, _ *broker.Broker, p *pipes) {
 		start := time.Now()
-		for _, say := range []string{"", "AMQP", wire.ProtocolHeader} {
+		for _, text := range []string{"", "AMQP", wire.ProtocolHeader} {
 			c := p.dial()
-			go func() { _, _ = io.WriteString(c, say) }()
+			go func() { _, _ = io.WriteString(c, text) }()
 			if _, err := io.Copy(io.Discard, c); err != nil {
 				t.Error(err)
 			}
@@ -212,7 +212,7 @@ func TestSlowGreetingsEnd(t *testing.T) {
 			t.Fatal(err)
 		}
 		r.hear(t)
-		r.say(t, 0, &wire.ConnectionStartOk{
+		r.send(t, 0, &wire.ConnectionStartOk{
 			Mechanism: "PLAIN",
 			Response:  []byte("\x00owner\x00wrong"),
 			ClientProperties: wire.Table{
@@ -235,11 +235,11 @@ func TestConsumerThatDoesNotReadBlocksNoOtherClient(t *testing.T) {
 	inMemory(t, broker.Config{}, func(t *testing.T, b *broker.Broker, p *pipes) {
 		stuck := newRaw(p.dial())
 		stuck.greet(t, 0)
-		stuck.say(t, 1, &wire.ChannelOpen{})
+		stuck.send(t, 1, &wire.ChannelOpen{})
 		stuck.hear(t)
-		stuck.say(t, 1, &wire.QueueDeclare{Queue: "q"})
+		stuck.send(t, 1, &wire.QueueDeclare{Queue: "q"})
 		stuck.hear(t)
-		stuck.say(t, 1, &wire.BasicConsume{Queue: "q", NoAck: true})
+		stuck.send(t, 1, &wire.BasicConsume{Queue: "q", NoAck: true})
 		stuck.hear(t)
 		conn, err := amqp.Open(p.dial(), amqp.Config{
 			Vhost:     "/",

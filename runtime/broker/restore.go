@@ -151,7 +151,7 @@ func (r *restoring) message(segment uint64, rec *record.Message, size int) {
 		places[f.Pos] = e
 		q.ready.Reserve(f.Pos)
 		r.b.hold(m)
-		m.places = append(m.places, place{q, e})
+		m.places = append(m.places, queuePosition{q, e})
 	}
 	if len(m.places) > 0 {
 		r.b.disk.add(m, segment, size)

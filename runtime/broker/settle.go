@@ -153,7 +153,7 @@ func (b *Broker) enqueue(m *message, queues []*mailbox, now int64) (refused bool
 		e := q.ready.Push(now, m, int64(len(m.body)), m.deadline(now))
 		b.hold(m)
 		if q.writes(e) {
-			m.places = append(m.places, place{q, e})
+			m.places = append(m.places, queuePosition{q, e})
 			refs = append(refs, ref(q, e))
 		}
 		b.touch(q)
@@ -237,6 +237,6 @@ func (b *Broker) weigh() {
 		b.log.Warn("publishers are blocked", "reason", reason, "bytes", b.held, "limit", b.cfg.MemoryLimit)
 	}
 	for c := range b.conns {
-		c.tellBlocked(reason)
+		c.notifyBlocked(reason)
 	}
 }

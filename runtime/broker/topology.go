@@ -407,7 +407,7 @@ func (b *Broker) deleteQueue(q *mailbox) (batch uint64) {
 	for e := q.ready.Pop(); e != nil; e = q.ready.Pop() {
 		b.letGo(q, e)
 	}
-	b.tellGone(q)
+	b.notifyQueueDeleted(q)
 	if q.kept {
 		batch = b.disk.define(record.QueueGone{Number: q.number})
 	}

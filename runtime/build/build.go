@@ -35,7 +35,7 @@ type Engine interface {
 	PrepareFallback(ctx context.Context, f docker.Fallback, progress docker.Progress) (name, has string, err error)
 	Pull(ctx context.Context, name, platform string, progress docker.Progress) error
 	ConfigFor(ctx context.Context, name, platform string) (docker.ImageConfig, error)
-	KeepTags(ctx context.Context, prefix string, most int) error
+	KeepTags(ctx context.Context, prefix string, limit int) error
 }
 
 // Request describes the images of an application in an environment.

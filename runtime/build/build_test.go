@@ -224,8 +224,8 @@ func TestABuildOutsideOfTheProjectNeedsTrust(t *testing.T) {
 		t.Fatal(err)
 	}
 	_, err := Run(t.Context(), f.engine, f.Request)
-	needed, is := errors.AsType[*trust.Needed](err)
-	if !is || len(f.engine.builds) > 0 {
+	needed, ok := errors.AsType[*trust.Needed](err)
+	if !ok || len(f.engine.builds) > 0 {
 		t.Fatalf("%v, after %d builds", err, len(f.engine.builds))
 	}
 	f.Allow = func([]trust.Use) error { return nil }
@@ -241,7 +241,7 @@ func TestABuildOutsideOfTheProjectNeedsTrust(t *testing.T) {
 func TestABuildInTheNetworkOfTheHostNeedsTrust(t *testing.T) {
 	f := newFixture(t, texts{"web": "build = .\nbuild.network = host"}, nil)
 	_, err := Run(t.Context(), f.engine, f.Request)
-	if _, is := errors.AsType[*trust.Needed](err); !is || len(f.engine.builds) > 0 {
+	if _, ok := errors.AsType[*trust.Needed](err); !ok || len(f.engine.builds) > 0 {
 		t.Fatalf("%v, after %d builds", err, len(f.engine.builds))
 	}
 }

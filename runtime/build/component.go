@@ -84,8 +84,8 @@ func (c *component) fail(key string, format i18n.Text, args ...any) {
 }
 
 func (c *component) has(key string) bool {
-	_, has := c.spec.Values[key]
-	return has
+	_, ok := c.spec.Values[key]
+	return ok
 }
 
 // value returns the interpolated value of a key.

@@ -133,7 +133,7 @@ func (c *component) readOption(name string) {
 	if err != nil {
 		c.fail(image.KeyOption+name, "%w", err)
 	}
-	if mounts, is := value.(map[string]string); is && targetkeys.OptionName(name) == "tmpfs" {
+	if mounts, ok := value.(map[string]string); ok && targetkeys.OptionName(name) == "tmpfs" {
 		for folder := range mounts {
 			c.covered = append(c.covered, path.Clean(folder))
 		}

@@ -60,7 +60,7 @@ func (p *project) noteEnvFile(file string, change func(*template.EnvFile)) {
 func (c *component) noteLacking() {
 	for _, file := range c.unread {
 		for name := range peek(file) {
-			if _, has := c.env[name]; !has && !c.settings[name].Passed && !c.modelSets[name] {
+			if _, ok := c.env[name]; !ok && !c.settings[name].Passed && !c.modelSets[name] {
 				c.noteEnvFile(file, func(f *template.EnvFile) {
 					f.Lacking = slices.Compact(slices.Sorted(slices.Values(append(f.Lacking, name))))
 				})

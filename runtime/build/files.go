@@ -119,8 +119,8 @@ func (p *project) missing(file string) i18n.Text {
 	return i18n.Textf("%s does not exist; create it", p.shown(file))
 }
 
-// mostIgnored is how many files a note names.
-const mostIgnored = 5
+// maxIgnored is how many files a note names.
+const maxIgnored = 5
 
 // noteIgnoredFiles names the files that git ignores and that an image would take, because they often have secrets.
 func (p *project) noteIgnoredFiles(ctx context.Context) {
@@ -136,8 +136,8 @@ func (p *project) noteIgnoredFiles(ctx context.Context) {
 		for n := range names {
 			names[n] = p.shown(filepath.Join(files.Dir, names[n]))
 		}
-		if more := len(names) - mostIgnored; more > 0 {
-			names = append(names[:mostIgnored], fmt.Sprintf("and %d more", more))
+		if more := len(names) - maxIgnored; more > 0 {
+			names = append(names[:maxIgnored], fmt.Sprintf("and %d more", more))
 		}
 		if len(names) > 0 {
 			p.notes = append(p.notes, fmt.Sprintf(

@@ -156,9 +156,9 @@ func (c *component) readDockerfile() {
 
 func (c *component) buildSecret(key string) (s docker.BuildSecret) {
 	source := c.value(key)
-	if name, is := strings.CutPrefix(source, image.FromVariable); is {
+	if name, ok := strings.CutPrefix(source, image.FromVariable); ok {
 		s.Value, _ = c.lookup(name) // RUN --mount=type=secret,required reports an empty one
-	} else if file, is := strings.CutPrefix(source, image.FromFile); is {
+	} else if file, ok := strings.CutPrefix(source, image.FromFile); ok {
 		s.File = c.path(file, &c.buildReads)
 		if _, err := os.Stat(s.File); err != nil {
 			c.fail(key, "%s", c.missing(s.File))
@@ -174,10 +174,10 @@ func (c *component) readContexts() (needs []need) {
 	c.contexts = map[string]string{}
 	for _, name := range c.names(image.KeyBuildContext) {
 		value := c.value(image.KeyBuildContext + name)
-		if other, is := strings.CutPrefix(value, image.FromComponent); is {
+		if other, ok := strings.CutPrefix(value, image.FromComponent); ok {
 			c.contexts[name] = other
 			needs = append(needs, need{image.KeyBuildContext + name, other})
-		} else if folder, is := strings.CutPrefix(value, layout); is {
+		} else if folder, ok := strings.CutPrefix(value, layout); ok {
 			value = layout + c.path(folder, &c.buildReads)
 		} else if !remoteContext.MatchString(value) {
 			value = c.path(value, &c.buildReads)
@@ -229,7 +229,7 @@ func (p *project) groups() (groups [][]*component) {
 				identity += " " + other.name
 			}
 		}
-		if _, has := known[identity]; !has {
+		if _, ok := known[identity]; !ok {
 			known[identity] = len(groups)
 			groups = append(groups, nil)
 		}
@@ -325,7 +325,7 @@ func (p *project) buildImage(ctx context.Context, e Engine, group []*component) 
 	if err != nil && len(j.hints) > 0 {
 		err = i18n.Errorf("%w\n  %s", err, i18n.Join("\n  ", slices.Compact(j.hints)...))
 	}
-	if failed, is := errors.AsType[*docker.BuildError](err); is && failed.Line > 0 {
+	if failed, ok := errors.AsType[*docker.BuildError](err); ok && failed.Line > 0 {
 		return i18n.Errorf("%s:%d: build %s: %w", p.shown(first.build.Dockerfile), failed.Line, label, err)
 	} else if err != nil {
 		return i18n.Errorf("%s: build %s: %w", first.place(image.KeyBuild), label, err)

@@ -89,11 +89,11 @@ func (c *component) words(key string) []string {
 	if !c.has(key) {
 		return nil
 	}
-	words, is := image.Array(c.spec.Values[key])
+	words, ok := image.Array(c.spec.Values[key])
 	for n := range words {
 		words[n] = c.interpolate(key, words[n])
 	}
-	if !is {
+	if !ok {
 		var err error
 		if words, err = shellwords.Parse(c.value(key)); err != nil {
 			c.fail(key, "its quotes or parentheses do not match; write a JSON array, such as %s", `["sh", "-c", "..."]`)
@@ -104,7 +104,7 @@ func (c *component) words(key string) []string {
 
 func (c *component) readHealth() {
 	h := &c.health
-	if _, is := image.Array(c.spec.Values[image.KeyHealth]); is {
+	if _, ok := image.Array(c.spec.Values[image.KeyHealth]); ok {
 		h.Test = append([]string{testExec}, c.words(image.KeyHealth)...)
 	} else if line := c.value(image.KeyHealth); line == image.NoHealth {
 		h.Test = []string{testNone}
@@ -172,15 +172,15 @@ func (c *component) file(name string) program.File {
 		c.fail(key, "the path %s does not begin with /", name)
 	}
 	source := c.value(key)
-	if text, is := strings.CutPrefix(source, image.FromText); is {
+	if text, ok := strings.CutPrefix(source, image.FromText); ok {
 		f.Content = []byte(text)
-	} else if variable, is := strings.CutPrefix(source, image.FromVariable); is {
+	} else if variable, ok := strings.CutPrefix(source, image.FromVariable); ok {
 		value, set := c.lookup(variable)
 		f.Content = []byte(value)
 		if !set {
 			c.fail(key, "the variable %s is not set; %s", variable, c.whereToSet())
 		}
-	} else if file, is := strings.CutPrefix(source, image.FromFile); is {
+	} else if file, ok := strings.CutPrefix(source, image.FromFile); ok {
 		var err error
 		file = c.path(file, &c.reads)
 		c.private = true
@@ -192,7 +192,7 @@ func (c *component) file(name string) program.File {
 			c.fail(key, "%w", err)
 		}
 		if content := strings.TrimSpace(string(f.Content)); !strings.Contains(content, "\n") {
-			c.got(name, content) // a path such as /run/secrets/db says that it is a secret
+			c.recordExternalValue(name, content) // a path such as /run/secrets/db says that it is a secret
 		}
 	} else {
 		c.fail(key, "begin with %s, %s or %s", image.FromFile, image.FromVariable, image.FromText)

@@ -244,7 +244,7 @@ func (j *job) runBuilder(ctx context.Context, b docker.Build) (string, error) {
 	b.Text, _ = dockerfile.PrefixRuns(b.Text, "", noRetries)
 	b.Replace = append([]string{noRetries, ""}, b.Replace...)
 	id, err := j.engine.Build(ctx, b, j.tags, j.progress)
-	if failed, is := errors.AsType[*docker.BuildError](err); is {
+	if failed, ok := errors.AsType[*docker.BuildError](err); ok {
 		j.hints = append(j.hints, j.offlineHint(failed.Line))
 	}
 	return id, err

@@ -169,7 +169,7 @@ func (c *component) routeProgram(r *route.Route) {
 		if info, err := os.Stat(source.Dir); err != nil || !info.IsDir() {
 			source = route.Source{Dir: source.Dir}
 		}
-		if name, is := route.Inside(source.Dir, c.Source); is && name != "." {
+		if name, ok := route.Inside(source.Dir, c.Source); ok && name != "." {
 			source.Without = []string{name}
 		}
 		r.Sources = append(r.Sources, source)
@@ -217,7 +217,7 @@ func (c *component) projectFile(r *route.Route, dir, word string) string {
 		var files []string
 		place := path.Join(folder, word)
 		for _, v := range c.binds {
-			if name, is := route.Inside(v.Target, place); is && isBelow(c.tree, realPath(v.Source)) {
+			if name, ok := route.Inside(v.Target, place); ok && isBelow(c.tree, realPath(v.Source)) {
 				files = append(files, filepath.Join(v.Source, name))
 			}
 		}

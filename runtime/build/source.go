@@ -77,10 +77,10 @@ func (c *component) readAppJSON() {
 	var app struct{ Env map[string]any }
 	_ = json.Unmarshal([]byte(text), &app)
 	for name, entry := range app.Env {
-		if described, is := entry.(map[string]any); is {
+		if described, ok := entry.(map[string]any); ok {
 			entry = described["value"]
 		}
-		if value, is := entry.(string); is && c.origins[name] == "" {
+		if value, ok := entry.(string); ok && c.origins[name] == "" {
 			c.env[name] = value
 			c.origins[name] = c.shown(file)
 		}

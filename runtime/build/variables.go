@@ -73,7 +73,7 @@ func (c *component) lookup(name string) (string, bool) {
 				"the settings of a container or a file of variables", c.name, name))
 	}
 	if set {
-		c.got(name, value)
+		c.recordExternalValue(name, value)
 	}
 	if _, inShell := c.Shell(name); set && !inShell && name != "PWD" {
 		c.path(dotenvFile, &c.reads) // it may be a link
@@ -81,7 +81,7 @@ func (c *component) lookup(name string) (string, bool) {
 	if !set {
 		value, set = c.ownVariables()[name]
 		if set {
-			c.got(name, value)
+			c.recordExternalValue(name, value)
 		}
 	}
 	return value, set
@@ -112,7 +112,7 @@ func (c *component) ownVariables() map[string]string {
 	return c.variables
 }
 
-func (c *component) got(name, value string) {
+func (c *component) recordExternalValue(name, value string) {
 	if c.outside == nil {
 		c.outside = map[string]string{}
 	}
@@ -229,7 +229,7 @@ func (c *component) readEnvFile(item image.EnvFile, own map[string]string) {
 	for name, value := range values {
 		c.env[name] = value
 		c.origins[name] = c.shown(file)
-		c.got(name, withoutMarks(value))
+		c.recordExternalValue(name, withoutMarks(value))
 	}
 }
 

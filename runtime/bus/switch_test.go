@@ -58,7 +58,7 @@ func open(t *testing.T, b *local.Broker, app, scope string) *side {
 	return s
 }
 
-func (s *side) say(to message.Target, text string) error {
+func (s *side) sendText(to message.Target, text string) error {
 	s.from.Seq++
 	body := &message.Ping{Text: text, Nonce: "n"}
 	return s.Publish(to, &message.Envelope{
@@ -118,7 +118,8 @@ func TestSwitchUnderLoadMS90(t *testing.T) {
 		senders.Go(func() {
 			for k := range n {
 				to := message.Manager("shop")
-				for err := a.say(to, fmt.Sprint(i, " ", k)); err != nil; err = a.say(to, fmt.Sprint(i, " ", k)) {
+				for err := a.sendText(to, fmt.Sprint(i, " ", k)); err != nil; err = a.sendText(to,
+					fmt.Sprint(i, " ", k)) {
 					if !errors.Is(err, bus.ErrFull) {
 						t.Error(err)
 						return
@@ -140,7 +141,7 @@ func TestSwitchUnderLoadMS90(t *testing.T) {
 	senders.Wait()
 	for i, a := range agents {
 		for k := range extra {
-			if err := a.say(message.Manager("shop"), fmt.Sprint(i, " ", n+k)); err != nil {
+			if err := a.sendText(message.Manager("shop"), fmt.Sprint(i, " ", n+k)); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -162,7 +163,7 @@ func TestSwitchUnderLoadMS90(t *testing.T) {
 		}
 	}
 	here.SetAway(true) // the old broker is not needed any more
-	if err := m.say(message.Importers("shop", "P", false), "m 0"); err != nil {
+	if err := m.sendText(message.Importers("shop", "P", false), "m 0"); err != nil {
 		t.Fatal(err)
 	}
 	for _, a := range agents {
@@ -178,11 +179,11 @@ func TestSwitchThatFailsChangesNothingMS90(t *testing.T) {
 	m := open(t, here, "", "")
 	a := open(t, here, "shop", "/a")
 	m.Bind(message.Manager("shop"))
-	if err := m.say(message.Manager(""), "m 0"); err != nil {
+	if err := m.sendText(message.Manager(""), "m 0"); err != nil {
 		t.Fatal(err)
 	}
 	m.listener.Wait("its own message", func(h *bustest.Heard) bool { return len(texts(h, "m")) == 1 })
-	if err := a.say(message.Manager("shop"), "a 0"); err != nil {
+	if err := a.sendText(message.Manager("shop"), "a 0"); err != nil {
 		t.Fatal(err)
 	}
 	err := a.To(limited(t, 50*time.Millisecond), there.Opener(local.Config{Pace: quick, Retry: 50 * time.Millisecond}))
@@ -194,7 +195,7 @@ func TestSwitchThatFailsChangesNothingMS90(t *testing.T) {
 		func(bus.Identity, bus.Listener) (bus.Bus, error) { return nil, broken }); !errors.Is(err, broken) {
 		t.Errorf("the switch ends with %v", err)
 	}
-	if err := a.say(message.Manager("shop"), "a 1"); err != nil {
+	if err := a.sendText(message.Manager("shop"), "a 1"); err != nil {
 		t.Fatal(err)
 	}
 	m.listener.Wait("both messages", func(h *bustest.Heard) bool { return len(texts(h, "a")) == 2 })
@@ -214,7 +215,7 @@ func TestSwitchAwayFromADeadBrokerMS90(t *testing.T) {
 	here.SetAway(true)
 	a.listener.Wait("the loss", func(h *bustest.Heard) bool { return h.Lost > 0 })
 	for k := range n {
-		if err := a.say(message.Manager("shop"), fmt.Sprint("a ", k)); err != nil {
+		if err := a.sendText(message.Manager("shop"), fmt.Sprint("a ", k)); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -222,7 +223,7 @@ func TestSwitchAwayFromADeadBrokerMS90(t *testing.T) {
 		there.Opener(local.Config{Pace: quick, Retry: 50 * time.Millisecond})); err != nil {
 		t.Fatal(err)
 	}
-	if err := a.say(message.Manager("shop"), fmt.Sprint("a ", n)); err != nil {
+	if err := a.sendText(message.Manager("shop"), fmt.Sprint("a ", n)); err != nil {
 		t.Fatal(err)
 	}
 	m.listener.Wait("all", func(h *bustest.Heard) bool { return len(texts(h, "a")) > n })
@@ -243,7 +244,7 @@ func TestSwitchBackMS90(t *testing.T) {
 		there.Opener(local.Config{Pace: quick, Retry: 50 * time.Millisecond})); err != nil {
 		t.Fatal(err)
 	}
-	if err := a.say(message.Manager("shop"), "a 0"); err != nil { // no client receives it yet: it is kept
+	if err := a.sendText(message.Manager("shop"), "a 0"); err != nil { // no client receives it yet: it is kept
 		t.Fatal(err)
 	}
 	if err := a.To(limited(t, 5*time.Second), here.Opener(local.Config{})); !errors.Is(err, bus.ErrBusy) {
@@ -252,7 +253,7 @@ func TestSwitchBackMS90(t *testing.T) {
 	if err := a.Back(); err != nil {
 		t.Fatal(err)
 	}
-	if err := a.say(message.Manager("shop"), "a 1"); err != nil {
+	if err := a.sendText(message.Manager("shop"), "a 1"); err != nil {
 		t.Fatal(err)
 	}
 	m.listener.Wait("both", func(h *bustest.Heard) bool { return len(texts(h, "a")) == 2 })

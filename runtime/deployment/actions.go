@@ -9,8 +9,8 @@ import (
 	"github.com/roboconf/workbench/runtime/deployment/outputlog"
 )
 
-// mostActions limits the size of the file with the actions of users, in bytes.
-const mostActions = 1 << 20
+// maxActions limits the size of the file with the actions of users, in bytes.
+const maxActions = 1 << 20
 
 // actionsName returns the name of the file with what users did to the application.
 func (a Application) actionsName() string { return a.own("actions", ".log") }

@@ -35,8 +35,8 @@ func (c Plan) confirmAddresses(p *api.Plan) {
 
 // applyAddresses restarts the agents of the hosts that have got another address in their target.
 func (s *Running) applyAddresses(ctx context.Context) error {
-	hosts, is := s.provider.(platform.HostAddresser)
-	if !is {
+	hosts, ok := s.provider.(platform.HostAddresser)
+	if !ok {
 		return nil
 	}
 	machines := slices.DeleteFunc(slices.Clone(s.Present().Statuses), func(st manager.Status) bool {

@@ -227,8 +227,8 @@ func (s *Running) upgradeAgents(ctx context.Context, c Plan) error {
 
 func (s *Running) upgradeAgent(ctx context.Context, path string) error {
 	st, _ := s.Present().Status(path)
-	upgrader, can := s.provider.(platform.AgentUpgrader)
-	if !can || !hasOldAgent(st) {
+	upgrader, ok := s.provider.(platform.AgentUpgrader)
+	if !ok || !hasOldAgent(st) {
 		return nil
 	}
 	s.announce(i18n.Textf("upgrading the agent of %s", path))

@@ -148,7 +148,7 @@ func (s *Running) choose(a Application) (*Running, error) {
 		if err != nil {
 			return nil, err
 		}
-		actions, err := outputlog.Open(s.path(a.actionsName()), mostActions)
+		actions, err := outputlog.Open(s.path(a.actionsName()), maxActions)
 		if err != nil {
 			output.Close()
 			return nil, err
@@ -224,9 +224,9 @@ func (s *Running) remove(ctx context.Context, progress removal.Progress) error {
 	defer s.forget()
 	app, there := s.manager.App(s.Name)
 	if there {
-		s.warnImporters(progress.Say)
+		s.warnImporters(progress.Report)
 		if u := s.undeployment(shortAbsence, progress); !u.Run(ctx) {
-			if err := s.Current().remains().EndMachines(ctx, s.Name, progress.Say); err != nil {
+			if err := s.Current().remains().EndMachines(ctx, s.Name, progress.Report); err != nil {
 				return err
 			}
 			if err := u.EndMachines(ctx); err != nil {

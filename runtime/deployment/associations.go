@@ -70,7 +70,7 @@ func (s *Running) restoreTargets(ctx context.Context, replace func(manager.Targe
 			if chosen[""].ID == "" {
 				op.Target = s.targetID(c.Name)
 			}
-			if t, has := chosen[op.Element]; g.IsMachine(c) && t.ID != op.Target && (!has || replace(t)) {
+			if t, ok := chosen[op.Element]; g.IsMachine(c) && t.ID != op.Target && (!ok || replace(t)) {
 				ops = append(ops, op)
 			}
 		}

@@ -42,7 +42,7 @@ func (d *Damaged) Words() i18n.Text {
 // Identify is Find, but describes a damaged deployment by the copy of its record, so that its removal can be confirmed.
 func (h Host) Identify(what string) (Record, error) {
 	f, err := h.Find(what)
-	if d, is := errors.AsType[*Damaged](err); is && d.spare != nil {
+	if d, ok := errors.AsType[*Damaged](err); ok && d.spare != nil {
 		return findIn(d.spare.each(), what)
 	}
 	return f, err

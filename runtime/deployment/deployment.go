@@ -104,7 +104,7 @@ type shared struct {
 	Record
 	opt        Options
 	log        *slog.Logger
-	tell       func(i18n.Text) // Options.Tell
+	onProgress func(i18n.Text) // Options.Tell
 	provider   platform.Provider
 	manager    *managerd.Manager
 	listener   Listener
@@ -170,7 +170,7 @@ func Open(ctx context.Context, o Options) (*Running, error) {
 	if s.log == nil {
 		s.log = slog.New(slog.DiscardHandler)
 	}
-	s.tell = o.Progress
+	s.onProgress = o.Progress
 	s.opt.Progress = s.progress
 	s.listener = noListener{}
 	if err := s.start(ctx); err != nil {

@@ -30,11 +30,11 @@ func (s *Running) Down(ctx context.Context, timeout time.Duration, progress remo
 	s.relabeling.Unlock()
 	wait := shortAbsence
 	if s.faults.BrokerStopped() {
-		progress.Say("starting the broker, which was stopped on purpose")
+		progress.Report("starting the broker, which was stopped on purpose")
 		wait = manager.Returning
 	}
 	if err := s.faults.EndAll(ctx); err != nil {
-		progress.Say(i18n.Textf("not every fault could be ended: %s", err))
+		progress.Report(i18n.Textf("not every fault could be ended: %s", err))
 	}
 	within, cancel := context.WithTimeout(ctx, timeout)
 	for _, of := range s.each() {
@@ -44,7 +44,7 @@ func (s *Running) Down(ctx context.Context, timeout time.Duration, progress remo
 	}
 	cancel()
 	if s.Platform().Regional { // a cloud may need minutes, which clients only learn while they are connected
-		shared := s.Current().openProvider(progress.Say)
+		shared := s.Current().openProvider(progress.Report)
 		if err := shared.Remove(ctx); err != nil {
 			s.log.Warn("remove what the machines shared", "error", err) // it is tried again below
 		}
@@ -55,7 +55,7 @@ func (s *Running) Down(ctx context.Context, timeout time.Duration, progress remo
 	if err != nil {
 		s.log.Warn("stop", "error", err)
 	}
-	err = s.Current().remains().Remove(context.WithoutCancel(ctx), progress.Say)
+	err = s.Current().remains().Remove(context.WithoutCancel(ctx), progress.Report)
 	s.unlock()
 	return err
 }
@@ -79,7 +79,7 @@ func (h Host) Down(
 	if err := removal.Leftovers(h.Root); err != nil {
 		return Record{}, err
 	}
-	f, err := h.findToRemove(ctx, what, progress.Say)
+	f, err := h.findToRemove(ctx, what, progress.Report)
 	if err == nil {
 		err = f.elsewhere()
 	}
@@ -123,16 +123,16 @@ func (h Host) Down(
 		return f, i18n.Errorf("find what is left of the machines: the targets are not known: %w", err)
 	}
 	if (died || errors.Is(asked, api.ErrNoManager)) && f.Recipes == Run {
-		progress.Say("no manager runs, so the machines are ended without their stop and undeploy recipes")
+		progress.Report("no manager runs, so the machines are ended without their stop and undeploy recipes")
 	}
 	if timeout := f.Platform().PendingTimeout; timeout != 0 {
 		st, err := f.StoredStatus() // a process that was killed before it had a manager created no machine
 		if err != nil {
-			progress.Say(i18n.Textf("it cannot be read which machines were being made: %v", err))
+			progress.Report(i18n.Textf("it cannot be read which machines were being made: %v", err))
 		}
-		f.remains().AwaitPending(ctx, st, timeout, progress.Say)
+		f.remains().AwaitPending(ctx, st, timeout, progress.Report)
 	}
-	return f, f.remains().Remove(ctx, progress.Say, lost...)
+	return f, f.remains().Remove(ctx, progress.Report, lost...)
 }
 
 // NeedsManagerToEnd reports whether a manager should be started for the removal of an environment, because only then do

@@ -151,7 +151,7 @@ func (s *Running) ResolveDrift(ctx context.Context, q api.DriftRequest) error {
 			return s.changeRecord(func(r *Stored) { r.Accepted = append(slices.Clone(r.Accepted), q.Drift) })
 		case api.DriftRepair:
 			spec, err := s.Current().specOf(s.provider, app, st)
-			if relabeler, can := s.provider.Handler().(target.Relabeler); err == nil && can && q.IsLabel() {
+			if relabeler, ok := s.provider.Handler().(target.Relabeler); err == nil && ok && q.IsLabel() {
 				return relabeler.Relabel(ctx, spec)
 			}
 			if err == nil {

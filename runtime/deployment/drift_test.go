@@ -20,7 +20,7 @@ func TestResolveDrift(t *testing.T) {
 	close(c.answer)
 	s, first := c.begin(t, o)
 	s.hasMachine(t)
-	look := func() []api.Drift {
+	scan := func() []api.Drift {
 		t.Helper()
 		list, err := Drifts(soon(t), s.Current())
 		if err != nil {
@@ -36,7 +36,7 @@ func TestResolveDrift(t *testing.T) {
 	}
 	c.different = []target.Difference{{What: "size", Want: "t3.large", Has: "t3.nano"}}
 	resized := api.Drift{Path: "/vm", What: "size", Want: "t3.large", Has: "t3.nano"}
-	if list := look(); !slices.Equal(list, []api.Drift{resized}) {
+	if list := scan(); !slices.Equal(list, []api.Drift{resized}) {
 		t.Fatalf("others changed %+v", list)
 	}
 	err := s.ResolveDrift(soon(t), api.DriftRequest{Drift: resized, Choice: api.DriftRepair})
@@ -44,22 +44,22 @@ func TestResolveDrift(t *testing.T) {
 		t.Errorf("a size cannot be repaired: %v", err)
 	}
 	resolve(resized, api.DriftAccept)
-	if list := look(); len(list) > 0 {
+	if list := scan(); len(list) > 0 {
 		t.Errorf("accepted, but told again: %+v", list)
 	}
 	infra := c.Handler.(interface {
 		Kill(k target.Key, into target.Phase, reason string) bool
 	})
 	infra.Kill(first.Key, target.Stopped, "by hand")
-	if list := look(); len(list) != 1 || list[0].Has != "stopped (by hand)" {
+	if list := scan(); len(list) != 1 || list[0].Has != "stopped (by hand)" {
 		t.Fatalf("a stopped machine: %+v", list)
 	}
-	resolve(look()[0], api.DriftRepair)
-	if list := look(); len(list) > 0 {
+	resolve(scan()[0], api.DriftRepair)
+	if list := scan(); len(list) > 0 {
 		t.Errorf("repaired, but %+v", list)
 	}
 	infra.Kill(first.Key, target.Absent, "")
-	list := look()
+	list := scan()
 	if len(list) != 1 || !slices.Equal(list[0].Choices(), []string{api.DriftReplace}) {
 		t.Fatalf("a machine that is gone: %+v", list)
 	}
@@ -68,7 +68,7 @@ func TestResolveDrift(t *testing.T) {
 		t.Errorf("the next machine is %s", next.Key)
 	}
 	s.hasMachine(t)
-	if list := look(); !slices.Equal(list, []api.Drift{resized}) {
+	if list := scan(); !slices.Equal(list, []api.Drift{resized}) {
 		t.Errorf("what was accepted of the last machine is not accepted of this one: %+v", list)
 	}
 	if err := s.Down(soon(t), time.Second, func(api.Report) {}); err != nil {

@@ -36,9 +36,9 @@ func TestNewTargetsRemoveNothingAtOnce(t *testing.T) {
 	} {
 		f := expiring(t, tt.before[0], tt.before[1])
 		next := expiring(t, tt.after[0], tt.after[1])
-		why := f.earlyRemoval(next, app, morning.Add(10*time.Hour))
-		if strings.Contains(why.String(), "would remove /vm now") != tt.refused {
-			t.Errorf("from %q to %q: %q", tt.before, tt.after, why)
+		reason := f.earlyRemoval(next, app, morning.Add(10*time.Hour))
+		if strings.Contains(reason.String(), "would remove /vm now") != tt.refused {
+			t.Errorf("from %q to %q: %q", tt.before, tt.after, reason)
 		}
 	}
 }

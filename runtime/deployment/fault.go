@@ -18,7 +18,7 @@ func (s *Running) newFaultInjector() (*faults.Injector, error) {
 	return faults.Open(faults.Options{
 		File: s.path("links.json"), Machines: s.machines,
 		Ours: s.brokers.Linked, StopBroker: s.brokers.Stop, StartBroker: s.brokers.Start,
-		Tell: func(e feed.Event) { s.Feed().Publish(e) },
+		OnEvent: func(e feed.Event) { s.Feed().Publish(e) },
 	})
 }
 
@@ -56,7 +56,7 @@ func (s *Running) Statuses() []manager.Status {
 
 // Break injects a fault.
 func (s *Running) Break(ctx context.Context, f fault.Fault) error {
-	if heal, is := f.(fault.Heal); is {
+	if heal, ok := f.(fault.Heal); ok {
 		return s.heal(ctx, heal)
 	}
 	return s.faults.Do(ctx, s.Name, f)

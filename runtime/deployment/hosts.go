@@ -66,8 +66,8 @@ func (c Plan) withMoves(digest string) string {
 // allowMoves lets the machines of a confirmed plan start without their data. The manager learns it first, so that no
 // job counts as done on an empty database.
 func (s *Running) allowMoves(ctx context.Context, c Plan) error {
-	keeper, is := s.provider.(platform.HostKeeper)
-	if !is || c.release.Automatic() {
+	keeper, ok := s.provider.(platform.HostKeeper)
+	if !ok || c.release.Automatic() {
 		return nil
 	}
 	for _, m := range c.moves {
@@ -113,8 +113,8 @@ func (s *Running) GiveUp(ctx context.Context, machine target.Spec) (api.LostHost
 	for _, v := range targetkeys.VolumesOf(machine.Properties) {
 		lost.Folders = append(lost.Folders, v.Folder)
 	}
-	keeper, is := s.provider.(platform.HostKeeper)
-	if !is {
+	keeper, ok := s.provider.(platform.HostKeeper)
+	if !ok {
 		return lost, errNoHosts
 	}
 	return lost, s.Audit(ctx, "give up the host "+lost.Host, func() error {
@@ -160,8 +160,8 @@ func (f Record) HostVolumes(ctx context.Context) ([]removal.CloudVolume, error) 
 func (f Record) hostVolumes(ctx context.Context, always bool) (list []removal.CloudVolume, err error) {
 	here := f.openProvider(nil)
 	defer here.Close()
-	keeper, is := here.(platform.HostKeeper)
-	if !is || (!always && !keeper.Hosts().HasVolumes(f.Name)) {
+	keeper, ok := here.(platform.HostKeeper)
+	if !ok || (!always && !keeper.Hosts().HasVolumes(f.Name)) {
 		return nil, nil
 	}
 	free, err := keeper.Hosts().FreeVolumes(ctx, f.Name)

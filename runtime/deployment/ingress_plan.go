@@ -90,7 +90,7 @@ func (f Record) siteKeys() map[string]string {
 
 // proxyOf returns a provider if its machines are behind the proxy of one server; otherwise nil.
 func (f Record) proxyOf(where platform.Provider) ingress.Provider {
-	if proxy, is := where.(ingress.Provider); is && target.OnOneServer(f.Target) && f.Recipes == Run {
+	if proxy, ok := where.(ingress.Provider); ok && target.OnOneServer(f.Target) && f.Recipes == Run {
 		return proxy
 	}
 	return nil
@@ -139,9 +139,9 @@ func (f *Record) planSite(ctx context.Context, where platform.Provider, c *Plan,
 		c.Notes = append(c.Notes, planline.Notef("%s changed: the proxy applies that without closing a connection",
 			strings.Join(changed, ", ")))
 	}
-	former, _ := ingress.Read(was.Keys) // they were valid
+	previous, _ := ingress.Read(was.Keys) // they were valid
 	for _, name := range with.Names {
-		if slices.Contains(former.Names, name) || with.Trusted != nil {
+		if slices.Contains(previous.Names, name) || with.Trusted != nil {
 			continue
 		}
 		if problem, certain := ingress.CheckName(ctx, name); certain && with.Certificate == "" {

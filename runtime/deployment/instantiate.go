@@ -195,7 +195,7 @@ func (s *Running) CheckStart(ctx context.Context, path string) error {
 	granted := s.Current().grantedSecrets()
 	c := Plan{Uses: slices.Concat(hostUses(s.provider, t, s.Source, granted), secrets.Uses(stored, granted...))}
 	_, c.Blockers = f.previewExpiry(time.Now())
-	if estimator, is := s.provider.(platform.Estimator); is {
+	if estimator, ok := s.provider.(platform.Estimator); ok {
 		e, err := estimator.Estimate(ctx, f.settingsDir(), t, func(path string) bool { return exists[path] })
 		if err != nil {
 			return err

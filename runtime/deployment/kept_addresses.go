@@ -48,10 +48,10 @@ func (s *Running) wantedPaths() wantedPaths {
 
 // releaseAddresses removes the public addresses of the machines that have left the model, until ctx ends.
 func (s *Running) releaseAddresses(ctx context.Context) {
-	keeper, is := s.provider.Handler().(addressKeeper)
+	keeper, ok := s.provider.Handler().(addressKeeper)
 	wanted := func(k target.Key) bool { return s.wantedPaths().has(k) } // the model may change during a request
 	var done wantedPaths
-	for pause := checkEvery; is && target.Pause(ctx, pause) == nil; {
+	for pause := checkEvery; ok && target.Pause(ctx, pause) == nil; {
 		f := s.Current()
 		now := s.wantedPaths()
 		if done != nil && maps.Equal(now, done) {

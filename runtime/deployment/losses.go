@@ -131,8 +131,8 @@ func isDisposable(g *model.Graph, i *model.Instance, components []string) bool {
 type writtenFiles map[target.Key]written
 
 func (found writtenFiles) of(ctx context.Context, where platform.Provider, machine target.Spec) written {
-	replacer, is := where.(platform.Replacer)
-	if !is {
+	replacer, ok := where.(platform.Replacer)
+	if !ok {
 		return written{unknown: true}
 	}
 	if _, asked := found[machine.Key]; !asked {

@@ -104,8 +104,8 @@ func (s *Running) deployed() (there, deployed bool) {
 func (s *Running) progress(text i18n.Text) {
 	if s.opened.Load() {
 		s.Feed().Publish(feed.Event{What: feed.Progress, Text: text})
-	} else if s.tell != nil {
-		s.tell(text)
+	} else if s.onProgress != nil {
+		s.onProgress(text)
 	}
 }
 

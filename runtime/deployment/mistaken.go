@@ -25,7 +25,7 @@ const removalsFile = "removals"
 // api.ErrNoDeployment where that fits.
 func (h Host) findToRemove(ctx context.Context, what string, progress func(i18n.Text)) (Record, error) {
 	f, err := h.Find(what)
-	if d, is := errors.AsType[*Damaged](err); is {
+	if d, ok := errors.AsType[*Damaged](err); ok {
 		if f, err = d.repair(ctx, h, what, progress); err == nil && d.spare != nil {
 			return h.Find(what) // it may have several applications
 		}

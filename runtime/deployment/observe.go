@@ -43,7 +43,7 @@ func (s *Running) MachineFacts(ctx context.Context, statuses []manager.Status) m
 // FollowAgentLog passes on the last lines of the agent of a machine, then new ones until ctx ends. It returns at once
 // if the platform cannot read that log.
 func (s *Running) FollowAgentLog(ctx context.Context, machine manager.Status, take func(...api.AgentLine)) {
-	if reader, is := s.provider.(platform.LogReader); is {
+	if reader, ok := s.provider.(platform.LogReader); ok {
 		reader.FollowLog(ctx, s.Name, machine, take)
 	}
 }
@@ -59,14 +59,14 @@ func (f Record) readFacts(ctx context.Context, statuses []manager.Status) map[st
 func (f Record) readAgentLog(ctx context.Context, machine manager.Status, take func(...api.AgentLine)) {
 	provider := f.openProvider(nil)
 	defer provider.Close()
-	if reader, is := provider.(platform.LogReader); is {
+	if reader, ok := provider.(platform.LogReader); ok {
 		reader.FollowLog(ctx, f.Name, machine, take)
 	}
 }
 
 func factsOf(ctx context.Context, p platform.Provider, app string, all []manager.Status) map[string]api.MachineFacts {
-	observer, is := p.(platform.Observer)
-	if !is {
+	observer, ok := p.(platform.Observer)
+	if !ok {
 		return nil
 	}
 	machines := slices.DeleteFunc(slices.Clone(all), func(st manager.Status) bool { return !st.Machine || st.Gen == 0 })

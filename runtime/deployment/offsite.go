@@ -42,8 +42,8 @@ func (f Record) withStage(
 ) error {
 	provider := f.openProvider(nil)
 	defer provider.Close()
-	h, can := provider.Handler().(target.BackupHandler)
-	if !can {
+	h, ok := provider.Handler().(target.BackupHandler)
+	if !ok {
 		return api.ErrRefused.Errorf("backups of data need machines that are containers of one engine")
 	}
 	stage, err := h.OpenStage(ctx, f.dataKey(), o)
@@ -171,7 +171,7 @@ func (f Record) addBackups(to *api.Status, now time.Time) {
 	case err != nil || invalid != nil:
 		to.Alarms = append(to.Alarms, i18n.FromError(cmp.Or(err, invalid)))
 	case s.Kind != offsite.Nowhere && st.Series != "":
-		st = st.For(s.Place, now)
+		st = st.For(s.Storage, now)
 		to.Backup = &api.BackupStatus{
 			Place: s.Address, Last: st.Last, Next: st.Due(s, now), Omitted: st.Omitted, Alarms: st.Alarms(s, now),
 			KeyPending: !st.KeyGiven,

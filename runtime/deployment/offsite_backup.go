@@ -43,13 +43,13 @@ func (s *Running) keepBackups(ctx context.Context) {
 		st, err := store.Read()
 		if err == nil && (st.Place != settings.Address || st.Series == "") && s.readyForBackup() == nil {
 			st, err = store.Change(ctx, func(st *offsite.State) {
-				*st = st.For(settings.Place, now)
+				*st = st.For(settings.Storage, now)
 				if st.Series == "" {
 					st.Accept(nil, now)
 				}
 			})
 		}
-		due := st.For(settings.Place, now).Due(settings, now)
+		due := st.For(settings.Storage, now).Due(settings, now)
 		if err != nil || due.IsZero() || due.After(now) || s.readyForBackup() != nil { // the status has an alarm
 			continue
 		}
@@ -122,7 +122,7 @@ func (s *Running) BackUpData(ctx context.Context, requested bool, progress func(
 		return err
 	}
 	_, unstored := f.dataState().Change(ctx, func(st *offsite.State) {
-		*st = st.For(settings.Place, time.Now())
+		*st = st.For(settings.Storage, time.Now())
 		st.Failed, st.Failure = time.Now(), i18n.FromError(err)
 	})
 	return errors.Join(err, unstored)
@@ -133,7 +133,7 @@ func (s *Running) backUpTo(
 ) error {
 	f := s.Current()
 	st, err := f.dataState().Change(ctx, func(st *offsite.State) {
-		*st = st.For(r.Place, time.Now())
+		*st = st.For(r.Storage, time.Now())
 		if st.Series == "" {
 			st.Accept(nil, time.Now())
 		}

@@ -75,7 +75,7 @@ func volumeNames(list []target.NamedVolume) string {
 
 // planServerData adds to the plan of one server what endangers its data.
 func (f *Record) planServerData(ctx context.Context, where platform.Provider, c *Plan) {
-	h, can := where.Handler().(target.BackupHandler)
+	h, ok := where.Handler().(target.BackupHandler)
 	if !target.OnOneServer(f.Target) {
 		return
 	}
@@ -90,7 +90,7 @@ func (f *Record) planServerData(ctx context.Context, where platform.Provider, c 
 	if invalid != nil {
 		c.Blockers = append(c.Blockers, i18n.FromError(invalid))
 		return
-	} else if !can { // the server is not prepared yet
+	} else if !ok { // the server is not prepared yet
 		c.Notes = append(c.Notes, backupNotes(s, wanted, mounted)...)
 		return
 	}
@@ -183,8 +183,8 @@ func backupNotes(s offsite.Settings, volumes []target.NamedVolume, mounted []str
 // prepareServerData gets what the first plan of a server needs to ask for earlier backups: a key, and the image.
 func (s *Running) prepareServerData(ctx context.Context) error {
 	f := s.Current()
-	h, can := s.provider.Handler().(target.BackupHandler)
-	if _, none := f.backupSettings(); none != nil || !can || s.Present().Name != "" {
+	h, ok := s.provider.Handler().(target.BackupHandler)
+	if _, none := f.backupSettings(); none != nil || !ok || s.Present().Name != "" {
 		return nil
 	}
 	if _, err := f.dataState().Change(ctx, func(*offsite.State) {}); err != nil || h.CanStage(ctx) {
@@ -236,8 +236,8 @@ type dataGuard struct {
 }
 
 func (s *Running) guardData(h target.Handler) target.Handler {
-	volumes, can := s.provider.Handler().(target.BackupHandler)
-	if !can || !target.OnOneServer(s.Target) {
+	volumes, ok := s.provider.Handler().(target.BackupHandler)
+	if !ok || !target.OnOneServer(s.Target) {
 		return h
 	}
 	return dataGuard{h, volumes, func(app string) Record { return s.about(app).Current() }}

@@ -111,7 +111,7 @@ func (f Record) recordRestore(st *offsite.State, m offsite.Manifest, o DataResto
 	st.Branch = rand.Text()
 	st.RestoredFrom = m.Time
 	s, _ := offsite.Read(f.Target) // the plan reports errors
-	*st = st.For(s.Place, now)
+	*st = st.For(s.Storage, now)
 	st.Since = now
 	switch {
 	case o.Archive == nil:

@@ -48,7 +48,7 @@ func templateNotes(t *template.Template) (notes []planline.Line) {
 			line.Kind = planline.Warning
 		} else if m := builtOnFallback.FindStringSubmatch(note); m != nil {
 			base := i18n.Raw(m[2])
-			if system, language, has := strings.Cut(m[2], " with "); has {
+			if system, language, ok := strings.Cut(m[2], " with "); ok {
 				base = i18n.Textf("[[base image]]%s with %s", system, language)
 			}
 			line = baseLine(m[1], i18n.Textf("%s in place of %s, because no registry answers", base, m[3]))

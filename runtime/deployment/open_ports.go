@@ -22,7 +22,7 @@ import (
 type openHost struct {
 	id                string
 	exported, reached string // see platform.HostAddresser
-	former            string // the address that it exports now
+	previous          string // the address that it exports now
 	alone             bool   // the application has no other machine
 	oldAgent          bool   // it confines nothing, and stays unless the address changes
 	// published are the ports that its machine was created with, wanted those of the files.
@@ -33,8 +33,8 @@ type openHost struct {
 // openHostNotes says what will be open on the hosts of a plan that changes something. It notes in the plan
 // which of them get another address.
 func (f *Record) openHostNotes(ctx context.Context, where platform.Provider, c *Plan) (notes []planline.Line) {
-	addresser, is := where.(platform.HostAddresser)
-	if !is || len(c.hosts) == 0 || f.Recipes != Run || (c.Empty() && !f.retargeted) {
+	addresser, ok := where.(platform.HostAddresser)
+	if !ok || len(c.hosts) == 0 || f.Recipes != Run || (c.Empty() && !f.retargeted) {
 		return nil
 	}
 	const parallel = 16
@@ -51,7 +51,7 @@ func (f *Record) openHostNotes(ctx context.Context, where platform.Provider, c *
 			continue
 		}
 		if st.MachineID == h.id {
-			h.former = st.Address
+			h.previous = st.Address
 			h.oldAgent = hasOldAgent(st) && st.Protocol < message.ListenProtocol &&
 				!slices.Contains(c.oldAgents, m.Path)
 			if requested, known := c.Before.Requested[m.Path]; known {
@@ -78,7 +78,7 @@ func (f *Record) openHostNotes(ctx context.Context, where platform.Provider, c *
 }
 
 func (h openHost) readdressed() bool {
-	return h.former != "" && h.exported != "" && h.former != h.exported
+	return h.previous != "" && h.exported != "" && h.previous != h.exported
 }
 
 func (l listener) words() i18n.Text {
@@ -95,14 +95,14 @@ func (l listener) among(ports []model.PublishedPort) bool {
 // notes lists the ports of a host. Those that the internet may reach without being published are warnings.
 func (h openHost) notes() (lines []planline.Line) {
 	on, _ := targetkeys.ParseHost(h.id) // the handler has made the id
-	exported := cmp.Or(h.exported, h.former, h.reached, on.Name)
+	exported := cmp.Or(h.exported, h.previous, h.reached, on.Name)
 	address := listen.Address(exported, func(netip.Addr) bool { return true })
 	var published, confined, late, others, moved []i18n.Text
 	for _, l := range h.listeners {
 		if l.confined && !l.among(h.published) {
 			moved = append(moved, l.words())
 		}
-		bound := l.confined && address != "" && !l.among(h.published) && (!h.oldAgent || h.former != exported)
+		bound := l.confined && address != "" && !l.among(h.published) && (!h.oldAgent || h.previous != exported)
 		switch {
 		case bound && l.among(h.wanted):
 			late = append(late, l.words())
@@ -141,9 +141,9 @@ func (h openHost) notes() (lines []planline.Line) {
 		address, list(late)))
 	if h.readdressed() && moved == nil {
 		return append(lines, planline.Warningf("%s moves from %s to %s, so services that use its address may restart",
-			h.id, h.former, exported))
+			h.id, h.previous, exported))
 	} else if h.readdressed() {
-		add(moved, planline.Warningf("services restart to move from %s to %s: %s", h.former, exported, list(moved)))
+		add(moved, planline.Warningf("services restart to move from %s to %s: %s", h.previous, exported, list(moved)))
 	}
 	return lines
 }

@@ -31,9 +31,9 @@ func TestOpenPortsOfAHost(t *testing.T) {
 		{openHost{id: "a", exported: private, reached: public}, "a firewall closes them: port 80 of /lb", 1},
 		{openHost{id: "a", exported: private, wanted: db}, "published, but only open at 10.0.0.5", 1},
 		{openHost{id: "a", exported: private, wanted: db, published: db}, "published on a: port 5432", 0},
-		{openHost{id: "a", exported: private, former: public}, "restart to move from 203.0.113.5 to 10.0.0.5", 1},
-		{openHost{id: "a", former: private, oldAgent: true}, "all addresses of a: port 80 of /lb, port 5432", 0},
-		{openHost{id: "a", exported: "a.test", former: private}, "from 10.0.0.5 to a.test: port 5432", 1},
+		{openHost{id: "a", exported: private, previous: public}, "restart to move from 203.0.113.5 to 10.0.0.5", 1},
+		{openHost{id: "a", previous: private, oldAgent: true}, "all addresses of a: port 80 of /lb, port 5432", 0},
+		{openHost{id: "a", exported: "a.test", previous: private}, "from 10.0.0.5 to a.test: port 5432", 1},
 	} {
 		c.host.listeners = []listener{{"/lb", 80, false}, {"/db", 5432, true}}
 		var said strings.Builder

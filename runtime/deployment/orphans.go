@@ -102,8 +102,8 @@ func Orphans(ctx context.Context, f Record) ([]Orphan, error) {
 func (f Record) leftovers(
 	ctx context.Context, here platform.Provider, domain string, others []Record,
 ) ([]Orphan, error) {
-	cleaner, is := here.Handler().(target.Cleaner)
-	if !is {
+	cleaner, ok := here.Handler().(target.Cleaner)
+	if !ok {
 		return nil, nil
 	}
 	var list []Orphan

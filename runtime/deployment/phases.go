@@ -45,7 +45,7 @@ func (c *Plan) addSurge() {
 	app := c.named.App
 	app.Instances = slices.Clip(app.Instances)
 	for _, s := range c.Diff.Steps {
-		if add, is := s.Op.(manager.Add); is && c.Diff.Surge[s.Path] != "" {
+		if add, ok := s.Op.(manager.Add); ok && c.Diff.Surge[s.Path] != "" {
 			app.Instances = append(app.Instances, add.Instance)
 		}
 	}

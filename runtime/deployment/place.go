@@ -15,8 +15,8 @@ import (
 
 // place adds to a plan the host of each new machine, or why there is none. creates is set if it has new machines.
 func (f *Record) place(ctx context.Context, provider platform.Provider, c *Plan, now managerd.App, creates bool) {
-	placer, is := provider.(platform.Placer)
-	if !is || f.Environment == "" {
+	placer, ok := provider.(platform.Placer)
+	if !ok || f.Environment == "" {
 		return
 	}
 	q := platform.Placement{App: f.Name, Packages: map[string][]string{}}
@@ -61,7 +61,7 @@ func packagesOn(app *model.Application, machine string) (list []string) {
 
 // review adds to a plan what a cluster would do with its new and its replaced machines.
 func (f *Record) review(ctx context.Context, provider platform.Provider, c *Plan, now managerd.App) {
-	if reviewer, is := provider.(platform.Reviewer); is {
+	if reviewer, ok := provider.(platform.Reviewer); ok {
 		status := func(path string) manager.Status {
 			st, _ := now.Status(path)
 			return st

@@ -150,8 +150,8 @@ func (c Plan) refusals() (lines []planline.Line) {
 	if c.Expenses != nil {
 		refused = c.Expenses.Refused
 	}
-	for _, why := range slices.Concat(refused, c.Blockers) {
-		lines = append(lines, planline.Refusalf(why))
+	for _, reason := range slices.Concat(refused, c.Blockers) {
+		lines = append(lines, planline.Refusalf(reason))
 	}
 	for n := range c.Blockers {
 		lines[len(refused)+n].Topic = c.topics[n]
@@ -160,12 +160,12 @@ func (c Plan) refusals() (lines []planline.Line) {
 }
 
 // block adds a blocker that programs treat specially.
-func (c *Plan) block(topic planline.Topic, why i18n.Text) {
+func (c *Plan) block(topic planline.Topic, reason i18n.Text) {
 	if c.topics == nil {
 		c.topics = map[int]planline.Topic{}
 	}
 	c.topics[len(c.Blockers)] = topic
-	c.Blockers = append(c.Blockers, why)
+	c.Blockers = append(c.Blockers, reason)
 }
 
 // firstSteps returns the steps of a new deployment: one for each instance; in an environment, one for each machine.
@@ -260,7 +260,7 @@ func (f *Record) makePlan(
 	has := func(kinds ...plan.Kind) bool {
 		return slices.ContainsFunc(c.Diff.Steps, func(s plan.Step) bool { return slices.Contains(kinds, s.Kind) })
 	}
-	if maker, is := where.(platform.ImageMaker); is && (has(plan.Create, plan.Add) || c.Diff.Machines != nil) {
+	if maker, ok := where.(platform.ImageMaker); ok && (has(plan.Create, plan.Add) || c.Diff.Machines != nil) {
 		c.Images, err = maker.MissingImages(ctx, c.named)
 	}
 	if err == nil && has(plan.Create, plan.Add, plan.Start) { // a machine that was undeployed is created again
@@ -291,7 +291,7 @@ func (f *Record) makePlan(
 // estimate adds to a plan what its new machines cost, when they expire, and how they reach each other.
 func (f *Record) estimate(ctx context.Context, where platform.Provider, c *Plan) (err error) {
 	var e platform.Estimate
-	if estimator, is := where.(platform.Estimator); is {
+	if estimator, ok := where.(platform.Estimator); ok {
 		exists := func(path string) bool {
 			st, _ := c.Before.Status(path)
 			return st.MachineID != ""

@@ -132,8 +132,8 @@ func (o Options) checkBroker() error {
 // inviter returns what gives new machines their user data; nil if the manager does. It waits until managed is closed,
 // because the creations of an earlier process continue while the manager opens.
 func (s *Running) inviter(ctx context.Context, managed <-chan struct{}) func(target.Key) (string, error) {
-	inviter, is := s.connection.(platform.Inviter)
-	if !is {
+	inviter, ok := s.connection.(platform.Inviter)
+	if !ok {
 		return nil
 	}
 	return func(key target.Key) (string, error) {
@@ -152,7 +152,7 @@ func (s *Running) inviter(ctx context.Context, managed <-chan struct{}) func(tar
 
 // leased returns the handler with which the manager creates machines.
 func (s *Running) leased() target.Handler {
-	if leaser, is := s.provider.(platform.Leaser); is {
+	if leaser, ok := s.provider.(platform.Leaser); ok {
 		return leaser.Leased()
 	}
 	return s.provider.Handler()
@@ -195,8 +195,8 @@ func (s *Running) machineKeys() map[target.Key]manager.Machine {
 // checkElements refuses an environment with a target for something that is no machine.
 func (f *Record) checkElements(app *model.Application) error {
 	for _, element := range target.Elements(f.Target)[1:] {
-		component, is := strings.CutPrefix(element, "@")
-		if i := model.Find(app.Instances, element); !is && i != nil {
+		component, ok := strings.CutPrefix(element, "@")
+		if i := model.Find(app.Instances, element); !ok && i != nil {
 			component = i.Component
 		}
 		if !app.Graph.IsMachine(app.Graph.Component(component)) && f.Number == 0 { // the first one brought the targets
@@ -259,7 +259,7 @@ func (f *Record) sharedProperties(
 	where platform.Provider, t *template.Template, component string, agent []string,
 ) map[string]string {
 	own := platform.ModelProperties(t.App.Graph, t.Targets, component)
-	if definer, is := where.(platform.Definer); is {
+	if definer, ok := where.(platform.Definer); ok {
 		return definer.SharedProperties(own) // permit adds those of the environment
 	}
 	p := where.Properties(manager.Machine{Component: component, Properties: own}, agent)
@@ -326,8 +326,8 @@ func (s *Running) checkMoved(ctx context.Context) error {
 
 // inspect adds to a plan what is wrong with the targets that have to provide a new machine.
 func (f *Record) inspect(ctx context.Context, provider platform.Provider, c *Plan, now managerd.App) {
-	inspector, is := provider.(platform.Inspector)
-	if !is || f.Environment == "" {
+	inspector, ok := provider.(platform.Inspector)
+	if !ok || f.Environment == "" {
 		return
 	}
 	seen := map[string]bool{}

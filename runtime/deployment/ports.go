@@ -17,8 +17,8 @@ import (
 // planPorts adds to a plan which ports of the host its new machines get, so that nothing is created or stopped in vain.
 // free lets a free port replace a fixed one that is busy.
 func (f *Record) planPorts(ctx context.Context, where platform.Provider, c *Plan, free bool) (err error) {
-	planner, is := where.(platform.PortPlanner)
-	if !is {
+	planner, ok := where.(platform.PortPlanner)
+	if !ok {
 		return nil
 	}
 	t := c.named
@@ -96,7 +96,7 @@ func closedPortNotes(c Plan) (notes []planline.Line) {
 func (f Record) ForgetPorts() error {
 	provider := f.openProvider(nil)
 	defer provider.Close()
-	if planner, is := provider.(platform.PortPlanner); is {
+	if planner, ok := provider.(platform.PortPlanner); ok {
 		return planner.ForgetPorts(f.Name)
 	}
 	return nil

@@ -75,9 +75,9 @@ func (s *Running) repeatPreflight(ctx context.Context, c *Plan, w release.Wanted
 	// the proposed plan shares them
 	c.Blockers = slices.Clone(c.Blockers)
 	c.topics = maps.Clone(c.topics)
-	for n, why := range again.Blockers {
-		if !slices.Contains(c.Blockers, why) {
-			c.block(again.topics[n], why)
+	for n, reason := range again.Blockers {
+		if !slices.Contains(c.Blockers, reason) {
+			c.block(again.topics[n], reason)
 		}
 	}
 
@@ -189,8 +189,8 @@ func (f *Record) checkSpace(
 	ctx context.Context, engine platform.Preflighter, c *Plan, machines int, files release.Choice,
 ) {
 	free, known := engine.FreeSpace(ctx)
-	least := uint64(machines) * spacePerMachine
-	needed := least + spaceReserve
+	minimum := uint64(machines) * spacePerMachine
+	needed := minimum + spaceReserve
 	if !known || free >= needed {
 		return
 	}
@@ -200,12 +200,12 @@ func (f *Record) checkSpace(
 		subject = "the disk of the server is too full"
 	}
 
-	if files.Back && free >= least {
+	if files.Back && free >= minimum {
 		c.Notes = append(c.Notes, planline.Warningf("%s: only %d MB are free", subject, free>>20))
 		return
 	}
 	if files.Back {
-		needed = least
+		needed = minimum
 	}
 
 	c.Blockers = append(c.Blockers, i18n.Textf("%s: %d MB are free, and the new containers need %d MB; "+

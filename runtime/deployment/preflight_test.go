@@ -52,7 +52,7 @@ func (e checkedEngine) ReadData(_ context.Context, machine target.Spec, file str
 }
 
 // replacing returns a plan that replaces the machine /vm. Without former properties, the machine does not exist.
-func replacing(former, next map[string]string, state lifecycle.State) Plan {
+func replacing(previous, next map[string]string, state lifecycle.State) Plan {
 	app := &model.Application{
 		Graph:     fsmtest.Graph("VM target", "Server < VM"),
 		Instances: fsmtest.Tree("/vm VM", "/vm/server Server"),
@@ -62,8 +62,8 @@ func replacing(former, next map[string]string, state lifecycle.State) Plan {
 	c := Plan{named: &template.Template{App: app}}
 	c.Diff.Machines = []string{"/vm"}
 
-	if former != nil {
-		c.Before.Requested = map[string]map[string]string{"/vm": former}
+	if previous != nil {
+		c.Before.Requested = map[string]map[string]string{"/vm": previous}
 		c.Before.Statuses = []manager.Status{
 			{Path: "/vm", Machine: true, MachineID: "1"},
 			{Path: "/vm/server", State: state},
@@ -117,59 +117,63 @@ func TestPreflightOfDatabases(t *testing.T) {
 	of15 := checkedEngine{files: map[string]string{"data/PG_VERSION": "15\n"}}
 
 	for name, tt := range map[string]struct {
-		where        platform.Provider
-		former, next map[string]string
-		failed       bool   // the former server has not started
-		want         string // the start of the result
+		where          platform.Provider
+		previous, next map[string]string
+		failed         bool   // the former server has not started
+		want           string // the start of the result
 	}{
 		"a new major version": {
-			where: of15, former: postgres("15", usual), next: postgres("16", usual),
+			where: of15, previous: postgres("15", usual), next: postgres("16", usual),
 			want: "refused: /vm: PostgreSQL 16 cannot open the data of PostgreSQL 15",
 		},
 		"data that outlasted their deployment": {where: of15, next: postgres("16", usual), want: "refused:"},
 		"a platform that cannot read volumes": {
-			former: postgres("15", usual),
-			next:   postgres("16", usual),
-			want:   "refused:",
+			previous: postgres("15", usual),
+			next:     postgres("16", usual),
+			want:     "refused:",
 		},
 		"an engine that fails to read them": {
-			where: checkedEngine{}, former: postgres("15", usual), next: postgres("16", usual), want: "refused:",
+			where: checkedEngine{}, previous: postgres("15", usual), next: postgres("16", usual), want: "refused:",
 		},
 		"version 18 beside older data": {
-			where:  of15,
-			former: postgres("15", usual),
-			next:   postgres18(usual),
-			want:   "refused:",
+			where:    of15,
+			previous: postgres("15", usual),
+			next:     postgres18(usual),
+			want:     "refused:",
 		},
 
-		"the same version": {where: of15, former: postgres("15", usual), next: postgres("15", usual)},
+		"the same version": {where: of15, previous: postgres("15", usual), next: postgres("15", usual)},
 		"a new volume": {
-			where:  of15,
-			former: postgres("15", usual),
-			next:   postgres("16", "new:/var/lib/postgresql/data"),
+			where:    of15,
+			previous: postgres("15", usual),
+			next:     postgres("16", "new:/var/lib/postgresql/data"),
 		},
-		"18 on a new one":   {where: of15, former: postgres("15", usual), next: postgres18("new:/var/lib/postgresql")},
+		"18 on a new one": {
+			where:    of15,
+			previous: postgres("15", usual),
+			next:     postgres18("new:/var/lib/postgresql"),
+		},
 		"a client":          {where: of15, next: databaseImage(t, usual, "psql", "PG_MAJOR=16")},
-		"back to their own": {where: of15, former: postgres("16", usual), next: postgres("15", usual), failed: true},
+		"back to their own": {where: of15, previous: postgres("16", usual), next: postgres("15", usual), failed: true},
 		"an emptied volume": {
-			where:  checkedEngine{files: map[string]string{}},
-			former: postgres("15", usual),
-			next:   postgres("16", usual),
+			where:    checkedEngine{files: map[string]string{}},
+			previous: postgres("15", usual),
+			next:     postgres("16", usual),
 		},
 
 		"an upgrade in place": {
-			where:  of15,
-			former: mysql("8.0"),
-			next:   mysql("8.4"),
-			want:   "! /vm: MySQL 8.4 converts",
+			where:    of15,
+			previous: mysql("8.0"),
+			next:     mysql("8.4"),
+			want:     "! /vm: MySQL 8.4 converts",
 		},
-		"a downgrade": {where: of15, former: mysql("8.4"), next: mysql("8.0"), want: "refused:"},
+		"a downgrade": {where: of15, previous: mysql("8.4"), next: mysql("8.0"), want: "refused:"},
 		"back from one that never ran": {
-			where:  of15,
-			former: mysql("8.4"),
-			next:   mysql("8.0"),
-			failed: true,
-			want:   "! /vm:",
+			where:    of15,
+			previous: mysql("8.4"),
+			next:     mysql("8.0"),
+			failed:   true,
+			want:     "! /vm:",
 		},
 	} {
 		state := lifecycle.DeployedStarted
@@ -177,7 +181,7 @@ func TestPreflightOfDatabases(t *testing.T) {
 			state = lifecycle.DeployedStopped
 		}
 
-		c := replacing(tt.former, tt.next, state)
+		c := replacing(tt.previous, tt.next, state)
 		got := preflightResult(t, tt.where, &c, release.Choice{}, false)
 
 		if !strings.HasPrefix(got, tt.want) || (tt.want == "" && got != "") {

@@ -105,12 +105,12 @@ func (f Record) preview(ctx context.Context, o Options, w release.Wanted) (Plan,
 	c, err := next.previewFor(ctx, o, app, w)
 	next.Source = cmp.Or(o.Draft, f.Source)
 	c.retargeted, c.settings = o.Retargets(f), o.Draft != "" && f.settings() != next.settings()
-	if why := f.lostAgents(next, app); why != "" {
-		c.Blockers = append(c.Blockers, why)
+	if reason := f.lostAgents(next, app); reason != "" {
+		c.Blockers = append(c.Blockers, reason)
 	}
 	now := time.Now()
-	if why := f.earlyRemoval(next, app, now); why != "" {
-		c.Blockers = append(c.Blockers, why)
+	if reason := f.earlyRemoval(next, app, now); reason != "" {
+		c.Blockers = append(c.Blockers, reason)
 	} else if c.Empty() && c.retargeted {
 		notes, _ := next.previewExpiry(now)
 		c.Notes = slices.Concat(c.Notes, planline.Notes(f.endedNotes(app, now)), notes)

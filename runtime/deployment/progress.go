@@ -64,13 +64,13 @@ func (s *Running) outlooks(app managerd.App) map[string]api.Outlook {
 		if platform.HandlerOf(properties) == hostsHandler && inModel()[st.Path] != nil {
 			o.Endpoints = endpoints(o.PublicAddress, inModel()[st.Path])
 		}
-		if locator, is := s.provider.(platform.Locator); is {
+		if locator, ok := s.provider.(platform.Locator); ok {
 			o.Node, o.Endpoints, o.Access = locator.Locate(app.Name, st, properties[target.PortsKey] != "")
 		}
 		if ingress.WebPort(app.Requested[st.Path]) != 0 {
 			o.Endpoints = strings.Fields(f.siteURL())
 		}
-		if priced, is := target.As[target.Priced](s.provider.Handler(), properties); is && st.MachineID != "" {
+		if priced, ok := target.As[target.Priced](s.provider.Handler(), properties); ok && st.MachineID != "" {
 			o.Billed = len(priced.Parts(properties)) > 0
 		}
 		_, attaches := target.As[target.VolumeAttacher](s.provider.Handler(), properties)
@@ -213,10 +213,10 @@ func (s *Running) consoleReader() func(context.Context, target.Spec) (string, er
 		return nil
 	}
 	return func(ctx context.Context, spec target.Spec) (string, error) {
-		if reader, is := s.provider.(target.ConsoleReader); is {
+		if reader, ok := s.provider.(target.ConsoleReader); ok {
 			return reader.Console(ctx, spec)
 		}
-		if reader, is := target.As[target.ConsoleReader](s.provider.Handler(), spec.Properties); is {
+		if reader, ok := target.As[target.ConsoleReader](s.provider.Handler(), spec.Properties); ok {
 			return reader.Console(ctx, spec)
 		}
 		return "", nil

@@ -15,7 +15,7 @@ import (
 func (f Record) withReceiver(do func(platform.ImageReceiver) error) error {
 	provider := f.openProvider(nil)
 	defer provider.Close()
-	if receiver, is := provider.(platform.ImageReceiver); is && target.OnOneServer(f.Target) {
+	if receiver, ok := provider.(platform.ImageReceiver); ok && target.OnOneServer(f.Target) {
 		return do(receiver)
 	}
 	return api.ErrBadRequest.Errorf("only an environment on one server receives images")

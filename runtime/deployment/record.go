@@ -233,7 +233,7 @@ func (h Host) scan() (list []Record, damaged []*Damaged, err error) {
 			continue
 		}
 		f, err := h.read(filepath.Join(root, e.Name()))
-		if d, is := errors.AsType[*Damaged](err); is {
+		if d, ok := errors.AsType[*Damaged](err); ok {
 			damaged = append(damaged, d)
 		} else if err == nil { // otherwise it is being created or removed
 			list = append(list, f.each()...)

@@ -32,7 +32,7 @@ func (s *Running) undeployment(wait time.Duration, progress removal.Progress) re
 		}
 		if f.Platform().Restarts &&
 			slices.ContainsFunc(s.Statuses(), func(st manager.Status) bool { return st.Unknown }) {
-			progress.Say("waiting for the agents to connect") // they need time to find a manager that has moved
+			progress.Report("waiting for the agents to connect") // they need time to find a manager that has moved
 			s.awaitAgents(ctx)
 		}
 		return nil
@@ -87,7 +87,7 @@ func (f Record) Volumes() removal.Volumes {
 
 func (f Record) engineVolumes() (store platform.VolumeStore, release func()) {
 	provider := f.openProvider(nil)
-	if store, is := provider.(platform.VolumeStore); is {
+	if store, ok := provider.(platform.VolumeStore); ok {
 		return store, provider.Close
 	}
 	provider.Close()

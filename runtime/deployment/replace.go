@@ -53,7 +53,7 @@ func (f *Record) replacements(
 		declared, _ := platform.Description(platform.ModelProperties(g, t.Targets, st.Component))
 		reason := platform.Difference(requested, wanted, platform.DeclaredPackages(declared, now.Data))
 		reason = cmp.Or(reason, plan.ChangedSecrets(manager.RevisionsIn(requested), secrets))
-		if replacer, is := where.(platform.Replacer); is && reason == "" {
+		if replacer, ok := where.(platform.Replacer); ok && reason == "" {
 			spec := target.Spec{Key: f.ForPlatform().Key(f.Name, st), Properties: platform.ModelKeys(wanted)}
 			var err error
 			if reason, err = engineReason(ctx, replacer, spec, st); err != nil {
@@ -112,8 +112,8 @@ func leftVolumeNotes(c Plan) (notes []planline.Line) {
 
 // keepData tells the platform which machines a plan replaces.
 func (s *Running) keepData(c Plan) error {
-	replacer, is := s.provider.(platform.Replacer)
-	if !is {
+	replacer, ok := s.provider.(platform.Replacer)
+	if !ok {
 		return nil
 	}
 	for _, path := range c.Diff.Machines {

@@ -73,8 +73,8 @@ func (s *Running) keepLabels(ctx context.Context) {
 func (s *Running) relabel(ctx context.Context) (failed error) {
 	s.relabeling.Lock()
 	defer s.relabeling.Unlock()
-	relabeler, can := s.provider.Handler().(target.Relabeler)
-	if !can || !s.relabels.Swap(false) {
+	relabeler, ok := s.provider.Handler().(target.Relabeler)
+	if !ok || !s.relabels.Swap(false) {
 		return nil
 	}
 	f := s.Current()

@@ -130,8 +130,8 @@ func TestSecretOfTheManagerNeedsTrust(t *testing.T) {
 		s.Write(fixture.Files{config.PreferencesFile: "mail.password = ${secret:db}\n"})
 		s.set("db", "hunter2")
 		s.Open()
-		needed, is := errors.AsType[*trust.Needed](s.update(forward).err)
-		if !is || needed.Uses[0].Where != "/db/shop" {
+		needed, ok := errors.AsType[*trust.Needed](s.update(forward).err)
+		if !ok || needed.Uses[0].Where != "/db/shop" {
 			t.Errorf("got %v", needed)
 		}
 	})

@@ -28,8 +28,8 @@ func (t Takeover) forManager() manager.Takeover {
 func (f Record) immovable() error {
 	provider := f.openProvider(nil)
 	defer provider.Close()
-	switch claimer, is := provider.(platform.Claimer); {
-	case !is:
+	switch claimer, ok := provider.(platform.Claimer); {
+	case !ok:
 		return i18n.Errorf("its machines are %s, whose agents only reach the manager that made them", f.Machines)
 	case f.Broker != brokers.Embedded || f.Next != nil:
 		return i18n.Errorf("its agents use another broker than the embedded one")

@@ -92,8 +92,8 @@ func withoutAddress(properties map[string]string, address string) map[string]str
 // hostUses returns the ways in which the machines of an application use this host. Processes of this host only use it
 // if the user wants recipes to run here, where they can do anything.
 func hostUses(p platform.Provider, t *template.Template, source string, granted []string) []trust.Use {
-	user, is := p.(platform.HostUser)
-	if !is {
+	user, ok := p.(platform.HostUser)
+	if !ok {
 		return nil
 	}
 	return platform.Uses(t.App, t.Targets, func(properties map[string]string, where func(string) string) []trust.Use {
@@ -169,7 +169,7 @@ func (s *Running) permit(m manager.Machine) (map[string]string, error) {
 		}
 	}
 	var uses []trust.Use
-	if user, is := s.provider.(platform.HostUser); is {
+	if user, ok := s.provider.(platform.HostUser); ok {
 		asked := outsideProject(withoutAddress(platform.ModelKeys(own), m.Below), s.about(m.App).Source)
 		asked = secrets.WithoutGranted(asked, s.Current().grantedSecrets())
 		uses = user.Uses(asked, func(string) string { return m.Path })

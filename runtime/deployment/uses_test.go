@@ -111,7 +111,7 @@ func TestMailNeedsTrust(t *testing.T) {
 		t.Fatal(err)
 	}
 	by, err := s.mail()
-	if server, is := by.Transport.(mail.SMTP); err != nil || !is || server.Password != "the value of m" {
+	if server, ok := by.Transport.(mail.SMTP); err != nil || !ok || server.Password != "the value of m" {
 		t.Errorf("got %+v, %v", by, err)
 	}
 	pushed := madeUp(o.Source, Stored{Environment: "staging"})

@@ -84,8 +84,8 @@ func (s *Running) CopyVolumes(ctx context.Context, c Plan) error {
 	}
 
 	for _, one := range c.copies {
-		copier, can := target.As[target.VolumeCopier](s.provider.Handler(), one.machine.Properties)
-		if !can {
+		copier, ok := target.As[target.VolumeCopier](s.provider.Handler(), one.machine.Properties)
+		if !ok {
 			return i18n.Errorf("the volumes of %s cannot be copied", one.machine.Key.Scope)
 		}
 
@@ -108,9 +108,9 @@ func (f Record) takeOverPasswords(from target.FormerVolume) (undo func() error, 
 		return func() error { return nil }, nil
 	}
 
-	former := f
-	former.Domain = from.Domain
-	passwords, err := former.Generated().List(from.App)
+	previous := f
+	previous.Domain = from.Domain
+	passwords, err := previous.Generated().List(from.App)
 	if err != nil {
 		return nil, err
 	}

@@ -22,11 +22,11 @@ func machineWith(path string, plan target.VolumePlan) machineVolumes {
 
 func TestOnlyNewVolumesAreOfferedACopy(t *testing.T) {
 	t.Parallel()
-	former := func(name string) *target.FormerVolume { return &target.FormerVolume{Name: name, Origin: "of Compose"} }
-	rows := target.WantedVolume{Name: "our-rows", Former: former("shop_rows")}
+	previous := func(name string) *target.FormerVolume { return &target.FormerVolume{Name: name, Origin: "of Compose"} }
+	rows := target.WantedVolume{Name: "our-rows", Former: previous("shop_rows")}
 	files := target.WantedVolume{
 		Name:     "our-files",
-		Former:   former("shop_files"),
+		Former:   previous("shop_files"),
 		Existing: &target.Volume{ID: "our-files"},
 	}
 	machines := []machineVolumes{

@@ -50,8 +50,8 @@ func (f *Record) planVolumes(ctx context.Context, where platform.Provider, c *Pl
 	for _, line := range lines {
 		c.Notes = append(c.Notes, line.About(planline.Volume))
 	}
-	for _, why := range refusals {
-		c.block(planline.Volume, why)
+	for _, reason := range refusals {
+		c.block(planline.Volume, reason)
 	}
 }
 
@@ -208,10 +208,10 @@ func describeVolumes(machines []machineVolumes, inModel func(path string) bool) 
 			}
 
 			lines = append(lines, i18n.Textf("volume %s of %s: %s", w.Name, m.spec.Key.Scope, m.contentOf(w)))
-			if former := w.Former; former != nil && w.Existing != nil && !told[former.Name] {
-				told[former.Name] = true
+			if previous := w.Former; previous != nil && w.Existing != nil && !told[previous.Name] {
+				told[previous.Name] = true
 				unused = append(unused,
-					i18n.Textf("not used for %s: the volume %s, %s", m.spec.Key.Scope, former.Name, former.Origin))
+					i18n.Textf("not used for %s: the volume %s, %s", m.spec.Key.Scope, previous.Name, previous.Origin))
 			}
 		}
 	}

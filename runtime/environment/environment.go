@@ -133,7 +133,7 @@ func (e Environment) readTargets(dir, expires string) (err error) {
 		if v.Map[target.Expires] == "" && expires != "" {
 			v.Map[target.Expires] = expires
 		}
-		if handler, has := v.Map["handler"]; has {
+		if handler, ok := v.Map["handler"]; ok {
 			v.Map["handler"] = targetkeys.WithoutAlias(handler) // so another name is no change of the target
 		}
 		for element, used := range e.files {
@@ -208,9 +208,9 @@ func changesIn(file config.Environment) Changes {
 	c.Variables = config.VariablesIn(file.File)
 	c.Rollback = Rollback(file.Valid(config.KeyRollback))
 	for key, value := range file.Map {
-		if name, is := strings.CutPrefix(key, config.ExportPrefix); is {
+		if name, ok := strings.CutPrefix(key, config.ExportPrefix); ok {
 			c.Exports[name] = value
-		} else if path, is := strings.CutPrefix(key, config.BindPrefix); is {
+		} else if path, ok := strings.CutPrefix(key, config.BindPrefix); ok {
 			c.Bindings[path] = value
 		}
 	}

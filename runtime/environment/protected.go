@@ -10,6 +10,6 @@ func IsProtected(dir, name string) bool {
 }
 
 func isProtected(file config.Environment) bool {
-	value, has := file.Map[config.KeyProtected]
-	return (has && value != "false") || file.Wrong(config.KeyProtected) || file.Misspelt(config.KeyProtected)
+	value, ok := file.Map[config.KeyProtected]
+	return (ok && value != "false") || file.Wrong(config.KeyProtected) || file.Misspelt(config.KeyProtected)
 }

@@ -234,10 +234,10 @@ type (
 
 func (s *silent) Step(time.Time, fsm.Event) []fsm.Effect {
 	s.n++
-	return wish[:]
+	return request[:]
 }
 
-var wish = [...]fsm.Effect{fsm.Save{}, echo("x")}
+var request = [...]fsm.Effect{fsm.Save{}, echo("x")}
 
 func (silence) Record([]Step) error            { return nil }
 func (silence) Do(context.Context, fsm.Effect) {}

@@ -92,10 +92,11 @@ func TestPresent(t *testing.T) {
 		c.db.Component = "Db"
 		p := At(now, g, []status{{Path: "/vm", Component: "VM", Machine: true, State: started}, c.app, c.db})
 		s := p.Summary(c.app)
-		say := func(text i18n.Text) string { return locale.In(diag.French, text) }
-		fmt.Fprintf(&out, "# %s (failing: %v)\n%s\n%s : %s\n", c.name, Failing(c.app), s, say(s.Word), say(s.Reason()))
+		translate := func(text i18n.Text) string { return locale.In(diag.French, text) }
+		fmt.Fprintf(&out, "# %s (failing: %v)\n%s\n%s : %s\n",
+			c.name, Failing(c.app), s, translate(s.Word), translate(s.Reason()))
 		for _, line := range p.Why("/vm/app").Outline() {
-			fmt.Fprintf(&out, "  %s\n  %s\n", line.Text, say(line.Words))
+			fmt.Fprintf(&out, "  %s\n  %s\n", line.Text, translate(line.Words))
 		}
 		out.WriteString("\n")
 	}

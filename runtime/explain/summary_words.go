@@ -186,11 +186,11 @@ func upgradeWords(u message.Upgrade) i18n.Text {
 
 // pathWords lists the first paths.
 func pathWords(paths []string) string {
-	const most = 3
-	if len(paths) <= most {
+	const limit = 3
+	if len(paths) <= limit {
 		return strings.Join(paths, ", ")
 	}
-	return fmt.Sprintf("%s (+%d)", strings.Join(paths[:most], ", "), len(paths)-most)
+	return fmt.Sprintf("%s (+%d)", strings.Join(paths[:limit], ", "), len(paths)-limit)
 }
 
 // durationWords returns a duration that reads alike in English and French; "" below a second.

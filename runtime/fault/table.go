@@ -154,12 +154,12 @@ func writeBytes(rate int) string {
 }
 
 func readDelay(f *Delay, text string) bool {
-	least, most, ranged := strings.Cut(text, "..")
+	minimum, maximum, ranged := strings.Cut(text, "..")
 	if !ranged {
-		most = least
+		maximum = minimum
 	}
-	by, err := scalar.Duration(least)
-	to, problem := scalar.Duration(most)
+	by, err := scalar.Duration(minimum)
+	to, problem := scalar.Duration(maximum)
 	if err != nil || problem != nil || to < by || to > phrase.Longest {
 		return false
 	}

@@ -111,7 +111,7 @@ func TestDrainAsksOnlyRealImporters(t *testing.T) {
 	do(t, b, manager.Request{Path: shopDB, State: lifecycle.DeployedStopped})
 	var asked []string
 	for _, e := range b.Sent {
-		if _, is := e.Body.(*message.ImportsSynced); is {
+		if _, ok := e.Body.(*message.ImportsSynced); ok {
 			asked = append(asked, e.From.Scope)
 		}
 	}

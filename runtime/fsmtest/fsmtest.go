@@ -391,22 +391,22 @@ func (b *Harness) create(e manager.CreateMachine) {
 	if there && gen != e.Gen {
 		b.Wrong = append(b.Wrong, fmt.Sprintf("%s has two machines, of the generations %d and %d", key, gen, e.Gen))
 	}
-	why := ""
+	reason := ""
 	if b.Create != nil && !there {
-		why = b.Create(e.Path)
+		reason = b.Create(e.Path)
 	}
 	b.later("target", toManager, manager.MachineCreated{
 		App: e.App, Path: e.Path, Gen: e.Gen,
-		MachineID: fmt.Sprintf("m%d", e.Gen), Error: i18n.Raw(why),
+		MachineID: fmt.Sprintf("m%d", e.Gen), Error: i18n.Raw(reason),
 	})
-	if why == "" {
+	if reason == "" {
 		configured := manager.MachineConfigured{App: e.App, Path: e.Path, Gen: e.Gen}
 		if b.Setup != nil {
 			configured.Error = i18n.Raw(b.Setup(e.Path))
 		}
 		b.later("target", toManager, configured)
 	}
-	if why == "" && !there {
+	if reason == "" && !there {
 		b.machines[key] = e.Gen
 		b.Boot(e.App, e.Path, fmt.Sprintf("boot-%d", e.Gen), nil)
 	}
@@ -414,18 +414,23 @@ func (b *Harness) create(e manager.CreateMachine) {
 
 func (b *Harness) terminate(e manager.TerminateMachine) {
 	b.Effects = append(b.Effects, "terminate "+e.Path)
-	why := ""
+	reason := ""
 	if b.Terminate != nil {
-		why = b.Terminate(e.Path)
+		reason = b.Terminate(e.Path)
 	}
-	if key := Key(e.App, e.Path); why == "" && b.machines[key] == e.Gen {
+	if key := Key(e.App, e.Path); reason == "" && b.machines[key] == e.Gen {
 		delete(b.machines, key)
 		b.forget(key)
 		for _, listeners := range b.binds {
 			delete(listeners, key)
 		}
 	}
-	b.later("target", toManager, manager.MachineTerminated{App: e.App, Path: e.Path, Gen: e.Gen, Error: i18n.Raw(why)})
+	b.later("target", toManager, manager.MachineTerminated{
+		App:   e.App,
+		Path:  e.Path,
+		Gen:   e.Gen,
+		Error: i18n.Raw(reason),
+	})
 }
 
 func (b *Harness) route(from string, p fsm.Publish) {

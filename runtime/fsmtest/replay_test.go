@@ -21,15 +21,15 @@ import (
 const allStarted = "ST ST ST ST ST ST"
 
 // wipe gives a machine an empty disk and a new address. It returns the former disk, if the agent still ran.
-func wipe(b *Harness, path string) (former *agent.Journal) {
+func wipe(b *Harness, path string) (previous *agent.Journal) {
 	key := Key(App, path)
 	if b.Agents[key] != nil {
-		former = b.Kill(path)
+		previous = b.Kill(path)
 	}
 	delete(b.links, key+" -> "+key) // the ends of its recipes
 	b.Configure = func(c *agent.Config) { c.Address = fmt.Sprint("10.1.0.", b.boots) }
 	b.Boot(App, path, "boot-1", nil)
-	return former
+	return previous
 }
 
 // wantAddress checks that Tomcat has the present address of the database.
@@ -156,11 +156,11 @@ func TestReplaysHaveThePausesOfRepairs(t *testing.T) {
 
 func TestReplacedAgentOnlyStops(t *testing.T) {
 	b := lamp(t)
-	former := wipe(b, vmDB)
+	previous := wipe(b, vmDB)
 	b.Settle()
 	successor := b.Kill(vmDB)
 	from := len(b.Runs)
-	b.Boot(App, vmDB, "boot-1", former) // it has the queue, so it also gets this request
+	b.Boot(App, vmDB, "boot-1", previous) // it has the queue, so it also gets this request
 	replaced := b.Agents[Key(App, vmDB)]
 	b.Do(manager.Reload{Path: my})
 	b.Settle()

@@ -78,7 +78,7 @@ func TestEveryMachineIsResynchronized(t *testing.T) {
 	do(t, b, manager.Resync{})
 	asked := 0
 	for _, e := range b.Sent[from:] {
-		if _, is := e.Body.(*message.ExportsResync); is {
+		if _, ok := e.Body.(*message.ExportsResync); ok {
 			asked++
 		}
 	}

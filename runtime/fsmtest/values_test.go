@@ -202,7 +202,7 @@ func TestModelOfAnOlderManager(t *testing.T) {
 	b, _ := startedWithValues(t)
 	b.Do(manager.SetGraph{Graph: valuesGraph("a", "2")})
 	for _, e := range b.Sent {
-		if m, is := e.Body.(*message.ModelSet); is {
+		if m, ok := e.Body.(*message.ModelSet); ok {
 			m.KeepValues = false
 		}
 	}

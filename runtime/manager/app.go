@@ -117,20 +117,20 @@ type host struct {
 	// waiting messages from this order on are for the next machine, which is created once this one is gone; 0 for none
 	renewed uint64
 	// needsSetup is set from its request until its set-up has succeeded. Heartbeats do not start it meanwhile.
-	needsSetup bool
-	before     lifecycle.State
-	corr       string // the id of the Do that it executes
-	running    time.Time
-	waiting    []waiting
-	drain      *drain // what the first waiting message, or the termination, waits for
-	protocol   int    // of its agent
-	former     bool   // its agent gets the former model of the rollout
-	reporting  bool   // its agent has not reported all instances since a takeover
-	ahead      bool   // its agent had instances that the model lacked then
-	pace       pace   // of its undeployment
-	spoken     int32  // the node of the last message of its agent
-	replays    replays
-	jobs       jobsSent
+	needsSetup       bool
+	before           lifecycle.State
+	corr             string // the id of the Do that it executes
+	running          time.Time
+	waiting          []waiting
+	drain            *drain // what the first waiting message, or the termination, waits for
+	protocol         int    // of its agent
+	hasPreviousModel bool   // its agent gets the former model of the rollout
+	reporting        bool   // its agent has not reported all instances since a takeover
+	ahead            bool   // its agent had instances that the model lacked then
+	pace             pace   // of its undeployment
+	spoken           int32  // the node of the last message of its agent
+	replays          replays
+	jobs             jobsSent
 }
 
 // choice holds the settings of a machine's target, copied when the machine was requested.

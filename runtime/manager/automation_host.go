@@ -52,8 +52,8 @@ func (w world) Mark(what automation.Mark) {
 func (w world) Operate(id string, op Op) []error {
 	defer func(corr string) { w.m.corr = corr }(w.m.corr)
 	w.m.corr = id
-	alone, is := op.(StartAlone) // users cannot ask for it
-	if !is {
+	alone, ok := op.(StartAlone) // users cannot ask for it
+	if !ok {
 		return w.m.operate(Do{ID: id, App: w.a.name, Op: op})
 	}
 	if i, there := w.a.paths[alone.Path]; there {

@@ -328,8 +328,8 @@ func TestRewrittenRule(t *testing.T) {
 		}
 		d.do(manager.SetScripts{Scripts: scripts})
 		told := slices.ContainsFunc(d.last, func(e fsm.Effect) bool {
-			_, is := e.(manager.Alarm)
-			return is
+			_, ok := e.(manager.Alarm)
+			return ok
 		})
 		if rules := d.m.Automation("app").Rules; rules[0].Accepted != tt.accepted ||
 			told == tt.accepted || !rules[1].Accepted {

@@ -164,7 +164,7 @@ func (c *coder) targets(m *memory) {
 	})
 	if c.Reading {
 		m.templates = map[TemplateID]*template{}
-		m.associations = map[place]string{}
+		m.associations = map[targetScope]string{}
 	}
 	codec.List(c.Coder, &ids, func(id *TemplateID) {
 		c.template(id)
@@ -181,8 +181,8 @@ func (c *coder) targets(m *memory) {
 		}
 		c.target(*p)
 	})
-	places := slices.SortedFunc(maps.Keys(m.associations), place.compare)
-	codec.List(c.Coder, &places, func(p *place) {
+	places := slices.SortedFunc(maps.Keys(m.associations), targetScope.compare)
+	codec.List(c.Coder, &places, func(p *targetScope) {
 		c.owner(&p.owner)
 		c.Text(&p.element)
 		id := m.associations[*p]
@@ -313,7 +313,7 @@ func (c *coder) node(n *node) {
 
 func (c *coder) host(h *host) {
 	codec.Number(c.Coder, &h.node)
-	c.Flags(&h.acquired, &h.creating, &h.ready, &h.ending, &h.looking, &h.unsure, &h.needsSetup, &h.former,
+	c.Flags(&h.acquired, &h.creating, &h.ready, &h.ending, &h.looking, &h.unsure, &h.needsSetup, &h.hasPreviousModel,
 		&h.reporting, &h.ahead)
 	for _, s := range []*string{&h.machineID, &h.address, &h.model, &h.epoch, &h.corr} {
 		c.Text(s)

@@ -75,15 +75,15 @@ func (c *coder) steps(l *[]RolloutStep) {
 
 func (c *coder) rollout(s *rollout.State) {
 	s.Code(c.Coder, rollout.Coders{
-		Steps:  c.steps,
-		Weigh:  c.weigh,
-		Order:  c.rolloutOrder,
-		Checks: c.checks,
-		Former: c.former,
+		Steps:    c.steps,
+		Weigh:    c.weigh,
+		Order:    c.rolloutOrder,
+		Checks:   c.checks,
+		Previous: c.previous,
 	})
 }
 
-func (c *coder) former(f *rollout.Former) {
+func (c *coder) previous(f *rollout.Previous) {
 	c.graph(&f.Graph)
 	codec.Table(c.Coder, &f.Recipes, c.files)
 	codec.Table(c.Coder, &f.Decls, func(p **model.Instance) {
@@ -178,5 +178,5 @@ func (a *app) soundRollout() error {
 		}
 	}
 	return a.rollout.Validate(slices.ContainsFunc(a.nodes, func(n node) bool { return n.pinned }) ||
-		slices.ContainsFunc(a.hosts, func(h host) bool { return h.former }))
+		slices.ContainsFunc(a.hosts, func(h host) bool { return h.hasPreviousModel }))
 }

@@ -116,8 +116,9 @@ func (m *Manager) appendImporters(
 ) []appNode {
 	var components []string
 	graphs := []*model.Graph{a.graph}
-	if former := a.rollout.Former().Graph; former != nil && former != a.graph { // old instances keep their imports
-		graphs = append(graphs, former)
+	// old instances keep their imports
+	if previous := a.rollout.Previous().Graph; previous != nil && previous != a.graph {
+		graphs = append(graphs, previous)
 	}
 	for _, g := range graphs {
 		for _, c := range g.Components() {
@@ -382,7 +383,7 @@ func (m *Manager) undoDrain(a *app, k int32) {
 // undoesDrain reports whether a reachable agent has yet to answer undoDrain.
 func (a *app) undoesDrain() bool {
 	for _, r := range a.asked { // the result does not depend on the order
-		if d, is := r.body.(*message.InstanceDrain); is && d.Undo && a.reachable(r.host) {
+		if d, ok := r.body.(*message.InstanceDrain); ok && d.Undo && a.reachable(r.host) {
 			return true
 		}
 	}

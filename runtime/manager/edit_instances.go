@@ -186,7 +186,7 @@ func (m *Manager) add(a *app, op Add) []error {
 		return wrap(what, errs)
 	}
 	if parent >= 0 && (m.corr == a.rollout.Correlation() || m.rolling(a).LastPinned()[op.Instance.Component] == "") {
-		m.endFormerModel(a, a.nodes[parent].host)
+		m.endPreviousModel(a, a.nodes[parent].host)
 	}
 	if err := m.insert(a, parent, op.Instance); err != nil {
 		return []error{i18n.Errorf("%s: %w", what, err)}
@@ -292,7 +292,7 @@ func (m *Manager) erase(a *app, i int32) {
 			ID:      m.corr,
 		})
 		if a.nodes[d].machine {
-			delete(m.associations, place{owner{app: a.name}, a.nodes[d].path})
+			delete(m.associations, targetScope{owner{app: a.name}, a.nodes[d].path})
 		}
 	}
 	a.prune(i)
@@ -400,14 +400,14 @@ func (m *Manager) markCopy(a *app, top int32, of string) {
 	if i, ok := a.paths[of]; ok {
 		n.copyOf = cmp.Or(a.nodes[i].copyOf, of)
 	}
-	if id := m.associations[place{owner{app: a.name}, of}]; id != "" {
-		m.associations[place{owner{app: a.name}, n.path}] = id
+	if id := m.associations[targetScope{owner{app: a.name}, of}]; id != "" {
+		m.associations[targetScope{owner{app: a.name}, n.path}] = id
 	}
 	for _, i := range a.below(top) {
 		d := &a.nodes[i]
-		was := a.rollout.Former().Decls[of+a.nodes[i].path[len(n.path):]]
+		was := a.rollout.Previous().Decls[of+a.nodes[i].path[len(n.path):]]
 		if d.pinned && was != nil {
-			a.rollout.KeepFormerValues(d.path, was)
+			a.rollout.KeepPreviousValues(d.path, was)
 		}
 	}
 }

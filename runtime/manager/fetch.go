@@ -14,14 +14,14 @@ const filesFolder = "files/"
 
 // fetchAhead asks agents for the new contents that their instances get with an upgrade, so that no instance is stopped
 // while they travel. former are the recipes before the change. It returns a check for each request.
-func (m *Manager) fetchAhead(a *app, former map[string][]message.File) (checks []check) {
+func (m *Manager) fetchAhead(a *app, previous map[string][]message.File) (checks []check) {
 	type change struct {
 		component string
 		behind    bool // the instance has not even got the former files
 	}
 	worth := map[change]bool{}
 	leaving := a.leavingPaths()
-	versions := &Versions{graph: a.graph, recipes: former}
+	versions := &Versions{graph: a.graph, recipes: previous}
 	for k := range int32(len(a.hosts)) {
 		if h := &a.hosts[k]; h.node < 0 || h.protocol < message.SourcesProtocol || !a.reachable(k) || !m.ready(a, k) {
 			continue
@@ -37,7 +37,7 @@ func (m *Manager) fetchAhead(a *app, former map[string][]message.File) (checks [
 				worth[c] = worthFetching(a.files(c.component), nil)
 			} else if !known {
 				worth[c] = worthFetching(a.files(c.component),
-					inherited(a.graph, former, a.graph.Component(c.component)))
+					inherited(a.graph, previous, a.graph.Component(c.component)))
 			}
 			if worth[c] {
 				paths[c.component] = n.path
@@ -54,7 +54,7 @@ func (m *Manager) fetchAhead(a *app, former map[string][]message.File) (checks [
 // worthFetching reports whether the new contents in filesFolder take longer than a request for them. Those of a few
 // small files do not, and a save would only be slower.
 func worthFetching(now, before []message.File) bool {
-	const least, perFile = 64 << 10, 4 << 10
+	const minimum, perFile = 64 << 10, 4 << 10
 	known := make(map[string]bool, len(before))
 	for _, f := range before {
 		known[f.SHA256] = true
@@ -65,5 +65,5 @@ func worthFetching(now, before []message.File) bool {
 			weight += f.Size + perFile
 		}
 	}
-	return weight >= least
+	return weight >= minimum
 }

@@ -56,7 +56,7 @@ func (w *rolloutWorld) AskExporters(top int32) []check {
 	}
 	answered := ""
 	if m.cause != nil && m.cause.From.App == a.name {
-		if _, is := m.cause.Body.(*message.RequestResult); is {
+		if _, ok := m.cause.Body.(*message.RequestResult); ok {
 			answered = m.cause.From.Scope
 		}
 	}

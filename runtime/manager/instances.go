@@ -56,7 +56,7 @@ func (a *app) missingExport(i int32) string {
 // hasAnswered reports whether an agent has answered its dry runs.
 func (a *app) hasAnswered(k int32) bool {
 	for _, r := range a.asked { // the result does not depend on the order
-		if request, is := r.body.(*message.InstanceRequest); is && request.DryRun && r.host == k {
+		if request, ok := r.body.(*message.InstanceRequest); ok && request.DryRun && r.host == k {
 			return false
 		}
 	}

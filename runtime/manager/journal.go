@@ -47,7 +47,7 @@ func (m *memory) whole() {
 		m.targets = map[string]*Target{}
 	}
 	if m.associations == nil {
-		m.associations = map[place]string{}
+		m.associations = map[targetScope]string{}
 	}
 	if m.hints == nil {
 		m.hints = map[string][]owner{}

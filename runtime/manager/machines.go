@@ -113,7 +113,7 @@ func (m *Manager) created(a *app, k int32, ev MachineCreated) {
 		n.failure = nil // of an earlier attempt
 	case n.state == lifecycle.Undeploying:
 		h.machineID = ""
-		m.release(a, k, ending{why: "its machine was never created"})
+		m.release(a, k, ending{reason: "its machine was never created"})
 	default:
 		h.machineID = ""
 		h.acquired = false
@@ -211,7 +211,7 @@ func (m *Manager) advance(a *app, k int32) {
 	case h.creating || h.ending: // wait for the event of the target
 	case h.drain != nil:
 	case h.machineID == "":
-		m.release(a, k, ending{why: "its machine is gone"})
+		m.release(a, k, ending{reason: "its machine is gone"})
 	default:
 		h.ending = true
 		m.do(TerminateMachine{Machine: a.machine(k)})
@@ -242,7 +242,7 @@ func (m *Manager) terminated(a *app, k int32, text i18n.Text) {
 	m.corr = h.corr
 	h.ending = false
 	if text == "" {
-		m.release(a, k, ending{why: "its machine was terminated"})
+		m.release(a, k, ending{reason: "its machine was terminated"})
 		return
 	}
 	for r := k; r >= 0; r = a.machineAbove(a.hosts[r].node) {
@@ -264,8 +264,8 @@ func (m *Manager) terminated(a *app, k int32, text i18n.Text) {
 
 // ending is why instances are no longer deployed.
 type ending struct {
-	why  i18n.Text
-	died bool // their machine has ended by itself
+	reason i18n.Text
+	died   bool // their machine has ended by itself
 }
 
 // release cleans up after a machine that is gone, with its agent (LC-82, steps 4 to 6).
@@ -342,7 +342,7 @@ func (m *Manager) clear(a *app, list []int32, end ending) {
 		n.since = m.now
 		m.do(Changed{
 			App: a.name, Path: n.path, From: from, To: n.state, Failure: n.failure, ID: m.corr,
-			Cause: end.why, died: end.died,
+			Cause: end.reason, died: end.died,
 		})
 	}
 	m.touch(a)
@@ -401,20 +401,20 @@ func (m *Manager) withdraw(app, prefix, path string, gen int, external bool) {
 
 // dropWaiting drops the messages that waited for an agent (LC-82.6) and reports that to the clients that requested
 // them.
-func (m *Manager) dropWaiting(a *app, k int32, why i18n.Text) {
-	m.rejectWaiting(a, k, why)
+func (m *Manager) dropWaiting(a *app, k int32, reason i18n.Text) {
+	m.rejectWaiting(a, k, reason)
 	for _, w := range a.forgetAsked(k) {
 		m.wakeWaiter(w)
 	}
 }
 
 // rejectWaiting is dropWaiting for the messages that were not sent.
-func (m *Manager) rejectWaiting(a *app, k int32, why i18n.Text) {
+func (m *Manager) rejectWaiting(a *app, k int32, reason i18n.Text) {
 	h := &a.hosts[k]
 	later := h.later()
 	for _, w := range h.waiting[:len(h.waiting)-len(later)] {
 		if w.corr != "" {
-			m.do(Finished{ID: w.corr, App: a.name, Path: w.about(), Outcome: message.Rejected, Reason: why})
+			m.do(Finished{ID: w.corr, App: a.name, Path: w.about(), Outcome: message.Rejected, Reason: reason})
 		}
 	}
 	h.waiting = later
@@ -496,20 +496,20 @@ func (m *Manager) heartbeatsMissed(l HeartbeatTimeout) {
 		case a.nodes[i].state == lifecycle.Problem:
 			m.lose(a, a.nodes[i].host)
 		default:
-			why := i18n.Textf("its agent missed %d heartbeats", s.Missed)
+			reason := i18n.Textf("its agent missed %d heartbeats", s.Missed)
 			if a.nodes[i].state == lifecycle.Deploying {
-				why = "its agent never sent a heartbeat: it does not run, or cannot reach the broker"
+				reason = "its agent never sent a heartbeat: it does not run, or cannot reach the broker"
 			}
-			m.setProblem(a, a.nodes[i].host, why)
+			m.setProblem(a, a.nodes[i].host, reason)
 		}
 	}
 }
 
 // setProblem puts a machine in PROBLEM and asks its target once whether it runs (LC-94, LC-96, LC-105).
-func (m *Manager) setProblem(a *app, k int32, why i18n.Text) {
+func (m *Manager) setProblem(a *app, k int32, reason i18n.Text) {
 	h := &a.hosts[k]
 	m.corr = ""
-	m.moveMachine(a, h.node, lifecycle.Problem, why, m.failure("heartbeat", why))
+	m.moveMachine(a, h.node, lifecycle.Problem, reason, m.failure("heartbeat", reason))
 	if h.machineID != "" {
 		m.do(QueryMachine{a.machine(k)})
 	}
@@ -527,7 +527,7 @@ func (m *Manager) seenMachine(a *app, k int32, r Running) {
 	case state == lifecycle.NotDeployed || state == lifecycle.Undeploying:
 	case r == NotRunning && (state == lifecycle.Problem || h.looking):
 		m.dirty = true
-		m.releaseAll(a, k, ending{why: "its machine is dead", died: true})
+		m.releaseAll(a, k, ending{reason: "its machine is dead", died: true})
 		return
 	case h.looking && h.model != "":
 		m.send(a, k, &message.InstancesSend{}, "")

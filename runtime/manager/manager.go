@@ -105,7 +105,7 @@ type memory struct {
 
 	templates    map[TemplateID]*template
 	targets      map[string]*Target
-	associations map[place]string // to the id of a target
+	associations map[targetScope]string // to the id of a target
 	hints        map[string][]owner
 	strays       []stray
 	gens         map[string]int // highest generation of the machines of applications that were deleted
@@ -279,7 +279,7 @@ func (m *Manager) timerFired(timer string) {
 	case timerDrain:
 		m.drainTimer()
 	default:
-		if name, is := strings.CutPrefix(timer, timerStall); is && m.apps[name] != nil {
+		if name, ok := strings.CutPrefix(timer, timerStall); ok && m.apps[name] != nil {
 			m.rolling(m.apps[name]).Stall()
 		} else if strings.HasPrefix(timer, timerGate) {
 			m.dirty = true // Step then continues the rollouts

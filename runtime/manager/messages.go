@@ -204,7 +204,7 @@ func (m *Manager) registerProcess(a *app, k int32, epoch string, b *message.Agen
 		if m.settings.since(formatReplays) {
 			m.replay(a, k)
 		} else {
-			m.clear(a, a.scope(k)[1:], ending{why: "its agent lost its journal"})
+			m.clear(a, a.scope(k)[1:], ending{reason: "its agent lost its journal"})
 		}
 	}
 	h.replays.moved = false
@@ -332,7 +332,7 @@ func (m *Manager) goodbye(a *app, k int32, reason string) {
 	switch h := &a.hosts[k]; {
 	case a.nodes[h.node].state == lifecycle.Undeploying: // the event of the target follows
 	case reason == message.Released:
-		m.releaseAll(a, k, ending{why: "its machine was released"})
+		m.releaseAll(a, k, ending{reason: "its machine was released"})
 	case h.needsSetup: // the result of the set-up decides
 		h.epoch = ""
 	case reason == message.Ended:
@@ -382,9 +382,9 @@ func (m *Manager) modelSet(a *app, k int32) *message.ModelSet {
 		ExternalExports: bareExports(a.descriptor.Exports), KeepValues: true, KeepVersions: a.inPlace,
 		Coordinated: h.protocol >= message.SyncProtocol,
 	}
-	if h.former {
-		set.Graph = part(a.rollout.Former().Graph, n.decl.Component)
-		set.Root = a.formerTree(n.path, set.Root)
+	if h.hasPreviousModel {
+		set.Graph = part(a.rollout.Previous().Graph, n.decl.Component)
+		set.Root = a.previousTree(n.path, set.Root)
 	}
 	for _, prefix := range sortedKeys(a.bindings) {
 		set.Bindings = append(set.Bindings, message.Binding{Prefix: prefix, Apps: a.bindings[prefix]})

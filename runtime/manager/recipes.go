@@ -75,7 +75,7 @@ func (m *Manager) setRecipes(a *app, list []Recipe) error {
 	}
 	m.touch(a)
 	m.do(AppChanged{App: a.name, Kind: Edited, ID: m.corr})
-	former := &Versions{graph: a.graph, recipes: old.recipes}
+	previous := &Versions{graph: a.graph, recipes: old.recipes}
 	leaving := a.leavingPaths()
 	for k := range a.hosts {
 		if a.hosts[k].node < 0 || a.hosts[k].model == "" {
@@ -86,7 +86,7 @@ func (m *Manager) setRecipes(a *app, list []Recipe) error {
 			set := &message.ProbesSet{Path: n.path, Files: a.probes(n.decl.Component)}
 			send := !sameFiles(set.Files, old.probes(n.decl.Component))
 			if a.holds(i) && !a.keepsVersion(i) && !leaving[n.path] {
-				send = a.addChangedFiles(set, i, old.files(n.decl.Component), former) || send
+				send = a.addChangedFiles(set, i, old.files(n.decl.Component), previous) || send
 			}
 			if send {
 				m.send(a, int32(k), set, m.corr)
@@ -110,10 +110,10 @@ func (a *app) leavingPaths() map[string]bool {
 }
 
 // addChangedFiles adds the files that an instance lacks to a message. It reports whether there is a change.
-func (a *app) addChangedFiles(set *message.ProbesSet, i int32, before []message.File, former *Versions) bool {
+func (a *app) addChangedFiles(set *message.ProbesSet, i int32, before []message.File, previous *Versions) bool {
 	n := &a.nodes[i]
 	versioned := !n.machine && !n.version.IsZero()
-	if versioned && n.version.Files != former.Of(n.path, a.find).Files {
+	if versioned && n.version.Files != previous.Of(n.path, a.find).Files {
 		before = nil // it has kept even earlier files
 	}
 	fresh := changedFiles(a.files(n.decl.Component), before, set.Files)

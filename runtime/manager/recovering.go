@@ -52,9 +52,9 @@ func (m *Manager) recovers(a *app, i int32, alone bool, exporters map[string]int
 		return true
 	}
 	g := a.graph
-	if former := a.rollout.Former().Graph; former != nil && former.Component(n.decl.Component) != nil &&
+	if previous := a.rollout.Previous().Graph; previous != nil && previous.Component(n.decl.Component) != nil &&
 		n.version.Imports != a.wantedVersion(i).Imports {
-		g = former
+		g = previous
 	}
 	p := g.Policy(n.decl.Component)
 	restarts := alone && p.Service() && p.Reload == ""

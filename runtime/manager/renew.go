@@ -16,13 +16,13 @@ func (m *Manager) requestNextMachine(a *app, k int32) {
 }
 
 // cancelNextMachine cancels the next machine and the requests for it.
-func (m *Manager) cancelNextMachine(a *app, k int32, why i18n.Text) {
+func (m *Manager) cancelNextMachine(a *app, k int32, reason i18n.Text) {
 	h := &a.hosts[k]
 	if h.renewed == 0 {
 		return
 	}
 	h.renewed = 0
-	m.rejectWaiting(a, k, why)
+	m.rejectWaiting(a, k, reason)
 }
 
 // createNextMachine creates the next machine if it was requested while the earlier one was undeployed.

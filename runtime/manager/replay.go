@@ -76,8 +76,8 @@ func (m *Manager) dismiss(a *app, k int32, epoch string) {
 		return
 	}
 	resyncs := func(w waiting) bool {
-		b, is := w.body.(*message.ExportsResync)
-		return is && b.Imports
+		b, ok := w.body.(*message.ExportsResync)
+		return ok && b.Imports
 	}
 	if !slices.ContainsFunc(h.waiting, resyncs) {
 		m.enqueue(h, waiting{body: &message.ExportsResync{Imports: true}})
@@ -109,7 +109,7 @@ func (m *Manager) replay(a *app, k int32) {
 		n.readings = automation.Readings{}
 	}
 	a.loseDatabases(a.nodes[h.node].path, false)
-	m.clear(a, list, ending{why: "its machine came back with an empty disk"})
+	m.clear(a, list, ending{reason: "its machine came back with an empty disk"})
 	m.executeRemovals(a, h.node)
 	for _, i := range list {
 		if n := &a.nodes[i]; n.used && wanted[i] != lifecycle.NotDeployed {
@@ -121,7 +121,7 @@ func (m *Manager) replay(a *app, k int32) {
 		if w.body.(*message.InstanceRequest).Status == lifecycle.DeployedStarted {
 			outcome = message.Cancelled
 		}
-		m.tellFinished(w.corr, a, w.about(), outcome, "its machine came back with an empty disk")
+		m.reportFinished(w.corr, a, w.about(), outcome, "its machine came back with an empty disk")
 	}
 	if lost && len(wanted) > 0 {
 		m.paceReplay(a, k)

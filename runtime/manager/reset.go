@@ -30,8 +30,8 @@ func (m *Manager) resetAgent(a *app, path string) error {
 func (m *Manager) cancelStarts(a *app, k int32) {
 	var ids []string
 	for id, r := range a.asked {
-		b, is := r.body.(*message.InstanceRequest)
-		if r.host == k && is && !r.own && b.Status == lifecycle.DeployedStarted {
+		b, ok := r.body.(*message.InstanceRequest)
+		if r.host == k && ok && !r.own && b.Status == lifecycle.DeployedStarted {
 			ids = append(ids, id)
 		}
 	}

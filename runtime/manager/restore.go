@@ -96,7 +96,7 @@ func (m *Manager) restoreHost(a *app, k int32) {
 	if h.machineID == "" || h.ending {
 		return
 	}
-	m.look(a, k)
+	m.queryMachine(a, k)
 	if h.model != "" && !h.moved.IsZero() && m.now.Sub(h.moved) < withdrawalsKept {
 		m.publish(a.agent(k), &message.ExportsResync{}, "") // the previous resync may be lost (D-12)
 	}
@@ -118,8 +118,8 @@ func (m *Manager) askAgain(a *app, k int32) {
 	}
 }
 
-// look asks the target whether a machine runs (LC-112).
-func (m *Manager) look(a *app, k int32) {
+// queryMachine asks the target whether a machine runs (LC-112).
+func (m *Manager) queryMachine(a *app, k int32) {
 	a.hosts[k].looking = true
 	m.do(QueryMachine{a.machine(k)})
 }
@@ -130,7 +130,7 @@ func (m *Manager) recheck(a *app, handler string) {
 		h := &a.hosts[k]
 		if h.node >= 0 && h.machineID != "" && !h.ending &&
 			(handler == "" || (h.choice != nil && h.choice.handler == handler)) {
-			m.look(a, int32(k))
+			m.queryMachine(a, int32(k))
 		}
 	}
 }

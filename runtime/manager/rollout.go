@@ -57,7 +57,7 @@ func (m *Manager) beginRollout(a *app, op Rollout) error {
 	a.confirms = true
 	m.noRollout = false
 	r := m.rolling(a)
-	r.Replace(op, m.corr, rollout.Former{Graph: a.graph, Recipes: a.recipes})
+	r.Replace(op, m.corr, rollout.Previous{Graph: a.graph, Recipes: a.recipes})
 	for k := range int32(len(a.hosts)) {
 		if r.Ordered() && a.reachable(k) {
 			m.askIfLast(a, k)

@@ -14,10 +14,10 @@ import (
 // weightsProtocol is the first message.Protocol with weights and queries of probes.
 const weightsProtocol = 3
 
-// endFormerModel sends the present model to an agent that has the former one.
-func (m *Manager) endFormerModel(a *app, k int32) {
-	if h := &a.hosts[k]; h.former {
-		h.former = false
+// endPreviousModel sends the present model to an agent that has the former one.
+func (m *Manager) endPreviousModel(a *app, k int32) {
+	if h := &a.hosts[k]; h.hasPreviousModel {
+		h.hasPreviousModel = false
 		if h.model != "" {
 			m.sendModel(a, k, true)
 		}
@@ -41,10 +41,10 @@ func (a *app) age(i int32) spec.Age {
 	return age
 }
 
-// findFormer is find for the former model.
-func (a *app) findFormer(path string) *model.Instance {
+// findPrevious is find for the former model.
+func (a *app) findPrevious(path string) *model.Instance {
 	decl := a.find(path)
-	was := a.rollout.Former().Decls[path]
+	was := a.rollout.Previous().Decls[path]
 	if decl == nil || was == nil {
 		return decl
 	}
@@ -54,15 +54,15 @@ func (a *app) findFormer(path string) *model.Instance {
 	return &same
 }
 
-// formerTree returns a tree for an agent with the former values.
-func (a *app) formerTree(path string, now *model.Instance) *model.Instance {
-	was := a.findFormer(path)
+// previousTree returns a tree for an agent with the former values.
+func (a *app) previousTree(path string, now *model.Instance) *model.Instance {
+	was := a.findPrevious(path)
 	same := *now
 	same.Overrides = was.Overrides
 	same.Data = was.Data
 	same.Children = nil
 	for _, child := range now.Children {
-		same.Children = append(same.Children, a.formerTree(path+"/"+child.Name, child))
+		same.Children = append(same.Children, a.previousTree(path+"/"+child.Name, child))
 	}
 	return &same
 }
@@ -70,10 +70,10 @@ func (a *app) formerTree(path string, now *model.Instance) *model.Instance {
 // completePinned is complete for a pinned instance. A deployed one ignores the files.
 func (a *app) completePinned(i int32, full *message.InstanceRequest) {
 	n := &a.nodes[i]
-	f := a.rollout.Former()
+	f := a.rollout.Previous()
 	if c := f.Graph.Component(n.decl.Component); c != nil && !a.rollout.Returning() {
 		full.Files = inherited(f.Graph, f.Recipes, c)
-		full.Version = (&Versions{graph: f.Graph, recipes: f.Recipes}).Of(n.path, a.findFormer)
+		full.Version = (&Versions{graph: f.Graph, recipes: f.Recipes}).Of(n.path, a.findPrevious)
 	}
 }
 
@@ -90,16 +90,16 @@ func (m *Manager) prepareStart(a *app, k int32, request *message.InstanceRequest
 	if (n.weight != nil || a.wantedWeight(i) != nil) && h.protocol >= weightsProtocol {
 		m.askAhead(a, k, a.takeWeight(i), "", waiter{})
 	}
-	former := r.Former()
-	if !n.pinned || h.former || corr == r.Correlation() ||
-		r.Returning() || (former.Graph == a.graph && len(former.Decls) == 0) {
+	previous := r.Previous()
+	if !n.pinned || h.hasPreviousModel || corr == r.Correlation() ||
+		r.Returning() || (previous.Graph == a.graph && len(previous.Decls) == 0) {
 		return
 	}
 	isNew := func(d int32) bool {
-		return a.nextAge(d) == spec.New || former.Graph.Component(a.nodes[d].decl.Component) == nil
+		return a.nextAge(d) == spec.New || previous.Graph.Component(a.nodes[d].decl.Component) == nil
 	}
 	if !slices.ContainsFunc(a.scope(k), isNew) {
-		h.former = true
+		h.hasPreviousModel = true
 		m.sendModel(a, k, true)
 	}
 }

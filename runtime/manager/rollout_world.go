@@ -181,8 +181,8 @@ func (w *rolloutWorld) Settle() barrier.Result {
 }
 
 func (w *rolloutWorld) Operate(op Op) []error {
-	alone, is := op.(StartAlone)
-	if !is {
+	alone, ok := op.(StartAlone)
+	if !ok {
 		return w.m.operate(Do{ID: w.a.rollout.Correlation(), App: w.a.name, Op: op})
 	}
 	if i, ok := w.Find(alone.Path); ok {
@@ -192,14 +192,14 @@ func (w *rolloutWorld) Operate(op Op) []error {
 }
 
 func (w *rolloutWorld) ChangeRecipes(op SetRecipes, all bool) ([]check, []error) {
-	former := w.a.recipes
+	previous := w.a.recipes
 	if all {
-		former = nil
+		previous = nil
 	}
 	if errs := w.Operate(op); len(errs) > 0 {
 		return nil, errs
 	}
-	return w.m.fetchAhead(w.a, former), nil
+	return w.m.fetchAhead(w.a, previous), nil
 }
 
 func (w *rolloutWorld) Associate(component, target string) {
@@ -209,7 +209,7 @@ func (w *rolloutWorld) Associate(component, target string) {
 func (w *rolloutWorld) SetPinned(i int32, pinned bool) {
 	w.a.nodes[i].pinned = pinned
 	if !pinned {
-		w.m.endFormerModel(w.a, w.a.nodes[i].host)
+		w.m.endPreviousModel(w.a, w.a.nodes[i].host)
 	}
 }
 

@@ -96,8 +96,8 @@ func (a *app) skips(i int32, release jobRelease) bool {
 
 // withSkip marks the start request of a job that must not run.
 func (a *app) withSkip(b message.Body) message.Body {
-	r, is := b.(*message.InstanceRequest)
-	if !is || r.Status != lifecycle.DeployedStarted || a.successes[r.Path].releases == nil {
+	r, ok := b.(*message.InstanceRequest)
+	if !ok || r.Status != lifecycle.DeployedStarted || a.successes[r.Path].releases == nil {
 		return b
 	}
 	if i, ok := a.paths[r.Path]; ok && a.skips(i, a.releaseOf(i, r.Version, "")) {

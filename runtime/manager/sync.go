@@ -113,7 +113,7 @@ func dryRun(path string) message.Body {
 // importedTopics returns what the instances of a machine import, also with the former graph of a rollout.
 func (a *app) importedTopics(k int32) (topics []barrier.Topic) {
 	for _, i := range a.scope(k) {
-		for _, g := range []*model.Graph{a.graph, a.rollout.Former().Graph} {
+		for _, g := range []*model.Graph{a.graph, a.rollout.Previous().Graph} {
 			if g == nil || g.Component(a.nodes[i].decl.Component) == nil {
 				continue
 			}

@@ -140,7 +140,7 @@ func (m *Manager) dropWork(a *app) {
 
 // takeMachineOver gives an instance the machine that exists now. It neither creates nor terminates one.
 func (m *Manager) takeMachineOver(a *app, k int32) {
-	const why = "the manager was restored from a backup"
+	const reason = "the manager was restored from a backup"
 	h := &a.hosts[k]
 	state := a.nodes[h.node].state
 	f, there := m.found(a, k)
@@ -163,15 +163,15 @@ func (m *Manager) takeMachineOver(a *app, k int32) {
 			h.model = "unknown"
 		}
 		if state != lifecycle.DeployedStarted {
-			m.moveMachine(a, h.node, lifecycle.DeployedStarted, why, nil)
+			m.moveMachine(a, h.node, lifecycle.DeployedStarted, reason, nil)
 		}
 	case state == lifecycle.NotDeployed:
 	case m.settings.takeover.Lost || h.model == "":
 		h.creating = false
-		m.release(a, k, ending{why: why + ", without this machine"})
+		m.release(a, k, ending{reason: reason + ", without this machine"})
 	case state == lifecycle.Undeploying: // its target says whether it is gone
 		h.ending = false
-		m.moveMachine(a, h.node, lifecycle.DeployedStarted, why, nil)
+		m.moveMachine(a, h.node, lifecycle.DeployedStarted, reason, nil)
 	}
 }
 

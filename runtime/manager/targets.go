@@ -16,8 +16,8 @@ type owner struct {
 	template TemplateID
 }
 
-// place is an element that can be associated with a target.
-type place struct {
+// targetScope is an element that can be associated with a target.
+type targetScope struct {
 	owner
 	element string // path, @Component, or "" for the default
 }
@@ -30,7 +30,7 @@ func (o owner) compare(p owner) int {
 		cmp.Compare(o.template.Version, p.template.Version))
 }
 
-func (p place) compare(q place) int {
+func (p targetScope) compare(q targetScope) int {
 	return cmp.Or(p.owner.compare(q.owner), cmp.Compare(p.element, q.element))
 }
 
@@ -119,21 +119,21 @@ func (m *Manager) undefine(id string) {
 }
 
 // placesOf returns the elements that are associated with a target, sorted.
-func (m *Manager) placesOf(id string) []place {
-	var list []place
+func (m *Manager) placesOf(id string) []targetScope {
+	var list []targetScope
 	for p, target := range m.associations {
 		if target == id {
 			list = append(list, p)
 		}
 	}
-	slices.SortFunc(list, place.compare)
+	slices.SortFunc(list, targetScope.compare)
 	return list
 }
 
-func (p place) String() string { return p.Words().String() }
+func (p targetScope) String() string { return p.Words().String() }
 
 // Words returns the element for error messages.
-func (p place) Words() i18n.Text {
+func (p targetScope) Words() i18n.Text {
 	who := cmp.Or(i18n.Raw(p.app), i18n.Textf("the template %s", p.template))
 	if p.element == "" {
 		return i18n.Textf("%s (default)", who)
@@ -171,7 +171,7 @@ func (m *Manager) setHint(id string, o owner, off bool) {
 
 // associate sets the target of an element of an application (TG-11, TG-12, MG-45).
 func (m *Manager) associate(a *app, op Associate) error {
-	what := i18n.Textf("associate %s with the target %s", place{owner{app: a.name}, op.Element}, op.Target)
+	what := i18n.Textf("associate %s with the target %s", targetScope{owner{app: a.name}, op.Element}, op.Target)
 	switch {
 	case op.Target != "" && m.targets[op.Target] == nil:
 		return i18n.Errorf("%s: there is no such target", what)
@@ -190,14 +190,14 @@ func (m *Manager) associate(a *app, op Associate) error {
 			return i18n.Errorf("%s: it is %s; undeploy it first", what, a.nodes[i].state.String())
 		}
 	}
-	m.choosePlace(place{owner{app: a.name}, op.Element}, op.Target)
+	m.choosePlace(targetScope{owner{app: a.name}, op.Element}, op.Target)
 	m.do(AppChanged{App: a.name, Kind: Edited, ID: m.corr})
 	return nil
 }
 
 // associateTemplate does the same for a template. Its paths are checked when an application is made from it (TG-13).
 func (m *Manager) associateTemplate(op Associate) error {
-	p := place{owner{template: op.Template}, op.Element}
+	p := targetScope{owner{template: op.Template}, op.Element}
 	switch {
 	case m.templates[op.Template] == nil:
 		return i18n.Errorf("associate %s with the target %s: there is no such template", p, op.Target)
@@ -210,7 +210,7 @@ func (m *Manager) associateTemplate(op Associate) error {
 }
 
 // choosePlace sets an association, which replaces the former one, or removes it when id is "" (TG-118).
-func (m *Manager) choosePlace(p place, id string) {
+func (m *Manager) choosePlace(p targetScope, id string) {
 	if id == "" {
 		delete(m.associations, p)
 		return
@@ -224,7 +224,7 @@ func (m *Manager) copyAssociations(a *app) {
 		if i, ok := a.paths[x.Element]; strings.HasPrefix(x.Element, "/") && (!ok || !a.nodes[i].machine) {
 			continue
 		}
-		m.associations[place{owner{app: a.name}, x.Element}] = x.Target
+		m.associations[targetScope{owner{app: a.name}, x.Element}] = x.Target
 	}
 }
 
@@ -244,8 +244,8 @@ func (m *Manager) moveAssociations(name, old, path string) {
 	o := owner{app: name}
 	for _, x := range m.associationsOf(o) {
 		if x.Element == old || strings.HasPrefix(x.Element, old+"/") {
-			delete(m.associations, place{o, x.Element})
-			m.associations[place{o, path + x.Element[len(old):]}] = x.Target
+			delete(m.associations, targetScope{o, x.Element})
+			m.associations[targetScope{o, path + x.Element[len(old):]}] = x.Target
 		}
 	}
 }
@@ -253,7 +253,7 @@ func (m *Manager) moveAssociations(name, old, path string) {
 // forgetOwner deletes the associations and hints of a deleted application or template (TG-14).
 func (m *Manager) forgetOwner(o owner) {
 	for _, x := range m.associationsOf(o) {
-		delete(m.associations, place{o, x.Element})
+		delete(m.associations, targetScope{o, x.Element})
 	}
 	for _, id := range sortedKeys(m.hints) {
 		m.setHint(id, o, true)
@@ -264,7 +264,7 @@ func (m *Manager) forgetOwner(o owner) {
 func (m *Manager) choose(a *app, i int32) (*choice, error) {
 	n := &a.nodes[i]
 	for _, element := range []string{n.path, "@" + n.decl.Component, ""} {
-		if id := m.associations[place{owner{app: a.name}, element}]; id != "" {
+		if id := m.associations[targetScope{owner{app: a.name}, element}]; id != "" {
 			t := m.targets[id]
 			return &choice{
 				target:     id,

@@ -44,7 +44,7 @@ func (m *Manager) loadTemplate(op LoadTemplate) []error {
 		m.define(t.Target)
 		m.setHint(t.ID, owner{template: op.ID}, false)
 		if t.Component != "" {
-			m.choosePlace(place{owner{template: op.ID}, "@" + t.Component}, t.ID)
+			m.choosePlace(targetScope{owner{template: op.ID}, "@" + t.Component}, t.ID)
 		}
 	}
 	turn := Born

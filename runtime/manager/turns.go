@@ -126,7 +126,7 @@ type replicas struct {
 	all, serving int
 	turns        int // that have begun
 	returning    int // do not serve for another reason that ends by itself
-	least        int // must serve
+	minServing   int // must serve
 }
 
 // beginTurns begins the restarts that leave enough instances in service. If there is nothing to wait for, one begins
@@ -146,7 +146,7 @@ func (m *Manager) beginTurns(a *app) {
 		}
 		c := counts[n.decl.Component]
 		serves := a.inService(i)
-		room := c.turns < max(1, c.all/turnShare) && (c.serving > c.least || (!serves && !a.isDrained(i)))
+		room := c.turns < max(1, c.all/turnShare) && (c.serving > c.minServing || (!serves && !a.isDrained(i)))
 		switch {
 		case n.state == lifecycle.DeployedStarted && !room && c.turns+c.returning > 0:
 			if n.turn.phase == reported {
@@ -189,15 +189,15 @@ func (a *app) isDrained(i int32) bool {
 		return true
 	}
 	return slices.ContainsFunc(a.askedOf(n.host), func(id string) bool {
-		r, is := a.asked[id].body.(*message.InstanceRequest)
-		return is && r.Status != lifecycle.DeployedStarted && model.Within(n.path, r.Path)
+		r, ok := a.asked[id].body.(*message.InstanceRequest)
+		return ok && r.Status != lifecycle.DeployedStarted && model.Within(n.path, r.Path)
 	})
 }
 
 // replicasOf counts the instances of the component of one that waits for its turn.
 func (m *Manager) replicasOf(a *app, waiting int32) *replicas {
 	component := a.nodes[waiting].decl.Component
-	c := &replicas{least: 1}
+	c := &replicas{minServing: 1}
 	for i := range int32(len(a.nodes)) {
 		n := &a.nodes[i]
 		if !n.used || n.decl.Component != component || !a.reachable(n.host) {
@@ -219,7 +219,7 @@ func (m *Manager) replicasOf(a *app, waiting int32) *replicas {
 	}
 	for _, l := range a.auto.RolloutLines() {
 		if l.Kind == rollout.AtLeast && rollout.Is(a.graph, component, l.Subject.Type) {
-			c.least = max(c.least, l.Resolved(c.all).Amount.N)
+			c.minServing = max(c.minServing, l.Resolved(c.all).Amount.N)
 		}
 	}
 	return c

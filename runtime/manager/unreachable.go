@@ -52,8 +52,8 @@ func (m *Manager) hearsNone() bool {
 // grace returns how many more checks a machine may miss before its exports are withdrawn. It doubles each time, so
 // that an unstable machine does not restart its importers again and again.
 func (m *Manager) grace(h *host) int {
-	const mostDoublings = 3
-	return int(m.cfg.Grace/m.cfg.CheckEvery) << min(h.losses, mostDoublings)
+	const maxDoublings = 3
+	return int(m.cfg.Grace/m.cfg.CheckEvery) << min(h.losses, maxDoublings)
 }
 
 // lose withdraws the exports of an unreachable machine, so that importers do without them or use another machine.

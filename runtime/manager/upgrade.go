@@ -39,9 +39,9 @@ func (m *Manager) followAssociations(a *app, id TemplateID) {
 			(!ok || !a.nodes[i].machine || a.nodes[i].state != lifecycle.NotDeployed) {
 			continue
 		}
-		own := place{owner{app: a.name}, x.Element}
+		own := targetScope{owner{app: a.name}, x.Element}
 		if now := m.associations[own]; now == "" ||
-			now == m.associations[place{owner{template: a.template}, x.Element}] {
+			now == m.associations[targetScope{owner{template: a.template}, x.Element}] {
 			m.associations[own] = x.Target
 		}
 	}

@@ -66,8 +66,8 @@ func (a *app) reportValues(i int32, b *message.InstanceChanged) {
 	switch {
 	case b.Outdated != "" && a.holdsValues(i, b.Status):
 		a.setStartValues(i, b.Outdated)
-	case a.hostOf(i).former && n.pinned && a.holdsValues(i, b.Status):
-		a.setStartValues(i, message.ValuesOf(a.rollout.Former().Graph, n.path, a.findFormer).Digest())
+	case a.hostOf(i).hasPreviousModel && n.pinned && a.holdsValues(i, b.Status):
+		a.setStartValues(i, message.ValuesOf(a.rollout.Previous().Graph, n.path, a.findPrevious).Digest())
 	case !running(b.Status), b.Status == lifecycle.Starting && n.state != lifecycle.Starting:
 		n.outdated = ""
 	}
@@ -82,7 +82,7 @@ func (m *Manager) setValues(a *app, op SetValues) error {
 	mark := a.trackValues(below)
 	a.pinVersions(below)
 	n := &a.nodes[i]
-	a.rollout.KeepFormerValues(n.path, n.decl)
+	a.rollout.KeepPreviousValues(n.path, n.decl)
 	decl := *n.decl
 	decl.Overrides = op.Overrides
 	if op.WithData {

@@ -122,8 +122,8 @@ const (
 
 // serves reports whether a file may be the script of an operation (PL-30).
 func serves(file string, op lifecycle.Operation) bool {
-	name, is := strings.CutPrefix(file, "scripts/"+op.String())
-	return (is && !strings.Contains(name, "/")) || file == "roboconf-templates/"+op.String()+".template"
+	name, ok := strings.CutPrefix(file, "scripts/"+op.String())
+	return (ok && !strings.Contains(name, "/")) || file == "roboconf-templates/"+op.String()+".template"
 }
 
 // runsLater reports whether a file is a script of another operation than deploy, which is taken not to read it.

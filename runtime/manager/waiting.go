@@ -88,7 +88,7 @@ func (m *Manager) sendRequest(a *app, k int32, r *message.InstanceRequest, how p
 		}
 		if old, ok := w.body.(*message.InstanceRequest); ok && old.Path == r.Path {
 			m.dirty = true
-			m.tellFinished(w.corr, a, r.Path, message.Cancelled,
+			m.reportFinished(w.corr, a, r.Path, message.Cancelled,
 				i18n.Textf("replaced by a later request for %s", r.Status.String()))
 			w.body = r
 			w.corr = next.corr
@@ -111,7 +111,7 @@ func related(x, y string) bool {
 	return x != "" && strings.HasPrefix(y, x) && (len(x) == len(y) || y[len(x)] == '/')
 }
 
-func (m *Manager) tellFinished(corr string, a *app, path string, o message.Outcome, reason i18n.Text) {
+func (m *Manager) reportFinished(corr string, a *app, path string, o message.Outcome, reason i18n.Text) {
 	if corr != "" {
 		m.do(Finished{ID: corr, App: a.name, Path: path, Outcome: o, Reason: reason})
 	}
@@ -153,7 +153,7 @@ func (m *Manager) hand(a *app, k int32, w waiting) {
 	switch b := w.body.(type) {
 	case *message.InstanceRequest:
 		if reason := m.tooNewFor(a, k, b); reason != "" {
-			m.tellFinished(w.corr, a, b.Path, message.Rejected, reason)
+			m.reportFinished(w.corr, a, b.Path, message.Rejected, reason)
 			m.endRestart(a, b.Path)
 			return
 		}

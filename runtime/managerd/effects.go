@@ -26,7 +26,7 @@ func (h effectHandler) Record(steps []eventloop.Step) error {
 		return err
 	}
 	for _, s := range steps {
-		if passed, is := s.Event.(barrier); is {
+		if passed, ok := s.Event.(barrier); ok {
 			close(passed)
 		}
 		if d, ok := s.Event.(fsm.Delivered); ok {
@@ -264,7 +264,7 @@ func (l listener) Delivered(d bus.Delivery) {
 		d.Ack()
 		return
 	}
-	if _, is := d.Msg.Body.(*message.SecretWant); is {
+	if _, ok := d.Msg.Body.(*message.SecretWant); ok {
 		select {
 		case m.wants <- d.Msg:
 		default:
@@ -273,8 +273,8 @@ func (l listener) Delivered(d bus.Delivery) {
 		return
 	}
 	// An agent that asks for its model has no states to confirm, and should not wait for its next heartbeat.
-	beat, is := d.Msg.Body.(*message.AgentHeartbeat)
-	if is && !beat.ModelRequired && m.backlog.has(d.Msg.Time, m.cfg.Now()) {
+	beat, ok := d.Msg.Body.(*message.AgentHeartbeat)
+	if ok && !beat.ModelRequired && m.backlog.has(d.Msg.Time, m.cfg.Now()) {
 		d.Ack()
 		return
 	}

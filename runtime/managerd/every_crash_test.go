@@ -289,7 +289,7 @@ func TestTheProcessIsKilledAgainAndAgain(t *testing.T) {
 	kinds := []string{
 		beforeRecord, afterRecord, beforeCall, afterCall, beforePublish, afterPublish, beforeAck, afterAck,
 	}
-	most := map[string]int{
+	maximum := map[string]int{
 		beforeRecord:  12,
 		afterRecord:   12,
 		beforeCall:    6,
@@ -312,7 +312,7 @@ func TestTheProcessIsKilledAgainAndAgain(t *testing.T) {
 				plan := make([]death, 3+chance.IntN(6))
 				for i := range plan {
 					kind := kinds[chance.IntN(len(kinds))]
-					plan[i] = death{kind, 1 + chance.IntN(most[kind])}
+					plan[i] = death{kind, 1 + chance.IntN(maximum[kind])}
 				}
 				deaths.Add(int64(live(t, source, plan)))
 			})

@@ -27,7 +27,7 @@ func (m *Manager) gather(ctx context.Context, to Other, list, missed []machine) 
 		}
 		if names := named(append(slices.Clone(speak), away...)); names != said {
 			said = names
-			m.say(i18n.Textf("the old broker stays until these agents use the new one: %s", names))
+			m.reportProgress(i18n.Textf("the old broker stays until these agents use the new one: %s", names))
 		}
 		if len(speak) == 0 || len(missed) > 0 { // wait before the next attempt
 			select {

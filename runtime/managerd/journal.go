@@ -217,7 +217,7 @@ func history(s eventloop.Step) []store.Record {
 // whollyRefused reports whether a step executes nothing of an operation. A bulk operation goes on after an error.
 func whollyRefused(do manager.Do, s eventloop.Step) bool {
 	for _, e := range s.Effects {
-		if a, is := e.(manager.Answer); is && a.ID == do.ID && len(a.Errors) > 0 {
+		if a, ok := e.(manager.Answer); ok && a.ID == do.ID && len(a.Errors) > 0 {
 			switch do.Op.(type) {
 			case manager.DeployAndStart, manager.StopAll, manager.UndeployAll:
 				return errors.As(a.Errors[0], new(*manager.NoInstanceError))
@@ -247,8 +247,8 @@ func changeVerb(e manager.Changed) status.Verb {
 }
 
 func refusedAction(err error) status.Action {
-	refusal, is := err.(*manager.RequestError) // not a wrapped one, because the text around it would be lost
-	if !is {
+	refusal, ok := err.(*manager.RequestError) // not a wrapped one, because the text around it would be lost
+	if !ok {
 		return status.Action{Verb: status.VerbOther}
 	}
 	_, action := describe(refusal.Request)

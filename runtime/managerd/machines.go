@@ -24,8 +24,8 @@ import (
 
 // Time limits that target.Limits does not contain.
 const (
-	lookLimit    = 30 * time.Second       // one query of a machine
-	lookPause    = time.Second            // before the second query of a machine whose agent is silent
+	queryTimeout = 30 * time.Second       // one query of a machine
+	queryPause   = time.Second            // before the second query of a machine whose agent is silent
 	bootPause    = 5 * time.Second        // before the first query of a new machine whose agent is silent
 	longestPause = 30 * time.Second       // maximum before later queries
 	accountLimit = 90 * time.Second       // to create a broker account; RabbitMQ may still be starting
@@ -198,7 +198,7 @@ func (w *machineWorkers) create(life context.Context, m manager.Machine) {
 		w.post(manager.MachineConfigured{App: m.App, Path: m.Path, Gen: m.Gen})
 		if w.invite == nil { // the agent may end before its first heartbeat; in clouds, systemd starts it again
 			m.MachineID = made.ID
-			w.lookLater(life, m, bootPause, true)
+			w.queryMachineLater(life, m, bootPause, true)
 		}
 	})
 }
@@ -415,21 +415,22 @@ func (w *machineWorkers) forget(ctx context.Context, key target.Key, stray bool)
 // not a stopped one and not a failed query (TG-112). A stopped machine is started again if the handler can do that.
 func (w *machineWorkers) query(ctx context.Context, m manager.Machine) {
 	w.watchConsole(ctx, m)
-	w.look(ctx, m, lookPause, false)
+	w.queryMachine(ctx, m, queryPause, false)
 }
 
-// look runs one query. While the agent is silent it repeats the query, with pauses that double, because an agent may
-// say goodbye before its machine stops. started is set if the machine was started since its agent became silent.
-func (w *machineWorkers) look(life context.Context, m manager.Machine, pause time.Duration, started bool) {
+// queryMachine runs one query. While the agent is silent it repeats the query, with pauses that double, because an
+// agent may say goodbye before its machine stops. started is set if the machine was started since its agent became
+// silent.
+func (w *machineWorkers) queryMachine(life context.Context, m manager.Machine, pause time.Duration, started bool) {
 	w.start(life, m, false, func(ctx context.Context) {
-		defer func() { w.lookLater(life, m, pause, started) }()
+		defer func() { w.queryMachineLater(life, m, pause, started) }()
 		handler, spec, h, err := w.spec(m)
 		var seen target.Machine
 		if err == nil { // the broker may have lost its accounts
 			err = w.admit(ctx, w.brokerAccess(), spec.Key)
 		}
 		if err == nil {
-			within, cancel := context.WithTimeout(ctx, lookLimit)
+			within, cancel := context.WithTimeout(ctx, queryTimeout)
 			seen, err = handler.Observe(within, spec)
 			cancel()
 		}
@@ -461,7 +462,7 @@ func (w *machineWorkers) look(life context.Context, m manager.Machine, pause tim
 			o := w.observed(ctx, m, h)
 			o.Made = true
 			o.Limits = cmp.Or(o.Limits, target.DefaultLimits())
-			o.Limits.Missing = lookPause // it was just seen, and the next query waits for this one
+			o.Limits.Missing = queryPause // it was just seen, and the next query waits for this one
 			_, err := target.Converge(ctx, handler, spec, target.Up, o)
 			if err != nil && ctx.Err() == nil {
 				w.log.Warn("start a machine again", "app", m.App, "instance",
@@ -492,11 +493,11 @@ func engineWords(m target.Machine) i18n.Text {
 	return i18n.Textf("%s: %s", activity, locale.Restore(m.Reason))
 }
 
-// lookLater queries a machine after a pause, if its agent is silent then.
-func (w *machineWorkers) lookLater(life context.Context, m manager.Machine, pause time.Duration, started bool) {
+// queryMachineLater queries a machine after a pause, if its agent is silent then.
+func (w *machineWorkers) queryMachineLater(life context.Context, m manager.Machine, pause time.Duration, started bool) {
 	w.work.Go(func() {
 		if target.Pause(life, pause) == nil && w.silent(m) {
-			w.look(life, m, min(2*pause, longestPause), started)
+			w.queryMachine(life, m, min(2*pause, longestPause), started)
 		}
 	})
 }

@@ -269,7 +269,7 @@ func TestMachineThatEndsAfterItsAgentIsStartedAgain(t *testing.T) {
 		settle()
 		b.missed.Store(true)
 		b.query(ctx, made)
-		time.Sleep(lookPause / 2)
+		time.Sleep(queryPause / 2)
 		synctest.Wait()
 		infra.Kill(b.key(made), target.Stopped, "docker stop")
 		settle()

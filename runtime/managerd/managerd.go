@@ -127,11 +127,11 @@ type Manager struct {
 	usage         usageQueries
 	wants         chan *message.Envelope // requests for secrets
 
-	stop   context.CancelFunc // cancels the goroutines that work waits for
-	work   sync.WaitGroup
-	ended  chan struct{} // closed when the loop has ended
-	why    error         // why it ended; read it after ended
-	closed atomic.Bool
+	stop     context.CancelFunc // cancels the goroutines that work waits for
+	work     sync.WaitGroup
+	ended    chan struct{} // closed when the loop has ended
+	endCause error         // why it ended; read it after ended
+	closed   atomic.Bool
 
 	committing sync.Mutex // held while history, views and feed do not agree
 

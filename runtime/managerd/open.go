@@ -198,9 +198,9 @@ func (m *Manager) run() {
 	m.work.Go(func() {
 		defer close(m.ended)
 		defer stop()
-		m.why = m.loop.Run(ctx)
-		if m.why != nil {
-			m.log.Error("the manager stops because it cannot store its state", "error", m.why)
+		m.endCause = m.loop.Run(ctx)
+		if m.endCause != nil {
+			m.log.Error("the manager stops because it cannot store its state", "error", m.endCause)
 		}
 	})
 	m.work.Go(func() { m.export(ctx) })
@@ -276,7 +276,7 @@ func (m *Manager) Close(ctx context.Context) error {
 	} else {
 		err = m.bus.Close(ctx)
 	}
-	return errors.Join(err, m.store.close(), m.why)
+	return errors.Join(err, m.store.close(), m.endCause)
 }
 
 // Ended is closed when the manager stops, also by itself because it cannot store its state. Close returns why.

@@ -158,8 +158,8 @@ type executed struct {
 	ids  []string
 }
 
-// mostExecuted is more than a manager has at once: each command waits for the result of an instruction.
-const mostExecuted = 1000
+// maxExecuted is more than a manager has at once: each command waits for the result of an instruction.
+const maxExecuted = 1000
 
 func readExecuted(dir string) (*executed, error) {
 	x := &executed{file: filepath.Join(dir, "executed")}
@@ -181,6 +181,6 @@ func (x *executed) add(id string) error {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	x.ids = append(x.ids, id)
-	x.ids = x.ids[max(0, len(x.ids)-mostExecuted):]
+	x.ids = x.ids[max(0, len(x.ids)-maxExecuted):]
 	return atomicfile.Write(x.file, []byte(strings.Join(x.ids, "\n")+"\n"), 0o600)
 }

@@ -31,7 +31,7 @@ type query func(*manager.Manager)
 type queryable struct{ *manager.Manager }
 
 func (q queryable) Step(now time.Time, ev fsm.Event) []fsm.Effect {
-	if read, is := ev.(query); is {
+	if read, ok := ev.(query); ok {
 		read(q.Manager)
 		return nil
 	}

@@ -139,7 +139,7 @@ func (w *machineWorkers) watchConsole(life context.Context, m manager.Machine) {
 
 // readConsole returns the last lines of the console of a machine, without its secrets; nil if there are none.
 func (w *machineWorkers) readConsole(ctx context.Context, m manager.Machine) []string {
-	ctx, cancel := context.WithTimeout(ctx, lookLimit)
+	ctx, cancel := context.WithTimeout(ctx, queryTimeout)
 	defer cancel()
 	_, spec, h, err := w.spec(m)
 	text := ""

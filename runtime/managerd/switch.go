@@ -116,7 +116,7 @@ func (m *Manager) Switch(ctx context.Context, to Other) (lost []string, err erro
 		return nil, err
 	}
 	ctx = context.WithoutCancel(ctx) // informed agents change the broker even if the caller gives up
-	m.say("the new broker works; the agents are being informed")
+	m.reportProgress("the new broker works; the agents are being informed")
 	m.machines.setBrokerAccess(next)
 	missed, told := m.switchAgents(ctx, list, to.Within)
 	if !told && !to.Patient { // return to the old broker
@@ -153,7 +153,7 @@ func (m *Manager) prove(ctx context.Context, to Other) error {
 	return nil
 }
 
-func (m *Manager) say(text i18n.Text) {
+func (m *Manager) reportProgress(text i18n.Text) {
 	m.log.Info(text.String())
 	m.feed.Publish(feed.Event{What: feed.Said, Text: text})
 }
@@ -295,7 +295,7 @@ func (m *Manager) await(ctx context.Context, waits map[string]machine, deadline 
 		}
 	}
 	if all > 0 {
-		m.say(i18n.Textf("%d of %d agents are connected to the new broker", all-len(lost), all))
+		m.reportProgress(i18n.Textf("%d of %d agents are connected to the new broker", all-len(lost), all))
 	}
 	return lost
 }
@@ -335,8 +335,8 @@ func (m *Manager) answered(e manager.Finished) {
 
 // publishOnBus publishes a message. A MessagingSwitch gets its settings here and is sent over both brokers.
 func (m *Manager) publishOnBus(p fsm.Publish) error {
-	announced, is := p.Msg.Body.(*message.MessagingSwitch)
-	if !is || m.other == nil {
+	announced, ok := p.Msg.Body.(*message.MessagingSwitch)
+	if !ok || m.other == nil {
 		return m.bus.Publish(p.To, p.Msg)
 	}
 	m.mu.Lock()

@@ -116,8 +116,8 @@ func (q *usageQuery) await(ctx context.Context) *message.UsageReport {
 
 // take reports whether a message from the bus has figures.
 func (u *usageQueries) take(m *message.Envelope) bool {
-	report, is := m.Body.(*message.UsageReport)
-	if !is {
+	report, ok := m.Body.(*message.UsageReport)
+	if !ok {
 		return false
 	}
 	u.mu.Lock()

@@ -169,8 +169,8 @@ func (m *Manager) Wait(ctx context.Context, name string, holds func(App) bool) e
 
 // over returns the error for calls after the manager stopped.
 func (m *Manager) over() error {
-	if m.why != nil {
-		return i18n.Errorf("the manager stopped: %w", m.why)
+	if m.endCause != nil {
+		return i18n.Errorf("the manager stopped: %w", m.endCause)
 	}
 	return i18n.Errorf("the manager stopped")
 }

@@ -35,7 +35,7 @@ func NextEpoch(previous, unique string) string {
 // DiskOf returns the id of the journal in an epoch; "" for an agent of an earlier release. It tells apart two copies of
 // a machine, which have the same settings.
 func DiskOf(epoch string) string {
-	if disk, _, has := strings.Cut(epoch, "~"); has {
+	if disk, _, ok := strings.Cut(epoch, "~"); ok {
 		return disk
 	}
 	return ""

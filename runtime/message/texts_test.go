@@ -30,10 +30,10 @@ func overTheWire[B Body](t *testing.T, body B) B {
 
 func TestReportsKeepTheirValues(t *testing.T) {
 	f := lifecycle.Failure{Kind: lifecycle.Cancelled}.Because(i18n.Textf("killed by %s", "é"))
-	why := Why{Kind: WhyCrashed, Detail: f.Message, DetailText: f.Text}
-	why.Then, why.ThenText = i18n.Split(i18n.Textf("tried %d times", 2))
-	got := overTheWire(t, &InstanceChanged{Path: "/vm", Problem: f, Why: why})
-	if got.Why != why || got.Problem.Reason() != f.Text || got.Problem.Kind != f.Kind {
+	reason := Why{Kind: WhyCrashed, Detail: f.Message, DetailText: f.Text}
+	reason.Then, reason.ThenText = i18n.Split(i18n.Textf("tried %d times", 2))
+	got := overTheWire(t, &InstanceChanged{Path: "/vm", Problem: f, Why: reason})
+	if got.Why != reason || got.Problem.Reason() != f.Text || got.Problem.Kind != f.Kind {
 		t.Errorf("got %#v and %#v", got.Why, got.Problem)
 	}
 }

@@ -120,8 +120,8 @@ func TestEveryOperationIsInTheTable(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, d := range file.Decls {
-			f, is := d.(*ast.FuncDecl)
-			if !is || f.Recv == nil || f.Name.Name != "op" {
+			f, ok := d.(*ast.FuncDecl)
+			if !ok || f.Recv == nil || f.Name.Name != "op" {
 				continue
 			}
 			found++

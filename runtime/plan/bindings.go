@@ -29,12 +29,12 @@ type exporter struct {
 }
 
 // rebound reports whether a binding in a new instance replaces one in an instance that is removed.
-func (m *maker) rebound(g gone) bool {
+func (m *planner) rebound(g gone) bool {
 	return slices.ContainsFunc(m.new, func(n added) bool { return m.succeeds(n, g) })
 }
 
 // predecessors returns the numbers of the removals whose bindings or ports a new instance takes over.
-func (m *maker) predecessors(n added) (numbers []int) {
+func (m *planner) predecessors(n added) (numbers []int) {
 	if len(m.gone) == 0 || (bindings(m.want.App.Graph, n.decl) == nil && m.chosenPorts(n.decl) == nil) {
 		return nil
 	}
@@ -47,7 +47,7 @@ func (m *maker) predecessors(n added) (numbers []int) {
 }
 
 // succeeds reports whether a new and a removed tree have bindings with a common prefix, for a common component.
-func (m *maker) succeeds(n added, g gone) bool {
+func (m *planner) succeeds(n added, g gone) bool {
 	was := m.have.Graph
 	is := m.want.App.Graph
 	for _, old := range bindings(was, g.old) {
@@ -76,13 +76,13 @@ func bindings(g *model.Graph, top *model.Instance) (list []*model.Instance) {
 }
 
 // findReruns fills m.reruns. These jobs need no restart, because their start upgrades them.
-func (m *maker) findReruns() {
+func (m *planner) findReruns() {
 	if len(m.new)+len(m.revalued) == 0 {
 		return
 	}
 	g := m.want.App.Graph
 	for path, i := range model.Walk(m.have.Instances) {
-		if !g.Policy(i.Component).Job || m.goes(path) {
+		if !g.Policy(i.Component).Job || m.isRemoved(path) {
 			continue
 		}
 		// A stopped one may be left by an interrupted plan.
@@ -102,12 +102,12 @@ func (m *maker) findReruns() {
 }
 
 // runsAgain reports whether an instance is one of m.reruns.
-func (m *maker) runsAgain(path string) bool {
+func (m *planner) runsAgain(path string) bool {
 	return slices.ContainsFunc(m.reruns, func(r rerun) bool { return r.path == path })
 }
 
 // rerunOf reports whether a job loses all exporters of a prefix and gets others, with a binding among them.
-func (m *maker) rerunOf(path, component string) (r rerun, found bool) {
+func (m *planner) rerunOf(path, component string) (r rerun, found bool) {
 	g := m.want.App.Graph
 	for _, need := range bind.Needs(g, g.Component(component)) {
 		from, to := m.exporters(path, component, need.Prefix)
@@ -131,7 +131,7 @@ func (m *maker) rerunOf(path, component string) (r rerun, found bool) {
 }
 
 // exporters returns the instances that give a prefix to an importer, before and after the plan.
-func (m *maker) exporters(importer, component, prefix string) (before, after []exporter) {
+func (m *planner) exporters(importer, component, prefix string) (before, after []exporter) {
 	add := func(list []exporter, g *model.Graph, path string, i *model.Instance) []exporter {
 		consumers := model.Consumers(g, i)
 		if path == importer || !bind.Publishes(g, g.Component(i.Component), prefix) ||
@@ -143,7 +143,7 @@ func (m *maker) exporters(importer, component, prefix string) (before, after []e
 	}
 	for path, i := range model.Walk(m.have.Instances) {
 		before = add(before, m.have.Graph, path, i)
-		if m.goes(path) {
+		if m.isRemoved(path) {
 			continue
 		}
 		if at := slices.IndexFunc(m.revalued, func(r revalued) bool { return r.path == path }); at >= 0 {
@@ -160,7 +160,7 @@ func (m *maker) exporters(importer, component, prefix string) (before, after []e
 }
 
 // stopJobs stops the jobs that run again, and returns the numbers of these steps.
-func (m *maker) stopJobs() (numbers []int) {
+func (m *planner) stopJobs() (numbers []int) {
 	for _, r := range m.reruns {
 		op := manager.Request{Path: r.path, State: lifecycle.DeployedStopped}
 		numbers = append(numbers, m.step(Step{Kind: Stop, Path: r.path, Reason: r.reason, Gate: true, Op: op}))
@@ -170,7 +170,7 @@ func (m *maker) stopJobs() (numbers []int) {
 
 // startJobs starts the jobs that run again, when their former exporters have left and the new ones are started. For an
 // exporter that is added later, the job waits by itself.
-func (m *maker) startJobs() {
+func (m *planner) startJobs() {
 	for _, r := range m.reruns {
 		m.confirmConsumers(slices.Concat(r.from, r.to))
 		after := slices.Clone(m.before)
@@ -191,7 +191,7 @@ func (m *maker) startJobs() {
 
 // confirmConsumers requests the start of exporters that run and get other consumers. That changes nothing, but the
 // answer proves that they have published for these.
-func (m *maker) confirmConsumers(list []exporter) {
+func (m *planner) confirmConsumers(list []exporter) {
 	for _, e := range list {
 		if m.state[e.path] == lifecycle.DeployedStarted && m.state[m.machineOf(e.path)] == lifecycle.DeployedStarted &&
 			slices.ContainsFunc(m.revalued, func(r revalued) bool { return r.path == e.path }) &&

@@ -12,13 +12,13 @@ import (
 type Conflict struct {
 	Lines   []rollout.Line // the fewest that no order keeps together; nil if the search gave up
 	Reasons []i18n.Text
-	Cures   []Cure // the best first; each has a plan, which is not simulated yet
+	Fixes   []Fix // the best first; each has a plan, which is not simulated yet
 
 	final bool // a job has run; no other line changes that
 }
 
-// Cure is another way to apply the same change.
-type Cure struct {
+// Fix is another way to apply the same change.
+type Fix struct {
 	Text i18n.Text // such as `add the line "surge Web by 1"`, or "push --at-once"
 	Plan Plan
 	// AtOnce and Back are those of the Want of the plan, if no line changes.
@@ -129,7 +129,7 @@ func (o *orderer) notServing(s rollout.Subject) []i18n.Text {
 // irreversible returns a changed job among some instances, and the line that forbids the former release once the new
 // job has begun; nil for none.
 func (o *orderer) irreversible(parts []part) (job string, line *rollout.Line) {
-	former := func(s rollout.Subject) bool {
+	previous := func(s rollout.Subject) bool {
 		if o.want.Back {
 			return s.Age == rollout.Old && o.after[newOf(s.Type)] > 0
 		}
@@ -142,12 +142,13 @@ func (o *orderer) irreversible(parts []part) (job string, line *rollout.Line) {
 		isJob := func(s rollout.Subject) bool { return slices.Contains(o.typesOf(p.decl.Component), s.Type) }
 		excludes := func(job, other rollout.Subject) bool {
 			return isJob(job) &&
-				job.Age != rollout.Old && former(other)
+				job.Age != rollout.Old && previous(other)
 		}
 		for _, l := range o.problem.Lines {
 			l = o.written(l)
 			if (l.Kind == rollout.NeverWith && (excludes(l.Subject, l.Other) || excludes(l.Other, l.Subject))) ||
-				(l.Kind == rollout.NeverWithout && isJob(l.Other) && l.Other.Age == rollout.Old && former(l.Subject)) {
+				(l.Kind == rollout.NeverWithout && isJob(l.Other) &&
+					l.Other.Age == rollout.Old && previous(l.Subject)) {
 				return p.path, &l
 			}
 		}
@@ -178,21 +179,21 @@ func (o *orderer) noWayBack() *Conflict {
 	}}
 }
 
-// cures returns small changes that give a plan. Dropping a line is the last resort.
-func (c *Conflict) cures(want Want, have Have, lines []rollout.Line) (cures []Cure) {
+// findFixes returns small changes that give a plan. Dropping a line is the last resort.
+func (c *Conflict) findFixes(want Want, have Have, lines []rollout.Line) (fixes []Fix) {
 	if c.final {
 		return nil
 	}
 	try := func(text i18n.Text, lines []rollout.Line) {
 		if p := ordered(want, have, lines); p.Conflict == nil {
-			cures = append(cures, Cure{Text: text, Plan: p})
+			fixes = append(fixes, Fix{Text: text, Plan: p})
 		}
 	}
 	without := func(l rollout.Line) []rollout.Line {
 		return slices.DeleteFunc(slices.Clone(lines), func(other rollout.Line) bool { return other.Number == l.Number })
 	}
-	const mostEdits = 4
-	editable := c.Lines[:min(mostEdits, len(c.Lines))]
+	const maxEdits = 4
+	editable := c.Lines[:min(maxEdits, len(c.Lines))]
 	command := "push --at-once"
 	if want.Back { // the files of a release cannot be changed
 		editable = nil
@@ -216,14 +217,14 @@ func (c *Conflict) cures(want Want, have Have, lines []rollout.Line) (cures []Cu
 	if !want.AtOnce {
 		want.AtOnce = true
 		if p := ordered(want, have, lines); p.Conflict == nil {
-			cures = append(cures, Cure{Text: i18n.Raw(command), Plan: p, AtOnce: true, Back: want.Back})
+			fixes = append(fixes, Fix{Text: i18n.Raw(command), Plan: p, AtOnce: true, Back: want.Back})
 		}
 		want.AtOnce = false
 	}
 	for _, l := range editable {
-		if cures == nil {
+		if fixes == nil {
 			try(i18n.Textf("remove the line %s", l.Cite()), without(l))
 		}
 	}
-	return cures
+	return fixes
 }

@@ -13,8 +13,8 @@ import (
 	"github.com/roboconf/workbench/runtime/manager"
 )
 
-// mostDigits is the maximum number of digits in a name of a copy.
-const mostDigits = 9
+// maxDigits is the maximum number of digits in a name of a copy.
+const maxDigits = 9
 
 // asNamed renames the copies in files to their existing names. The name of a copy depends on the count: web for one,
 // web1 for four, web01 for ten. A changed count must not replace the copies that stay.
@@ -142,14 +142,14 @@ func otherNames(i *model.Instance) []string {
 	if number == 1 {
 		names = append(names, base)
 	}
-	for width := len(strconv.Itoa(number)); width <= mostDigits; width++ {
+	for width := len(strconv.Itoa(number)); width <= maxDigits; width++ {
 		names = append(names, fmt.Sprintf("%s%0*d", base, width, number))
 	}
 	return names
 }
 
 // originalOf returns the root instance in the files that an existing one is a copy of; nil for none.
-func (m *maker) originalOf(path string, i *model.Instance, files map[string]*model.Instance) *model.Instance {
+func (m *planner) originalOf(path string, i *model.Instance, files map[string]*model.Instance) *model.Instance {
 	s := m.status[path]
 	if s == nil || s.CopyOf == "" {
 		return nil
@@ -182,7 +182,7 @@ func asCopy(original, old *model.Instance) *model.Instance {
 }
 
 // inCopy reports whether the instance at a path is a copy of a root, or below one.
-func (m *maker) inCopy(path string) bool {
+func (m *planner) inCopy(path string) bool {
 	root, _, _ := strings.Cut(strings.TrimPrefix(path, "/"), "/")
 	s := m.status["/"+root]
 	return s != nil && s.CopyOf != ""
@@ -198,7 +198,7 @@ func adopted(old, now *model.Instance) *model.Instance {
 	same := *old
 	same.Data = maps.Clone(old.Data)
 	delete(same.Data, manager.ByRule)
-	if name, has := now.Data[application]; has {
+	if name, ok := now.Data[application]; ok {
 		same.Data[application] = name
 	}
 	return &same

@@ -95,7 +95,7 @@ func (o *orderer) countStates() {
 		if o.restarted(s.Path) || o.replaces(o.machineOf(s.Path)) {
 			o.rolling[s.Component]++
 		}
-		if !o.goes(s.Path) {
+		if !o.isRemoved(s.Path) {
 			o.staying[s.Component]++
 		}
 	}

@@ -33,7 +33,7 @@ func withDeployedModes(want Want, have Have) []manager.Recipe {
 }
 
 // changeOf says how some of the changed files of a component have changed.
-func (m *maker) changeOf(component string, names []string) i18n.Text {
+func (m *planner) changeOf(component string, names []string) i18n.Text {
 	var contents, removed, modes, packs []string
 	for _, name := range names {
 		kind := m.changeKinds[changedFile{component, name}]
@@ -132,8 +132,8 @@ func changedFiles(have Have, want Want) (map[string][]string, map[changedFile]ch
 		maps.Copy(both, now)
 		for _, name := range slices.Sorted(maps.Keys(both)) {
 			x, had := old[name]
-			y, has := now[name]
-			if parsed := strings.HasSuffix(name, message.ParsedProbes); !parsed && (had != has || !sameFile(x, y)) {
+			y, ok := now[name]
+			if parsed := strings.HasSuffix(name, message.ParsedProbes); !parsed && (had != ok || !sameFile(x, y)) {
 				changed[c.Name] = append(changed[c.Name], name)
 				kinds[changedFile{c.Name, name}] = kindOfChange(x, y)
 			}

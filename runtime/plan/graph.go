@@ -53,9 +53,9 @@ func variableChanges(old, now *model.Graph, component string) i18n.Text {
 	if len(names) == 0 {
 		return ""
 	}
-	const most = 4
-	if len(names) > most {
-		names = append(names[:most], "…")
+	const limit = 4
+	if len(names) > limit {
+		names = append(names[:limit], "…")
 	}
 	return i18n.Textf("its variables changed (%s)", strings.Join(names, ", "))
 }

@@ -16,7 +16,7 @@ import (
 // Make returns the steps that bring a running application to the state of its files. It is a pure function.
 func Make(want Want, have Have) Plan {
 	if have.Graph == nil {
-		m := &maker{want: want}
+		m := &planner{want: want}
 		m.create()
 		return Plan{Steps: m.steps, context: want.Context}
 	}
@@ -41,7 +41,7 @@ func Make(want Want, have Have) Plan {
 		p = ordered(want, have, lines)
 	}
 	if p.Conflict != nil {
-		p.Conflict.Cures = p.Conflict.cures(want, have, lines)
+		p.Conflict.Fixes = p.Conflict.findFixes(want, have, lines)
 	}
 	return p
 }
@@ -57,8 +57,8 @@ func Differs(want Want, have Have) bool {
 }
 
 // compare finds the differences between an existing application and its files.
-func compare(want Want, have Have) *maker {
-	m := &maker{
+func compare(want Want, have Have) *planner {
+	m := &planner{
 		want: want, have: have, state: map[string]lifecycle.State{}, busy: map[string]bool{}, removed: map[string]int{},
 		failed: map[string]bool{}, status: map[string]*manager.Status{}, leaving: map[string]bool{},
 		restartAt: map[string]bool{}, upgraded: map[string]bool{}, stale: map[string]bool{},
@@ -88,15 +88,15 @@ func compare(want Want, have Have) *maker {
 }
 
 // allInPlace reports whether all components are upgraded in place.
-func (m *maker) allInPlace() bool { return m.want.Restart || m.want.App.Rollout }
+func (m *planner) allInPlace() bool { return m.want.Restart || m.want.App.Rollout }
 
 // inPlace reports whether the instances of a component keep their version until their turn, and are never undeployed
 // for a change.
-func (m *maker) inPlace(component string) bool {
+func (m *planner) inPlace(component string) bool {
 	return m.allInPlace() || m.want.App.Graph.Policy(component).Service() || m.have.Graph.Policy(component).Service()
 }
 
-type maker struct {
+type planner struct {
 	want    Want
 	have    Have
 	state   map[string]lifecycle.State
@@ -149,19 +149,19 @@ type added struct {
 func (a added) path() string { return a.parent + "/" + a.decl.Name }
 
 // step adds a step that waits for others. It returns its number.
-func (m *maker) step(s Step, after ...int) int {
+func (m *planner) step(s Step, after ...int) int {
 	s.Number = len(m.steps) + 1
 	s.After = slices.Compact(slices.Sorted(slices.Values(after)))
 	m.steps = append(m.steps, s)
 	return s.Number
 }
 
-func (m *maker) refuse(kind Kind, path string, text, reason i18n.Text) {
+func (m *planner) refuse(kind Kind, path string, text, reason i18n.Text) {
 	m.refused = append(m.refused, Refusal{Kind: kind, Path: path, Text: text, Reason: reason})
 }
 
 // create creates the application and starts it.
-func (m *maker) create() {
+func (m *planner) create() {
 	k := m.step(Step{
 		Kind:   Create,
 		Reason: "it does not exist",
@@ -174,7 +174,7 @@ func (m *maker) create() {
 
 // descriptor handles changes of the descriptor. The manager can change only the description, because other
 // applications depend on the rest.
-func (m *maker) descriptor() {
+func (m *planner) descriptor() {
 	old := m.have.Descriptor
 	now := m.want.App.Descriptor
 	const again i18n.Text = "create the application again from its files"
@@ -199,7 +199,7 @@ func (m *maker) descriptor() {
 }
 
 // level compares siblings, then the children of those that stay. parent is their component in the new graph.
-func (m *maker) level(above string, parent *model.Component, have, want, files []*model.Instance) {
+func (m *planner) level(above string, parent *model.Component, have, want, files []*model.Instance) {
 	g := m.want.App.Graph
 	want = asNamed(want, have)
 	files = asNamed(files, have)
@@ -230,7 +230,7 @@ func (m *maker) level(above string, parent *model.Component, have, want, files [
 			m.both(path, parent, old, now, cmp.Or(filed[original.Name], there[original.Name]))
 		case now == nil:
 			m.kept = append(m.kept, path)
-			m.revalue(path, old, m.want.Revisions.in(path, m.withoutFormerPorts(old)))
+			m.revalue(path, old, m.want.Revisions.in(path, m.withoutPreviousPorts(old)))
 			m.level(path, g.Component(old.Component), old.Children, nil, nil)
 		default:
 			m.both(path, parent, old, now, said)
@@ -244,13 +244,13 @@ func (m *maker) level(above string, parent *model.Component, have, want, files [
 }
 
 // atWork reports whether an instance is a job that has not ended, such as a backup that a command has begun.
-func (m *maker) atWork(path string) bool {
+func (m *planner) atWork(path string) bool {
 	s := m.status[path]
 	return s != nil && s.Job && s.Failure == nil && (s.State == lifecycle.Deploying || s.State == lifecycle.Starting)
 }
 
 // both handles an instance that exists and is wanted.
-func (m *maker) both(path string, parent *model.Component, old, now, said *model.Instance) {
+func (m *planner) both(path string, parent *model.Component, old, now, said *model.Instance) {
 	stored := old
 	old = adopted(old, now)
 	another := m.another(path, old, now)
@@ -300,7 +300,7 @@ func (m *maker) both(path string, parent *model.Component, old, now, said *model
 }
 
 // staysInPlace reports whether an instance, or a deployed one below it, must not be undeployed for other settings.
-func (m *maker) staysInPlace(path string, old *model.Instance) bool {
+func (m *planner) staysInPlace(path string, old *model.Instance) bool {
 	for below, i := range model.Walk([]*model.Instance{old}) {
 		if m.inPlace(i.Component) && (i == old || m.deployed(model.Parent(path)+below)) {
 			return true
@@ -311,7 +311,7 @@ func (m *maker) staysInPlace(path string, old *model.Instance) bool {
 
 // extra returns the path of an instance that was added below another one while the application ran, and would be
 // removed with it; "" for none.
-func (m *maker) extra(path string, old, now, said *model.Instance) string {
+func (m *planner) extra(path string, old, now, said *model.Instance) string {
 	if m.have.Files == nil {
 		return ""
 	}
@@ -337,7 +337,7 @@ func (m *maker) extra(path string, old, now, said *model.Instance) string {
 
 // another returns why an instance must be removed and added again, instead of only getting other values; "" if it
 // need not.
-func (m *maker) another(path string, old, now *model.Instance) i18n.Text {
+func (m *planner) another(path string, old, now *model.Instance) i18n.Text {
 	if old.Component != now.Component {
 		return i18n.Textf("was %s, is %s", old.Component, now.Component)
 	}
@@ -359,7 +359,7 @@ func (m *maker) another(path string, old, now *model.Instance) i18n.Text {
 
 // sameSettings reports whether two instances have the same overrides and data. It ignores random ports,
 // because the manager may choose them (MOD-122).
-func (m *maker) sameSettings(old, now *model.Instance) bool {
+func (m *planner) sameSettings(old, now *model.Instance) bool {
 	before := values(old)
 	after := values(now)
 	random := m.randoms(now)
@@ -395,7 +395,7 @@ func namedLike(data map[string]string, examples ...map[string]string) map[string
 	for _, example := range examples {
 		for _, key := range slices.Sorted(maps.Keys(example)) {
 			stored := model.DockerName(key)
-			if value, has := data[stored]; has && !named[stored] {
+			if value, ok := data[stored]; ok && !named[stored] {
 				delete(data, stored)
 				data[key] = value
 				named[stored] = true
@@ -406,7 +406,7 @@ func namedLike(data map[string]string, examples ...map[string]string) map[string
 }
 
 // randoms returns the full and the local names of the random variables of an instance.
-func (m *maker) randoms(i *model.Instance) (names []string) {
+func (m *planner) randoms(i *model.Instance) (names []string) {
 	g := m.want.App.Graph
 	c := g.Component(i.Component)
 	if c == nil {
@@ -438,11 +438,11 @@ func difference(what i18n.Text, before, after map[string]string) i18n.Text {
 	maps.Copy(both, after)
 	for _, name := range slices.Sorted(maps.Keys(both)) {
 		was, had := before[name]
-		is, has := after[name]
+		is, ok := after[name]
 		switch {
-		case had && !has:
+		case had && !ok:
 			return i18n.Textf("[[value]]%s is no longer set", i18n.Textf(what, name))
-		case !had && has:
+		case !had && ok:
 			return i18n.Textf("[[value]]%s is set", i18n.Textf(what, name))
 		case was != is:
 			return i18n.Textf("[[value]]%s changed", i18n.Textf(what, name))
@@ -452,7 +452,7 @@ func difference(what i18n.Text, before, after map[string]string) i18n.Text {
 }
 
 // deployed reports whether an instance is deployed at a path or below.
-func (m *maker) deployed(path string) bool { return m.busy[path] }
+func (m *planner) deployed(path string) bool { return m.busy[path] }
 
 // byName returns siblings by name.
 func byName(list []*model.Instance) map[string]*model.Instance {

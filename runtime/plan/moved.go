@@ -28,7 +28,7 @@ func (o *orderer) stopBeforeMoves(moved []part) {
 }
 
 // movedBindings returns the bindings that name other data after the plan, or that another one replaces.
-func (m *maker) movedBindings() (moved []part) {
+func (m *planner) movedBindings() (moved []part) {
 	before := func(path string) *model.Instance { return model.Find(m.have.Instances, path) }
 	after := func(path string) *model.Instance {
 		if at := slices.IndexFunc(m.revalued, func(r revalued) bool { return r.path == path }); at >= 0 {
@@ -45,7 +45,7 @@ func (m *maker) movedBindings() (moved []part) {
 		}
 		replaced := func(g gone) bool { return model.Within(path, g.path) && m.rebound(g) }
 		if slices.ContainsFunc(m.reruns, left) ||
-			slices.ContainsFunc(m.gone, replaced) || (m.upgraded[path] && !m.goes(path) &&
+			slices.ContainsFunc(m.gone, replaced) || (m.upgraded[path] && !m.isRemoved(path) &&
 			manager.DataOf(m.have.Graph, path, before) != manager.DataOf(m.want.App.Graph, path, after)) {
 			moved = append(moved, part{path: path, decl: i})
 		}
@@ -54,7 +54,7 @@ func (m *maker) movedBindings() (moved []part) {
 }
 
 // consumes reports whether an instance imports from a binding before the plan.
-func (m *maker) consumes(p, binding part) bool {
+func (m *planner) consumes(p, binding part) bool {
 	g := m.have.Graph
 	consumers := model.Consumers(g, binding.decl)
 	given := func(n bind.Need) bool { return bind.Publishes(g, g.Component(binding.decl.Component), n.Prefix) }

@@ -38,7 +38,7 @@ func (o *orderer) write(result search.Result) []Phase {
 		w.weigh(op)
 	}
 	if o.reweigh != nil {
-		w.say("shift the requests to the instances that run these files")
+		w.addPhase("shift the requests to the instances that run these files")
 	}
 	for _, s := range o.strategies {
 		canary := func(u *unit) bool { return u.keeps && o.canaries(u) > 0 && o.matches(u.top(), newOf(s.gate.Type)) }
@@ -86,7 +86,7 @@ func (w *writer) batch(add func()) {
 
 // changeModel writes the steps that stop and start nothing.
 func (w *writer) changeModel() {
-	m := w.maker
+	m := w.planner
 	if len(w.gone) > 0 {
 		var paths []string
 		w.batch(func() {
@@ -95,7 +95,7 @@ func (w *writer) changeModel() {
 				paths = append(paths, g.path)
 			}
 		})
-		w.say(i18n.Textf("remove %s: %s", someInstances(paths), w.gone[0].reason))
+		w.addPhase(i18n.Textf("remove %s: %s", someInstances(paths), w.gone[0].reason))
 		w.drafts[len(w.drafts)-1].path = paths[0]
 	}
 	first := w.described()
@@ -117,13 +117,13 @@ func (w *writer) changeModel() {
 		}
 		for _, s := range w.have.Statuses {
 			silent := s.Machine && s.State == lifecycle.Problem && !s.SetupFailed
-			if w.want.Resume && silent && !w.goes(s.Path) && !w.replaces(s.Path) {
+			if w.want.Resume && silent && !w.isRemoved(s.Path) && !w.replaces(s.Path) {
 				w.step(Step{Kind: Start, Path: s.Path, Reason: Unstarted(s), Op: manager.StartAlone{Path: s.Path}})
 			}
 		}
 	})
 	if first < len(w.steps) {
-		w.say(summary(w.steps[first:]))
+		w.addPhase(summary(w.steps[first:]))
 		d := &w.drafts[len(w.drafts)-1]
 		for _, s := range w.steps[first:] {
 			d.path = cmp.Or(d.path, s.Path)
@@ -324,7 +324,7 @@ func (w *writer) finish(unresolved []int) {
 	}
 	if reason := changes(w.bridge, w.want.App.Graph); reason != "" {
 		w.step(Step{Kind: Graph, Reason: reason, Op: manager.SetGraph{Graph: w.want.App.Graph}}, w.barrier()...)
-		w.say(i18n.Textf("change graph: %s", reason))
+		w.addPhase(i18n.Textf("change graph: %s", reason))
 	}
 }
 

@@ -14,7 +14,7 @@ import (
 // orderer makes the plans that follow written and default lines. It describes the differences that its maker has
 // found as a search.Problem, and writes the moves as steps.
 type orderer struct {
-	*maker
+	*planner
 	lines  []rollout.Line
 	bridge *model.Graph // the new graph, with the components that only the instances to remove need
 	units  []*unit
@@ -72,7 +72,7 @@ func ordered(want Want, have Have, lines []rollout.Line) Plan {
 			return p
 		}
 	}
-	o := &orderer{maker: compare(want, have), lines: lines, bridge: want.App.Graph, types: map[string][]string{}}
+	o := &orderer{planner: compare(want, have), lines: lines, bridge: want.App.Graph, types: map[string][]string{}}
 	o.countStates()
 	moved := o.movedBindings() // the units take the removals away
 	o.findUnits()
@@ -232,7 +232,7 @@ func (o *orderer) findAges() {
 	}
 	for _, p := range is {
 		has[p.decl.Component] = true
-		if loses[p.decl.Component] && (o.status[p.path] == nil || o.goes(p.path)) {
+		if loses[p.decl.Component] && (o.status[p.path] == nil || o.isRemoved(p.path)) {
 			o.changing[p.decl.Component] = true
 		}
 	}

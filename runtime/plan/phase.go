@@ -70,8 +70,8 @@ func (w *writer) described() int {
 	return w.drafts[len(w.drafts)-1].Last
 }
 
-// say makes a phase of the steps that have none.
-func (w *writer) say(text i18n.Text) {
+// addPhase makes a phase of the steps that have none.
+func (w *writer) addPhase(text i18n.Text) {
 	w.drafts = append(w.drafts, draft{Phase: Phase{First: w.described() + 1, Last: len(w.steps), Text: text}})
 }
 
@@ -126,7 +126,7 @@ func (w *writer) phase(e entry, units []*unit, write func()) {
 			break
 		}
 	}
-	w.say("")
+	w.addPhase("")
 	d := &w.drafts[len(w.drafts)-1]
 	e.batches = 1
 	e.batch = len(units)

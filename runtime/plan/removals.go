@@ -10,7 +10,7 @@ import (
 // When the architecture changes in place, additions come first, then importers move, and removals come last.
 
 // competes reports whether a new instance may need the host of an instance that is removed, or one of its ports.
-func (m *maker) competes(n added, g gone) bool {
+func (m *planner) competes(n added, g gone) bool {
 	now := m.want.App.Graph
 	if m.isMachine(g.old) {
 		return m.want.FixedHosts && now.IsMachine(now.Component(n.decl.Component))
@@ -26,7 +26,7 @@ func (m *maker) competes(n added, g gone) bool {
 
 // takesPort reports whether a new instance asks for a port of a removed one. The manager would draw another one as long
 // as that is in the model (MOD-122).
-func (m *maker) takesPort(n added, g gone) bool {
+func (m *planner) takesPort(n added, g gone) bool {
 	return m.machineOf(n.parent) == m.machineOf(g.path) &&
 		slices.ContainsFunc(m.chosenPorts(n.decl), func(p string) bool {
 			return slices.Contains(m.chosenPorts(g.old), p)
@@ -34,7 +34,7 @@ func (m *maker) takesPort(n added, g gone) bool {
 }
 
 // chosenPorts returns the values that a tree of instances gives to random ports.
-func (m *maker) chosenPorts(top *model.Instance) (list []string) {
+func (m *planner) chosenPorts(top *model.Instance) (list []string) {
 	for _, i := range model.Walk([]*model.Instance{top}) {
 		for _, o := range i.Overrides {
 			if slices.Contains(m.randoms(i), o.Name) {
@@ -58,7 +58,7 @@ func ports(g *model.Graph, top *model.Instance) (list []string) {
 }
 
 // widened returns a graph that also allows an instance that is removed; nil if there is none.
-func (m *maker) widened(g *model.Graph, leaves gone) *model.Graph {
+func (m *planner) widened(g *model.Graph, leaves gone) *model.Graph {
 	above := func(g *model.Graph) *model.Component {
 		if leaves.parent == nil {
 			return nil

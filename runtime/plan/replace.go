@@ -16,15 +16,15 @@ type Replacement struct {
 }
 
 // replaces reports whether the plan replaces the machine at a path.
-func (m *maker) replaces(path string) bool {
+func (m *planner) replaces(path string) bool {
 	_, replaced := m.want.Replace[path]
-	return replaced && !m.goes(path)
+	return replaced && !m.isRemoved(path)
 }
 
 // markReplaced records that the instances of the replaced machines get the new version.
-func (m *maker) markReplaced() {
+func (m *planner) markReplaced() {
 	for path := range model.Walk(m.have.Instances) {
-		if len(m.want.Replace) > 0 && m.replaces(m.machineOf(path)) && !m.goes(path) {
+		if len(m.want.Replace) > 0 && m.replaces(m.machineOf(path)) && !m.isRemoved(path) {
 			m.upgraded[path] = true
 		}
 	}

@@ -47,7 +47,7 @@ type restart struct {
 
 // restartFinder finds the instances that stay, but run with other values or recipes than the files have.
 type restartFinder struct {
-	*maker
+	*planner
 	was, is  *manager.Versions
 	decls    map[string]*model.Instance // where overrides change
 	visited  map[string]*model.Instance // as the manager has them
@@ -57,9 +57,9 @@ type restartFinder struct {
 }
 
 // findRestarts fills m.restarts. It needs the complete list of the instances that leave.
-func (m *maker) findRestarts() {
+func (m *planner) findRestarts() {
 	f := restartFinder{
-		maker:    m,
+		planner:  m,
 		was:      manager.NewVersions(m.have.Graph, m.have.Recipes),
 		is:       manager.NewVersions(m.want.App.Graph, m.want.Recipes),
 		decls:    map[string]*model.Instance{},
@@ -154,7 +154,7 @@ func (f restartFinder) check(path, machine string, i *model.Instance) (r restart
 		r.reason = f.changeOf(i.Component, f.changedFiles[i.Component])
 		r.detail = withRecipes
 	case started && (need == message.Redeploy || (need == message.Restart && r.reason == "" && !f.behind[path])):
-		f.maker.outdated = append(f.maker.outdated, path)
+		f.planner.outdated = append(f.planner.outdated, path)
 	}
 	if r.reason == "" && f.behind[path] {
 		r.detail = withImports
@@ -164,7 +164,7 @@ func (f restartFinder) check(path, machine string, i *model.Instance) (r restart
 }
 
 // active reports whether an instance is deployed or being deployed, and no user has stopped it.
-func (m *maker) active(path string) bool {
+func (m *planner) active(path string) bool {
 	s := m.status[path]
 	if s == nil || m.state[m.machineOf(path)] == lifecycle.Undeploying {
 		return false
@@ -282,12 +282,12 @@ func differing(before, after []model.Variable) []string {
 }
 
 // covers reports whether the restart of the instance at top stops the one at path.
-func (m *maker) covers(top, path string) bool {
+func (m *planner) covers(top, path string) bool {
 	return model.Within(path, top) && m.machineOf(path) == m.machineOf(top)
 }
 
 // restarted reports whether a restart stops the instance at a path.
-func (m *maker) restarted(path string) bool {
+func (m *planner) restarted(path string) bool {
 	for at := path; at != "" && len(m.restarts) > 0; at = model.Parent(at) {
 		if m.restartAt[at] {
 			return m.covers(at, path)
@@ -296,7 +296,7 @@ func (m *maker) restarted(path string) bool {
 	return false
 }
 
-func (m *maker) upgradeStep(r restart) Step {
+func (m *planner) upgradeStep(r restart) Step {
 	s := Step{
 		Kind: Restart, Path: r.path, Detail: restartDetails[r.detail], Reason: r.reason, Destroy: true, Gate: true,
 		Op: manager.Restart{Path: r.path}, Changed: r.changed, Upgrade: r.upgrade,

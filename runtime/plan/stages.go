@@ -249,7 +249,7 @@ func (w *writer) writeStages(s *strategy) (some bool) {
 		if s.passed == len(s.stages) {
 			w.setWeights(s, weights{})
 		}
-		w.say(i18n.Textf("%s: %s", stage, s.condition()))
+		w.addPhase(i18n.Textf("%s: %s", stage, s.condition()))
 	}
 	return some
 }

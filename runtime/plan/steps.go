@@ -16,7 +16,7 @@ import (
 // rename finds instances that were only renamed: one removed and one added sibling with the same content, if no third
 // one is equal. The manager can rename instances that are not deployed (LC-70). Deployed ones are removed and added
 // again.
-func (m *maker) rename() {
+func (m *planner) rename() {
 	pairs := map[string][2][]int{}
 	for k, g := range m.gone {
 		if !m.taken(g.path) {
@@ -65,7 +65,7 @@ func (m *maker) rename() {
 
 // alike reports whether two instances with the same likeness are really equal, because likeness ignores random ports
 // fixed in the files.
-func (m *maker) alike(old, now *model.Instance) bool {
+func (m *planner) alike(old, now *model.Instance) bool {
 	before := values(old)
 	after := values(now)
 	wanted := byName(now.Children)
@@ -87,12 +87,12 @@ func without[T any](list []T, drop []int) []T {
 }
 
 // taken reports whether another instance replaces a removed one at the same path.
-func (m *maker) taken(path string) bool {
+func (m *planner) taken(path string) bool {
 	return slices.ContainsFunc(m.new, func(n added) bool { return n.takes && n.path() == path })
 }
 
 // machineDeployed reports whether an instance is deployed at or below a path, or a parent is.
-func (m *maker) machineDeployed(path string) bool {
+func (m *planner) machineDeployed(path string) bool {
 	if m.deployed(path) {
 		return true
 	}
@@ -105,14 +105,14 @@ func (m *maker) machineDeployed(path string) bool {
 }
 
 // likeness returns a text that is equal for instances that differ only in their own name.
-func (m *maker) likeness(parent string, i *model.Instance) string {
+func (m *planner) likeness(parent string, i *model.Instance) string {
 	var b strings.Builder
 	b.WriteString(parent + "\n")
 	m.like(&b, i, "")
 	return b.String()
 }
 
-func (m *maker) like(b *strings.Builder, i *model.Instance, name string) {
+func (m *planner) like(b *strings.Builder, i *model.Instance, name string) {
 	random := m.randoms(i)
 	b.WriteString(strconv.Quote(name) + " " + strconv.Quote(i.Component) + "(")
 	for _, all := range []map[string]string{values(i), model.WithDockerNames(i.Data)} {
@@ -132,10 +132,10 @@ func (m *maker) like(b *strings.Builder, i *model.Instance, name string) {
 }
 
 // remove undeploys an instance, then removes it. It begins after other steps.
-func (m *maker) remove(g gone, after ...int) { m.drop(g, m.undeploy(g, after...)...) }
+func (m *planner) remove(g gone, after ...int) { m.drop(g, m.undeploy(g, after...)...) }
 
 // undeploy undeploys the deployed parts of an instance, inner machines first. It returns what its removal waits for.
-func (m *maker) undeploy(g gone, after ...int) []int {
+func (m *planner) undeploy(g gone, after ...int) []int {
 	top := m.isMachine(g.old)
 	inner := m.machinesBelow(g.path, g.old)
 	if top {
@@ -159,13 +159,13 @@ func (m *maker) undeploy(g gone, after ...int) []int {
 }
 
 // arrives reports whether the agent of an instance has an open request that deploys it.
-func (m *maker) arrives(path string) bool {
+func (m *planner) arrives(path string) bool {
 	s := m.status[path]
 	return s != nil && s.Requested != nil && *s.Requested != lifecycle.NotDeployed && m.hosted(path)
 }
 
 // drop removes an instance that is undeployed by then.
-func (m *maker) drop(g gone, after ...int) {
+func (m *planner) drop(g gone, after ...int) {
 	k := m.step(Step{
 		Kind:    Remove,
 		Path:    g.path,
@@ -180,7 +180,7 @@ func (m *maker) drop(g gone, after ...int) {
 }
 
 // machinesBelow returns the machines inside of an instance, the deepest first.
-func (m *maker) machinesBelow(path string, i *model.Instance) []string {
+func (m *planner) machinesBelow(path string, i *model.Instance) []string {
 	var all []string
 	for _, c := range i.Children {
 		below := path + "/" + c.Name
@@ -193,11 +193,11 @@ func (m *maker) machinesBelow(path string, i *model.Instance) []string {
 }
 
 // fits reports whether the new graph allows an existing instance at its place (MOD-93 to MOD-96).
-func (m *maker) fits(parent *model.Component, i *model.Instance) bool {
+func (m *planner) fits(parent *model.Component, i *model.Instance) bool {
 	return m.fitsIn(m.want.App.Graph, parent, i)
 }
 
-func (m *maker) fitsIn(g *model.Graph, parent *model.Component, i *model.Instance) bool {
+func (m *planner) fitsIn(g *model.Graph, parent *model.Component, i *model.Instance) bool {
 	before := m.have.Graph
 	c := g.Component(i.Component)
 	if c == nil || g.IsMachine(c) != before.IsMachine(before.Component(i.Component)) {
@@ -209,12 +209,12 @@ func (m *maker) fitsIn(g *model.Graph, parent *model.Component, i *model.Instanc
 	return slices.Contains(g.Ancestors(c), parent)
 }
 
-func (m *maker) fitsBelow(parent *model.Component, i *model.Instance) bool {
+func (m *planner) fitsBelow(parent *model.Component, i *model.Instance) bool {
 	return m.allFitIn(m.want.App.Graph, parent, i)
 }
 
 // allFitIn reports whether a graph allows an existing instance and those below it. parent is a component of that graph.
-func (m *maker) allFitIn(g *model.Graph, parent *model.Component, i *model.Instance) bool {
+func (m *planner) allFitIn(g *model.Graph, parent *model.Component, i *model.Instance) bool {
 	if !m.fitsIn(g, parent, i) {
 		return false
 	}
@@ -223,7 +223,7 @@ func (m *maker) allFitIn(g *model.Graph, parent *model.Component, i *model.Insta
 }
 
 // graph changes the graph after the removal of instances that do not fit it. g is the new one, or a bridge to it.
-func (m *maker) graph(g *model.Graph) {
+func (m *planner) graph(g *model.Graph) {
 	if reason := changes(m.have.Graph, g); reason != "" {
 		s := Step{Kind: Graph, Reason: reason, Op: manager.SetGraph{Graph: g}}
 		m.before = []int{m.step(s, slices.Concat(m.misfits, m.before)...)}
@@ -232,7 +232,7 @@ func (m *maker) graph(g *model.Graph) {
 
 // recipes changes the files of recipes, after removed instances were undeployed with the old ones. It also adds a
 // step for each running instance with changed files.
-func (m *maker) recipes() {
+func (m *planner) recipes() {
 	if sameRecipes(m.have.Recipes, m.want.Recipes) {
 		return
 	}
@@ -250,7 +250,7 @@ func (m *maker) recipes() {
 	m.before = append(m.before, k)
 	for path, i := range model.Walk(m.have.Instances) {
 		files := changed[i.Component]
-		if len(files) == 0 || m.state[path] == lifecycle.NotDeployed || m.goes(path) {
+		if len(files) == 0 || m.state[path] == lifecycle.NotDeployed || m.isRemoved(path) {
 			continue
 		}
 		what := i18n.Text("used by its next recipe, without a restart")
@@ -274,7 +274,7 @@ func onlyProbes(files []string) bool {
 }
 
 // scripts changes the files of commands, rules, jobs and probes.
-func (m *maker) scripts() {
+func (m *planner) scripts() {
 	old := map[string]string{}
 	now := map[string]string{}
 	for _, s := range m.have.Scripts {
@@ -303,7 +303,7 @@ func (m *maker) scripts() {
 
 // upgrade changes the template version of the application, whose targets are used for added machines. If a change is
 // refused, the application keeps its version (MG-16).
-func (m *maker) upgrade() {
+func (m *planner) upgrade() {
 	old := m.have.Template
 	now := m.want.Template
 	if old == now || old.Name == "" {
@@ -321,8 +321,8 @@ func (m *maker) upgrade() {
 	m.before = append(m.before, k)
 }
 
-// goes reports whether an instance or one of its parents is removed.
-func (m *maker) goes(path string) bool {
+// isRemoved reports whether an instance or one of its parents is removed.
+func (m *planner) isRemoved(path string) bool {
 	for at := len(path); at > 0; at = strings.LastIndexByte(path[:at], '/') {
 		if m.leaving[path[:at]] {
 			return true
@@ -332,7 +332,7 @@ func (m *maker) goes(path string) bool {
 }
 
 // add adds an instance and starts it if necessary.
-func (m *maker) add(n added) {
+func (m *planner) add(n added) {
 	after := slices.Clone(m.before)
 	if k, was := m.removed[n.path()]; was {
 		after = append(after, k)
@@ -364,14 +364,14 @@ func (m *maker) add(n added) {
 }
 
 // hosted reports whether the machine of an instance is deployed.
-func (m *maker) hosted(path string) bool {
+func (m *planner) hosted(path string) bool {
 	state := m.state[m.machineOf(path)]
 	return state != lifecycle.NotDeployed && state != lifecycle.Undeploying
 }
 
 // machineOf returns the path of the machine of an existing instance: its own, or that of its nearest parent that is
 // one.
-func (m *maker) machineOf(path string) string {
+func (m *planner) machineOf(path string) string {
 	if m.machines == nil {
 		m.machines = map[string]bool{}
 		for at, i := range model.Walk(m.have.Instances) {
@@ -387,11 +387,11 @@ func (m *maker) machineOf(path string) string {
 }
 
 // isMachine reports whether an existing instance is a machine.
-func (m *maker) isMachine(i *model.Instance) bool {
+func (m *planner) isMachine(i *model.Instance) bool {
 	return m.have.Graph.IsMachine(m.have.Graph.Component(i.Component))
 }
 
-func (m *maker) start(path string, reason i18n.Text, after ...int) {
+func (m *planner) start(path string, reason i18n.Text, after ...int) {
 	m.step(Step{Kind: Start, Path: path, Reason: reason, Op: manager.DeployAndStart{Path: path}}, after...)
 }
 

@@ -147,8 +147,8 @@ func TestPlansOfStrategies(t *testing.T) {
 		lines := planline.Strings(append(p.Notes(), p.Lines()...))
 		if c := p.Conflict; c != nil {
 			lines = append([]string{c.Headline().String()}, i18n.Strings(c.Reasons)...)
-			for _, cure := range c.Cures {
-				lines = append(lines, i18n.Textf("cure: %s", cure.Text).String())
+			for _, fix := range c.Fixes {
+				lines = append(lines, i18n.Textf("cure: %s", fix.Text).String())
 			}
 		} else {
 			for s.Advance(time.Minute); s.rollout().Stage != ""; s.Advance(time.Minute) {

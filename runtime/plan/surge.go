@@ -10,8 +10,8 @@ import (
 	"github.com/roboconf/workbench/runtime/plan/search"
 )
 
-// mostCopies limits a surge that asks for more copies than there are machines to upgrade.
-const mostCopies = 20
+// maxCopies limits a surge that asks for more copies than there are machines to upgrade.
+const maxCopies = 20
 
 func isSurge(l rollout.Line) bool { return l.Kind == rollout.Surge || l.Kind == rollout.BlueGreen }
 
@@ -40,7 +40,7 @@ func (o *orderer) addSurge(l rollout.Line) (instances int) {
 	}
 	if l.Kind == rollout.Surge {
 		asked := l.Amount.Ceil(machines)
-		machines = min(asked, max(machines, mostCopies))
+		machines = min(asked, max(machines, maxCopies))
 		if machines < asked && originals != nil {
 			o.warn("%s is limited to %d, because no more copies are needed", l.Cite(), machines)
 		}

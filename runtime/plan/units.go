@@ -190,16 +190,18 @@ func (f unitFinder) existing(path string, i *model.Instance, u *unit) {
 	}
 }
 
-func (m *maker) unreachable(path string) bool { return m.state[m.machineOf(path)] == lifecycle.Problem }
+func (m *planner) unreachable(path string) bool {
+	return m.state[m.machineOf(path)] == lifecycle.Problem
+}
 
 // serves reports whether an instance is started and reachable, and is not about to stop.
-func (m *maker) serves(path string) bool {
+func (m *planner) serves(path string) bool {
 	s := m.status[path]
 	return s != nil && s.State == lifecycle.DeployedStarted && !s.Restarting && !m.unreachable(path) && !m.ends(path)
 }
 
 // ends reports whether an instance is requested to stop, or its machine is being undeployed.
-func (m *maker) ends(path string) bool {
+func (m *planner) ends(path string) bool {
 	requested := m.status[path].Requested
 	return (requested != nil && *requested != lifecycle.DeployedStarted) ||
 		m.state[m.machineOf(path)] == lifecycle.Undeploying

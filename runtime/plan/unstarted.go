@@ -40,7 +40,7 @@ func Unstarted(s manager.Status) i18n.Text {
 
 // resume starts the instances that are not started, if that is wanted and no other step does it. It returns the number
 // of instances that no step concerns.
-func (m *maker) resume() (unchanged int) {
+func (m *planner) resume() (unchanged int) {
 	steps := map[string][Watch + 1]int{} // by path and kind: the number of the step
 	for _, s := range m.steps {
 		numbers := steps[s.Path]
@@ -81,7 +81,7 @@ func (m *maker) resume() (unchanged int) {
 }
 
 // holdsUpRestarts reports whether an instance keeps failing while others of its component are to be restarted.
-func (m *maker) holdsUpRestarts(s manager.Status) bool {
+func (m *planner) holdsUpRestarts(s manager.Status) bool {
 	return retrying(s) && !m.restarted(s.Path) &&
 		slices.ContainsFunc(m.restarts, func(r restart) bool { return r.old.Component == s.Component })
 }
@@ -94,6 +94,6 @@ func retrying(s manager.Status) bool {
 
 // adds reports whether a step adds an instance at a path.
 func (s Step) adds(path string) bool {
-	op, is := s.Op.(manager.Add)
-	return is && model.Find([]*model.Instance{op.Instance}, strings.TrimPrefix(path, op.Parent)) != nil
+	op, ok := s.Op.(manager.Add)
+	return ok && model.Find([]*model.Instance{op.Instance}, strings.TrimPrefix(path, op.Parent)) != nil
 }

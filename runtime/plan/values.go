@@ -21,7 +21,7 @@ type revalued struct {
 
 // ownValues compares the overrides of an instance with those in the files. If they change what the instance ends up
 // with, it returns why the instance is replaced. Otherwise it returns the declaration that the manager should have.
-func (m *maker) ownValues(path string, old, now, said *model.Instance) (decl *model.Instance, replace i18n.Text) {
+func (m *planner) ownValues(path string, old, now, said *model.Instance) (decl *model.Instance, replace i18n.Text) {
 	if len(old.Overrides)+len(now.Overrides) == 0 {
 		return old, ""
 	}
@@ -33,7 +33,7 @@ func (m *maker) ownValues(path string, old, now, said *model.Instance) (decl *mo
 		}
 	}
 	decl = m.withDrawnPorts(path, old, now)
-	untouched := m.withoutFormerPorts(old)
+	untouched := m.withoutPreviousPorts(old)
 	if maps.Equal(values(untouched), values(decl)) {
 		return decl, ""
 	}
@@ -52,7 +52,7 @@ func (m *maker) ownValues(path string, old, now, said *model.Instance) (decl *mo
 
 // withDrawnPorts returns an instance with the overrides of the files, and with the ports that the manager drew: for
 // random variables without a value, and for those whose value is not free on the machine (MOD-122).
-func (m *maker) withDrawnPorts(path string, old, now *model.Instance) *model.Instance {
+func (m *planner) withDrawnPorts(path string, old, now *model.Instance) *model.Instance {
 	decl := *old
 	decl.Overrides = now.Overrides
 	unset := model.Unset(m.want.App.Graph, now)
@@ -68,8 +68,8 @@ func (m *maker) withDrawnPorts(path string, old, now *model.Instance) *model.Ins
 	return &decl
 }
 
-// withoutFormerPorts returns an instance without the drawn ports that the new graph does not need.
-func (m *maker) withoutFormerPorts(i *model.Instance) *model.Instance {
+// withoutPreviousPorts returns an instance without the drawn ports that the new graph does not need.
+func (m *planner) withoutPreviousPorts(i *model.Instance) *model.Instance {
 	if len(i.Overrides) == 0 {
 		return i
 	}
@@ -84,7 +84,7 @@ func (m *maker) withoutFormerPorts(i *model.Instance) *model.Instance {
 }
 
 // portFree reports whether the manager would accept a fixed port for a random variable of the instance at a path.
-func (m *maker) portFree(path, value string) bool {
+func (m *planner) portFree(path, value string) bool {
 	if n, err := strconv.Atoi(value); err == nil && slices.Contains(model.ForbiddenPorts, n) {
 		return false
 	}
@@ -133,7 +133,7 @@ func byVariable(vars []model.Variable) map[string]string {
 }
 
 // revalue records the declaration of an instance that stays, if its overrides change.
-func (m *maker) revalue(path string, old, decl *model.Instance) {
+func (m *planner) revalue(path string, old, decl *model.Instance) {
 	if old == decl {
 		return
 	}
@@ -145,7 +145,7 @@ func (m *maker) revalue(path string, old, decl *model.Instance) {
 
 // setValues changes the overrides of instances that stay. That comes before the change of the graph, so that the plan
 // after an interruption does not take a value of the new graph for one that the instance changed.
-func (m *maker) setValues(after []int) {
+func (m *planner) setValues(after []int) {
 	for _, r := range m.revalued {
 		op := manager.SetValues{Path: r.path, Overrides: r.decl.Overrides}
 		if r.withData {

@@ -14,7 +14,7 @@ const share = 4
 
 // inWaves returns the plan for a change that needs no search: nothing is upgraded in place, or nothing takes over from
 // something else. Removals come first.
-func (m *maker) inWaves() Plan {
+func (m *planner) inWaves() Plan {
 	waves := m.waves()
 	turns := m.turns()
 	stops := m.stopJobs()
@@ -54,7 +54,7 @@ type replacement struct {
 
 // waves takes the replacements that need not happen at once out of the lists of removed and added instances, when a
 // component has several: the others go on meanwhile. An instance must fit the graph until its turn.
-func (m *maker) waves() (waves [][]replacement) {
+func (m *planner) waves() (waves [][]replacement) {
 	var components []string
 	all := map[string][]replacement{}
 	for _, n := range m.new {
@@ -85,7 +85,7 @@ func (m *maker) waves() (waves [][]replacement) {
 
 // keeps reports whether an instance can stay until its turn, and whether it can be seen to run again: all of it is
 // started.
-func (m *maker) keeps(g gone, n added) bool {
+func (m *planner) keeps(g gone, n added) bool {
 	if g.old.Component != n.decl.Component || !m.fitsBelow(g.parent, g.old) {
 		return false
 	}
@@ -98,7 +98,7 @@ func (m *maker) keeps(g gone, n added) bool {
 }
 
 // replace replaces instances wave by wave. Each wave begins when the one before is started again.
-func (m *maker) replace(waves [][]replacement) {
+func (m *planner) replace(waves [][]replacement) {
 	gates := m.before
 	for _, wave := range waves {
 		for _, r := range wave {
@@ -128,7 +128,7 @@ func (t *turn) follows(other *turn) bool {
 
 // turns returns the restarts by component. It moves the new instances that follow them to that list, because they may
 // need a variable that only the new graph has.
-func (m *maker) turns() (turns []*turn) {
+func (m *planner) turns() (turns []*turn) {
 	byComponent := map[string]*turn{}
 	instances := map[*turn][]*model.Instance{}
 	for _, r := range m.restarts {
@@ -165,7 +165,7 @@ func (m *maker) turns() (turns []*turn) {
 
 // restartInWaves adds the steps of turns, exporters first. What is broken comes before all others, and what is
 // unreachable after them.
-func (m *maker) restartInWaves(turns []*turn) {
+func (m *planner) restartInWaves(turns []*turn) {
 	m.awaitGates(0)
 	silent := func(r restart) bool { return m.unreachable(r.path) }
 	serving := func(r restart) bool {
@@ -199,10 +199,10 @@ func (m *maker) restartInWaves(turns []*turn) {
 
 // awaitGates lets later steps wait for the starts from an index on: for gates, and for failed instances of components
 // that are restarted.
-func (m *maker) awaitGates(from int) {
+func (m *planner) awaitGates(from int) {
 	for k := from; k < len(m.steps); k++ {
 		s := &m.steps[k]
-		if st := m.status[s.Path]; s.Kind == Start && st != nil && st.Failure != nil && !m.goes(s.Path) {
+		if st := m.status[s.Path]; s.Kind == Start && st != nil && st.Failure != nil && !m.isRemoved(s.Path) {
 			s.Gate = s.Gate ||
 				slices.ContainsFunc(m.restarts, func(r restart) bool { return r.old.Component == st.Component })
 		}
@@ -213,7 +213,7 @@ func (m *maker) awaitGates(from int) {
 }
 
 // restartSome restarts the selected instances of a list, in about so many waves.
-func (m *maker) restartSome(list []restart, waves int, selected func(restart) bool) {
+func (m *planner) restartSome(list []restart, waves int, selected func(restart) bool) {
 	list = slices.DeleteFunc(slices.Clone(list), func(r restart) bool { return !selected(r) })
 	for wave := range slices.Chunk(list, max(1, len(list)/waves)) {
 		var numbers []int
@@ -225,7 +225,7 @@ func (m *maker) restartSome(list []restart, waves int, selected func(restart) bo
 }
 
 // prefixes returns what some instances and those below them export and import in the new graph.
-func (m *maker) prefixes(list ...*model.Instance) (exported, imported map[string]bool) {
+func (m *planner) prefixes(list ...*model.Instance) (exported, imported map[string]bool) {
 	exported = map[string]bool{}
 	imported = map[string]bool{}
 	g := m.want.App.Graph

@@ -79,7 +79,7 @@ func TestWavesWithOtherRecipes(t *testing.T) {
 	}
 	apply(t, b, p)
 	for _, e := range b.Sent {
-		if set, is := e.Body.(*message.ProbesSet); is {
+		if set, ok := e.Body.(*message.ProbesSet); ok {
 			t.Errorf("%s got the new files", set.Path)
 		}
 	}

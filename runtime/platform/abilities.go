@@ -157,7 +157,7 @@ func (r Registry) VolumeStore(environment map[string]string) (store VolumeStore,
 				continue
 			}
 			provider := p.Open(Deployment{Target: properties})
-			if store, is := provider.(VolumeStore); is {
+			if store, ok := provider.(VolumeStore); ok {
 				return store, provider.Close
 			}
 			provider.Close()

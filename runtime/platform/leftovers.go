@@ -12,8 +12,8 @@ import (
 // removePause is the time before another attempt to remove what a cloud still counts as used.
 const removePause = 2 * time.Second
 
-// Say calls Progress, if there is one.
-func (d Deployment) Say(text i18n.Text) {
+// ReportProgress calls Progress, if there is one.
+func (d Deployment) ReportProgress(text i18n.Text) {
 	if d.Progress != nil {
 		d.Progress(text)
 	}
@@ -40,7 +40,7 @@ func (d Deployment) RemoveLeftovers(ctx context.Context, c target.Cleaner, prope
 			what := l.Kind + " " + l.ID
 			again = again || tried[what]
 			if !tried[what] {
-				d.Say(i18n.Textf("removing the %s", what))
+				d.ReportProgress(i18n.Textf("removing the %s", what))
 			}
 			tried[what] = true
 			if failed := c.Remove(ctx, p, l); failed != nil && (err == nil || target.MayRetry(err)) {

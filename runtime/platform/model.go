@@ -30,7 +30,7 @@ const (
 func ModelKeys(properties map[string]string) map[string]string {
 	reserved := []string{EndpointKey, "docker.network", "docker.agent", "docker.agent.args", "docker.recipes"}
 	own := map[string]string{}
-	if packages, has := properties[imageKey]; has {
+	if packages, ok := properties[imageKey]; ok {
 		own[model.DockerPackages] = packages
 	}
 	for key, value := range model.WithDockerNames(properties) {

@@ -40,7 +40,7 @@ func TestMachinesAreGivenVariables(t *testing.T) {
 		},
 	} {
 		p := c.place.Open(platform.Deployment{Recipes: c.recipes}).Properties(manager.Machine{Properties: own}, nil)
-		if _, has := p[c.secret]; (p[c.plain] == "x") != c.wantsItsPlain || has != c.wantsItsSecret {
+		if _, ok := p[c.secret]; (p[c.plain] == "x") != c.wantsItsPlain || ok != c.wantsItsSecret {
 			t.Errorf("%s, recipes %s: %v", c.place.Kind, c.recipes, p)
 		}
 	}

@@ -44,7 +44,7 @@ func (r *Rates) Add(b *price.Bill, path, component string) {
 	properties := target.For(r.environment, path, component)
 	var parts []target.Part
 	if p := r.providers[HandlerOf(properties)]; p != nil {
-		if priced, is := p.Handler().(target.Priced); is {
+		if priced, ok := p.Handler().(target.Priced); ok {
 			parts = priced.Parts(properties)
 		}
 	}

@@ -17,8 +17,8 @@ import (
 const (
 	cacheFormat = 1
 	cacheLife   = 30 * 24 * time.Hour
-	// leastCached is the weight below which a source is read faster than its cache is written.
-	leastCached = 8 << 20
+	// minCached is the weight below which a source is read faster than its cache is written.
+	minCached = 8 << 20
 )
 
 // timePrecision is how old a file must be, so that a later change gives it another time. Some file systems store
@@ -34,10 +34,10 @@ type content struct {
 // cache has the digests of the parts of one source, by the stamps of their files. It is in the cache folder of the
 // user. Without it the files are read again, so its errors are ignored.
 type cache struct {
-	file    string // "" if nothing is cached
-	settled time.Time
-	former  map[string]content
-	now     map[string]content
+	file     string // "" if nothing is cached
+	settled  time.Time
+	previous map[string]content
+	now      map[string]content
 }
 
 // openCache reads the cache for parts whose files were listed after a time.
@@ -49,7 +49,7 @@ func (s source) openCache(parts []Part, listed time.Time) *cache {
 		}
 	}
 	dir, err := os.UserCacheDir()
-	if err != nil || weight < leastCached {
+	if err != nil || weight < minCached {
 		return &cache{}
 	}
 	name := fmt.Sprintf("%x.json", sha256.Sum256(fmt.Appendf(nil, "%d %q %q", cacheFormat, s.model, s.dir)))
@@ -58,8 +58,8 @@ func (s source) openCache(parts []Part, listed time.Time) *cache {
 		settled: listed.Add(-timePrecision),
 		now:     map[string]content{},
 	}
-	if text, err := os.ReadFile(c.file); err != nil || json.Unmarshal(text, &c.former) != nil {
-		c.former = nil
+	if text, err := os.ReadFile(c.file); err != nil || json.Unmarshal(text, &c.previous) != nil {
+		c.previous = nil
 	}
 	return c
 }
@@ -89,7 +89,7 @@ func (c *cache) stamp(p Part) string {
 // complete sets the size and digest of a part, and reports whether they were known.
 func (c *cache) complete(p *Part) bool {
 	stamp := c.stamp(*p)
-	found, known := c.former[stamp]
+	found, known := c.previous[stamp]
 	known = known && isDigest(found.SHA256)
 	if known {
 		p.Size = found.Size
@@ -108,7 +108,7 @@ func (c *cache) add(p Part) {
 // save writes the cache if it has changed, and removes those of other sources that have not changed for long.
 func (c *cache) save() {
 	dir := filepath.Dir(c.file)
-	if maps.Equal(c.former, c.now) || os.MkdirAll(dir, 0o700) != nil {
+	if maps.Equal(c.previous, c.now) || os.MkdirAll(dir, 0o700) != nil {
 		return
 	}
 	text, _ := json.Marshal(c.now) // it has only texts and numbers

@@ -39,7 +39,7 @@ func (d Disk) Problems(r *load.Result, dir string, git bool) []diag.Problem {
 		return refused
 	}
 	names, size, found := s.walkPlain()
-	if count := len(names) + s.mostOwnFiles(); count > recipe.MaxFiles || size > recipe.MaxBytes {
+	if count := len(names) + s.maxOwnFiles(); count > recipe.MaxFiles || size > recipe.MaxBytes {
 		found = append(found, diag.Problem{Code: diag.XTooLarge, Details: []diag.Detail{
 			{Kind: diag.KindDirectory, Text: dir},
 			{Kind: diag.KindExpected, Text: strconv.Itoa(recipe.MaxFiles)},
@@ -80,7 +80,7 @@ func (s source) walkPlain() (names []string, size int64, found []diag.Problem) {
 		if info, err := d.Info(); err == nil && info.Mode().IsRegular() {
 			name = strings.TrimPrefix(name, s.name+"/")
 			names, size = append(names, name), size+info.Size()
-			if !recipe.ValidName(name) && len(found) < mostRefused {
+			if !recipe.ValidName(name) && len(found) < maxRefused {
 				found = append(found, diag.Problem{
 					Code:    diag.XRecipeFileName,
 					Details: []diag.Detail{s.fileDetail(name)},
@@ -92,12 +92,12 @@ func (s source) walkPlain() (names []string, size int64, found []diag.Problem) {
 	return names, size, found
 }
 
-// mostOwnFiles returns the largest number of files that a recipe has besides those of the source.
-func (s source) mostOwnFiles() (most int) {
+// maxOwnFiles returns the largest number of files that a recipe has besides those of the source.
+func (s source) maxOwnFiles() (maximum int) {
 	for component, o := range s.loaded.Overlays { // the result does not depend on the order
 		if !o.Git && o.Source == s.name {
-			most = max(most, len(s.loaded.Resources[component]))
+			maximum = max(maximum, len(s.loaded.Resources[component]))
 		}
 	}
-	return most
+	return maximum
 }

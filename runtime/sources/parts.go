@@ -36,7 +36,7 @@ type Part struct {
 
 // How files are put into packs. A change of these numbers changes the version of all large sources.
 const (
-	mostSingle = 2000    // files of a source without packs
+	maxSingle  = 2000    // files of a source without packs
 	packSize   = 1 << 20 // the mean weight of a pack; a larger file is a part of its own
 	fileWeight = 8 << 10 // what a file weighs besides its bytes
 )
@@ -83,12 +83,12 @@ func (s source) divide(files []gitfiles.File) (parts []Part) {
 	open := map[string]int{} // the index of the pack that takes the next file, by class
 	for i, f := range files {
 		one := files[i : i+1 : i+1]
-		if len(files) <= mostSingle || f.Info.Size() >= packSize {
+		if len(files) <= maxSingle || f.Info.Size() >= packSize {
 			parts = append(parts, Part{Name: f.Name, Mode: modeOf(f.Info), dir: s.dir, files: one})
 			continue
 		}
 		class := classOf(f.Name)
-		if at, is := open[class]; is {
+		if at, ok := open[class]; ok {
 			parts[at].files = append(parts[at].files, f)
 		} else {
 			open[class] = len(parts)

@@ -78,8 +78,8 @@ func (s source) ofModel() func(gitfiles.File) bool {
 	}
 }
 
-// mostRefused limits the findings about files, because a folder may have thousands of links.
-const mostRefused = 20
+// maxRefused limits the findings about files, because a folder may have thousands of links.
+const maxRefused = 20
 
 // list returns the files of the source, or why they cannot be sent.
 func (s source) list(ctx context.Context) (files []gitfiles.File, refused []diag.Problem) {
@@ -101,7 +101,7 @@ func (s source) list(ctx context.Context) (files []gitfiles.File, refused []diag
 				s.fileDetail(f.Name), {Kind: diag.KindValue, Text: escaped(target)},
 			}})
 		}
-		if len(refused) == mostRefused {
+		if len(refused) == maxRefused {
 			break
 		}
 	}

@@ -296,8 +296,8 @@ func TestScope(t *testing.T) {
 	app := writeModel(t, filepath.Join(top, "roboconf"), "source = ..")
 	write(t, top, ".gitignore=*.log\ntmp/", "dev.log", "tmp/a", "app.py", ".config/a")
 	must(t, os.Mkdir(filepath.Join(top, "empty"), 0o755))
-	scope, has := sources.ScopeOf(t.Context(), app)
-	if want := []string{top, top + "/.config", top + "/empty"}; !has || !slices.Equal(scope.Folders(), want) {
+	scope, ok := sources.ScopeOf(t.Context(), app)
+	if want := []string{top, top + "/.config", top + "/empty"}; !ok || !slices.Equal(scope.Folders(), want) {
 		t.Fatalf("it watches %v", scope.Folders())
 	}
 	write(t, top, "new.log", "new.py", "new/a", "tmp/b", ".new.py.swp")

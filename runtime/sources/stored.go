@@ -90,7 +90,7 @@ func readStored(model, name string) ([]Part, error) {
 
 // Store writes the sources that git sees from the application in a folder to a copy of its model. It shares contents
 // with a former copy, which may be missing or "".
-func Store(ctx context.Context, app string, loaded *load.Result, to, former string) error {
+func Store(ctx context.Context, app string, loaded *load.Result, to, previous string) error {
 	names := loaded.GitSources()
 	if len(names) == 0 {
 		return nil
@@ -109,7 +109,7 @@ func Store(ctx context.Context, app string, loaded *load.Result, to, former stri
 			}
 			contents = append(contents, all.Sources[name]...)
 		}
-		return storeContents(ctx, contents, dir, former)
+		return storeContents(ctx, contents, dir, previous)
 	})
 	if err != nil {
 		return err
@@ -118,12 +118,12 @@ func Store(ctx context.Context, app string, loaded *load.Result, to, former stri
 	return atomicfile.Write(filepath.Join(dir, indexFile), text, 0o600)
 }
 
-func storeContents(ctx context.Context, parts []Part, dir, former string) error {
+func storeContents(ctx context.Context, parts []Part, dir, previous string) error {
 	done := map[string]bool{}
 	parts = slices.DeleteFunc(parts, func(p Part) bool {
 		there := done[p.SHA256] ||
-			(former != "" &&
-				os.Link(filepath.Join(former, load.StoredSources, p.SHA256), filepath.Join(dir, p.SHA256)) == nil)
+			(previous != "" &&
+				os.Link(filepath.Join(previous, load.StoredSources, p.SHA256), filepath.Join(dir, p.SHA256)) == nil)
 		done[p.SHA256] = true
 		return there
 	})

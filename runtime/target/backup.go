@@ -60,8 +60,8 @@ type StageError struct {
 }
 
 func (e *StageError) Error() string {
-	const most = 3
-	return strings.Join(e.Lines[max(0, len(e.Lines)-most):], "; ")
+	const limit = 3
+	return strings.Join(e.Lines[max(0, len(e.Lines)-limit):], "; ")
 }
 
 // CollectOptions say how data are copied.

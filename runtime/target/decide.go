@@ -146,7 +146,7 @@ func Decide(now time.Time, c ConvergeState, r Result, l Limits, chance func() fl
 	case r.Act == ActAdvance:
 		return d.advanced()
 	}
-	d.look()
+	d.observe()
 	if c.Goal == Gone {
 		return d.gone()
 	}
@@ -161,19 +161,19 @@ type decider struct {
 	chance func() float64
 }
 
-func (d *decider) next(a Act, after time.Duration, why string) Decision {
-	return Decision{Act: a, After: after, Why: why, Course: d.c}
+func (d *decider) next(a Act, after time.Duration, reason string) Decision {
+	return Decision{Act: a, After: after, Why: reason, Course: d.c}
 }
 
-func (d *decider) giveUp(class Class, why i18n.Text, err error) Decision {
+func (d *decider) giveUp(class Class, reason i18n.Text, err error) Decision {
 	if err == nil {
 		op := i18n.Key("create the machine")
 		if d.c.Goal == Gone {
 			op = i18n.Key("destroy the machine")
 		}
-		err = &Error{Op: op, Scope: d.c.Seen.Key.Scope, Class: class, Err: i18n.Errorf(why)}
+		err = &Error{Op: op, Scope: d.c.Seen.Key.Scope, Class: class, Err: i18n.Errorf(reason)}
 	}
-	return Decision{Act: ActGiveUp, Why: why.String(), Err: err, Course: d.c}
+	return Decision{Act: ActGiveUp, Why: reason.String(), Err: err, Course: d.c}
 }
 
 // failed handles a failed call. It never concludes that the machine is absent, but observes again (TG-112).
@@ -193,8 +193,8 @@ func (d *decider) failed() Decision {
 	}
 	if passed := d.now.Add(after).Sub(d.c.First); passed > d.l.Unknown {
 		tries := i18n.Plural(d.c.Fails, "%d try", "%d tries")
-		why := i18n.Textf("gave up after %s, %s", short(d.now.Sub(d.c.First)), tries)
-		return d.giveUp(ClassOf(err), why, i18n.Errorf("%s%w",
+		reason := i18n.Textf("gave up after %s, %s", short(d.now.Sub(d.c.First)), tries)
+		return d.giveUp(ClassOf(err), reason, i18n.Errorf("%s%w",
 			i18n.Aside(i18n.Textf("gave up after %s: ", tries)), err))
 	}
 	act := ActLook
@@ -204,7 +204,7 @@ func (d *decider) failed() Decision {
 	return d.next(act, after, fmt.Sprintf("try again: %v", err))
 }
 
-func (d *decider) look() {
+func (d *decider) observe() {
 	m := d.r.Machine
 	if m.Phase != d.c.Seen.Phase || d.c.Since.IsZero() {
 		d.c.Since = d.now

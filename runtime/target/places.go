@@ -67,7 +67,7 @@ func IsPrivate(a netip.Addr) bool { return a.IsPrivate() || a.IsLoopback() || a.
 // NetworkOf returns the network of machines, as the user or their handler knows it.
 func NetworkOf(h Handler, properties map[string]string) Network {
 	n := Network{Name: properties["handler"]}
-	if networked, is := h.(Networked); is {
+	if networked, ok := h.(Networked); ok {
 		n = networked.Network(properties)
 	}
 	if own := properties[NetworkKey]; own != "" {

@@ -90,13 +90,13 @@ func (r *Reader) Bool(key string) bool {
 }
 
 // Int returns an integer that is not below least.
-func (r *Reader) Int(key string, least int) int {
+func (r *Reader) Int(key string, minimum int) int {
 	text := r.Text(key)
 	n, err := strconv.Atoi(text)
-	if text != "" && (err != nil || n < least) {
-		r.reject(key, fmt.Sprintf("must be an integer of at least %d, not %q", least, text))
+	if text != "" && (err != nil || n < minimum) {
+		r.reject(key, fmt.Sprintf("must be an integer of at least %d, not %q", minimum, text))
 	}
-	return max(n, least)
+	return max(n, minimum)
 }
 
 // Seconds returns a duration that is not negative.
@@ -213,7 +213,7 @@ func (r *Reader) value(p Property) (value string, given bool) {
 
 // family returns the prefix of a key such as env.<NAME>; "" for a plain key.
 func family(key string) string {
-	if prefix, _, is := strings.Cut(key, "<"); is {
+	if prefix, _, ok := strings.Cut(key, "<"); ok {
 		return prefix
 	}
 	return ""

@@ -36,11 +36,11 @@ type ConsoleReader interface {
 
 // As returns the handler for some properties as an optional interface. It looks into a Mux.
 func As[T any](h Handler, properties map[string]string) (T, bool) {
-	if mux, is := h.(interface {
+	if mux, ok := h.(interface {
 		of(map[string]string) (Handler, error)
-	}); is {
+	}); ok {
 		h, _ = mux.of(properties) // an unknown handler has no interface
 	}
-	optional, is := h.(T)
-	return optional, is
+	optional, ok := h.(T)
+	return optional, ok
 }

@@ -14,7 +14,7 @@ func OnOneServer(environment map[string]string) bool {
 func ServerSettings(environment map[string]string) map[string]string {
 	settings := map[string]string{}
 	for key, value := range environment {
-		if name, is := strings.CutPrefix(key, ServerPrefix); is {
+		if name, ok := strings.CutPrefix(key, ServerPrefix); ok {
 			settings[name] = value
 		}
 	}

@@ -19,7 +19,7 @@ const (
 func ServerMachine(handler any, server map[string]string) map[string]string {
 	p := maps.Clone(For(server, "", ""))
 	p[ConnectKey] = ConnectSSH
-	if attacher, is := handler.(VolumeAttacher); is {
+	if attacher, ok := handler.(VolumeAttacher); ok {
 		gb, _ := strconv.Atoi(p[VolumeSizePrefix+ServerVolume]) // 0 without the key
 		attacher.AddVolume(p, ServerVolume, cmp.Or(gb, ServerVolumeGB))
 	}

@@ -110,7 +110,7 @@ func (s Mux) List(ctx context.Context, properties map[string]string, domain stri
 // Parts implements Priced. Machines without a price have none.
 func (s Mux) Parts(properties map[string]string) []Part {
 	if h, err := s.of(properties); err == nil {
-		if priced, is := h.(Priced); is {
+		if priced, ok := h.(Priced); ok {
 			return priced.Parts(properties)
 		}
 	}
@@ -120,7 +120,7 @@ func (s Mux) Parts(properties map[string]string) []Part {
 // Usages implements Limited. Infrastructures without quotas have none.
 func (s Mux) Usages(ctx context.Context, properties map[string]string) ([]Usage, error) {
 	h, err := s.of(properties)
-	if limited, is := h.(QuotaReporter); is {
+	if limited, ok := h.(QuotaReporter); ok {
 		return limited.Usages(ctx, properties)
 	}
 	return nil, err
@@ -129,7 +129,7 @@ func (s Mux) Usages(ctx context.Context, properties map[string]string) ([]Usage,
 // Leftovers implements Cleaner.
 func (s Mux) Leftovers(ctx context.Context, properties map[string]string, domain string) ([]Leftover, error) {
 	h, err := s.of(properties)
-	if cleaner, is := h.(Cleaner); is {
+	if cleaner, ok := h.(Cleaner); ok {
 		return cleaner.Leftovers(ctx, properties, domain)
 	}
 	return nil, err
@@ -138,7 +138,7 @@ func (s Mux) Leftovers(ctx context.Context, properties map[string]string, domain
 // Remove implements Cleaner.
 func (s Mux) Remove(ctx context.Context, properties map[string]string, l Leftover) error {
 	h, err := s.of(properties)
-	if cleaner, is := h.(Cleaner); is {
+	if cleaner, ok := h.(Cleaner); ok {
 		return cleaner.Remove(ctx, properties, l)
 	}
 	return err
@@ -147,7 +147,7 @@ func (s Mux) Remove(ctx context.Context, properties map[string]string, l Leftove
 // Volumes implements VolumeKeeper.
 func (s Mux) Volumes(ctx context.Context, spec Spec) (VolumePlan, error) {
 	h, err := s.of(spec.Properties)
-	if keeper, is := h.(VolumeKeeper); is {
+	if keeper, ok := h.(VolumeKeeper); ok {
 		return keeper.Volumes(ctx, spec)
 	}
 	return VolumePlan{}, err
@@ -156,7 +156,7 @@ func (s Mux) Volumes(ctx context.Context, spec Spec) (VolumePlan, error) {
 // Compare implements Comparer.
 func (s Mux) Compare(ctx context.Context, spec Spec) ([]Difference, error) {
 	h, err := s.of(spec.Properties)
-	if comparer, is := h.(Comparer); is {
+	if comparer, ok := h.(Comparer); ok {
 		return comparer.Compare(ctx, spec)
 	}
 	return nil, err
@@ -165,7 +165,7 @@ func (s Mux) Compare(ctx context.Context, spec Spec) ([]Difference, error) {
 // Network implements Networked.
 func (s Mux) Network(properties map[string]string) Network {
 	h, _ := s.of(properties) // Check reports errors
-	if networked, is := h.(Networked); is {
+	if networked, ok := h.(Networked); ok {
 		return networked.Network(properties)
 	}
 	return Network{Name: properties["handler"]}
@@ -174,7 +174,7 @@ func (s Mux) Network(properties map[string]string) Network {
 // Processor implements ArchReporter.
 func (s Mux) Processor(ctx context.Context, properties map[string]string) (string, error) {
 	h, err := s.of(properties)
-	if processed, is := h.(ArchReporter); is {
+	if processed, ok := h.(ArchReporter); ok {
 		return processed.Processor(ctx, properties)
 	}
 	return "", err
@@ -183,7 +183,7 @@ func (s Mux) Processor(ctx context.Context, properties map[string]string) (strin
 // Relabel implements Relabeler. Machines without labels have none to change.
 func (s Mux) Relabel(ctx context.Context, spec Spec) error {
 	h, err := s.of(spec.Properties)
-	if relabeler, is := h.(Relabeler); is {
+	if relabeler, ok := h.(Relabeler); ok {
 		return relabeler.Relabel(ctx, spec)
 	}
 	return err
@@ -192,7 +192,7 @@ func (s Mux) Relabel(ctx context.Context, spec Spec) error {
 // Close closes the handlers that keep connections.
 func (s Mux) Close() {
 	for _, h := range s {
-		if open, is := h.(interface{ Close() }); is {
+		if open, ok := h.(interface{ Close() }); ok {
 			open.Close()
 		}
 	}

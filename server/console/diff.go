@@ -28,18 +28,18 @@ func (p presenter) diff(ctx context.Context, q api.DiffQuery) ([]api.Section, er
 func (p presenter) planDiff(ctx context.Context, digest string) api.Card {
 	d, err := p.Diff(ctx, api.DiffQuery{Digest: digest})
 	if err != nil {
-		return api.Card{Title: p.Say("Changes"), Lines: p.sayAll(i18n.FromError(err))}
+		return api.Card{Title: p.Translate("Changes"), Lines: p.translateAll(i18n.FromError(err))}
 	}
 	return p.diffCard(d)
 }
 
 func (p presenter) diffCard(d api.Diff) api.Card {
-	card := api.Card{Title: p.Say("Changes")}
+	card := api.Card{Title: p.Translate("Changes")}
 	if d.From+d.To > 0 {
-		card.Title = p.Say(present.DiffTitle(d))
+		card.Title = p.Translate(present.DiffTitle(d))
 	}
 	for _, l := range present.Diff(d) {
-		card.Diff = append(card.Diff, api.CardLine{Tone: diffTones[l.Kind], Text: p.Say(l.Text)})
+		card.Diff = append(card.Diff, api.CardLine{Tone: diffTones[l.Kind], Text: p.Translate(l.Text)})
 	}
 	return card
 }

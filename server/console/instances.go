@@ -63,16 +63,16 @@ func (p presenter) row(now *explain.Present, s manager.Status) api.InstanceRow {
 	} else if s.Unreachable != nil {
 		row.Since = s.Unreachable.Since
 	}
-	tags := p.sayAll(present.RolloutTag(manager.Status{Age: s.Age}))
+	tags := p.translateAll(present.RolloutTag(manager.Status{Age: s.Age}))
 	if s.Weight != nil {
-		tags = append(tags, p.Say(i18n.Textf("weight %d", *s.Weight)))
+		tags = append(tags, p.Translate(i18n.Textf("weight %d", *s.Weight)))
 	}
 	if s.Surge {
-		tags = append(tags, p.Say("surge"))
+		tags = append(tags, p.Translate("surge"))
 	}
 	row.Tag = strings.Join(tags, ", ")
 	details := slices.DeleteFunc([]string{
-		s.Address, row.Tag, p.Say(sum.Reason()),
+		s.Address, row.Tag, p.Translate(sum.Reason()),
 	}, func(d string) bool { return d == "" })
 	row.Details = sanitize.Plain(strings.Join(details, " · "))
 	return row
@@ -80,7 +80,7 @@ func (p presenter) row(now *explain.Present, s manager.Status) api.InstanceRow {
 
 // health returns the card of an application.
 func (p presenter) health(app api.App) api.Card {
-	card := api.Card{Title: sanitize.Plain(p.Title()), Lines: p.sayAll(i18n.Raw(app.Damaged))}
+	card := api.Card{Title: sanitize.Plain(p.Title()), Lines: p.translateAll(i18n.Raw(app.Damaged))}
 	card.Facts = known(p.fact("Environment", p.Environment))
 	count := map[api.Tone]int{}
 	started := 0
@@ -111,7 +111,7 @@ func (p presenter) health(app api.App) api.Card {
 		card.Badges = append(card.Badges, p.rolloutBadge(app.Rollout))
 	}
 	backup, alarms := p.Current().Backups(time.Now())
-	card.Lines = append(card.Lines, p.sayAll(append(present.Backup(backup, time.Now()), alarms...)...)...)
+	card.Lines = append(card.Lines, p.translateAll(append(present.Backup(backup, time.Now()), alarms...)...)...)
 	if n := len(app.Automation.Alarms) + len(alarms); n > 0 {
 		card.Badges = append(card.Badges, p.badge(api.ToneFailed, i18n.Textf("alarms: %d", n)))
 	}
@@ -159,7 +159,7 @@ func (p presenter) applications() []api.Section {
 			card.Lines = append(card.Lines, sanitize.Plain(app.Description))
 		}
 		_, worst := app.Info()
-		card.Output = p.sayAll(worst)
+		card.Output = p.translateAll(worst)
 		card.Links = []api.PageLink{other.linkTo(i18n.Textf("Open the application %s", card.Title), url.Values{})}
 		all.Cards = append(all.Cards, card)
 	}
@@ -172,7 +172,7 @@ func (p presenter) instance(path string) ([]api.Section, error) {
 	s, there := app.Status(path)
 	e, err := p.Explain(path)
 	if !there { // rules and rollouts remove instances while users look at them
-		return []api.Section{{Title: path, Note: p.Say("The application has no such instance.")}}, nil
+		return []api.Section{{Title: path, Note: p.Translate("The application has no such instance.")}}, nil
 	} else if err != nil {
 		return nil, err
 	}
@@ -184,16 +184,16 @@ func (p presenter) instance(path string) ([]api.Section, error) {
 		p.linkTo("Its logs", url.Values{"view": {"logs"}, "path": {path}}),
 		p.linkTo("Its timeline", url.Values{"view": {"timeline"}, "path": {path}}),
 	}
-	why := api.Card{Title: p.Say("Why"), Lines: p.sayAll(e.Reasons...)}
+	reason := api.Card{Title: p.Translate("Why"), Lines: p.translateAll(e.Reasons...)}
 	for _, advice := range e.Advice {
-		why.Lines = append(why.Lines, p.Say(i18n.Textf("→ %s", advice)))
+		reason.Lines = append(reason.Lines, p.Translate(i18n.Textf("→ %s", advice)))
 	}
 	for _, line := range e.Output {
-		why.Output = append(why.Output, sanitize.Plain(line))
+		reason.Output = append(reason.Output, sanitize.Plain(line))
 	}
 	cards := []api.Card{card}
-	if why.Lines != nil || why.Output != nil {
-		cards = append(cards, why)
+	if reason.Lines != nil || reason.Output != nil {
+		cards = append(cards, reason)
 	}
 	return []api.Section{{Cards: append(cards, p.values(app, s)...)}}, nil
 }

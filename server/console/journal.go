@@ -65,14 +65,14 @@ func (p presenter) timelineEntry(r api.Record) (api.JournalEntry, bool) {
 	if !listed && r.Kind != "rollout" {
 		return api.JournalEntry{}, false
 	}
-	out := api.JournalEntry{Seq: r.Seq, Time: r.At, Path: e.Path, Text: p.Say(e.Words)}
+	out := api.JournalEntry{Seq: r.Seq, Time: r.At, Path: e.Path, Text: p.Translate(e.Words)}
 	if state, err := lifecycle.ParseState(e.To); e.Kind == trace.State && err == nil {
 		out.State = p.badge(toneOfState(state), state.Words())
 		if e.Problem {
 			out.State.Tone = api.ToneFailed
 		}
 	} else if r.Kind == "refusal" {
-		out.State, out.Text = p.badge(api.ToneFailed, "refused"), p.Say(recorded.Refusal(r))
+		out.State, out.Text = p.badge(api.ToneFailed, "refused"), p.Translate(recorded.Refusal(r))
 	}
 	return out, true
 }

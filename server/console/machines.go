@@ -15,21 +15,26 @@ import (
 func (p presenter) costs(ctx context.Context) ([]api.Section, error) {
 	bill, advice, err := p.Costs(ctx)
 	if len(bill.Lines) == 0 {
-		return []api.Section{{Note: p.Say("No machine of this application is in a cloud that charges for it.")}}, err
+		return []api.Section{
+			{Note: p.Translate("No machine of this application is in a cloud that charges for it.")},
+		}, err
 	}
 	record := p.Current()
-	total := api.Card{Title: p.Say("All machines"), Lines: p.sayAll(append([]i18n.Text{bill.Until(0)}, advice...)...)}
+	total := api.Card{
+		Title: p.Translate("All machines"),
+		Lines: p.translateAll(append([]i18n.Text{bill.Until(0)}, advice...)...),
+	}
 	total.Facts = known(p.fact("Monthly budget", record.Target[target.Budget]), p.fact("Date of the prices", bill.Date),
 		p.timeFact("Machines expire", record.RecordedStatus().Expires))
-	parts := api.Card{Title: p.Say("Monthly costs of the parts")}
+	parts := api.Card{Title: p.Translate("Monthly costs of the parts")}
 	for _, l := range bill.Lines {
 		amount := fmt.Sprintf("%.2f %s", l.Month, bill.Currency)
 		if l.Unknown {
-			amount = p.Say("costs are unknown")
+			amount = p.Translate("costs are unknown")
 		}
 		parts.Facts = append(parts.Facts, p.fact(i18n.Textf("%d × %s", l.Count, l.What), amount))
 	}
-	note := p.Say("An estimate for the machines that exist now, from the prices in the files of the application.")
+	note := p.Translate("An estimate for the machines that exist now, from the prices in the files of the application.")
 	return []api.Section{{Note: note, Cards: []api.Card{total, parts}}}, err
 }
 
@@ -38,7 +43,7 @@ func (p presenter) drifts(ctx context.Context) ([]api.Section, error) {
 	list, err := deployment.Drifts(ctx, p.Current())
 	section := sectionOf("", list, p.drift)
 	if len(list) == 0 {
-		section.Note = p.Say("No drift: the machines are as they were made.")
+		section.Note = p.Translate("No drift: the machines are as they were made.")
 	}
 	return []api.Section{section}, err
 }
@@ -46,7 +51,8 @@ func (p presenter) drifts(ctx context.Context) ([]api.Section, error) {
 func (p presenter) drift(d api.Drift) api.Card {
 	card := api.Card{Title: d.Path, Badges: []api.Badge{p.badge(api.ToneWaiting, present.DriftSubject(d))}}
 	card.Facts = []api.Fact{
-		p.fact("Expected", p.Say(present.DriftValue(d.Want))), p.fact("Actual", p.Say(present.DriftValue(d.Has))),
+		p.fact("Expected", p.Translate(present.DriftValue(d.Want))),
+		p.fact("Actual", p.Translate(present.DriftValue(d.Has))),
 	}
 	for _, choice := range d.Choices() {
 		a := map[string]act{

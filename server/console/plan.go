@@ -23,10 +23,12 @@ func (p presenter) plan(ctx context.Context, q api.PlanQuery) ([]api.Section, er
 	if err != nil {
 		return nil, err
 	}
-	card := api.Card{Title: p.Say("Steps"), Output: p.lines(slices.Concat(present.PlanLead(plan.Lines, nil)))}
-	section := api.Section{Note: p.Say("The plan compares the deployment with the files on the host of the manager.")}
+	card := api.Card{Title: p.Translate("Steps"), Output: p.lines(slices.Concat(present.PlanLead(plan.Lines, nil)))}
+	section := api.Section{
+		Note: p.Translate("The plan compares the deployment with the files on the host of the manager."),
+	}
 	if q.Back {
-		section.Note = p.Say("This plan returns to an earlier release.")
+		section.Note = p.Translate("This plan returns to an earlier release.")
 	}
 	if len(plan.Behind) > 0 && !q.Restart && !q.Back {
 		card.Links = []api.PageLink{
@@ -58,9 +60,9 @@ func (p presenter) plan(ctx context.Context, q api.PlanQuery) ([]api.Section, er
 		section.Cards[0].Output = p.lines(slices.Concat(present.PlanLead(plan.Lines, r.Visitor)))
 		if !r.Quick {
 			section.Cards = append(section.Cards, api.Card{
-				Title:  p.Say("Simulation"),
+				Title:  p.Translate("Simulation"),
 				Lines:  p.lines(present.Rehearsal(r)),
-				Output: present.Timeline(r, timelineWidth, p.Say),
+				Output: present.Timeline(r, timelineWidth, p.Translate),
 			})
 		}
 	}
@@ -69,7 +71,7 @@ func (p presenter) plan(ctx context.Context, q api.PlanQuery) ([]api.Section, er
 
 // lines translates the lines of a plan that are not empty.
 func (p presenter) lines(lines []planline.Line) []string {
-	return p.sayAll(planline.Texts(planline.Align(lines, p.Say))...)
+	return p.translateAll(planline.Texts(planline.Align(lines, p.Translate))...)
 }
 
 const planRefused i18n.Text = "this plan is refused, for the reasons that it lists"

@@ -18,8 +18,8 @@ import (
 func (p presenter) releases() ([]api.Section, error) {
 	app := p.Present()
 	list, err := p.Current().Releases().Describe(app)
-	open := api.Section{Note: p.Say("No rollout is open.")}
-	kept := api.Section{Title: p.Say("Releases")}
+	open := api.Section{Note: p.Translate("No rollout is open.")}
+	kept := api.Section{Title: p.Translate("Releases")}
 	if app.Rollout.HasSteps() {
 		open = api.Section{Cards: []api.Card{p.rollout(app.Rollout)}}
 	}
@@ -51,9 +51,9 @@ func (p presenter) rolloutBadge(r manager.RolloutStatus) api.Badge {
 func (p presenter) rollout(r manager.RolloutStatus) api.Card {
 	done, all := r.Progress()
 	card := api.Card{
-		Title: p.Say(present.RolloutTitle(r)), Badges: []api.Badge{p.rolloutBadge(r)},
+		Title: p.Translate(present.RolloutTitle(r)), Badges: []api.Badge{p.rolloutBadge(r)},
 		Shares: []api.Share{{Tone: api.ToneOK, Count: done}, {Tone: api.ToneOff, Count: all - done}},
-		Lines:  p.sayAll(r.Detail(), explain.NotForRollout(r, manager.AbortRollout{})),
+		Lines:  p.translateAll(r.Detail(), explain.NotForRollout(r, manager.AbortRollout{})),
 		Facts:  known(p.fact("Progress", fmt.Sprintf("%d/%d", done, all)), p.timeFact("Since", r.Began)),
 	}
 	if r.State == manager.RolloutRunning {
@@ -80,7 +80,7 @@ func (p presenter) rollout(r manager.RolloutStatus) api.Card {
 	return card
 }
 
-func (p presenter) releaseName(n api.ReleaseName) string { return p.Say(present.ReleaseTitle(n)) }
+func (p presenter) releaseName(n api.ReleaseName) string { return p.Translate(present.ReleaseTitle(n)) }
 
 func (p presenter) release(r api.Release) api.Card {
 	tone := map[api.Result]api.Tone{
@@ -96,9 +96,9 @@ func (p presenter) release(r api.Release) api.Card {
 	if more := r.Changed - len(r.Changes); more > 0 {
 		changes += fmt.Sprintf(" (+%d)", more)
 	}
-	card := api.Card{Title: p.releaseName(r.Name()), Badges: []api.Badge{result}, Lines: p.sayAll(r.Reason)}
+	card := api.Card{Title: p.releaseName(r.Name()), Badges: []api.Badge{result}, Lines: p.translateAll(r.Reason)}
 	card.Facts = known(p.timeFact("Date", r.Applied), p.fact("By", r.By), p.fact("Changes", changes),
-		p.fact("[[release]]Commit", p.Say(present.Commit(r.Origin))),
+		p.fact("[[release]]Commit", p.Translate(present.Commit(r.Origin))),
 		p.fact("Returns to", p.releaseName(api.ReleaseName{Number: r.Returns})))
 	if r.Current {
 		card.Badges = append(card.Badges, p.badge(api.ToneOff, "current release"))

@@ -17,15 +17,16 @@ func (p presenter) automation(a manager.Automation) []api.Section {
 	rules := sectionOf("", a.Rules, func(r manager.RuleStatus) api.Card { return p.rule(r, a.Frozen) })
 	switch {
 	case len(a.Rules) == 0:
-		rules.Note = p.Say("The application has no rules.")
+		rules.Note = p.Translate("The application has no rules.")
 	case a.Frozen:
 		rules.Acts = []api.Act{p.operationAct("Let rules run again", manager.SetRule{Do: manager.Thaw}, "", "")}
 	default:
 		rules.Acts = []api.Act{p.operationAct("Freeze all rules", manager.SetRule{Do: manager.Freeze}, "", "")}
 	}
 	return slices.DeleteFunc([]api.Section{
-		sectionOf(p.Say("Alarms"), a.AlarmWords(), p.alarm), rules, sectionOf(p.Say("Probes"), a.Probes, p.probe),
-		sectionOf(p.Say("Jobs"), a.Jobs, p.job), sectionOf(p.Say("Commands"), a.Runs, p.run),
+		sectionOf(p.Translate("Alarms"), a.AlarmWords(), p.alarm),
+		rules, sectionOf(p.Translate("Probes"), a.Probes, p.probe),
+		sectionOf(p.Translate("Jobs"), a.Jobs, p.job), sectionOf(p.Translate("Commands"), a.Runs, p.run),
 	}, func(s api.Section) bool { return s.Cards == nil && s.Note == "" })
 }
 
@@ -39,7 +40,7 @@ func sectionOf[T any](title string, objects []T, card func(T) api.Card) api.Sect
 }
 
 func (p presenter) alarm(text i18n.Text) api.Card {
-	return api.Card{Title: p.Say(text), Badges: []api.Badge{p.badge(api.ToneFailed, "alarm")}}
+	return api.Card{Title: p.Translate(text), Badges: []api.Badge{p.badge(api.ToneFailed, "alarm")}}
 }
 
 func (p presenter) rule(r manager.RuleStatus, frozen bool) api.Card {
@@ -61,11 +62,11 @@ func (p presenter) rule(r manager.RuleStatus, frozen bool) api.Card {
 		state = p.badge(api.ToneOff, "frozen")
 	}
 	card.Badges = append([]api.Badge{state}, p.failure(r.Result)...)
-	card.Lines = p.sayAll(i18n.Textf("%s → %s", r.WhenWords(), strings.Join(r.Commands, ", ")))
+	card.Lines = p.translateAll(i18n.Textf("%s → %s", r.WhenWords(), strings.Join(r.Commands, ", ")))
 	if r.Scale != nil {
-		card.Lines = p.sayAll(r.Scale.ReadingWords(), r.Scale.SizeWords())
+		card.Lines = p.translateAll(r.Scale.ReadingWords(), r.Scale.SizeWords())
 	}
-	card.Lines = append(card.Lines, p.sayAll(r.NextWords(time.Now(), p.clock)...)...)
+	card.Lines = append(card.Lines, p.translateAll(r.NextWords(time.Now(), p.clock)...)...)
 	card.Lines = slices.DeleteFunc(card.Lines, func(line string) bool { return line == state.Label })
 	last := p.timeFact("Last run", r.Last)
 	if r.Observed {
@@ -91,7 +92,7 @@ func (p presenter) failure(r manager.Result) []api.Badge {
 }
 
 func (p presenter) probe(s manager.ProbeStatus) api.Card {
-	card := api.Card{Title: sanitize.Plain(s.Component + " " + s.Name()), Lines: p.sayAll(s.NotesWords()...)}
+	card := api.Card{Title: sanitize.Plain(s.Component + " " + s.Name()), Lines: p.translateAll(s.NotesWords()...)}
 	card.Facts = known(p.fact("Value", s.Value()), p.timeFact("Last check", s.At))
 	if s.Failing > 0 {
 		card.Badges = []api.Badge{p.badge(api.ToneFailed, "the check fails")}
@@ -100,7 +101,7 @@ func (p presenter) probe(s manager.ProbeStatus) api.Card {
 	}
 	if n := s.Numbers; n != nil && n.Count > 1 && !s.Code() {
 		text := i18n.Textf("mean of %d, min %s, max %s", n.Count, status.Figure(n.Min), status.Figure(n.Max))
-		card.Lines = append(card.Lines, p.Say(text))
+		card.Lines = append(card.Lines, p.Translate(text))
 	}
 	if len(s.History) > 0 {
 		card.Chart = &api.Chart{Points: s.History, Step: int(manager.HistoryStep.Seconds())}
@@ -126,7 +127,7 @@ func (p presenter) run(c manager.CommandStatus) api.Card {
 	}
 	return api.Card{
 		Title: sanitize.Plain(c.Command), Badges: []api.Badge{state}, Facts: known(p.timeFact("Since", c.Started)),
-		Lines: p.sayAll(c.RunBy()),
+		Lines: p.translateAll(c.RunBy()),
 		Acts:  []api.Act{p.operationAct("Cancel the command", manager.Cancel{ID: c.ID}, "", "")},
 	}
 }

@@ -12,37 +12,37 @@ import (
 	"github.com/roboconf/workbench/runtime/manager"
 )
 
-// mostImports is how many exporters the details of an instance list.
-const mostImports = 50
+// maxImports is how many exporters the details of an instance list.
+const maxImports = 50
 
 // values returns the cards with the imports and the exports of an instance.
 func (p presenter) values(app api.App, s manager.Status) []api.Card {
-	imports := api.Card{Title: p.Say("[[heading]]Imports")}
-	exports := api.Card{Title: p.Say(present.ExportsTitle(s))}
+	imports := api.Card{Title: p.Translate("[[heading]]Imports")}
+	exports := api.Card{Title: p.Translate(present.ExportsTitle(s))}
 	redactor := release.NewRedactor(app.Graph, app.Instances)
-	for _, i := range s.Imports[:min(len(s.Imports), mostImports)] {
-		lines := []string{p.Say(i18n.Textf("from %s", i.Path))}
+	for _, i := range s.Imports[:min(len(s.Imports), maxImports)] {
+		lines := []string{p.Translate(i18n.Textf("from %s", i.Path))}
 		for _, v := range i.Vars {
 			_, name := model.SplitName(v.Name)
 			shown := shownValue(v, redactor.Hides(i.Path, v, i.Vars))
-			lines = append(lines, p.Say(i18n.Textf("%s = %s", name, shown)))
+			lines = append(lines, p.Translate(i18n.Textf("%s = %s", name, shown)))
 		}
 		imports.Facts = append(imports.Facts, api.Fact{
-			Name: p.Say(i18n.Raw(i.Prefix)),
+			Name: p.Translate(i18n.Raw(i.Prefix)),
 			Text: strings.Join(lines, "\n"),
 		})
 	}
-	if len(s.Imports) > mostImports {
-		imports.Lines = p.sayAll(i18n.Textf("The first %d of %d", mostImports, len(s.Imports)))
+	if len(s.Imports) > maxImports {
+		imports.Lines = p.translateAll(i18n.Textf("The first %d of %d", maxImports, len(s.Imports)))
 	}
 	if c := app.Graph.Component(s.Component); c != nil {
 		for _, i := range present.MissingImports(app.Graph.Imports(c), s) {
-			imports.Facts = append(imports.Facts, p.fact(i18n.Raw(i.Prefix), p.Say(present.MissingImport(i))))
+			imports.Facts = append(imports.Facts, p.fact(i18n.Raw(i.Prefix), p.Translate(present.MissingImport(i))))
 		}
 	}
 	for _, v := range exportsOf(app, s.Path) {
 		shown := shownValue(v, redactor.Hides(s.Path, v, nil))
-		exports.Facts = append(exports.Facts, p.fact(i18n.Raw(v.Name), p.Say(shown)))
+		exports.Facts = append(exports.Facts, p.fact(i18n.Raw(v.Name), p.Translate(shown)))
 	}
 	return slices.DeleteFunc([]api.Card{imports, exports}, func(c api.Card) bool { return c.Facts == nil })
 }

@@ -88,14 +88,14 @@ func (v Views) presenterFor(ctx context.Context, l api.Locale) (presenter, error
 	return p, nil
 }
 
-// Say translates a text, and removes escape sequences.
-func (p presenter) Say(text i18n.Text) string { return sanitize.Plain(locale.In(p.lang, text)) }
+// Translate translates a text, and removes escape sequences.
+func (p presenter) Translate(text i18n.Text) string { return sanitize.Plain(locale.In(p.lang, text)) }
 
-// sayAll translates the sentences that are not empty.
-func (p presenter) sayAll(texts ...i18n.Text) (lines []string) {
+// translateAll translates the sentences that are not empty.
+func (p presenter) translateAll(texts ...i18n.Text) (lines []string) {
 	for _, text := range texts {
 		if text != "" {
-			lines = append(lines, p.Say(text))
+			lines = append(lines, p.Translate(text))
 		}
 	}
 	return lines
@@ -104,15 +104,15 @@ func (p presenter) sayAll(texts ...i18n.Text) (lines []string) {
 func (p presenter) clock(t time.Time) string { return t.In(p.zone).Format(time.TimeOnly) }
 
 func (p presenter) badge(tone api.Tone, label i18n.Text) api.Badge {
-	return api.Badge{Tone: tone, Label: p.Say(label)}
+	return api.Badge{Tone: tone, Label: p.Translate(label)}
 }
 
 func (p presenter) fact(name i18n.Text, text string) api.Fact {
-	return api.Fact{Name: p.Say(name), Text: sanitize.Plain(text)}
+	return api.Fact{Name: p.Translate(name), Text: sanitize.Plain(text)}
 }
 
 func (p presenter) timeFact(name i18n.Text, t time.Time) api.Fact {
-	return api.Fact{Name: p.Say(name), Time: t}
+	return api.Fact{Name: p.Translate(name), Time: t}
 }
 
 // known returns the facts that have a value.
@@ -123,7 +123,7 @@ func known(facts ...api.Fact) []api.Fact {
 // linkTo returns a link to a view of the application.
 func (p presenter) linkTo(title i18n.Text, to url.Values) api.PageLink {
 	to.Set("app", p.Name)
-	return api.PageLink{Title: p.Say(title), Fragment: to.Encode()}
+	return api.PageLink{Title: p.Translate(title), Fragment: to.Encode()}
 }
 
 // act is an api.Act without its request and its language.
@@ -142,8 +142,13 @@ func offer[Q, V any](p presenter, route api.Route[Q, V], q Q, a act) api.Act {
 	}
 	body, _ := json.Marshal(q) // parameters are plain values
 	return api.Act{
-		Title: p.Say(a.title), Warning: p.Say(a.warning), Off: p.Say(a.off), Command: a.command, Confirm: a.confirm,
-		Route: strings.TrimPrefix(route.Path, api.Prefix), Body: string(body),
+		Title:   p.Translate(a.title),
+		Warning: p.Translate(a.warning),
+		Off:     p.Translate(a.off),
+		Command: a.command,
+		Confirm: a.confirm,
+		Route:   strings.TrimPrefix(route.Path, api.Prefix),
+		Body:    string(body),
 	}
 }
 

@@ -24,7 +24,7 @@ const (
 
 func listCommands(_ *call, a application) (names []string) {
 	for _, s := range a.Automation.Scripts {
-		if file, is := strings.CutPrefix(s.Name, commandDir); is {
+		if file, ok := strings.CutPrefix(s.Name, commandDir); ok {
 			names = append(names, strings.TrimSuffix(file, commandExt))
 		}
 	}

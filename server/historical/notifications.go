@@ -45,8 +45,8 @@ func notify(c *call) error {
 		cancel()
 	})
 	_ = events.Follow(ctx, func(e feed.Event) error { // the client only learns that the connection has ended
-		next, is := n.translate(e)
-		if !is {
+		next, ok := n.translate(e)
+		if !ok {
 			return nil
 		}
 		text, _ := json.Marshal(next) // it has only texts

@@ -43,7 +43,7 @@ func withValues(text string, values map[string]string) string {
 	missing := maps.Clone(values)
 	text = mapValues(strings.TrimPrefix(text, "\uFEFF"), func(key, old string) string {
 		delete(missing, key)
-		if value, has := values[key]; has {
+		if value, ok := values[key]; ok {
 			return value
 		}
 		return old

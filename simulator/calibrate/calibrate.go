@@ -200,13 +200,13 @@ func split(component, what string, all []sample) []Line {
 
 func line(subject, what string, all []sample) Line {
 	m := mean(all)
-	least := all[0].took
-	most := all[0].took
+	minimum := all[0].took
+	maximum := all[0].took
 	for _, s := range all {
-		least = min(least, s.took)
-		most = max(most, s.took)
+		minimum = min(minimum, s.took)
+		maximum = max(maximum, s.took)
 	}
-	half := min(m-least, most-m)
+	half := min(m-minimum, maximum-m)
 	return Line{Subject: subject, What: what, Min: neat(m - half), Max: neat(m + half), Runs: len(all)}
 }
 

@@ -15,11 +15,11 @@ import (
 
 // claim is what the files promise for the end of one story.
 type claim struct {
-	kind       Kind
-	expect     scenario.Step
-	text, cure i18n.Text // if it does not hold
-	files      []string
-	rule       string // whose reason to wait explains that; may be ""
+	kind      Kind
+	expect    scenario.Step
+	text, fix i18n.Text // if it does not hold
+	files     []string
+	rule      string // whose reason to wait explains that; may be ""
 }
 
 // trial returns the story that tests a claim. Jobs would blur what rules and rollouts do.
@@ -51,7 +51,7 @@ func (s *subject) filesOf(r reaction) []string {
 func number(v float64) string { return strconv.FormatFloat(v, 'f', -1, 64) }
 
 func (r *run) convict(kind Kind, d simulator.Defect, check ...scenario.Step) {
-	if _, has := r.verdicts[kind]; d.Text != "" && !has {
+	if _, ok := r.verdicts[kind]; d.Text != "" && !ok {
 		r.verdicts[kind] = verdict{d, slices.Clone(check)}
 	}
 }
@@ -92,7 +92,7 @@ func (r *run) judgeClaim() {
 	}
 	if c.text != "" {
 		d = simulator.Defect{
-			Text: i18n.Join(": ", c.text, d.Text), Cure: c.cure, Files: union(slices.Clone(c.files), d.Files...),
+			Text: i18n.Join(": ", c.text, d.Text), Cure: c.fix, Files: union(slices.Clone(c.files), d.Files...),
 		}
 	}
 	for _, status := range r.world.Automation().Rules {
@@ -120,9 +120,9 @@ func (r *run) judgeConflict() {
 			i18n.Join("; ", conflict.Reasons...)),
 		Cure: "loosen one of these lines, or declare more instances", Files: r.rolloutFiles(),
 	}
-	for _, cure := range slices.Backward(conflict.Cures) {
-		if !cure.AtOnce && !cure.Back {
-			d.Cure = cure.Text
+	for _, fix := range slices.Backward(conflict.Fixes) {
+		if !fix.AtOnce && !fix.Back {
+			d.Cure = fix.Text
 		}
 	}
 	r.impossible = nil
@@ -154,8 +154,8 @@ func (s *subject) rolloutFiles() (files []string) {
 // effectsEvery is how often a long story looks for missing effects, so that its finding is short.
 const effectsEvery = 6 * time.Hour
 
-// usualCures are those of the kinds whose findings have none of their own.
-var usualCures = map[Kind]i18n.Text{
+// usualFixes are those of the kinds whose findings have none of their own.
+var usualFixes = map[Kind]i18n.Text{
 	Growth:    `give the rule "at most" for the component that it adds, or let a schedule remove each addition`,
 	Invariant: `let the command "wait until" the other instances serve, run it at another time, or change the line`,
 	Data:      "keep the data in a volume, or keep rules, schedules and surges away from that machine",

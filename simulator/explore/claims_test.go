@@ -146,7 +146,7 @@ func TestSlips(t *testing.T) {
 			wrong := appOf(site, c.sound, files{c.file: strings.Replace(c.sound[c.file], c.old, c.new, 1)})
 			r := Search(wrong, Options{Simulation: rare, Kinds: []Kind{c.kind}})
 			f := r.Finding(c.kind)
-			if f == nil || f.Cure == "" || !strings.Contains(f.Text.String()+f.Cure.String(), c.says) ||
+			if f == nil || f.Fix == "" || !strings.Contains(f.Text.String()+f.Fix.String(), c.says) ||
 				!slices.Contains(f.Sources, c.file) {
 				t.Fatal(Result{Report: r}.Text(English))
 			}

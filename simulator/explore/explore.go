@@ -87,7 +87,7 @@ type Finding struct {
 	Text i18n.Text
 	// Sources are the files of the application that take part, and Cure is what to change there. Flapping has Remedies.
 	Sources []string
-	Cure    i18n.Text
+	Fix     i18n.Text
 	// Story fails in the simulator as long as the mistake exists. Steps are those between its start and its verdict.
 	Story *scenario.Story
 	Steps []scenario.Step

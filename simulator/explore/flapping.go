@@ -42,33 +42,34 @@ func hourly(u simulator.Unrest, count int) int {
 	return max(min(count, 1), int(math.Round(float64(count)/max(u.During, time.Minute).Hours())))
 }
 
-func (f *Finding) remedyText(say Language) (text string) {
+func (f *Finding) remedyText(report Language) (text string) {
 	if f.Kind == Flapping && len(f.Remedies) == 0 {
-		return say.line("No other sleep period or threshold ends it. " +
+		return report.line("No other sleep period or threshold ends it. " +
 			"Let only one rule or schedule decide about these instances.")
 	}
 	var format i18n.Text = "This ends it: %s in %s"
 	for _, m := range f.Remedies {
-		text += say.line(format, m.Text, m.File)
+		text += report.line(format, m.Text, m.File)
 		format = "This also ends it: %s in %s"
 	}
 	return text
 }
 
 // FlappingText describes the result of a search for flapping alone, in the application of dir.
-func (r Report) FlappingText(say Language, dir string) string {
+func (r Report) FlappingText(report Language, dir string) string {
 	f := r.Finding(Flapping)
 	if f == nil {
-		return say.line("In %d simulations, the rules of %s always came to rest.", r.Directed, dir) + r.remarks(say)
+		return report.line("In %d simulations, the rules of %s always came to rest.",
+			r.Directed, dir) + r.remarks(report)
 	}
-	text := say.line("%s, although nothing changes after", f.Text)
+	text := report.line("%s, although nothing changes after", f.Text)
 	for _, step := range f.Steps {
 		text += "  " + step.String() + "\n"
 	}
 	if len(f.Steps) == 0 {
 		text += "  deploy all\n"
 	}
-	return text + f.remedyText(say) + r.remarks(say)
+	return text + f.remedyText(report) + r.remarks(report)
 }
 
 // The result of a search for flapping alone, as JSON.

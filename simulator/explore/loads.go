@@ -80,7 +80,7 @@ func (q *quantity) addThresholds(r reaction) {
 		add("<", r.Scale.Target)
 	}
 	for _, e := range r.Events {
-		if c, is := rule.ConditionOf(e.Text); is && c.Quantity == q.name {
+		if c, ok := rule.ConditionOf(e.Text); ok && c.Quantity == q.name {
 			add(c.Operator, c.Threshold)
 		}
 	}
@@ -229,24 +229,24 @@ func (s *subject) all(group []*quantity, level func(*quantity) float64) (e episo
 }
 
 // sizes returns the number of the instances that share a quantity in the files, and the greatest one that is tried.
-func (s *subject) sizes(q *quantity) (declared, most int) {
+func (s *subject) sizes(q *quantity) (declared, maximum int) {
 	declared = max(1, len(s.paths[q.sharer]))
 	for _, r := range s.rules {
-		most = max(most, r.Most.Count)
+		maximum = max(maximum, r.Most.Count)
 		if r.Scale != nil {
-			most = max(most, r.Scale.Max)
+			maximum = max(maximum, r.Scale.Max)
 		}
 	}
-	if most == 0 {
-		most = declared + headroom
+	if maximum == 0 {
+		maximum = declared + headroom
 	}
-	return declared, min(max(most, declared), declared+furthest)
+	return declared, min(max(maximum, declared), declared+furthest)
 }
 
 // counts returns the numbers of instances for which loads are computed: upwards from the real one, then downwards.
 func (s *subject) counts(q *quantity) (list []float64) {
-	declared, most := s.sizes(q)
-	for n := declared; n <= most; n++ {
+	declared, maximum := s.sizes(q)
+	for n := declared; n <= maximum; n++ {
 		list = append(list, float64(n))
 	}
 	for n := declared - 1; n > 0; n-- {

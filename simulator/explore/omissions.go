@@ -65,10 +65,10 @@ func (s *search) omissions() (list []i18n.Text) {
 		list = append(list, i18n.Textf("all runs of the schedule %s: it does not run each month", name))
 	}
 	for _, q := range s.quantities {
-		if _, most := s.sizes(q); !writable(q.load(0)) {
+		if _, maximum := s.sizes(q); !writable(q.load(0)) {
 			list = append(list, i18n.Textf("values of %q of %s: a scenario cannot name it", q.name, q.component))
 		} else if q.sharer != "" {
-			list = append(list, i18n.Textf("loads of %s for more than %d %s", q.name, most, q.sharer))
+			list = append(list, i18n.Textf("loads of %s for more than %d %s", q.name, maximum, q.sharer))
 		}
 	}
 	if len(s.quantities) > 0 {

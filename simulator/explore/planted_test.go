@@ -27,7 +27,7 @@ func readArchive(t *testing.T, file string) (header string, own, mended files) {
 	own = files{}
 	mended = files{}
 	for _, f := range a.Files {
-		if name, is := strings.CutPrefix(f.Name, "mended/"); is {
+		if name, ok := strings.CutPrefix(f.Name, "mended/"); ok {
 			mended[name] = string(f.Data)
 		} else {
 			own[name] = string(f.Data)

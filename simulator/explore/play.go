@@ -47,8 +47,8 @@ func storyOf(episodes ...episode) story { return story{episodes: episodes} }
 // steps returns those of all episodes. Pauses in a row become one.
 func (st story) steps() (list []scenario.Step) {
 	for _, step := range join(st.episodes...).steps {
-		if next, is := step.(scenario.Run); is && len(list) > 0 {
-			if last, is := list[len(list)-1].(scenario.Run); is {
+		if next, ok := step.(scenario.Run); ok && len(list) > 0 {
+			if last, ok := list[len(list)-1].(scenario.Run); ok {
 				list[len(list)-1] = scenario.Run{For: last.For + next.For}
 				continue
 			}
@@ -60,7 +60,7 @@ func (st story) steps() (list []scenario.Step) {
 
 func (st story) duration() (d time.Duration) {
 	for _, step := range st.steps() {
-		if run, is := step.(scenario.Run); is {
+		if run, ok := step.(scenario.Run); ok {
 			d += run.For
 		}
 	}
@@ -69,8 +69,8 @@ func (st story) duration() (d time.Duration) {
 
 func (st story) faulty() bool {
 	return slices.ContainsFunc(st.steps(), func(s scenario.Step) bool {
-		_, is := s.(scenario.Break)
-		return is
+		_, ok := s.(scenario.Break)
+		return ok
 	})
 }
 
@@ -78,8 +78,8 @@ func (st story) faulty() bool {
 func (st story) disturbed() bool {
 	return st.faulty() ||
 		slices.ContainsFunc(st.steps(), func(s scenario.Step) bool {
-			_, is := s.(scenario.Push)
-			return is
+			_, ok := s.(scenario.Push)
+			return ok
 		})
 }
 
@@ -193,7 +193,7 @@ func (s *subject) play(st story, enough func() bool) outcome {
 
 func (r *run) apply(steps []scenario.Step) {
 	for _, step := range steps {
-		if wait, is := step.(scenario.Run); is {
+		if wait, ok := step.(scenario.Run); ok {
 			r.paused = r.world.Now()
 			r.pass(wait.For)
 		} else if err := r.world.Apply(step); err != nil && r.impossible == nil {
@@ -244,8 +244,8 @@ func (r *run) still() bool {
 }
 
 func (r *run) blame(kind Kind, text i18n.Text, check ...scenario.Step) {
-	if _, has := r.verdicts[kind]; text != "" && !has {
-		r.convict(kind, simulator.Defect{Text: text, Cure: usualCures[kind], Files: r.suspects(kind)}, check...)
+	if _, ok := r.verdicts[kind]; text != "" && !ok {
+		r.convict(kind, simulator.Defect{Text: text, Cure: usualFixes[kind], Files: r.suspects(kind)}, check...)
 	}
 }
 

@@ -36,7 +36,7 @@ type edit struct {
 // a loop of repairs it also tries rule.Repair, which gives up.
 func (s *subject) remedies(st story, u simulator.Unrest) (list []Remedy) {
 	first := func(edits []edit) {
-		if k := slices.IndexFunc(edits, func(e edit) bool { return s.cures(e, st) }); k >= 0 {
+		if k := slices.IndexFunc(edits, func(e edit) bool { return s.endsFlapping(e, st) }); k >= 0 {
 			list = append(list, edits[k].Remedy)
 		}
 	}
@@ -52,7 +52,7 @@ func (s *subject) remedies(st story, u simulator.Unrest) (list []Remedy) {
 			first(withRepair(f))
 		} else if !st.long {
 			// If the longest period does not help, the others are not worth their time.
-			if all := withLongerSleep(f); len(all) > 0 && s.cures(all[len(all)-1], st) {
+			if all := withLongerSleep(f); len(all) > 0 && s.endsFlapping(all[len(all)-1], st) {
 				first(all)
 			}
 			first(s.withLowerCondition(f))
@@ -66,8 +66,8 @@ func (s *subject) remedies(st story, u simulator.Unrest) (list []Remedy) {
 	return list
 }
 
-// cures reports whether an edit ends the flapping of a story, and does not only move it to another load.
-func (s *subject) cures(e edit, st story) bool {
+// endsFlapping reports whether an edit ends the flapping of a story, and does not only move it to another load.
+func (s *subject) endsFlapping(e edit, st story) bool {
 	app := *s.app
 	app.Scripts = slices.Clone(app.Scripts)
 	app.Scripts[slices.IndexFunc(app.Scripts, func(f model.Script) bool { return f.Name == e.File })].Text = e.content

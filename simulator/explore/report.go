@@ -96,62 +96,62 @@ type Language func(i18n.Text) string
 // English is the language of the reports that programs read.
 func English(text i18n.Text) string { return text.String() }
 
-func (say Language) line(format i18n.Text, args ...any) string {
-	return say(i18n.Textf(format, args...)) + "\n"
+func (report Language) line(format i18n.Text, args ...any) string {
+	return report(i18n.Textf(format, args...)) + "\n"
 }
 
 // Text describes the result.
-func (r Result) Text(say Language) (text string) {
+func (r Result) Text(report Language) (text string) {
 	const passed, failed i18n.Text = "[[test]]ok    %s", "[[test]]FAIL  %s"
 	for _, s := range r.Scenarios {
 		if len(s.Failures) == 0 {
-			text += say.line(passed, s.File)
+			text += report.line(passed, s.File)
 		} else {
-			text += say.line(failed, s.File) + indent(say.line(i18n.Join("\n", s.Failures...)), 8)
+			text += report.line(failed, s.File) + indent(report.line(i18n.Join("\n", s.Failures...)), 8)
 		}
 	}
 	for _, kind := range Kinds {
 		if f := r.Finding(kind); f != nil {
-			text += say.line(failed, i18n.Textf("%s: %s", kind, f.Text)) + indent(r.details(say, f), 6)
+			text += report.line(failed, i18n.Textf("%s: %s", kind, f.Text)) + indent(r.details(report, f), 6)
 		} else if reason := r.skipped(kind); reason != "" {
-			text += say.line("[[test]]skip  %s: %s", kind, reason)
+			text += report.line("[[test]]skip  %s: %s", kind, reason)
 		} else {
-			text += say.line(passed, kind)
+			text += report.line(passed, kind)
 		}
 	}
 	for _, p := range r.Pushes {
-		text += say.line("A push of %s: %s.", p.Component, p.Visitor)
+		text += report.line("A push of %s: %s.", p.Component, p.Visitor)
 	}
-	return text + r.remarks(say) +
-		say.line("scenarios: %d, failed: %d; stories: %d directed, %d random, seed %d; findings: %d; %.1fs",
+	return text + r.remarks(report) +
+		report.line("scenarios: %d, failed: %d; stories: %d directed, %d random, seed %d; findings: %d; %.1fs",
 			len(r.Scenarios), r.failedScenarios(), r.Directed, r.Random, r.Seed, len(r.Findings), r.Seconds)
 }
 
 // details returns the story of a finding, its remedies and its file.
-func (r Result) details(say Language, f *Finding) string {
+func (r Result) details(report Language, f *Finding) string {
 	text := indent(f.Story.String(), 2)
 	if len(f.Sources) > 0 {
-		text += say.line("Look at %s", strings.Join(f.Sources, ", "))
+		text += report.line("Look at %s", strings.Join(f.Sources, ", "))
 	}
-	text += f.remedyText(say)
-	if f.Cure != "" {
-		text += say.line("To mend it: %s", f.Cure)
+	text += f.remedyText(report)
+	if f.Fix != "" {
+		text += report.line("To mend it: %s", f.Fix)
 	}
 	if file := r.Files[f.Kind]; file != "" {
-		text += say.line("Saved as %s", file)
+		text += report.line("Saved as %s", file)
 	}
 	return text
 }
 
 // remarks returns the rules that never ran, the commands that failed, and what was not tried.
-func (r Report) remarks(say Language) (text string) {
+func (r Report) remarks(report Language) (text string) {
 	for _, name := range r.Never {
-		text += say.line("The rule %s never ran.", name)
+		text += report.line("The rule %s never ran.", name)
 	}
 	for _, reason := range r.Failed {
-		text += say.line("A command failed: %s", reason)
+		text += report.line("A command failed: %s", reason)
 	}
-	return text + say.line("Not tried:") + indent(say.line(i18n.Join("\n", r.NotTried...)), 2)
+	return text + report.line("Not tried:") + indent(report.line(i18n.Join("\n", r.NotTried...)), 2)
 }
 
 func indent(text string, blanks int) string {
@@ -202,7 +202,7 @@ func (r Result) JSON() ResultJSON {
 		if f := r.Finding(kind); f != nil {
 			lines := strings.Split(strings.TrimSpace(f.Story.String()), "\n")
 			out.Findings = append(out.Findings, findingJSON{
-				kind, f.Text, lines, r.Files[kind], nonNil(f.Remedies), nonNil(f.Sources), f.Cure,
+				kind, f.Text, lines, r.Files[kind], nonNil(f.Remedies), nonNil(f.Sources), f.Fix,
 			})
 		} else if reason := r.skipped(kind); reason != "" {
 			out.Skipped[kind] = reason

@@ -83,8 +83,8 @@ func (s *subject) inverted(r reaction) (cause, bool) {
 
 // directionStories leave out other work that rules start in quiet times, or stop in busy ones.
 func (s *subject) directionStories(r reaction) []story {
-	c, is := s.inverted(r)
-	if !is {
+	c, ok := s.inverted(r)
+	if !ok {
 		return nil
 	}
 	q := c.triggers[0].quantity
@@ -96,7 +96,7 @@ func (s *subject) directionStories(r reaction) []story {
 		kind:   Scaling,
 		expect: scenario.ExpectAtMost{Count: s.floor(q.sharer), Component: q.sharer},
 		files:  s.filesOf(r),
-		cure: "exchange the events of the rules, or < and > in the condition. That is a guess from the names: " +
+		fix: "exchange the events of the rules, or < and > in the condition. That is a guess from the names: " +
 			`a value that falls under load needs one such as "free" or "idle"`,
 	}
 	var format i18n.Text = "rule %s adds %s when there is little to do, with %s at %s"
@@ -124,7 +124,7 @@ func (s *subject) aimStories(r reaction) []story {
 	return []story{s.trial(claim{
 		kind: Scaling, expect: scenario.ExpectAtLeast{Count: len(s.paths[q.component]) + 1, Component: q.component},
 		text: i18n.Textf("rule %s adds %s, but no %s, whose %s it reads", r.Name.Text, added, q.component, q.name),
-		cure: i18n.Textf("let it add %s, or read a value of %s. That is a guess from the names: "+
+		fix: i18n.Textf("let it add %s, or read a value of %s. That is a guess from the names: "+
 			"if the value is about %[2]s, say so in its name", q.component, added),
 		files: union(s.filesOf(r), q.file()),
 	}, episodeOf(q.load(q.high())), pause(s.adaptation()))}
@@ -168,14 +168,14 @@ func (s *subject) rangeStories(r reaction) []story {
 	if q == nil || z.Min == z.Max {
 		return nil
 	}
-	most := min(z.Max, declared+furthest)
+	maximum := min(z.Max, declared+furthest)
 	load := q.load(round(z.Target*float64(z.Max)*1.25, 6))
-	most -= (most - declared) % s.perMachine(component)
+	maximum -= (maximum - declared) % s.perMachine(component)
 	load.Shared = component
 	c := claim{
-		kind: Scaling, expect: scenario.ExpectAtLeast{Count: most, Component: component}, rule: r.Name.Text,
-		text:  i18n.Textf("rule %s does not reach %d %s under load", r.Name.Text, most, component),
-		cure:  limitCure,
+		kind: Scaling, expect: scenario.ExpectAtLeast{Count: maximum, Component: component}, rule: r.Name.Text,
+		text:  i18n.Textf("rule %s does not reach %d %s under load", r.Name.Text, maximum, component),
+		fix:   limitFix,
 		files: union(s.filesOf(r), s.limitFiles()...),
 	}
 	switch {
@@ -184,28 +184,28 @@ func (s *subject) rangeStories(r reaction) []story {
 		c.expect = scenario.ExpectAtMost{Count: z.Max - 1, Component: component}
 		c.text = i18n.Textf("rule %s can neither add nor remove %s, because the files declare its maximum",
 			r.Name.Text, component)
-		c.cure = "declare only the minimum in the instances files, or raise the maximum"
+		c.fix = "declare only the minimum in the instances files, or raise the maximum"
 	case q.percentage() && z.Target*tolerance >= 100:
 		load = q.load(100)
 		c.expect = scenario.ExpectAtLeast{Count: declared + 1, Component: component}
 		c.text = i18n.Textf("rule %s adds no %s with %s at 100 %%", r.Name.Text, component, q.name)
-		c.cure = "choose a target of 90 or less"
+		c.fix = "choose a target of 90 or less"
 	case q.percentage() && z.Target < 1:
 		load = q.load(2)
 		c.expect = scenario.ExpectAtMost{Count: s.floor(component), Component: component}
 		c.text = i18n.Textf("rule %s adds %s with %s at 2 %%", r.Name.Text, component, q.name)
-		c.cure = "write the target as a percentage, such as 70"
+		c.fix = "write the target as a percentage, such as 70"
 	case q.strain() == lowSide:
 		load = q.load(q.low())
 		c.expect = scenario.ExpectAtLeast{Count: declared + 1, Component: component}
 		c.text = i18n.Textf("rule %s adds no %s when %s runs out", r.Name.Text, component, q.name)
-		c.cure = "scale by a value that rises with the load. That this one falls is a guess from its name"
+		c.fix = "scale by a value that rises with the load. That this one falls is a guess from its name"
 	}
 	peak := join(episodeOf(load), pause(s.adaptation()))
 	return append([]story{s.trial(c, peak)}, s.peakStories(component, peak)...)
 }
 
-const limitCure i18n.Text = `make its limit agree with "at most" in the rollout file and with autonomic.maximum.vm.number`
+const limitFix i18n.Text = `make its limit agree with "at most" in the rollout file and with autonomic.maximum.vm.number`
 
 // limitFiles returns the files with limits for all rules.
 func (s *subject) limitFiles() (files []string) {
@@ -229,7 +229,7 @@ func (s *subject) peakStories(component string, peak episode) []story {
 	}
 	st := s.trial(claim{
 		kind: Release, expect: scenario.ExpectRollout{}, files: s.rolloutFiles(),
-		text: i18n.Textf("a release of %s under load is not completed", component), cure: `raise "at most"`,
+		text: i18n.Textf("a release of %s under load is not completed", component), fix: `raise "at most"`,
 	}, peak, push(component))
 	st.pushed = component
 	return []story{st}
@@ -254,14 +254,14 @@ func (s *subject) growthStories(r reaction, c cause) (list []story) {
 	if s.awaited(t.check.Event + measure.Cleared) { // one addition for as long as it lasts
 		want = min(want, declared+1)
 	}
-	cure := limitCure
+	fix := limitFix
 	if time.Duration(r.SleepPeriod)*time.Second+t.check.For+2*t.check.Every >= longestRush {
-		cure = i18n.Textf(`shorten its sleep period, or "for" and "every" of the probe: it needs more than %s`,
+		fix = i18n.Textf(`shorten its sleep period, or "for" and "every" of the probe: it needs more than %s`,
 			rollout.Duration(longestRush))
 	}
 	for _, other := range s.rules {
 		if _, wrong := s.inverted(other); wrong && other.shrinks() {
-			cure = i18n.Textf("rule %s removes instances under load: exchange < and > in its condition",
+			fix = i18n.Textf("rule %s removes instances under load: exchange < and > in its condition",
 				other.Name.Text)
 		}
 	}
@@ -269,7 +269,7 @@ func (s *subject) growthStories(r reaction, c cause) (list []story) {
 		list = append(list, s.trial(claim{
 			kind: Scaling, expect: scenario.ExpectAtLeast{Count: want, Component: component}, rule: r.Name.Text,
 			text: i18n.Textf("rule %s does not reach %d %s, although its event lasts", r.Name.Text, want, component),
-			cure: s.triggerCure(r, c, cure), files: union(s.filesOf(r), s.limitFiles()...),
+			fix:  s.triggerFix(r, c, fix), files: union(s.filesOf(r), s.limitFiles()...),
 		}, peak))
 	}
 	for _, other := range s.rules {
@@ -286,25 +286,25 @@ func (s *subject) returnStories(r reaction, grown trigger, component string, pea
 		return nil
 	}
 	relief := c.episode()
-	cure := s.triggerCure(r, c, `let its command undeploy and delete what was added: compare the names, `+
+	fix := s.triggerFix(r, c, `let its command undeploy and delete what was added: compare the names, `+
 		`and the bound of $(EXISTING_INDEX), with those of the copies`)
 	if c.triggers[k].side() == grown.side() {
 		if r.follows || !r.removes {
 			return nil
 		}
 		relief = episodeOf(grown.load(map[side]float64{highSide: grown.low(), lowSide: grown.high()}[grown.side()]))
-		cure = "exchange < and > in its condition, or let it wait for another event"
+		fix = "exchange < and > in its condition, or let it wait for another event"
 	}
-	declared, most := s.sizes(grown.quantity)
+	declared, maximum := s.sizes(grown.quantity)
 	return []story{s.trial(claim{
 		kind:   Scaling,
 		expect: scenario.ExpectAtMost{Count: s.floor(component), Component: component},
 		rule:   r.Name.Text,
 		text: i18n.Textf("rule %s does not return to %d %s after the load",
 			r.Name.Text, s.floor(component), component),
-		cure:  cure,
+		fix:   fix,
 		files: s.filesOf(r),
-	}, peak, relief, pause(time.Duration(max(most-declared, 10)+2)*(s.pace+15*time.Minute)))}
+	}, peak, relief, pause(time.Duration(max(maximum-declared, 10)+2)*(s.pace+15*time.Minute)))}
 }
 
 // awaited reports whether a rule or a gate waits for an event.

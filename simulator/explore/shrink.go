@@ -73,10 +73,10 @@ func (s *subject) confirm(kind Kind, st story) *Finding {
 	}
 	f := &Finding{Kind: kind, Text: v.Text, Steps: st.steps(), Story: &scenario.Story{}, Unrest: out.unrest}
 	f.Sources = v.Files
-	f.Cure = v.Cure
+	f.Fix = v.Cure
 	if st.summer {
 		f.Text = i18n.Textf("%s, once summer time has moved some schedules against the others", f.Text)
-		f.Cure = "give these schedules the same time-zone, or keep them one more hour apart"
+		f.Fix = "give these schedules the same time-zone, or keep them one more hour apart"
 	}
 	for _, step := range storyOf(episodeOf(slices.Concat(st.lead(), s.opening, f.Steps, v.check)...)).steps() {
 		f.Story.Acts = append(f.Story.Acts, scenario.Act{Step: step})

@@ -78,7 +78,7 @@ func (s *subject) triggerStories() (list []story) {
 					kind: Trigger, expect: scenario.ExpectNoRepair{}, files: s.filesOf(r),
 					text: i18n.Textf("%s is raised with %s at %s, %s", e.Text, t.name,
 						number(norms[0].value), norms[0].reason),
-					cure: "repair only at a sign of a defect, such as status != 200, or far beyond the normal values",
+					fix: "repair only at a sign of a defect, such as status != 200, or far beyond the normal values",
 				}, episodeOf(t.loadAt(s.paths[t.component][0], norms[0].value)), pause(s.adaptation())))
 			}
 		}
@@ -102,11 +102,11 @@ func (s *subject) gateStories() (list []story) {
 				c.expect = scenario.ExpectRollout{}
 				c.text = i18n.Textf("%s stops a release with %s at %s, %s", l.Cite(), t.name,
 					number(load.Value), norms[0].reason)
-				c.cure = "let it watch an event that only a bad release raises, or correct the condition of the probe"
+				c.fix = "let it watch an event that only a bad release raises, or correct the condition of the probe"
 			case writable(load) && (!possible || t.check.For+t.check.Every > l.For):
 				c.expect = scenario.ExpectRollout{Aborted: true}
 				c.text = i18n.Textf("%s lets a release pass with %s at %s", l.Cite(), t.name, number(load.Value))
-				c.cure = `watch for longer than "for" and "every" of the probe together, with a condition that can hold`
+				c.fix = `watch for longer than "for" and "every" of the probe together, with a condition that can hold`
 			default:
 				continue
 			}
@@ -128,10 +128,10 @@ func (s *subject) silentStories(ran []string) (list []story) {
 		}
 		silent.text = i18n.Textf("rule %s never reacts to its events", r.Name.Text)
 		silent.files = s.filesOf(meant)
-		silent.cure = s.triggerCure(r, c, "compare its limits, and the names in its commands, with the instances")
+		silent.fix = s.triggerFix(r, c, "compare its limits, and the names in its commands, with the instances")
 		if wrong != "" {
 			silent.text = i18n.Textf("rule %s waits for %s, which nothing raises", r.Name.Text, wrong)
-			silent.cure = i18n.Textf("[[advice]]write %s", right)
+			silent.fix = i18n.Textf("[[advice]]write %s", right)
 		}
 		for k, l := range c.loads { // the manager repairs none if most are sick
 			if paths := s.paths[l.Of[1:]]; r.restarts() && len(paths) > 0 {
@@ -163,8 +163,8 @@ func (s *subject) dependent(r reaction, c cause) bool {
 		s.addEffects(&all, name)
 	}
 	aboutAll := func(e rule.Word) bool {
-		_, is := rule.ConditionOf(e.Text)
-		return is
+		_, ok := rule.ConditionOf(e.Text)
+		return ok
 	}
 	return (r.shrinks() && all.adds && len(s.scaling()) == 0) ||
 		(r.restarts() && slices.ContainsFunc(r.Events, aboutAll)) ||
@@ -206,8 +206,8 @@ func (s *subject) respelled(r reaction) (meant reaction, wrong string, right i18
 	return r, wrong, right
 }
 
-// triggerCure says what keeps the events of a rule from making it run, if the files show it.
-func (s *subject) triggerCure(r reaction, c cause, otherwise i18n.Text) i18n.Text {
+// triggerFix says what keeps the events of a rule from making it run, if the files show it.
+func (s *subject) triggerFix(r reaction, c cause, otherwise i18n.Text) i18n.Text {
 	window := time.Duration(r.TimeWindow) * time.Second
 	for _, t := range c.triggers {
 		switch needed := time.Duration(r.Occurrences) * t.check.Every; {

@@ -45,8 +45,8 @@ type Options struct {
 	// Limit is how long an expectation may take to become true, 30 s when zero. Settle is the same for a settle without
 	// its own limit, 10 minutes when zero.
 	Limit, Settle time.Duration
-	// Tell receives each step before it is executed.
-	Tell func(string)
+	// OnStep receives each step before it is executed.
+	OnStep func(string)
 }
 
 // play is one run of a scenario.
@@ -95,7 +95,7 @@ func (p *play) take(e feed.Event) error {
 		p.moves++
 		// No recipe creates a machine, which is reported by the manager itself (LC-81); instances that follow their
 		// parent run none (LC-22, LC-23).
-		if op, is := begins[e.To]; is && e.Why != "" && e.Why != message.WhyAncestor {
+		if op, ok := begins[e.To]; ok && e.Why != "" && e.Why != message.WhyAncestor {
 			p.runs[run{e.Path, op}]++
 		}
 	}
@@ -134,7 +134,7 @@ func Play(ctx context.Context, story *scenario.Story, cast Application, o Option
 	sub := cast.Feed().Subscribe(p.seen, 0)
 	work.Go(func() { _ = sub.Follow(following, p.take) }) // it ends with the play or the manager
 	for _, a := range story.Acts {
-		o.Tell(a.Step.String())
+		o.OnStep(a.Step.String())
 		err := p.act(ctx, a.Step)
 		if ctx.Err() != nil {
 			return failed, ctx.Err()
@@ -151,7 +151,7 @@ func (p *play) act(ctx context.Context, s scenario.Step) error {
 	case scenario.Do:
 		p.resetCounts()
 		if err := p.app.Do(ctx, s.Op); err != nil {
-			p.o.Tell("refused: " + err.Error())
+			p.o.OnStep("refused: " + err.Error())
 			p.mu.Lock()
 			defer p.mu.Unlock()
 			p.refused++

@@ -37,9 +37,9 @@ func (a *actor) become(s lifecycle.State) {
 }
 
 func (a *actor) Do(_ context.Context, op manager.Op) error {
-	r, is := op.(manager.Request)
+	r, ok := op.(manager.Request)
 	switch {
-	case !is || r.Path != a.st.Path:
+	case !ok || r.Path != a.st.Path:
 		return errors.New("nobody knows it")
 	case r.State == lifecycle.NotDeployed: // an agent refuses, later
 		time.AfterFunc(time.Second, func() {
@@ -53,7 +53,7 @@ func (a *actor) Do(_ context.Context, op manager.Op) error {
 }
 
 func (a *actor) Break(_ context.Context, f fault.Fault) error {
-	if _, is := f.(fault.Kill); !is {
+	if _, ok := f.(fault.Kill); !ok {
 		return errors.New("it stands")
 	}
 	time.AfterFunc(3*time.Second, func() { a.become(lifecycle.Problem) })
@@ -90,7 +90,7 @@ func told(t *testing.T, text string) (failed []string, took time.Duration) {
 			st:   manager.Status{Path: "/vm", Imports: []manager.Import{{Prefix: "DB"}}},
 		}
 		began := time.Now()
-		if failed, err = Play(t.Context(), story, a, Options{Tell: func(string) {}}); err != nil {
+		if failed, err = Play(t.Context(), story, a, Options{OnStep: func(string) {}}); err != nil {
 			t.Error(err)
 		}
 		took = time.Since(began)
@@ -156,7 +156,7 @@ func TestSettlingWaitsForWhatIsNotNoticedYet(t *testing.T) {
 			t.Fatal(err)
 		}
 		began := time.Now()
-		failed, err := Play(t.Context(), story, a, Options{Tell: func(string) {}})
+		failed, err := Play(t.Context(), story, a, Options{OnStep: func(string) {}})
 		if took := time.Since(began).Round(time.Second); err != nil || len(failed) > 0 || took != 46*time.Second {
 			t.Errorf("%v, %q after %s", err, failed, took)
 		}
@@ -177,7 +177,7 @@ func TestSilenceBeginsAfterTheLastStep(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if _, err := Play(t.Context(), story, a, Options{Tell: func(string) {}}); err != nil ||
+		if _, err := Play(t.Context(), story, a, Options{OnStep: func(string) {}}); err != nil ||
 			time.Since(began) < 24*time.Second {
 			t.Errorf("%v, settled after %s", err, time.Since(began))
 		}

@@ -27,19 +27,19 @@ type Command struct {
 
 // Caused checks that a command begins only while its cause lasts and nothing suspends it (RUL-30, RUL-31).
 func Caused(c Command) (Broken, bool) {
-	var why i18n.Text
+	var reason i18n.Text
 	switch {
 	case c.Suspended:
-		why = "that is suspended"
+		reason = "that is suspended"
 	case c.Held:
-		why = "rules are held"
+		reason = "rules are held"
 	case c.Over:
-		why = i18n.Textf("[[event]]%s has ended", c.Event)
+		reason = i18n.Textf("[[event]]%s has ended", c.Event)
 	case c.Replaces && c.Silent < c.Delay:
-		why = i18n.Textf("the machine was silent for %s of %s", c.Silent, c.Delay)
+		reason = i18n.Textf("the machine was silent for %s of %s", c.Silent, c.Delay)
 	default:
 		return Broken{}, false
 	}
 	return Violation("no command without its cause", c.Path,
-		i18n.Textf("%s of %s begins, although %s", c.Name, c.By, why)), true
+		i18n.Textf("%s of %s begins, although %s", c.Name, c.By, reason)), true
 }

@@ -144,10 +144,10 @@ func servesNobody(g *model.Graph, typ string) bool {
 func Refusal(s Scene) *api.Conflict {
 	if c := s.Plan.Conflict; c != nil {
 		refusal := &api.Conflict{Headline: c.Headline(), Reasons: c.Reasons}
-		for _, cure := range c.Cures {
-			s.Plan = cure.Plan
+		for _, fix := range c.Fixes {
+			s.Plan = fix.Plan
 			if r := simulate(s); r.Violations == nil && !r.Abandoned && r.Unfinished == "" {
-				refusal.Cures = append(refusal.Cures, api.Cure{Kind: kindOf(cure), Text: cure.Text, Gaps: r.Gaps()})
+				refusal.Cures = append(refusal.Cures, api.Cure{Kind: kindOf(fix), Text: fix.Text, Gaps: r.Gaps()})
 			}
 		}
 		return refusal
@@ -163,7 +163,7 @@ func Refusal(s Scene) *api.Conflict {
 	return refusal
 }
 
-func kindOf(c plan.Cure) api.CureKind {
+func kindOf(c plan.Fix) api.CureKind {
 	switch {
 	case c.Back:
 		return api.CureBackAtOnce

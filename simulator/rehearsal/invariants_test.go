@@ -140,8 +140,8 @@ func TestBrokenInvariantMayOnlyNotGetWorse(t *testing.T) {
 
 func TestOnlyCuresThatWorkAreNamed(t *testing.T) {
 	s := release(t, "at least 2 Web", "DB")
-	wrong := unguarded(Scene{Plan: s.Plan.Conflict.Cures[0].Plan}, "at least 1 Web").Plan
-	s.Plan.Conflict.Cures = append(s.Plan.Conflict.Cures, plan.Cure{Text: "hope", Plan: wrong})
+	wrong := unguarded(Scene{Plan: s.Plan.Conflict.Fixes[0].Plan}, "at least 1 Web").Plan
+	s.Plan.Conflict.Fixes = append(s.Plan.Conflict.Fixes, plan.Fix{Text: "hope", Plan: wrong})
 	text := strings.Join(planline.Strings(present.Conflict(*Refusal(s))), "\n")
 	if !strings.Contains(text, "This gives a plan: push --at-once\n") || !strings.Contains(text, "no Web serves") ||
 		strings.Contains(text, "hope") {
@@ -283,12 +283,12 @@ func TestNewImagesHaveOldAndNewRows(t *testing.T) {
 	app.Graph = app.Graph.WithPolicies(map[string]model.Policy{
 		"Schema": {Job: true}, "Web": {Run: model.RunImage, Image: true},
 	})
-	why := plan.Replacement{Reason: "its image changed"}
+	reason := plan.Replacement{Reason: "its image changed"}
 	s := Between(app, simulator.Options{Seed: 1}, plan.Want{
 		App:     app,
 		Start:   true,
 		Resume:  true,
-		Replace: map[string]plan.Replacement{"/web1": why, "/web2": why, "/web3": why},
+		Replace: map[string]plan.Replacement{"/web1": reason, "/web2": reason, "/web3": reason},
 	})
 	r := simulate(s).Rehearsal
 	if !slices.ContainsFunc(r.Serving, func(of api.Series) bool {

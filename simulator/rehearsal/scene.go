@@ -67,7 +67,7 @@ func (s Scene) From(now api.App, o simulator.Options) Scene {
 		Graph:      now.Graph,
 		Instances:  now.Instances,
 		Scripts:    now.Automation.Scripts,
-		Traits:     formerTraits(now, s.New),
+		Traits:     previousTraits(now, s.New),
 	}
 	s.OldRecipes = now.Recipes
 	s.statuses = now.Statuses
@@ -98,9 +98,9 @@ func (s Scene) From(now api.App, o simulator.Options) Scene {
 	return s
 }
 
-// formerTraits returns the traits of a deployment. The manager knows the names of its scripts; the rest is taken from
+// previousTraits returns the traits of a deployment. The manager knows the names of its scripts; the rest is taken from
 // the next release.
-func formerTraits(now api.App, next *model.Application) map[string]model.Traits {
+func previousTraits(now api.App, next *model.Application) map[string]model.Traits {
 	traits := map[string]model.Traits{}
 	maps.Copy(traits, next.Traits)
 	for _, r := range now.Recipes {

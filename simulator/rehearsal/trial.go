@@ -237,7 +237,7 @@ func (x *execution) machinesOf(path string) (machines []string) {
 }
 
 // awaitRecipe lets the world run until the manager knows of a recipe at a path or below it, for some time at most.
-func (x *execution) awaitRecipe(path string, most time.Duration) {
+func (x *execution) awaitRecipe(path string, limit time.Duration) {
 	var software []string
 	for _, st := range x.Statuses() {
 		if !st.Machine && model.Within(st.Path, path) {
@@ -245,5 +245,5 @@ func (x *execution) awaitRecipe(path string, most time.Duration) {
 		}
 	}
 	busy := func(path string) bool { return x.Status(path).State.Transitive() }
-	x.runFor(most, func() bool { return slices.ContainsFunc(software, busy) })
+	x.runFor(limit, func() bool { return slices.ContainsFunc(software, busy) })
 }

@@ -180,7 +180,7 @@ func TestScenarioOfABroker(t *testing.T) {
 		if failed := w.Tell(story).Failed; len(failed) > 0 {
 			t.Errorf("in the simulation: %q", failed)
 		}
-		failed, err := player.Play(t.Context(), story, d.Running, player.Options{Tell: func(string) {}})
+		failed, err := player.Play(t.Context(), story, d.Running, player.Options{OnStep: func(string) {}})
 		if err != nil || len(failed) > 0 {
 			t.Errorf("in the deployment: %q, %v", failed, err)
 		}

@@ -170,7 +170,7 @@ func (c *comparison) play(t *testing.T, line string) {
 		c.real.Memory.At(c.real.Address).CutOff(bus.Identity{Domain: c.real.Domain, App: c.real.Name, Scope: path})
 		story, _ = scenario.Parse("", "settle")
 	}
-	options := player.Options{Quiet: 5 * time.Second, Tell: func(string) {}}
+	options := player.Options{Quiet: 5 * time.Second, OnStep: func(string) {}}
 	failed, err := player.Play(t.Context(), story, c.real.Running, options)
 	if err != nil {
 		t.Fatal(err)

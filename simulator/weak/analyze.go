@@ -263,7 +263,7 @@ func Seen(v *visitor.Visitor) Outcome {
 
 // capacity lets a rule scale under more load than its maximum can take.
 func (s *Subject) capacity(ctx context.Context, r rule.Rule) Capacity {
-	const mostSimulated, patience = 50, 20 * time.Minute
+	const maxSimulated, patience = 50, 20 * time.Minute
 	c := Capacity{Rule: r.Name.Text, Component: r.Scale.Component.Text, Quantity: r.Scale.Quantity.Text}
 	c.Target = r.Scale.Target
 	c.Max = r.Scale.Max
@@ -276,7 +276,7 @@ func (s *Subject) capacity(ctx context.Context, r rule.Rule) Capacity {
 	load := scenario.Load{Of: "@" + s.measurer(c), Name: c.Quantity, Shared: c.Component}
 	load.Value = 2 * c.Target * float64(c.Max)
 	c.Reached = c.Declared
-	if c.Max > mostSimulated || w.Load(load) != nil {
+	if c.Max > maxSimulated || w.Load(load) != nil {
 		c.Reached = c.Max
 		c.Guessed = true
 	}

@@ -166,16 +166,16 @@ func (s *Subject) DataFolder(c services.Copy) string {
 // HasData reports whether a service may have data of its own, also if this environment calls them disposable.
 func (s *Subject) HasData(service *services.Service) bool {
 	return slices.ContainsFunc(service.Copies, func(c services.Copy) bool {
-		_, has := s.stores[c.Path]
-		return has
+		_, ok := s.stores[c.Path]
+		return ok
 	})
 }
 
 // HasBareData reports whether a copy of a service has data outside of volumes.
 func (s *Subject) HasBareData(service services.Service) bool {
 	return slices.ContainsFunc(service.Copies, func(c services.Copy) bool {
-		st, has := s.stores[c.Path]
-		return has && !st.volume
+		st, ok := s.stores[c.Path]
+		return ok && !st.volume
 	})
 }
 
@@ -184,8 +184,8 @@ func (s *Subject) dataOf(l Loss) (list []Data) {
 	for _, name := range l.Services {
 		copies := s.Services.Named(name).Copies
 		for _, c := range copies {
-			st, has := s.stores[c.Path]
-			if !has || st.disposable || !l.hits(c) {
+			st, ok := s.stores[c.Path]
+			if !ok || st.disposable || !l.hits(c) {
 				continue
 			}
 			d := Data{Service: name, Fate: Lost, Guessed: st.guessed}

@@ -196,7 +196,7 @@ func (s *Subject) readEnvironment(files fs.FS) (disposable []string, err error) 
 	}
 	urls := map[string]string{}
 	for _, key := range slices.Sorted(maps.Keys(e.Map)) {
-		if binding, is := strings.CutPrefix(key, config.BindPrefix); is {
+		if binding, ok := strings.CutPrefix(key, config.BindPrefix); ok {
 			urls[binding] = e.Map[key]
 		}
 	}

@@ -10,13 +10,13 @@ import (
 
 // Table returns the lines of each loss, in columns. What does not fit into the width goes to further lines. say
 // finishes a text, and wrap breaks it into lines.
-func (r *Report) Table(width int, say func(i18n.Text) string, wrap func(string, int) []string) (rows [][]string) {
+func (r *Report) Table(width int, translate func(i18n.Text) string, wrap func(string, int) []string) (rows [][]string) {
 	titles := 0
 	effects := 0
 	count := utf8.RuneCountInString
 	for _, l := range r.Losses {
-		titles = max(titles, count(say(l.Title())))
-		effects = max(effects, count(say(l.Effect())))
+		titles = max(titles, count(translate(l.Title())))
+		effects = max(effects, count(translate(l.Effect())))
 	}
 	titles = min(titles, width*2/5)
 	for _, l := range r.Losses {
@@ -26,8 +26,8 @@ func (r *Report) Table(width int, say func(i18n.Text) string, wrap func(string, 
 		} else if l.Visitors == Unknown {
 			sign = "?"
 		}
-		lines := []string{fmt.Sprintf("%s %-*s", sign, titles, say(l.Title()))}
-		for _, cell := range []string{say(l.Effect()), say(l.DataWords())} {
+		lines := []string{fmt.Sprintf("%s %-*s", sign, titles, translate(l.Title()))}
+		for _, cell := range []string{translate(l.Effect()), translate(l.DataWords())} {
 			if last := &lines[len(lines)-1]; cell == "" || count(*last)+2+count(cell) <= width {
 				*last += fmt.Sprintf("  %-*s", effects, cell)
 				continue

@@ -45,7 +45,7 @@ var (
 
 // unsavedOf returns why a crash of a copy loses writes; "" if nothing says so. It is a guess if the server may have
 // settings that are not in the model.
-func (s *Subject) unsavedOf(files fs.FS, r *load.Result, c services.Copy) (why Unsaved, guess bool) {
+func (s *Subject) unsavedOf(files fs.FS, r *load.Result, c services.Copy) (reason Unsaved, guess bool) {
 	name := model.Find(s.App.Instances, c.Path).Component
 	text := ""
 	for _, at := range append([]string{c.Path}, c.Parts...) {
@@ -87,8 +87,8 @@ func settingsOf(files fs.FS, r *load.Result, component string) string {
 	return comment.ReplaceAllString(strings.Join(texts, "\n"), "") + "\n"
 }
 
-// cure says how a server keeps each write.
-func (d Data) cure() i18n.Text {
+// fix says how a server keeps each write.
+func (d Data) fix() i18n.Text {
 	if d.Unsaved == MosquittoAutosave {
 		return i18n.Textf("%s saves at intervals, or never; set persistence true, autosave_on_changes true and "+
 			"autosave_interval 1", d.Service)

@@ -29,7 +29,7 @@ func TestWritesThatAreOnlyInMemory(t *testing.T) {
 				continue
 			}
 			seen++
-			if l.DataWords().String() != want || !l.Weak() || r.Notes(l)[0] != l.Data[0].cure() {
+			if l.DataWords().String() != want || !l.Weak() || r.Notes(l)[0] != l.Data[0].fix() {
 				t.Errorf("%q: %s: %s, %v", recipe, l.Title(), l.DataWords(), r.Notes(l))
 			}
 		}

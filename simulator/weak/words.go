@@ -118,7 +118,7 @@ func (g Gain) Words() i18n.Text {
 func (r *Report) Notes(l Loss) (lines []i18n.Text) {
 	for _, d := range l.Data {
 		if d.Fate == SinceSave {
-			lines = append(lines, d.cure())
+			lines = append(lines, d.fix())
 		}
 	}
 	if l.Split {

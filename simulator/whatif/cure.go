@@ -48,15 +48,15 @@ func (c Change) Words() i18n.Text {
 	return i18n.Join(", ", all...)
 }
 
-// Cure is a list of changes after which an instance starts, found by simulation.
-type Cure struct {
+// Fix is a list of changes after which an instance starts, found by simulation.
+type Fix struct {
 	Changes []Change      // in order
 	After   time.Duration // time from the first change until it is started
 	Tried   int           // number of simulations of the search
 }
 
 // String lists the changes in order.
-func (c Cure) String() string {
+func (c Fix) String() string {
 	var all []string
 	for _, one := range c.Changes {
 		all = append(all, one.String())
@@ -73,7 +73,7 @@ const (
 // Shortest returns the fewest changes after which an instance starts. It tries the advice of package explain, then the
 // next advice, each time in a new world from fresh. enough ends the search early; it may be nil. found is false if the
 // instance is already started, or if nothing was found.
-func Shortest(fresh func() World, graph *model.Graph, path string, enough func() bool) (Cure, bool) {
+func Shortest(fresh func() World, graph *model.Graph, path string, enough func() bool) (Fix, bool) {
 	queue := [][]Change{nil}
 	for n := 1; len(queue) > 0 && n <= trials && (enough == nil || !enough()); n++ {
 		done := queue[0]
@@ -87,7 +87,7 @@ func Shortest(fresh func() World, graph *model.Graph, path string, enough func()
 		answer := explain.Why(graph, statuses, path)
 		started := answer.State == lifecycle.DeployedStarted
 		if started && len(done) > 0 {
-			return Cure{
+			return Fix{
 				Changes: done,
 				After:   livesSince(w, 0)[path].reached(lifecycle.DeployedStarted) - at,
 				Tried:   n,
@@ -105,7 +105,7 @@ func Shortest(fresh func() World, graph *model.Graph, path string, enough func()
 			}
 		}
 	}
-	return Cure{}, false
+	return Fix{}, false
 }
 
 // follow makes changes one after the other and lets the world settle. It returns false if a change was refused.
@@ -202,7 +202,7 @@ func loosen(g *model.Graph, component, prefix string) *model.Graph {
 // places returns possible parents for an instance of a component: started ones first, then those with the fewest
 // instances. Their number is limited.
 func places(graph *model.Graph, statuses []manager.Status, component string) []string {
-	const most = 3
+	const limit = 3
 	type place struct {
 		path string
 		full int // number of instances on it
@@ -235,7 +235,7 @@ func places(graph *model.Graph, statuses []manager.Status, component string) []s
 	for _, at := range append(started, others...) {
 		paths = append(paths, at.path)
 	}
-	return paths[:min(len(paths), most)]
+	return paths[:min(len(paths), limit)]
 }
 
 // free returns a name that no instance below a parent has.

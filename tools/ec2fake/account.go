@@ -180,27 +180,27 @@ func matchesAny(patterns []string, value string) bool {
 // known returns the facts for match of something that has one value for each filter.
 func known(values map[string]string) func(filter string) ([]string, bool) {
 	return func(filter string) ([]string, bool) {
-		value, has := values[filter]
-		return []string{value}, has
+		value, ok := values[filter]
+		return []string{value}, ok
 	}
 }
 
 // page returns a part of a list, and the token of the next one.
 func (a *account) page(q query, all []object) ([]object, string, error) {
 	from := 0
-	most := a.Page
+	maximum := a.Page
 	if q.MaxResults > 0 {
-		most = min(most, q.MaxResults)
+		maximum = min(maximum, q.MaxResults)
 	}
 	if q.NextToken != "" {
 		if _, err := fmt.Sscanf(q.NextToken, "from-%d", &from); err != nil || from > len(all) {
 			return nil, "", refuse("InvalidPaginationToken", "%q", q.NextToken)
 		}
 	}
-	if len(all)-from <= most {
+	if len(all)-from <= maximum {
 		return all[from:], "", nil
 	}
-	return all[from : from+most], fmt.Sprintf("from-%d", from+most), nil
+	return all[from : from+maximum], fmt.Sprintf("from-%d", from+maximum), nil
 }
 
 // createTags adds labels to instances, security groups and volumes. One with the same key is replaced.

@@ -50,39 +50,39 @@ func (m *Model) page() int { return max(m.h-above-below, 1) }
 
 // put draws a text, cut at the right edge, and returns its end.
 func (m *Model) put(g *cell.Grid, x, y int, role theme.Role, text string) int {
-	return g.Put(x, y, cell.Cut(text, max(m.w-x, 0), m.look.Glyphs().Ellipsis), m.look.Style(role))
+	return g.Put(x, y, cell.Cut(text, max(m.w-x, 0), m.theme.Glyphs().Ellipsis), m.theme.Style(role))
 }
 
 // Draw returns the screen.
 func (m *Model) Draw() *cell.Grid {
 	g := cell.New(m.w, m.h)
-	say := m.look.Say
+	translate := m.theme.Translate
 	if m.w < minWidth || m.h < minHeight {
 		m.put(g, 0, 0, theme.Strong, m.room.Code.String())
-		m.put(g, 0, 1, theme.Text, say("The table needs %dx%d.", minWidth, minHeight))
+		m.put(g, 0, 1, theme.Text, translate("The table needs %dx%d.", minWidth, minHeight))
 		return g
 	}
-	x := m.put(g, 1, 0, theme.Strong, say("Class code: %s", m.room.Code.String()))
-	x = m.put(g, x+3, 0, theme.Text, say(headcount(m.rows)))
-	m.put(g, x+3, 0, theme.Muted, say(place(m.room.Code)))
-	keys := say("q quit")
+	x := m.put(g, 1, 0, theme.Strong, translate("Class code: %s", m.room.Code.String()))
+	x = m.put(g, x+3, 0, theme.Text, translate(headcount(m.rows)))
+	m.put(g, x+3, 0, theme.Muted, translate(place(m.room.Code)))
+	keys := translate("q quit")
 	if len(m.rows) == 0 || m.inviting {
 		m.drawInvitation(g)
 		if m.inviting {
-			keys = say("Enter table  q quit")
+			keys = translate("Enter table  q quit")
 		}
 	} else {
 		keys = m.drawTable(g)
 	}
 	role := theme.Status
 	if m.removing != nil {
-		keys = say("Remove %s? y yes, n no", m.cutName(m.removing.Name, m.w/2))
+		keys = translate("Remove %s? y yes, n no", m.cutName(m.removing.Name, m.w/2))
 		role = theme.Selection
 	} else if m.err != nil {
-		keys = m.look.SayPlain(i18n.FromError(m.err))
+		keys = m.theme.TranslatePlain(i18n.FromError(m.err))
 		role = theme.Severe
 	}
-	g.Fill(cell.Rect{Y: m.h - 1, W: m.w, H: 1}, " ", m.look.Style(role))
+	g.Fill(cell.Rect{Y: m.h - 1, W: m.w, H: 1}, " ", m.theme.Style(role))
 	m.put(g, 1, m.h-1, role, keys)
 	return g
 }
@@ -90,7 +90,7 @@ func (m *Model) Draw() *cell.Grid {
 func (m *Model) drawInvitation(g *cell.Grid) {
 	y := 2
 	for _, text := range m.cfg.invitation(m.room.Code) {
-		for _, line := range cell.Wrap(m.look.Say(text), m.w-2) {
+		for _, line := range cell.Wrap(m.theme.Translate(text), m.w-2) {
 			m.put(g, 1, y, theme.Text, line)
 			y++
 		}
@@ -101,19 +101,19 @@ func (m *Model) drawInvitation(g *cell.Grid) {
 // drawTable draws all between the first and the last line, and returns the keys.
 func (m *Model) drawTable(g *cell.Grid) (keys string) {
 	l := m.layout()
-	say := m.look.Say
-	glyphs := m.look.Glyphs()
+	translate := m.theme.Translate
+	glyphs := m.theme.Glyphs()
 	shorten := func(name string) string { return m.cutName(name, l.name) }
 	for i, text := range attention(m.room.Rows(m.now, class.ByTime), shorten) {
-		m.put(g, 1, 1+i, theme.Text, say(text))
+		m.put(g, 1, 1+i, theme.Text, translate(text))
 	}
-	m.put(g, 1, above-1, theme.Title, say("Student"))
+	m.put(g, 1, above-1, theme.Title, translate("Student"))
 	for i := range min(l.shown, len(m.room.Exercises)-m.left) {
 		if l.wide || i%group == 0 {
 			m.put(g, l.x(i), above-1, theme.Title, fmt.Sprint(m.left+i+1))
 		}
 	}
-	head := fmt.Sprintf(figures, say("Ex."), say("Step"), say("Spent"), say("Hints"), "")
+	head := fmt.Sprintf(figures, translate("Ex."), translate("Step"), translate("Spent"), translate("Hints"), "")
 	m.put(g, l.x(l.shown)+1, above-1, theme.Title, head)
 	end := min(m.top+m.page(), len(m.rows))
 	for i := m.top; i < end; i++ {
@@ -121,20 +121,20 @@ func (m *Model) drawTable(g *cell.Grid) (keys string) {
 	}
 	y := above + m.cursor() - m.top
 	m.put(g, 0, y, theme.Strong, glyphs.Closed)
-	g.Restyle(cell.Rect{Y: y, W: m.w, H: 1}, func(s cell.Style) cell.Style { return m.look.On(s, theme.Selection) })
-	legend := say("%s solved  - skipped  %s open", glyphs.Started, glyphs.ArrowR)
+	g.Restyle(cell.Rect{Y: y, W: m.w, H: 1}, func(s cell.Style) cell.Style { return m.theme.On(s, theme.Selection) })
+	legend := translate("%s solved  - skipped  %s open", glyphs.Started, glyphs.ArrowR)
 	if l.wide {
-		legend += "  " + say("1-3 hints")
+		legend += "  " + translate("1-3 hints")
 	}
-	m.put(g, 1, m.h-3, theme.Muted, legend+"   "+say("rows %d-%d of %d", m.top+1, end, len(m.rows)))
+	m.put(g, 1, m.h-3, theme.Muted, legend+"   "+translate("rows %d-%d of %d", m.top+1, end, len(m.rows)))
 	row := m.rows[m.cursor()]
-	m.put(g, 1, m.h-2, theme.Text, say(i18n.Join(", ", i18n.Raw(row.Name), score(row), i18n.Raw(m.title(row)))))
+	m.put(g, 1, m.h-2, theme.Text, translate(i18n.Join(", ", i18n.Raw(row.Name), score(row), i18n.Raw(m.title(row)))))
 	arrows := glyphs.ArrowU + glyphs.ArrowD
 	if l.shown < len(m.room.Exercises) {
 		arrows += glyphs.ArrowL + glyphs.ArrowR
 	}
 	orders := [class.Orders]i18n.Text{"longest first", "by name", "fewest solved"}
-	return say("%s move  s order: %s  x remove  c code  q quit", arrows, orders[m.order])
+	return translate("%s move  s order: %s  x remove  c code  q quit", arrows, orders[m.order])
 }
 
 func (m *Model) title(r class.Row) string {
@@ -149,7 +149,7 @@ func (m *Model) cutName(name string, width int) string {
 	if cell.Width(name) <= width {
 		return name
 	}
-	end := cell.CutStart(name, 5, m.look.Glyphs().Ellipsis)
+	end := cell.CutStart(name, 5, m.theme.Glyphs().Ellipsis)
 	return strings.TrimSpace(cell.Cut(name, width-cell.Width(end), "")) + end
 }
 
@@ -161,13 +161,13 @@ func (m *Model) drawRow(g *cell.Grid, l layout, y int, r class.Row) {
 		role := theme.Muted
 		switch {
 		case result.Solved:
-			sign = m.look.Glyphs().Started
+			sign = m.theme.Glyphs().Started
 			role = theme.Good
 		case result.Skipped:
 			sign = "-"
 			role = theme.Text
 		case m.left+i+1 == r.Number:
-			sign = m.look.Glyphs().ArrowR
+			sign = m.theme.Glyphs().ArrowR
 			role = theme.Strong
 		}
 		if x := m.put(g, l.x(i), y, role, sign); l.wide && result.Hints > 0 {
@@ -187,7 +187,7 @@ func (m *Model) drawRow(g *cell.Grid, l layout, y int, r class.Row) {
 		spent = duration(r.For)
 	}
 	if r.State != class.Working {
-		state = m.look.Say(stateWords[r.State])
+		state = m.theme.Translate(stateWords[r.State])
 	}
 	x := l.x(l.shown) + 1
 	m.put(g, x, y, roles[r.State], fmt.Sprintf(figures, number, step, spent, hints, state))

@@ -16,7 +16,7 @@ const commands i18n.Text = "Commands: list, remove NAME, quit"
 
 // Speak is the view in plain lines. It reads commands, and says what needs attention. It outlasts its input, so that a
 // class can run in the background.
-func Speak(ctx context.Context, cfg Config, in io.Reader, say func(i18n.Text)) {
+func Speak(ctx context.Context, cfg Config, in io.Reader, report func(i18n.Text)) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	typed := make(chan string)
@@ -39,7 +39,7 @@ func Speak(ctx context.Context, cfg Config, in io.Reader, say func(i18n.Text)) {
 		}
 		rows := room.Rows(cfg.Now(), class.ByName)
 		for _, line := range append(lines, news(before, rows)...) {
-			say(line)
+			report(line)
 		}
 		lines = nil
 		before = rows

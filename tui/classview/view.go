@@ -36,9 +36,9 @@ type Config struct {
 
 // Model is the live table.
 type Model struct {
-	cfg  Config
-	look *theme.Theme
-	w, h int
+	cfg   Config
+	theme *theme.Theme
+	w, h  int
 
 	room class.Room
 	now  time.Time
@@ -65,7 +65,7 @@ const refreshInterval = time.Second
 
 // New returns a view.
 func New(cfg Config) *Model {
-	m := &Model{cfg: cfg, look: theme.Choose(cfg.Getenv, true).Speaking(cfg.Language)}
+	m := &Model{cfg: cfg, theme: theme.Choose(cfg.Getenv, true).Speaking(cfg.Language)}
 	m.Update(m.load())
 	return m
 }
@@ -106,7 +106,7 @@ func (m *Model) Update(msg tea.Msg) (_ tea.Model, cmd tea.Cmd) {
 		m.w = msg.Width
 		m.h = msg.Height
 	case tea.BackgroundColorMsg:
-		m.look = theme.Choose(m.cfg.Getenv, msg.IsDark()).Speaking(m.cfg.Language)
+		m.theme = theme.Choose(m.cfg.Getenv, msg.IsDark()).Speaking(m.cfg.Language)
 	case tick:
 		cmd = tea.Batch(m.load, nextTick())
 	case snapshot:

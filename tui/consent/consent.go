@@ -35,8 +35,8 @@ type Request struct {
 	replaces i18n.Text // what became of the outdated plan before it; "" if there was none
 }
 
-// Place is the run that a plan is for.
-type Place struct {
+// Destination is the run that a plan is for.
+type Destination struct {
 	Name        i18n.Text
 	Kind        live.Kind
 	Environment bool
@@ -47,7 +47,7 @@ type Place struct {
 type Review struct {
 	request Request
 	plan    live.Plan
-	place   Place
+	place   Destination
 	state   state
 }
 
@@ -60,7 +60,7 @@ const (
 )
 
 // NewReview begins the review of the plan that answers a request.
-func NewReview(q Request, p live.Plan, at Place) *Review {
+func NewReview(q Request, p live.Plan, at Destination) *Review {
 	return &Review{request: q, plan: p, place: at}
 }
 

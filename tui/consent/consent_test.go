@@ -14,9 +14,9 @@ import (
 )
 
 var (
-	emptyLab   = Place{Kind: live.Deployment, Empty: true}
-	runningLab = Place{Kind: live.Deployment}
-	simulation = Place{Kind: live.Simulation}
+	emptyLab   = Destination{Kind: live.Deployment, Empty: true}
+	runningLab = Destination{Kind: live.Deployment}
+	simulation = Destination{Kind: live.Simulation}
 )
 
 func planWith(lines ...planline.Line) live.Plan {
@@ -55,7 +55,7 @@ func TestEarlierAgreements(t *testing.T) {
 	for name, tt := range map[string]struct {
 		request Request
 		plan    live.Plan
-		place   Place
+		place   Destination
 		agreed  bool
 	}{
 		"nothing":            {Request{}, plain, emptyLab, false},
@@ -92,7 +92,7 @@ func TestEarlierAgreements(t *testing.T) {
 func TestConfirmation(t *testing.T) {
 	p := planWith()
 	p.Confirm = "prod"
-	r := NewReview(Request{}, p, Place{Kind: live.Deployment, Environment: true})
+	r := NewReview(Request{}, p, Destination{Kind: live.Deployment, Environment: true})
 	if r.Confirm("prod") != nil {
 		t.Fatal("approved before it was shown")
 	}

@@ -65,7 +65,7 @@ func riskOf(step scenario.Step, v *live.View) Risk {
 // Effects lists what a step affects: the instances whose state it changes, or the instructions of its command.
 func Effects(v *live.View, step scenario.Step) []i18n.Text {
 	do, _ := step.(scenario.Do)
-	if top, is := Undeployed(do.Op); is {
+	if top, ok := Undeployed(do.Op); ok {
 		return Losses(v, top)
 	}
 	started := func(s manager.Status) bool { return s.State == lifecycle.DeployedStarted }
@@ -87,7 +87,7 @@ func Effects(v *live.View, step scenario.Step) []i18n.Text {
 }
 
 // Undeployed returns the path that an operation undeploys, which is "" for everything; false for other operations.
-func Undeployed(op manager.Op) (path string, is bool) {
+func Undeployed(op manager.Op) (path string, ok bool) {
 	switch op := op.(type) {
 	case manager.UndeployAll:
 		return op.Path, true
@@ -172,9 +172,9 @@ func Losses(v *live.View, path string) []i18n.Text {
 	if len(ends) == 0 {
 		return []i18n.Text{"No machine runs."}
 	}
-	const most = 8
-	if more := len(ends) - most; more > 1 {
-		ends = append(ends[:most], i18n.Textf("  %d more", more))
+	const limit = 8
+	if more := len(ends) - limit; more > 1 {
+		ends = append(ends[:limit], i18n.Textf("  %d more", more))
 	}
 	return append([]i18n.Text{text}, ends...)
 }

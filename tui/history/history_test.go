@@ -63,17 +63,17 @@ func TestThePastLooksAsThePresentDid(t *testing.T) {
 	app := lamp(t)
 	s := session.New(simulator.New(app, simulator.Options{Seed: 3}), app, 0)
 	tape := &Recording{}
-	type look struct {
+	type style struct {
 		entry    int
 		statuses []manager.Status
 	}
-	var looks []look
+	var looks []style
 	rest := func() {
 		for s.Awake() {
 			s.Advance(time.Second)
 			tape.Take(s.View())
 		}
-		looks = append(looks, look{s.View().Len - 1, s.View().Statuses})
+		looks = append(looks, style{s.View().Len - 1, s.View().Statuses})
 	}
 	for _, op := range []manager.Op{
 		manager.DeployAndStart{},

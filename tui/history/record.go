@@ -34,7 +34,7 @@ func last(t *trace.Trace) time.Duration {
 // Strangers returns the paths in a trace that the application does not have and the trace does not create. It returns
 // at most one more than can be shown.
 func Strangers(t *trace.Trace, app *model.Application) []string {
-	const most = 4
+	const limit = 4
 	known := map[string]bool{}
 	for path := range model.Walk(app.Instances) {
 		known[path] = true
@@ -49,7 +49,7 @@ func Strangers(t *trace.Trace, app *model.Application) []string {
 			continue
 		}
 		list = append(list, e.Path)
-		if len(list) == most {
+		if len(list) == limit {
 			break
 		}
 	}

@@ -45,7 +45,7 @@ func (r *Run) print(line live.Line) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.lines = append(r.lines, line)
-	if more := len(r.lines) - live.Most; more > live.Most/4 {
+	if more := len(r.lines) - live.Max; more > live.Max/4 {
 		r.lines = append([]live.Line(nil), r.lines[more:]...)
 	}
 	r.notify()
@@ -159,14 +159,14 @@ func (r *Run) follow(ctx context.Context, opened chan<- error) {
 	if ctx.Err() != nil {
 		return
 	}
-	why := i18n.Text("it was taken down from another terminal")
+	reason := i18n.Text("it was taken down from another terminal")
 	if removed, _ := client.Get(ctx, r.c, api.GetExit, api.None{}); !removed {
-		why = "its manager ended; F5 connects again"
+		reason = "its manager ended; F5 connects again"
 		if r.status.Environment != "" {
-			why = "its manager ended; ^K 3 connects again"
+			reason = "its manager ended; ^K 3 connects again"
 		}
 	}
-	r.end(why, func() { _ = r.in.Disconnect() }) // it has ended
+	r.end(reason, func() { _ = r.in.Disconnect() }) // it has ended
 }
 
 // take keeps an update for the next view.

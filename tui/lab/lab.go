@@ -417,12 +417,12 @@ func (r *Run) Leave() live.Work {
 }
 
 // end does the last thing, once. Later callers wait for it.
-func (r *Run) end(why i18n.Text, last func()) {
+func (r *Run) end(reason i18n.Text, last func()) {
 	r.ending.Do(func() {
 		last()
 		r.cancel()
 		r.mu.Lock()
-		r.over = why
+		r.over = reason
 		r.fresh = true
 		close(r.news)
 		r.mu.Unlock()

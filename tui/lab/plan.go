@@ -138,7 +138,7 @@ func (r *Run) planOf(p api.Plan, q api.PlanQuery) live.Plan {
 		}
 		return plan
 	}
-	if first, has := present.ManagerStep(p); has {
+	if first, ok := present.ManagerStep(p); ok {
 		plan.Steps = slices.Concat([]planline.Line{first}, plan.Steps)
 		plan.Doable = p.Doable + 1
 	} else if p.Empty || (p.Rollout != nil && p.Rollout.State == status.RolloutRunning) { // that needs no step

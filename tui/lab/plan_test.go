@@ -43,7 +43,7 @@ func TestManagerGetsNothingBeforeItsPlan(t *testing.T) {
 			return err
 		}
 		r := &Run{c: &client.Client{Transport: func(_ context.Context, r client.Request, take client.Take) error {
-			if q, is := r.Parameters.(*api.ApplyRequest); is {
+			if q, ok := r.Parameters.(*api.ApplyRequest); ok {
 				return approve(q.Approval)
 			} else if r.Endpoint != api.GetPlan.Endpoint && r.Endpoint != api.GetRehearsal.Endpoint { // both only read
 				t.Errorf("%+v: the manager got %s", tt, r)

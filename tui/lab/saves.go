@@ -26,8 +26,8 @@ func (r *Run) saved(s present.Save) {
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	const most = 100 // nobody takes them while another application is shown
-	r.saves = append(slices.Clip(r.saves[max(0, len(r.saves)-most):]), s)
+	const limit = 100 // nobody takes them while another application is shown
+	r.saves = append(slices.Clip(r.saves[max(0, len(r.saves)-limit):]), s)
 	r.notify()
 }
 

@@ -14,11 +14,11 @@ import (
 // For any output, a log keeps the last lines with their numbers, in limited memory.
 func TestLogForgetsTheOldest(t *testing.T) {
 	var l live.Log
-	const printed = 2*live.Most + 7
+	const printed = 2*live.Max + 7
 	for i := range printed {
 		l.Add(live.Line{Text: fmt.Sprint(i)})
 	}
-	if l.Len() != live.Most || l.End() != printed || l.First() != printed-live.Most {
+	if l.Len() != live.Max || l.End() != printed || l.First() != printed-live.Max {
 		t.Fatalf("%d lines from %d to %d", l.Len(), l.First(), l.End())
 	}
 	for _, n := range []int{l.First(), l.End() - 1} {
@@ -66,7 +66,7 @@ func TestPassed(t *testing.T) {
 			Vars:   []model.Variable{{Name: "db.ip", Value: model.Text(ip)}},
 		}
 	}
-	look := func(imports ...manager.Import) []manager.Status {
+	scan := func(imports ...manager.Import) []manager.Status {
 		return []manager.Status{{Path: "/a/web", Imports: imports}, {Path: "/b/db"}}
 	}
 	here := live.Delivery{From: "/b/db", To: "/a/web", Prefix: "db"}
@@ -77,12 +77,12 @@ func TestPassed(t *testing.T) {
 		before, after []manager.Status
 		want          []live.Delivery
 	}{
-		{"the first look", nil, look(db("1")), nil},
-		{"nothing new", look(db("1")), look(db("1")), nil},
-		{"an export arrives", look(), look(db("1")), []live.Delivery{here}},
-		{"it has another value", look(db("1")), look(db("2")), []live.Delivery{here}},
-		{"it is taken back", look(db("1")), look(), []live.Delivery{gone}},
-		{"a new importer", look()[1:], look(db("1")), []live.Delivery{here}},
+		{"the first look", nil, scan(db("1")), nil},
+		{"nothing new", scan(db("1")), scan(db("1")), nil},
+		{"an export arrives", scan(), scan(db("1")), []live.Delivery{here}},
+		{"it has another value", scan(db("1")), scan(db("2")), []live.Delivery{here}},
+		{"it is taken back", scan(db("1")), scan(), []live.Delivery{gone}},
+		{"a new importer", scan()[1:], scan(db("1")), []live.Delivery{here}},
 	} {
 		if got := live.Deliveries(tt.before, tt.after); !reflect.DeepEqual(got, tt.want) {
 			t.Errorf("%s: %v, want %v", tt.name, got, tt.want)

@@ -25,9 +25,9 @@ const CutMark i18n.Text = " (cut)"
 
 // The limits of a log. The size of a line includes its metadata.
 const (
-	Most      = 50_000
-	mostBytes = 32 << 20
-	mostWidth = 4 << 10 // of one line; longer ones are cut
+	Max      = 50_000
+	maxBytes = 32 << 20
+	maxWidth = 4 << 10 // of one line; longer ones are cut
 )
 
 // Log keeps the last lines of a run. The zero value is empty. It belongs to one goroutine. Lines are numbered from 0;
@@ -41,14 +41,14 @@ type Log struct {
 
 // Add appends a line, as a terminal would show it without colours.
 func (l *Log) Add(line Line) {
-	const mostPrinted = 4 * mostWidth // agents cut lines at this length
-	line.Text = sanitize.Plain(line.Text[:min(len(line.Text), mostPrinted)])
-	if len(line.Text) > mostWidth {
-		line.Text = strings.ToValidUTF8(line.Text[:mostWidth], "") + CutMark.String()
+	const maxPrinted = 4 * maxWidth // agents cut lines at this length
+	line.Text = sanitize.Plain(line.Text[:min(len(line.Text), maxPrinted)])
+	if len(line.Text) > maxWidth {
+		line.Text = strings.ToValidUTF8(line.Text[:maxWidth], "") + CutMark.String()
 		line.Cut = true
 	}
 	line.Text = strings.Clone(line.Text) // it may be a slice of a much larger string
-	for l.Len() == Most || (l.Len() > 0 && l.bytes+len(line.Text) > mostBytes) {
+	for l.Len() == Max || (l.Len() > 0 && l.bytes+len(line.Text) > maxBytes) {
 		l.drop()
 	}
 	line.Role = l.scan(line)

@@ -47,7 +47,7 @@ func TestPlanKeepsItsColumns(t *testing.T) {
 			}
 			columns[cell.Width(before[strings.LastIndexByte(before, '\n')+1:])] = true
 		}
-		if len(columns) != 1 || !strings.Contains(shown, "3  "+tt.theme.Say(after(2))+"  ") {
+		if len(columns) != 1 || !strings.Contains(shown, "3  "+tt.theme.Translate(after(2))+"  ") {
 			t.Errorf("the columns are not aligned:\n%s", shown)
 		}
 	}

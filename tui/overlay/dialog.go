@@ -148,12 +148,12 @@ func (d *Dialog) page(down bool) {
 // Place returns a rectangle near the middle.
 func (d *Dialog) Place(w, h int) cell.Rect {
 	d.fit(w)
-	widest := cell.Width(d.say(d.title)) + 6
+	widest := cell.Width(d.translateText(d.title)) + 6
 	for _, l := range d.lines {
 		widest = max(widest, cell.Width(l)+4)
 	}
 	for _, o := range d.options {
-		widest = max(widest, cell.Width(strings.TrimSpace(d.say(o.Title)+" "+d.say(o.Off)))+9)
+		widest = max(widest, cell.Width(strings.TrimSpace(d.translateText(o.Title)+" "+d.translateText(o.Off)))+9)
 	}
 	return centred(w, h, max(widest, 36), d.above()+len(d.options)+2)
 }
@@ -166,8 +166,8 @@ func (d *Dialog) fit(w int) {
 	d.width = w
 	d.lines = nil
 	for _, l := range d.whole {
-		if most := w - 6; cell.Width(l) > most {
-			d.lines = append(d.lines, wrapColumns(l, most)...)
+		if maximum := w - 6; cell.Width(l) > maximum {
+			d.lines = append(d.lines, wrapColumns(l, maximum)...)
 		} else {
 			d.lines = append(d.lines, l)
 		}
@@ -185,9 +185,9 @@ func (d *Dialog) Draw(g *cell.Grid, f pane.Frame) {
 	from, to := d.list.Fit(rh)
 	for i := from; i < to; i++ {
 		o := d.options[i]
-		x := rows.Put(2, i-from, fmt.Sprintf("%-3s", t.Say(KeyName(d.shownKey(o.Key)))), t.Style(theme.Link))
-		x = rows.Put(x+1, i-from, cell.Cut(t.Say(o.Title), w-x-1, t.Glyphs().Ellipsis), t.Style(theme.Text))
-		rows.Put(x+1, i-from, cell.Cut(t.Say(o.Off), w-x-1, t.Glyphs().Ellipsis), t.Style(theme.Muted))
+		x := rows.Put(2, i-from, fmt.Sprintf("%-3s", t.Translate(KeyName(d.shownKey(o.Key)))), t.Style(theme.Link))
+		x = rows.Put(x+1, i-from, cell.Cut(t.Translate(o.Title), w-x-1, t.Glyphs().Ellipsis), t.Style(theme.Text))
+		rows.Put(x+1, i-from, cell.Cut(t.Translate(o.Off), w-x-1, t.Glyphs().Ellipsis), t.Style(theme.Muted))
 		if i == d.list.At {
 			widget.Row(rows, i-from, t, true)
 		}
@@ -207,7 +207,7 @@ func (d *Dialog) drawLines(in *cell.Grid, t *theme.Theme) int {
 		in.Put(1, y, cell.Cut(l, w-2, t.Glyphs().Ellipsis), t.Style(theme.Text))
 	}
 	if more := len(d.lines) - d.room; more > 0 {
-		in.Put(1, d.room, t.Say("%d more: PgUp, PgDn", more), t.Style(theme.Muted))
+		in.Put(1, d.room, t.Translate("%d more: PgUp, PgDn", more), t.Style(theme.Muted))
 	}
 	return d.room + 1
 }
@@ -270,7 +270,7 @@ func (p *Prompt) Actions() []pane.Action {
 
 // Place returns a rectangle near the middle.
 func (p *Prompt) Place(w, h int) cell.Rect {
-	return centred(w, h, max(cell.Width(p.say(p.ask.Title))+8, 56), 5)
+	return centred(w, h, max(cell.Width(p.translateText(p.ask.Title))+8, 56), 5)
 }
 
 // Draw draws the field.
@@ -281,5 +281,5 @@ func (p *Prompt) Draw(g *cell.Grid, f pane.Frame) {
 	if f.Cursor != nil {
 		*f.Cursor = pane.Point{X: 2 + at, Y: 2, Show: true}
 	}
-	in.Put(1, 2, f.Theme.Say("Enter: OK, Esc: cancel"), f.Theme.Style(theme.Muted))
+	in.Put(1, 2, f.Theme.Translate("Enter: OK, Esc: cancel"), f.Theme.Style(theme.Muted))
 }

@@ -209,7 +209,7 @@ func (f *Form) beginWith(msg tea.Msg) {
 func (f *Form) updateEdit(msg tea.Msg) {
 	e := f.edit
 	key := ""
-	if press, is := msg.(tea.KeyPressMsg); is {
+	if press, ok := msg.(tea.KeyPressMsg); ok {
 		key = press.String()
 	}
 	switch before := e.input.Text; key {
@@ -240,7 +240,7 @@ func (f *Form) updateEdit(msg tea.Msg) {
 
 func (e *fieldEdit) filter(t *theme.Theme) {
 	e.choices = slices.DeleteFunc(slices.Clone(e.Choices), func(c Choice) bool {
-		return !strings.Contains(Bare(c.Value+" "+t.Say(c.Detail)), Bare(e.input.Text))
+		return !strings.Contains(Bare(c.Value+" "+t.Translate(c.Detail)), Bare(e.input.Text))
 	})
 	e.list = widget.List{Len: len(e.choices)}
 	e.picked = false

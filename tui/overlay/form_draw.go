@@ -28,7 +28,7 @@ func (f *Form) Place(w, h int) cell.Rect {
 
 func (f *Form) wrapped(w int) (lines []string) {
 	for _, text := range f.content.Lines {
-		for line := range strings.Lines(f.say(text)) {
+		for line := range strings.Lines(f.translateText(text)) {
 			lines = append(lines, cell.Wrap(strings.TrimSuffix(line, "\n"), max(w, 10))...)
 		}
 	}
@@ -59,7 +59,7 @@ func (f *Form) Draw(g *cell.Grid, frame pane.Frame) {
 	default:
 		f.drawText(below, t)
 	}
-	in.Put(1, h-1, cell.Cut(t.Say(keys), w-2, t.Glyphs().Ellipsis), t.Style(theme.Muted))
+	in.Put(1, h-1, cell.Cut(t.Translate(keys), w-2, t.Glyphs().Ellipsis), t.Style(theme.Muted))
 }
 
 func (f *Form) drawRows(g *cell.Grid, frame pane.Frame) {
@@ -67,7 +67,7 @@ func (f *Form) drawRows(g *cell.Grid, frame pane.Frame) {
 	w, h := g.Size()
 	column := 0
 	for _, field := range f.content.Fields {
-		column = max(column, cell.Width(t.Say(field.Label))+3)
+		column = max(column, cell.Width(t.Translate(field.Label))+3)
 	}
 	f.list.Resize(len(f.content.Fields) + 1)
 	from, to := f.list.Fit(h)
@@ -75,9 +75,9 @@ func (f *Form) drawRows(g *cell.Grid, frame pane.Frame) {
 		y := i - from
 		selected := i == f.list.At
 		if i == len(f.content.Fields) {
-			g.Put(1, y, cell.Cut("[ "+t.Say(f.buttonTitle())+" ]", w-2, t.Glyphs().Ellipsis), t.Style(theme.Link))
+			g.Put(1, y, cell.Cut("[ "+t.Translate(f.buttonTitle())+" ]", w-2, t.Glyphs().Ellipsis), t.Style(theme.Link))
 		} else if field := f.content.Fields[i]; selected && f.edit != nil {
-			g.Put(1, y, t.Say(field.Label), t.Style(theme.Strong))
+			g.Put(1, y, t.Translate(field.Label), t.Style(theme.Strong))
 			at := f.edit.drawInput(g.Sub(cell.Rect{X: column, Y: y, W: w - column - 1, H: 1}), t)
 			if frame.Cursor != nil {
 				*frame.Cursor = pane.Point{X: 1 + column + at, Y: 1 + y, Show: true}
@@ -95,7 +95,7 @@ func (f *Form) drawRows(g *cell.Grid, frame pane.Frame) {
 
 func (f *Form) drawField(g *cell.Grid, t *theme.Theme, field Field, column int) {
 	w, _ := g.Size()
-	g.Put(1, 0, t.Say(field.Label), t.Style(theme.Text))
+	g.Put(1, 0, t.Translate(field.Label), t.Style(theme.Text))
 	x := column
 	if field.ID == f.content.Wrong && !f.waiting {
 		x = g.Put(x, 0, t.Glyphs().Problem, t.Style(theme.Severe)) + 1
@@ -106,7 +106,7 @@ func (f *Form) drawField(g *cell.Grid, t *theme.Theme, field Field, column int) 
 	} else {
 		x = g.Put(x, 0, cell.Cut(field.Value, w-x, t.Glyphs().Ellipsis), t.Style(theme.Strong)) + 2
 	}
-	g.Put(x, 0, cell.Cut(t.Say(detail), max(w-x, 0), t.Glyphs().Ellipsis), t.Style(theme.Muted))
+	g.Put(x, 0, cell.Cut(t.Translate(detail), max(w-x, 0), t.Glyphs().Ellipsis), t.Style(theme.Muted))
 }
 
 // drawInput draws what is typed, and returns the column of the cursor.
@@ -143,7 +143,7 @@ func (f *Form) drawEdit(g *cell.Grid, t *theme.Theme) {
 	e := f.edit
 	w, h := g.Size()
 	y := 0
-	for _, line := range cell.Wrap(t.Say(e.Hint), max(w-2, 10)) {
+	for _, line := range cell.Wrap(t.Translate(e.Hint), max(w-2, 10)) {
 		g.Put(1, y, line, t.Style(theme.Muted))
 		y++
 	}
@@ -151,7 +151,7 @@ func (f *Form) drawEdit(g *cell.Grid, t *theme.Theme) {
 	from, to := e.list.Fit(max(h-y, 0))
 	for i := from; i < to; i++ {
 		x := rows.Put(3, i-from, cell.Cut(e.choices[i].Value, w-5, t.Glyphs().Ellipsis), t.Style(theme.Text)) + 2
-		rows.Put(x, i-from, cell.Cut(t.Say(e.choices[i].Detail), max(w-x-2, 0), t.Glyphs().Ellipsis),
+		rows.Put(x, i-from, cell.Cut(t.Translate(e.choices[i].Detail), max(w-x-2, 0), t.Glyphs().Ellipsis),
 			t.Style(theme.Muted))
 		if e.picked && i == e.list.At {
 			widget.Row(rows, i-from, t, true)

@@ -54,7 +54,7 @@ func Answer(l Overlay, line string) (intents []pane.Intent, done bool) {
 // Chosen returns the option that a line selects by key, number or title, translated or not; -1 for none.
 func Chosen(t *theme.Theme, options []pane.Action, line string) int {
 	for i, o := range options {
-		titled := strings.EqualFold(t.Say(o.Title), line) || strings.EqualFold(o.Title.String(), line)
+		titled := strings.EqualFold(t.Translate(o.Title), line) || strings.EqualFold(o.Title.String(), line)
 		if titled || (o.Key != "" && strings.EqualFold(o.Key, line)) {
 			return i
 		}
@@ -124,9 +124,9 @@ func (p *Page) reply(string) ([]pane.Intent, bool) { return nil, true }
 
 // hear lists the matching items. Typed text filters them, a number selects one.
 func (p *Palette) hear() Heard {
-	const most = 20
+	const limit = 20
 	h := Heard{Lines: []i18n.Text{p.title, p.hint}, Field: true}
-	for _, it := range p.found[:min(len(p.found), most)] {
+	for _, it := range p.found[:min(len(p.found), limit)] {
 		h.Options = append(h.Options, pane.Action{Title: i18n.Join("  ", it.Title, it.Detail), Off: it.Off})
 	}
 	return h
@@ -157,8 +157,8 @@ func (l *Leader) reply(line string) ([]pane.Intent, bool) {
 
 // hear reads the selected alternative. A number selects another one.
 func (p *Preview) hear() Heard {
-	h := Heard{Lines: []i18n.Text{p.look.Title, p.look.Hint}}
-	for i, s := range p.look.Sights {
+	h := Heard{Lines: []i18n.Text{p.preview.Title, p.preview.Hint}}
+	for i, s := range p.preview.Sights {
 		h.Options = append(h.Options, pane.Action{Title: i18n.Join("  ", s.Title, s.Detail)})
 		if i != p.list.At {
 			continue
@@ -182,7 +182,7 @@ func (p *Preview) reply(line string) ([]pane.Intent, bool) {
 	switch at := Chosen(p.theme, options, line); {
 	case at < 0:
 		return nil, line == ""
-	case at < len(p.look.Sights):
+	case at < len(p.preview.Sights):
 		p.list.Select(at)
 		return nil, false
 	default:

@@ -52,7 +52,7 @@ func (n *Named) Update(msg tea.Msg) ([]pane.Intent, bool) {
 // answer accepts only the name.
 func (n *Named) answer() ([]pane.Intent, bool) {
 	if strings.TrimSpace(n.input.Text) != n.name {
-		return []pane.Intent{pane.Tell{Text: n.options[0].Title}}, false
+		return []pane.Intent{pane.ShowStatus{Text: n.options[0].Title}}, false
 	}
 	return n.then(), true
 }
@@ -65,7 +65,7 @@ func (n *Named) Draw(g *cell.Grid, f pane.Frame) {
 	in := widget.Box(g, f.Theme, n.title)
 	w, _ := in.Size()
 	y := n.drawLines(in, f.Theme)
-	in.Put(1, y, f.Theme.Say(n.options[0].Title), f.Theme.Style(theme.Strong))
+	in.Put(1, y, f.Theme.Translate(n.options[0].Title), f.Theme.Style(theme.Strong))
 	at := n.input.Draw(in.Sub(cell.Rect{X: 1, Y: y + 1, W: w - 2, H: 1}), f.Theme, "Enter: OK, Esc: cancel")
 	if f.Cursor != nil {
 		*f.Cursor = pane.Point{X: 2 + at, Y: y + 2, Show: true}

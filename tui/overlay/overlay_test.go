@@ -37,14 +37,14 @@ func typed(o Overlay, text string) {
 
 // says returns a function whose intent shows a text, so that tests can see which option was chosen.
 func says(what string) func() []pane.Intent {
-	return func() []pane.Intent { return []pane.Intent{pane.Tell{Text: i18n.Raw(what)}} }
+	return func() []pane.Intent { return []pane.Intent{pane.ShowStatus{Text: i18n.Raw(what)}} }
 }
 
 func told(intents []pane.Intent) string {
 	var all []string
 	for _, i := range intents {
 		switch i := i.(type) {
-		case pane.Tell:
+		case pane.ShowStatus:
 			all = append(all, i.Text.String())
 		case pane.Copy:
 			all = append(all, "copied "+i.Text)

@@ -94,14 +94,14 @@ func (p *Palette) search() {
 	p.found = p.found[:0]
 	if query == "" || s.Fixed {
 		for _, it := range items {
-			p.found = append(p.found, hit{Item: it, shown: p.say(it.Title)})
+			p.found = append(p.found, hit{Item: it, shown: p.translateText(it.Title)})
 		}
 	} else {
 		p.match(query, items)
 	}
 	if s.Last != nil {
 		for _, it := range s.Last(query) {
-			p.found = append(p.found, hit{Item: it, shown: p.say(it.Title)})
+			p.found = append(p.found, hit{Item: it, shown: p.translateText(it.Title)})
 		}
 	}
 	p.list.Select(0)
@@ -114,11 +114,11 @@ func (p *Palette) match(query string, items []Item) {
 	shown := make([]string, len(items))
 	english := make([]string, len(items))
 	for i, it := range items {
-		shown[i], english[i] = unaccented.Replace(p.say(it.Title)), it.Title.String()
+		shown[i], english[i] = unaccented.Replace(p.translateText(it.Title)), it.Title.String()
 	}
 	found := map[int]bool{}
 	for _, m := range fuzzy.Find(unaccented.Replace(query), shown) {
-		title := p.say(items[m.Index].Title)
+		title := p.translateText(items[m.Index].Title)
 		p.found = append(p.found, hit{items[m.Index], title, places(title, m.MatchedIndexes)})
 		found[m.Index] = true
 	}
@@ -126,7 +126,7 @@ func (p *Palette) match(query string, items []Item) {
 	none := len(p.found) == 0
 	for _, m := range fuzzy.Find(query, english) {
 		if !found[m.Index] && (none || strings.Contains(Bare(m.Str), bare)) {
-			p.found = append(p.found, hit{Item: items[m.Index], shown: p.say(items[m.Index].Title)})
+			p.found = append(p.found, hit{Item: items[m.Index], shown: p.translateText(items[m.Index].Title)})
 		}
 	}
 	var whole, scattered []hit
@@ -223,7 +223,7 @@ func (p *Palette) Draw(g *cell.Grid, f pane.Frame) {
 	in.Fill(cell.Rect{Y: 1, W: w, H: 1}, t.Glyphs().H, t.Style(theme.Border))
 	rows := in.Sub(cell.Rect{Y: 2, W: w, H: h - 2})
 	if len(p.found) == 0 {
-		rows.Put(1, 0, cell.Cut(t.Say(pane.First(s.Hint, "No matches.")), w-2, t.Glyphs().Ellipsis),
+		rows.Put(1, 0, cell.Cut(t.Translate(pane.First(s.Hint, "No matches.")), w-2, t.Glyphs().Ellipsis),
 			t.Style(theme.Muted))
 		return
 	}
@@ -241,12 +241,12 @@ func drawItem(g *cell.Grid, y int, it hit, t *theme.Theme) {
 	w, _ := g.Size()
 	w -= 2
 	style := t.Style(theme.Text)
-	detail := t.Say(it.Detail)
+	detail := t.Translate(it.Detail)
 	if it.Off != "" {
 		style = t.Style(theme.Muted)
-		detail = t.Say(it.Off)
+		detail = t.Translate(it.Off)
 	}
-	key := t.Say(KeyName(it.Key))
+	key := t.Translate(KeyName(it.Key))
 	w -= cell.Width(key)
 	g.Put(w, y, key, t.Style(theme.Link))
 	x := 1

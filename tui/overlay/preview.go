@@ -17,18 +17,18 @@ import (
 // Preview shows a list of alternatives, and the changes of the selected one.
 type Preview struct {
 	speaker
-	look pane.Preview
-	list widget.List
-	rows []text.Row // changes of the alternative with the index of
-	of   int        // index of the alternative, -1 for none
-	wide int        // the width for which its sentences were wrapped
-	top  int        // the first visible row
-	room int        // number of visible rows in the last frame
+	preview pane.Preview
+	list    widget.List
+	rows    []text.Row // changes of the alternative with the index of
+	of      int        // index of the alternative, -1 for none
+	wide    int        // the width for which its sentences were wrapped
+	top     int        // the first visible row
+	room    int        // number of visible rows in the last frame
 }
 
 // NewPreview returns a preview with the first alternative selected.
 func NewPreview(l pane.Preview) *Preview {
-	p := &Preview{look: l, of: -1}
+	p := &Preview{preview: l, of: -1}
 	p.list.Resize(len(l.Sights))
 	return p
 }
@@ -59,7 +59,7 @@ func (p *Preview) key(key string) ([]pane.Intent, bool) {
 		p.turn(max(p.room-1, 1))
 		return nil, false
 	}
-	if intents, ok := pane.PressInMenu(p.look.Options, key); ok {
+	if intents, ok := pane.PressInMenu(p.preview.Options, key); ok {
 		return intents, true
 	}
 	p.list.Key(key)
@@ -67,10 +67,10 @@ func (p *Preview) key(key string) ([]pane.Intent, bool) {
 }
 
 func (p *Preview) take() ([]pane.Intent, bool) {
-	if p.list.At >= len(p.look.Sights) || p.look.Sights[p.list.At].Take == nil {
+	if p.list.At >= len(p.preview.Sights) || p.preview.Sights[p.list.At].Take == nil {
 		return nil, false
 	}
-	return p.look.Sights[p.list.At].Take(), true
+	return p.preview.Sights[p.list.At].Take(), true
 }
 
 // turn scrolls the changes.
@@ -78,7 +78,7 @@ func (p *Preview) turn(by int) { p.top = max(0, min(p.top+by, len(p.rows)-p.room
 
 // Actions returns the actions of the preview.
 func (p *Preview) Actions() []pane.Action {
-	accept := pane.First(p.look.Accept, "Restore it")
+	accept := pane.First(p.preview.Accept, "Restore it")
 	return append([]pane.Action{
 		{
 			ID:    "preview.take",
@@ -90,12 +90,12 @@ func (p *Preview) Actions() []pane.Action {
 			},
 		},
 		{ID: "preview.close", Key: "esc", Title: "Cancel", Do: nothing},
-	}, p.look.Options...)
+	}, p.preview.Options...)
 }
 
 // above returns the number of lines of the hint.
 func (p *Preview) above() int {
-	if p.look.Hint == "" {
+	if p.preview.Hint == "" {
 		return 0
 	}
 	return 1
@@ -107,17 +107,17 @@ func (p *Preview) Place(w, h int) cell.Rect { return centred(w, h, min(w-4, 130)
 // Draw draws the list, and the changes of the selected alternative below it.
 func (p *Preview) Draw(g *cell.Grid, f pane.Frame) {
 	t := f.Theme
-	in := widget.Box(g, t, p.look.Title)
+	in := widget.Box(g, t, p.preview.Title)
 	w, h := in.Size()
-	if p.look.Hint != "" {
-		in.Put(1, 0, cell.Cut(t.Say(p.look.Hint), w-2, t.Glyphs().Ellipsis), t.Style(theme.Muted))
+	if p.preview.Hint != "" {
+		in.Put(1, 0, cell.Cut(t.Translate(p.preview.Hint), w-2, t.Glyphs().Ellipsis), t.Style(theme.Muted))
 	}
-	listed := min(len(p.look.Sights), max(1, h/3))
+	listed := min(len(p.preview.Sights), max(1, h/3))
 	p.drawList(in.Sub(cell.Rect{Y: p.above(), W: w, H: listed}), t)
 	rule := p.above() + listed
 	in.Fill(cell.Rect{Y: rule, W: w, H: 1}, t.Glyphs().H, t.Style(theme.Border))
-	if (p.of != p.list.At || p.wide != w) && p.list.At < len(p.look.Sights) {
-		p.rows = rowsOf(p.look.Sights[p.list.At], t, w)
+	if (p.of != p.list.At || p.wide != w) && p.list.At < len(p.preview.Sights) {
+		p.rows = rowsOf(p.preview.Sights[p.list.At], t, w)
 		p.of = p.list.At
 		p.wide = w
 		p.top = 0
@@ -126,7 +126,7 @@ func (p *Preview) Draw(g *cell.Grid, f pane.Frame) {
 	p.turn(0)
 	body := in.Sub(cell.Rect{Y: rule + 1, W: w, H: p.room})
 	if len(p.rows) == 0 {
-		body.Put(1, 0, t.Say("This is the current text."), t.Style(theme.Muted))
+		body.Put(1, 0, t.Translate("This is the current text."), t.Style(theme.Muted))
 	}
 	DrawRows(body, t, p.rows[min(p.top, len(p.rows)):])
 	in.Put(1, h-1, cell.Cut(p.keys(t), w-2, t.Glyphs().Ellipsis), t.Style(theme.Muted))
@@ -142,7 +142,7 @@ const (
 func rowsOf(s pane.Sight, t *theme.Theme, w int) (rows []text.Row) {
 	add := func(sign byte, first string, sentences []i18n.Text) {
 		for _, sentence := range sentences {
-			for i, line := range cell.Wrap(t.Say(sentence), max(w-4, 10)) {
+			for i, line := range cell.Wrap(t.Translate(sentence), max(w-4, 10)) {
 				if i == 0 {
 					line = first + line
 				} else {
@@ -163,25 +163,25 @@ func rowsOf(s pane.Sight, t *theme.Theme, w int) (rows []text.Row) {
 // keys returns the last line, which lists the keys.
 func (p *Preview) keys(t *theme.Theme) string {
 	var parts []i18n.Text
-	if p.list.At < len(p.look.Sights) && p.look.Sights[p.list.At].Take != nil {
+	if p.list.At < len(p.preview.Sights) && p.preview.Sights[p.list.At].Take != nil {
 		parts = append(parts, "Enter: OK")
 	}
-	for _, o := range p.look.Options {
+	for _, o := range p.preview.Options {
 		parts = append(parts, i18n.Join(" ", KeyName(o.Key), o.Title))
 	}
 	if len(p.rows) > p.room {
 		parts = append(parts, "PgDown: more")
 	}
-	return t.Say(i18n.Join("   ", append(parts, "Esc: cancel")...))
+	return t.Translate(i18n.Join("   ", append(parts, "Esc: cancel")...))
 }
 
 func (p *Preview) drawList(g *cell.Grid, t *theme.Theme) {
 	w, h := g.Size()
 	from, to := p.list.Fit(h)
 	for i := from; i < to; i++ {
-		s := p.look.Sights[i]
-		x := g.Put(1, i-from, cell.Cut(t.Say(s.Title), w-3, t.Glyphs().Ellipsis), t.Style(theme.Text))
-		g.Put(x+2, i-from, cell.Cut(t.Say(s.Detail), max(0, w-x-4), t.Glyphs().Ellipsis), t.Style(theme.Muted))
+		s := p.preview.Sights[i]
+		x := g.Put(1, i-from, cell.Cut(t.Translate(s.Title), w-3, t.Glyphs().Ellipsis), t.Style(theme.Text))
+		g.Put(x+2, i-from, cell.Cut(t.Translate(s.Detail), max(0, w-x-4), t.Glyphs().Ellipsis), t.Style(theme.Muted))
 		if i == p.list.At {
 			widget.Row(g, i-from, t, true)
 		}
@@ -202,7 +202,7 @@ func DrawRows(g *cell.Grid, t *theme.Theme, rows []text.Row) {
 			continue
 		case '~':
 			unchanged := i18n.Plural(r.Number, "%d unchanged line", "%d unchanged lines")
-			g.Put(7, y, t.Glyphs().Ellipsis+" "+t.Say(unchanged), t.Style(theme.Muted))
+			g.Put(7, y, t.Glyphs().Ellipsis+" "+t.Translate(unchanged), t.Style(theme.Muted))
 			continue
 		}
 		role := theme.Muted

@@ -20,13 +20,13 @@ type speaker struct{ theme *theme.Theme }
 
 func (s *speaker) speak(t *theme.Theme) { s.theme = t }
 
-func (s *speaker) say(text i18n.Text) string { return s.theme.Say(text) }
+func (s *speaker) translateText(text i18n.Text) string { return s.theme.Translate(text) }
 
 func (d *Dialog) speak(t *theme.Theme) {
 	d.theme = t
 	d.whole = make([]string, len(d.texts))
 	for i, text := range d.texts {
-		d.whole[i] = d.say(text)
+		d.whole[i] = d.translateText(text)
 	}
 	realign(i18n.Strings(d.texts), d.whole)
 	d.lines = d.whole

@@ -52,7 +52,7 @@ type pageRow struct {
 func (p *Page) translate() {
 	p.rows = make([]pageRow, len(p.lines))
 	for i, l := range p.lines {
-		p.rows[i] = pageRow{p.say(l.Key), sanitize.Plain(p.say(l.Text)), l.Off, l.Heading}
+		p.rows[i] = pageRow{p.translateText(l.Key), sanitize.Plain(p.translateText(l.Text)), l.Off, l.Heading}
 	}
 }
 
@@ -147,7 +147,7 @@ func (p *Page) Actions() []pane.Action {
 func (p *Page) Place(w, h int) cell.Rect {
 	p.width = min(w-8, 84)
 	rows := p.wrapped()
-	widest := max(cell.Width(p.say(p.title)), p.keysWidth())
+	widest := max(cell.Width(p.translateText(p.title)), p.keysWidth())
 	for _, r := range rows {
 		widest = max(widest, p.indent()+cell.Width(r.text))
 	}
@@ -159,9 +159,9 @@ const pageKeys i18n.Text = "Esc: close, c: copy"
 
 // keysWidth returns the width of the last line.
 func (p *Page) keysWidth() int {
-	n := cell.Width(p.say(pageKeys))
+	n := cell.Width(p.translateText(pageKeys))
 	for _, a := range p.more {
-		n += 4 + cell.Width(p.say(KeyName(a.Key))) + cell.Width(p.say(a.Title))
+		n += 4 + cell.Width(p.translateText(KeyName(a.Key))) + cell.Width(p.translateText(a.Title))
 	}
 	return n
 }
@@ -221,10 +221,10 @@ func (p *Page) Draw(g *cell.Grid, f pane.Frame) {
 		body.Put(x, i-from, r.text, style)
 	}
 	p.list.Bar(body, t)
-	x := in.Put(2, h-1, t.Say(pageKeys), t.Style(theme.Muted))
+	x := in.Put(2, h-1, t.Translate(pageKeys), t.Style(theme.Muted))
 	for _, a := range p.more {
-		x = in.Put(x+3, h-1, t.Say(KeyName(a.Key)), t.Style(theme.Link))
-		x = in.Put(x+1, h-1, t.Say(a.Title), t.Style(theme.Muted))
+		x = in.Put(x+3, h-1, t.Translate(KeyName(a.Key)), t.Style(theme.Link))
+		x = in.Put(x+1, h-1, t.Translate(a.Title), t.Style(theme.Muted))
 	}
 }
 
@@ -281,8 +281,8 @@ func (l *Leader) Draw(g *cell.Grid, f pane.Frame) {
 			if a.Off != "" {
 				style = t.Style(theme.Muted)
 			}
-			at := in.Put(x, y, t.Say(KeyName(a.Key)), t.Style(theme.Link)) + 1
-			in.Put(at, y, cell.Cut(Name(t.Say(a.Title)), x+wide-1-at, t.Glyphs().Ellipsis), style)
+			at := in.Put(x, y, t.Translate(KeyName(a.Key)), t.Style(theme.Link)) + 1
+			in.Put(at, y, cell.Cut(Name(t.Translate(a.Title)), x+wide-1-at, t.Glyphs().Ellipsis), style)
 		}
 		x += wide
 	}

@@ -35,7 +35,7 @@ func TestFixesFollowTheText(t *testing.T) {
 		}
 		return snap, snap.Problems[at], text
 	}
-	var c Cures
+	var c Fixes
 	snap, p, _ := edit("#", "Machine")
 	titles := c.Titles(snap, p, diag.English)
 	if len(titles) == 0 || !strings.Contains(titles[0], "Machine") {

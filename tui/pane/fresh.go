@@ -6,12 +6,12 @@ import (
 )
 
 // Fresh returns the name wish, or a similar one with another number if it is taken.
-func Fresh(wish string, taken func(name string) bool) string {
-	if !taken(wish) {
-		return wish
+func Fresh(request string, taken func(name string) bool) string {
+	if !taken(request) {
+		return request
 	}
-	stem := strings.TrimRight(wish, "0123456789")
-	if stem == wish {
+	stem := strings.TrimRight(request, "0123456789")
+	if stem == request {
 		stem += "-"
 	}
 	for n := 2; ; n++ {

@@ -16,4 +16,6 @@ func First(reasons ...i18n.Text) i18n.Text {
 }
 
 // Disabled returns the message for an action that the user chose although it is disabled.
-func Disabled(title, reason i18n.Text) Tell { return Tell{Text: i18n.Textf("%s: %s", title, reason)} }
+func Disabled(title, reason i18n.Text) ShowStatus {
+	return ShowStatus{Text: i18n.Textf("%s: %s", title, reason)}
+}

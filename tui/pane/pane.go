@@ -144,8 +144,8 @@ type (
 	Explain struct{ Path string }
 	// Copy copies text to the clipboard.
 	Copy struct{ Text string }
-	// Tell shows a short message in the status bar.
-	Tell struct {
+	// ShowStatus shows a short message in the status bar.
+	ShowStatus struct {
 		Text    i18n.Text
 		Problem bool
 		Cause   Intent // opens the place of the problem; nil for none
@@ -164,8 +164,8 @@ type (
 	Focus struct{ Pane string }
 	// Act runs an action of the root by ID, such as "run.start".
 	Act struct{ ID string }
-	// Cure applies a quick fix.
-	Cure struct{ Fix diag.Fix }
+	// ApplyFix applies a quick fix.
+	ApplyFix struct{ Fix diag.Fix }
 	// Travel shows the run after an entry of its trace; a negative entry returns to the present.
 	Travel struct{ Entry int }
 	// Compare shows the differences between two entries of the trace; a negative To is the present.

@@ -11,18 +11,18 @@ import (
 
 // RolloutProgress returns the state and the progress of an open rollout, in the language of a theme.
 func RolloutProgress(t *theme.Theme, r manager.RolloutStatus) string {
-	return t.Say(present.RolloutProgress(r))
+	return t.Translate(present.RolloutProgress(r))
 }
 
 // RolloutStage returns the progress of an open rollout, and its stage if it is at a gate.
 func RolloutStage(t *theme.Theme, r manager.RolloutStatus) string {
-	return t.SayPlain(present.RolloutStage(r))
+	return t.TranslatePlain(present.RolloutStage(r))
 }
 
 // RolloutWait returns what the open rollout waits for and for how long, and its colour.
 func RolloutWait(t *theme.Theme, v *live.View) (string, theme.Role) {
 	r := v.Rollout
-	text := t.SayPlain(present.RolloutWait(r, v.Time))
+	text := t.TranslatePlain(present.RolloutWait(r, v.Time))
 	switch {
 	case r.Failed:
 		return text, theme.Severe
@@ -43,7 +43,7 @@ func RolloutLine(t *theme.Theme, v *live.View) (string, theme.Role) {
 
 // RolloutTag returns the part of an instance in a rollout, such as "new w13" or "surge", and its colour; "" for none.
 func RolloutTag(t *theme.Theme, s manager.Status) (string, theme.Role) {
-	tag := t.Say(present.RolloutTag(s))
+	tag := t.Translate(present.RolloutTag(s))
 	switch s.Age {
 	case rollout.Old:
 		return tag, theme.Warning
@@ -57,9 +57,9 @@ func RolloutTag(t *theme.Theme, s manager.Status) (string, theme.Role) {
 // a plan without phases.
 func ServingTable(t *theme.Theme, r api.Rehearsal, width int) []string {
 	const longerLabels = 5 // in French
-	rows := present.Timeline(r, width-longerLabels, t.SayPlain)
+	rows := present.Timeline(r, width-longerLabels, t.TranslatePlain)
 	if rows == nil {
 		return nil
 	}
-	return append([]string{"", t.Say("Instances that serve:")}, rows...)
+	return append([]string{"", t.Translate("Instances that serve:")}, rows...)
 }

@@ -22,8 +22,8 @@ func TestJobLooksFailedWhileItIsTriedAgain(t *testing.T) {
 		"success":   {manager.Status{State: lifecycle.DeployedStarted}, false},
 	} {
 		c.status.Job = true
-		if look := LookAt(plain, c.status); (look.Glyph == plain.Glyphs().Problem) != c.failed {
-			t.Errorf("%s: %+v", name, look)
+		if style := InstanceStyle(plain, c.status); (style.Glyph == plain.Glyphs().Problem) != c.failed {
+			t.Errorf("%s: %+v", name, style)
 		}
 	}
 }

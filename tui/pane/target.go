@@ -25,7 +25,7 @@ func (t Target) Actions(id string) []Action {
 	s, _ := t.View.Status(t.Path)
 	forService := t.forService()
 	briefs := t.briefs(s)
-	wish := func(name, key string, title, off i18n.Text, intents ...Intent) Action {
+	wanted := func(name, key string, title, off i18n.Text, intents ...Intent) Action {
 		if all := forService[name]; all != nil {
 			off = ""
 			intents = []Intent{all}
@@ -43,17 +43,17 @@ func (t Target) Actions(id string) []Action {
 	edit := EditAction(id, "")
 	edit.Brief = briefs["outside"]
 	return []Action{
-		wish("why", "w", "Explain its state", "", Explain{Path: t.Path}),
-		wish("start", "s", "Start", explain.NotStartable(s.State), request(lifecycle.DeployedStarted)),
-		wish("stop", "t", "Stop", explain.NotStoppable(s.State, s.Machine), request(lifecycle.DeployedStopped)),
-		wish("deploy", "d", "Deploy and start all below", "", Operate{Op: manager.DeployAndStart{Path: t.Path}}),
-		wish("undeploy", "u", "Undeploy", explain.NotDeployed(s.State), undeploy),
-		wish("restart", "S", "Restart", explain.NotStoppable(s.State, s.Machine),
+		wanted("why", "w", "Explain its state", "", Explain{Path: t.Path}),
+		wanted("start", "s", "Start", explain.NotStartable(s.State), request(lifecycle.DeployedStarted)),
+		wanted("stop", "t", "Stop", explain.NotStoppable(s.State, s.Machine), request(lifecycle.DeployedStopped)),
+		wanted("deploy", "d", "Deploy and start all below", "", Operate{Op: manager.DeployAndStart{Path: t.Path}}),
+		wanted("undeploy", "u", "Undeploy", explain.NotDeployed(s.State), undeploy),
+		wanted("restart", "S", "Restart", explain.NotStoppable(s.State, s.Machine),
 			Operate{Op: manager.Restart{Path: t.Path}}),
-		wish("log", "o", "Show its logs", t.silent(), ReadLog{Path: t.Path}),
-		wish("shell", "x", "Shell on its machine", t.closed(), Shell{Path: t.Path}),
-		wish("browse", "b", "Open in the browser", t.mute(), Browse{Path: t.Path, Service: t.Service != nil}),
-		wish("break", "!", "Faults of its machine", t.unmade(), t.faults(s)),
+		wanted("log", "o", "Show its logs", t.silent(), ReadLog{Path: t.Path}),
+		wanted("shell", "x", "Shell on its machine", t.closed(), Shell{Path: t.Path}),
+		wanted("browse", "b", "Open in the browser", t.mute(), Browse{Path: t.Path, Service: t.Service != nil}),
+		wanted("break", "!", "Faults of its machine", t.unmade(), t.faults(s)),
 		edit,
 	}
 }

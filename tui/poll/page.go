@@ -21,8 +21,8 @@ type statusError struct {
 
 func (e statusError) Error() string { return e.line }
 
-// mostBytes is how much of a page is read.
-const mostBytes = 256 << 10
+// maxBytes is how much of a page is read.
+const maxBytes = 256 << 10
 
 // Read returns the text of a page without markup, control characters and empty lines, or why there is none.
 // It prefers a language such as "fr".
@@ -31,14 +31,14 @@ func Read(ctx context.Context, url, language string) (text string, failure i18n.
 		if answer.StatusCode >= http.StatusMultipleChoices {
 			return statusError{answer.StatusCode, answer.Status}
 		}
-		body, err := io.ReadAll(io.LimitReader(answer.Body, mostBytes))
+		body, err := io.ReadAll(io.LimitReader(answer.Body, maxBytes))
 		text = string(body)
 		if strings.Contains(answer.Header.Get("Content-Type"), "html") {
 			text = withoutMarkup(text)
 		}
 		return err
 	})
-	if status, is := errors.AsType[statusError](err); is {
+	if status, ok := errors.AsType[statusError](err); ok {
 		return "", i18n.Textf("no page: HTTP status %d", status.code)
 	} else if err != nil {
 		return "", "the page does not answer"

@@ -50,7 +50,7 @@ func Over(out io.Writer, env []string, again func()) *Screen {
 
 // Output returns the writer for Bubble Tea: a terminal, if out is one.
 func (s *Screen) Output() io.Writer {
-	if f, is := s.out.(term.File); is {
+	if f, ok := s.out.(term.File); ok {
 		return file{f, s}
 	}
 	return s
@@ -164,7 +164,7 @@ func (s *Screen) Suspend(restore func()) bool {
 // Program.RestoreTerminal of Bubble Tea 2.0.9 cannot do this: right after ReleaseTerminal, the goroutine of the old
 // renderer may stop the ticker of the new one, which then writes nothing.
 func (s *Screen) Resume(in io.Reader, v tea.View) error {
-	if f, is := in.(term.File); is && term.IsTerminal(f.Fd()) {
+	if f, ok := in.(term.File); ok && term.IsTerminal(f.Fd()) {
 		if _, err := term.MakeRaw(f.Fd()); err != nil { // Bubble Tea has the state that is restored at the end
 			return err
 		}

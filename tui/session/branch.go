@@ -9,7 +9,7 @@ import (
 // Branch returns a session for a world of Again, in which app was applied last.
 func (s *Session) Branch(world World, app *model.Application) *Session {
 	branch := New(world, app, s.speed)
-	branch.former = maps.Clone(s.former)
+	branch.previous = maps.Clone(s.previous)
 	return branch
 }
 

@@ -93,12 +93,12 @@ func merged(list, other []*model.Instance) []*model.Instance {
 // Apply starts a plan, and replaces an unfinished one. The run then counts as up to date with the text.
 func (s *Session) Apply(want *model.Application, p plan.Plan) {
 	s.doing = doing{want: want, steps: shownSteps(p)}
-	former := s.app
+	previous := s.app
 	if r := s.world.Rollout(); r.State != manager.RolloutDone && r.NoReturn == "" {
-		former = cmp.Or(s.former[r.ID], former)
+		previous = cmp.Or(s.previous[r.ID], previous)
 	}
 	s.world.Do(p.Rollout())
-	s.former[s.world.Rollout().ID] = former
+	s.previous[s.world.Rollout().ID] = previous
 	s.descriptor.Description = want.Descriptor.Description
 	s.app = want
 	s.files = merged(want.Instances, s.files)
@@ -109,18 +109,18 @@ func (s *Session) Apply(want *model.Application, p plan.Plan) {
 // returnIfAborted applies the former files after an abort, as the owner of a deployment does.
 func (s *Session) returnIfAborted() {
 	r := s.world.Rollout()
-	former := s.former[r.ID]
-	if !r.Back || r.ID == s.returned || former == nil || former == s.app {
+	previous := s.previous[r.ID]
+	if !r.Back || r.ID == s.returned || previous == nil || previous == s.app {
 		return
 	}
 	s.returned = r.ID
-	p := s.plan(plan.Want{App: former, Back: true, Restart: true})
+	p := s.plan(plan.Want{App: previous, Back: true, Restart: true})
 	if p.Conflict != nil {
 		s.doing = doing{want: s.app, err: i18n.Errorf("no way back: %s", p.Conflict.Headline())}
 		return
 	}
 	text := cmp.Or(s.compared.want, s.app)
-	s.Apply(former, p)
+	s.Apply(previous, p)
 	s.Compare(text)
 }
 

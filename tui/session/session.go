@@ -81,7 +81,7 @@ type Session struct {
 	doing      doing
 	behind     bool
 	compared   compared
-	former     map[int]*model.Application // by ID of a rollout: what its abort returns to
+	previous   map[int]*model.Application // by ID of a rollout: what its abort returns to
 	returned   int                        // ID of the last rollout whose abort was handled
 
 	read    int // number of entries of the trace already read
@@ -122,7 +122,7 @@ func brief(p diag.Problem) i18n.Text {
 func New(world World, app *model.Application, speed Speed) *Session {
 	return &Session{
 		world: world, app: app, files: app.Instances, speed: speed, descriptor: app.Descriptor,
-		reasons: map[string]i18n.Text{}, former: map[int]*model.Application{},
+		reasons: map[string]i18n.Text{}, previous: map[int]*model.Application{},
 	}
 }
 

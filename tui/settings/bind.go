@@ -7,8 +7,8 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 )
 
-// Wish is a setting that assigns a key to an action.
-type Wish struct {
+// KeyBinding is a setting that assigns a key to an action.
+type KeyBinding struct {
 	Line   int
 	ID     string
 	Key    string // in the terminal's notation; "" removes the key
@@ -53,10 +53,10 @@ func (k Keys) After(id, usual string) string {
 // Bind assigns the keys of the settings to actions. It ignores and reports a setting if its action does not exist, if
 // terminals do not send the key, or if another action already has this key in the same place. Of two settings for one
 // key, the first is used.
-func Bind(actions []Action, wishes []Wish) (Keys, []Problem) {
+func Bind(actions []Action, requests []KeyBinding) (Keys, []Problem) {
 	k := Keys{map[string]string{}, map[string]string{}}
 	var problems []Problem
-	for _, w := range wishes {
+	for _, w := range requests {
 		if text := refused(actions, w); text != "" {
 			problems = append(problems, Problem{w.Line, text})
 			continue
@@ -66,7 +66,7 @@ func Bind(actions []Action, wishes []Wish) (Keys, []Problem) {
 		}
 	}
 	for k.Any() {
-		w, text := k.clash(actions, wishes)
+		w, text := k.clash(actions, requests)
 		if text == "" {
 			break
 		}
@@ -78,7 +78,7 @@ func Bind(actions []Action, wishes []Wish) (Keys, []Problem) {
 }
 
 // of returns the map for the kind of a setting.
-func (k Keys) of(w Wish) map[string]string {
+func (k Keys) of(w KeyBinding) map[string]string {
 	if w.Leader {
 		return k.leader
 	}
@@ -86,7 +86,7 @@ func (k Keys) of(w Wish) map[string]string {
 }
 
 // refused explains why a setting is invalid in any case.
-func refused(actions []Action, w Wish) i18n.Text {
+func refused(actions []Action, w KeyBinding) i18n.Text {
 	i := slices.IndexFunc(actions, func(a Action) bool { return a.ID == w.ID })
 	if i < 0 {
 		ids := make([]string, len(actions))
@@ -109,14 +109,14 @@ func refused(actions []Action, w Wish) i18n.Text {
 }
 
 // clash finds two actions with the same key in one place, and returns the setting to ignore: the later one.
-func (k Keys) clash(actions []Action, wishes []Wish) (Wish, i18n.Text) {
+func (k Keys) clash(actions []Action, requests []KeyBinding) (KeyBinding, i18n.Text) {
 	for i, a := range actions {
 		for _, b := range actions[:i] {
 			for _, leader := range []bool{false, true} {
 				if !k.meet(a, b, leader) {
 					continue
 				}
-				if w, ok := k.later(wishes, leader, a.ID, b.ID); ok {
+				if w, ok := k.later(requests, leader, a.ID, b.ID); ok {
 					other := a.ID
 					if other == w.ID {
 						other = b.ID
@@ -127,7 +127,7 @@ func (k Keys) clash(actions []Action, wishes []Wish) (Wish, i18n.Text) {
 			}
 		}
 	}
-	return Wish{}, ""
+	return KeyBinding{}, ""
 }
 
 // meet reports whether two actions have the same key in the same place.
@@ -141,13 +141,13 @@ func (k Keys) meet(a, b Action, leader bool) bool {
 }
 
 // later returns the last valid setting for one of two actions.
-func (k Keys) later(wishes []Wish, leader bool, ids ...string) (Wish, bool) {
-	for _, w := range slices.Backward(wishes) {
+func (k Keys) later(requests []KeyBinding, leader bool, ids ...string) (KeyBinding, bool) {
+	for _, w := range slices.Backward(requests) {
 		if key, counts := k.of(w)[w.ID]; counts && key == w.Key && w.Leader == leader && slices.Contains(ids, w.ID) {
 			return w, true
 		}
 	}
-	return Wish{}, false
+	return KeyBinding{}, false
 }
 
 // Renamed replaces default keys in a sentence by the changed ones: "F5 runs it" becomes "F3 runs it". name formats a

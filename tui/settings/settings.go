@@ -132,7 +132,7 @@ type Settings struct {
 	// Values are the explicit values by setting.
 	Values map[string]string
 	// Keys are the settings for keys, in the order of the file.
-	Keys []Wish
+	Keys []KeyBinding
 }
 
 // Value returns the value of a setting, or its default.
@@ -209,9 +209,9 @@ func (s *Settings) take(line int, name, value string) i18n.Text {
 	id, key := strings.CutPrefix(name, KeyOf)
 	id, leader := strings.CutPrefix(id, LeaderOf)
 	if key || leader {
-		wish := Wish{Line: line, ID: id, Key: ReadKey(value), Leader: leader}
-		s.Keys = slices.DeleteFunc(s.Keys, func(w Wish) bool { return w.ID == id && w.Leader == leader })
-		s.Keys = append(s.Keys, wish)
+		request := KeyBinding{Line: line, ID: id, Key: ReadKey(value), Leader: leader}
+		s.Keys = slices.DeleteFunc(s.Keys, func(w KeyBinding) bool { return w.ID == id && w.Leader == leader })
+		s.Keys = append(s.Keys, request)
 		return ""
 	}
 	known, ok := find(name)

@@ -14,8 +14,8 @@ func TestRead(t *testing.T) {
 		s.Value("motion") != "all" || s.Value("nothing") != "" {
 		t.Errorf("read %v", s.Values)
 	}
-	if len(s.Keys) != 2 || s.Keys[0] != (Wish{Line: 8, ID: "run.start", Key: "f3"}) ||
-		s.Keys[1] != (Wish{Line: 9, ID: "run.why", Key: "y", Leader: true}) {
+	if len(s.Keys) != 2 || s.Keys[0] != (KeyBinding{Line: 8, ID: "run.start", Key: "f3"}) ||
+		s.Keys[1] != (KeyBinding{Line: 9, ID: "run.why", Key: "y", Leader: true}) {
 		t.Errorf("keys: %+v", s.Keys)
 	}
 	want := []string{
@@ -101,8 +101,8 @@ func TestKeys(t *testing.T) {
 		"":             false,
 		"ctrl+f5":      false,
 	} {
-		if why := Unsent(key); (why == "") != sent {
-			t.Errorf("%q is sent: %t (%s)", key, !sent, why)
+		if reason := Unsent(key); (reason == "") != sent {
+			t.Errorf("%q is sent: %t (%s)", key, !sent, reason)
 		}
 	}
 }
@@ -166,10 +166,10 @@ func TestBindKeepsKeysApart(t *testing.T) {
 	keys := []string{"ctrl+s", "f5", "ctrl+f", "s", "t", "f3", "x", "", "alt+x", "esc", "r", "c"}
 	for seed := range uint64(3000) {
 		chance := rand.New(rand.NewPCG(seed, 1))
-		var wishes []Wish
+		var requests []KeyBinding
 		seen := map[string]bool{}
 		for line := range chance.IntN(6) {
-			w := Wish{
+			w := KeyBinding{
 				Line:   line + 1,
 				ID:     bench[chance.IntN(len(bench))].ID,
 				Key:    keys[chance.IntN(len(keys))],
@@ -178,19 +178,19 @@ func TestBindKeepsKeysApart(t *testing.T) {
 			// as in the result of Read, where only the last line of each setting counts
 			if name := fmt.Sprint(w.ID, w.Leader); !seen[name] {
 				seen[name] = true
-				wishes = append(wishes, w)
+				requests = append(requests, w)
 			}
 		}
-		k, problems := Bind(bench, wishes)
-		if accepted := len(k.direct) + len(k.leader); accepted+len(problems) != len(wishes) {
+		k, problems := Bind(bench, requests)
+		if accepted := len(k.direct) + len(k.leader); accepted+len(problems) != len(requests) {
 			t.Fatalf("seed %d: %d wishes, %d count, %d are told: %v",
-				seed, len(wishes), accepted, len(problems), problems)
+				seed, len(requests), accepted, len(problems), problems)
 		}
 		for i, a := range bench {
 			for _, b := range bench[:i] {
 				for _, leader := range []bool{false, true} {
 					if k.meet(a, b, leader) && !(Keys{}).meet(a, b, leader) {
-						t.Fatalf("seed %d: %s and %s have one key with %+v", seed, a.ID, b.ID, wishes)
+						t.Fatalf("seed %d: %s and %s have one key with %+v", seed, a.ID, b.ID, requests)
 					}
 				}
 			}

@@ -48,7 +48,7 @@ func in256(c color.Color, lighter bool) color.Color {
 	}
 	want := shadeOf(c)
 	best := 0
-	least := math.Inf(1)
+	minimum := math.Inf(1)
 	for i, s := range shades() {
 		if (s.light < want.light && lighter) || (s.light > want.light && !lighter) {
 			continue
@@ -56,9 +56,9 @@ func in256(c color.Color, lighter bool) color.Color {
 		r := s.r - want.r
 		g := s.g - want.g
 		b := s.b - want.b
-		if far := 2*r*r + 4*g*g + 3*b*b; far < least {
+		if far := 2*r*r + 4*g*g + 3*b*b; far < minimum {
 			best = i
-			least = far
+			minimum = far
 		}
 	}
 	return ansi.IndexedColor(firstShade + best)

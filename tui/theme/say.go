@@ -22,16 +22,16 @@ func (t *Theme) Language() diag.Language {
 	return t.lang
 }
 
-// Say returns a text in the language of the theme. With arguments, the text is a format.
-func (t *Theme) Say(text i18n.Text, args ...any) string {
+// Translate returns a text in the language of the theme. With arguments, the text is a format.
+func (t *Theme) Translate(text i18n.Text, args ...any) string {
 	return locale.In(t.Language(), text, args...)
 }
 
-// SayPlain is Say for a text that may quote other programs: it removes control sequences.
-func (t *Theme) SayPlain(text i18n.Text) string { return sanitize.Plain(t.Say(text)) }
+// TranslatePlain is Say for a text that may quote other programs: it removes control sequences.
+func (t *Theme) TranslatePlain(text i18n.Text) string { return sanitize.Plain(t.Translate(text)) }
 
 // Colon returns the colon between two translated texts, with its blanks. French has one before it.
-func (t *Theme) Colon() string { return t.Say(": ") }
+func (t *Theme) Colon() string { return t.Translate(": ") }
 
 // Speaks reports whether two themes have the same language, so that a layout can be reused.
 func (t *Theme) Speaks(other *Theme) bool { return t.Language() == other.Language() }

@@ -56,9 +56,9 @@ func TestContrast(t *testing.T) {
 					on = map[bool][]uint32{true: palette[:1], false: palette[15:]}[th.dark]
 				}
 				for _, ground := range on {
-					look := th.In(p)
+					theme := th.In(p)
 					for r := range roles {
-						checkRole(t, look, r, ground, palette, want,
+						checkRole(t, theme, r, ground, palette, want,
 							fmt.Sprintf("%s (dark %v), %v, %s on %06x", th.Name(), th.dark, p, name, ground))
 					}
 				}
@@ -68,7 +68,7 @@ func TestContrast(t *testing.T) {
 }
 
 // checkRole checks the contrast of a role alone and on each possible background.
-func checkRole(t *testing.T, look *Theme, r Role, ground uint32, palette [16]uint32, want float64, where string) {
+func checkRole(t *testing.T, theme *Theme, r Role, ground uint32, palette [16]uint32, want float64, where string) {
 	t.Helper()
 	text := color.Color(rgb(0xffffff))
 	if ground > 0x808080 {
@@ -84,20 +84,20 @@ func checkRole(t *testing.T, look *Theme, r Role, ground uint32, palette [16]uin
 		if s.Bg != nil {
 			bg = drawn(s.Bg, palette)
 		}
-		least := want
+		minimum := want
 		if r == Border {
-			least = 2 // lines need less contrast than text
+			minimum = 2 // lines need less contrast than text
 		}
-		if got := contrast(fg, bg); got < least {
-			t.Errorf("%s: role %d%s (%s): contrast %.1f, want %.1f", where, r, on, cell.Describe(s), got, least)
+		if got := contrast(fg, bg); got < minimum {
+			t.Errorf("%s: role %d%s (%s): contrast %.1f, want %.1f", where, r, on, cell.Describe(s), got, minimum)
 		}
 	}
-	measure(look.Style(r), "")
-	if r == Border || look.Style(r).Bg != nil {
+	measure(theme.Style(r), "")
+	if r == Border || theme.Style(r).Bg != nil {
 		return
 	}
 	for _, under := range []Role{Selection, SelectionFaint, CursorLine, Status, Match} {
-		measure(look.On(look.Style(r), under), fmt.Sprintf(" on %d", under))
+		measure(theme.On(theme.Style(r), under), fmt.Sprintf(" on %d", under))
 	}
 }
 

@@ -43,10 +43,10 @@ type echo struct {
 type ticked time.Time
 
 func (e *echo) Init() tea.Cmd {
-	return tea.Batch(e.say("init"), nil, tea.Sequence(e.say("one"), e.say("two")))
+	return tea.Batch(e.print("init"), nil, tea.Sequence(e.print("one"), e.print("two")))
 }
 
-func (e *echo) say(s string) tea.Cmd { return func() tea.Msg { return s } }
+func (e *echo) print(s string) tea.Cmd { return func() tea.Msg { return s } }
 
 func (e *echo) Update(msg tea.Msg) (tea.Model, tea.Cmd) {
 	switch msg := msg.(type) {

@@ -155,7 +155,7 @@ func face(s cell.Style) int {
 
 // paintText draws a grapheme. One that the font does not contain becomes a frame of the same width.
 func paintText(img *image.RGBA, area image.Rectangle, text string, f font.Face, c color.RGBA) {
-	if _, has := f.GlyphAdvance([]rune(text)[0]); !has {
+	if _, ok := f.GlyphAdvance([]rune(text)[0]); !ok {
 		frame(img, area.Inset(2), c)
 		return
 	}

@@ -92,15 +92,15 @@ func (d *Driver) update(msg tea.Msg) {
 	d.queue = append(d.queue, cmd)
 }
 
-// most is the maximum number of commands that one message may cause; more is treated as an endless loop.
-const most = 10_000
+// maxCommands is the maximum number of commands that one message may cause; more is treated as an endless loop.
+const maxCommands = 10_000
 
 // Settle processes all pending commands, except for timers.
 func (d *Driver) Settle() {
 	d.t.Helper()
 	for n := 0; len(d.queue) > 0; n++ {
-		if n > most {
-			d.t.Fatalf("more than %d commands came of one message\n%s", most, d.Screen())
+		if n > maxCommands {
+			d.t.Fatalf("more than %d commands came of one message\n%s", maxCommands, d.Screen())
 		}
 		cmd := d.queue[0]
 		d.queue = d.queue[1:]

@@ -42,10 +42,10 @@ func Head(g *cell.Grid, t *theme.Theme, tabs []Tab, note i18n.Text, focused bool
 			s = active
 		}
 		tabs[i].From = x
-		x = g.Put(x, 0, " "+cell.Cut(t.Say(tabs[i].Title), max(0, w-x-3), t.Glyphs().Ellipsis)+" ", s)
+		x = g.Put(x, 0, " "+cell.Cut(t.Translate(tabs[i].Title), max(0, w-x-3), t.Glyphs().Ellipsis)+" ", s)
 		tabs[i].To = x
 	}
-	said := t.Say(note)
+	said := t.Translate(note)
 	if at := w - cell.Width(said) - 3; note != "" && at > x {
 		g.Put(at, 0, " "+said+" ", t.Style(theme.Muted))
 	}
@@ -56,7 +56,7 @@ func firstTab(t *theme.Theme, tabs []Tab, w int) int {
 	active := slices.IndexFunc(tabs, func(tab Tab) bool { return tab.Active })
 	used := 1
 	for i := active; i >= 0; i-- {
-		used += cell.Width(t.Say(tabs[i].Title)) + 3
+		used += cell.Width(t.Translate(tabs[i].Title)) + 3
 		if used+min(i, 1)*2 > w {
 			return min(i+1, active)
 		}
@@ -79,20 +79,20 @@ func Box(g *cell.Grid, t *theme.Theme, title i18n.Text) *cell.Grid {
 	g.Put(0, h-1, c.BL, s)
 	g.Put(w-1, h-1, c.BR, s)
 	if title != "" {
-		g.Put(2, 0, " "+cell.Cut(t.Say(title), w-6, c.Ellipsis)+" ", t.Style(theme.TitleFocused))
+		g.Put(2, 0, " "+cell.Cut(t.Translate(title), w-6, c.Ellipsis)+" ", t.Style(theme.TitleFocused))
 	}
 	return g.Sub(g.Bounds().Inset(1))
 }
 
 // Empty draws the message of an empty pane: the reason, and a key to press.
-func Empty(g *cell.Grid, t *theme.Theme, reason, cure i18n.Text) {
+func Empty(g *cell.Grid, t *theme.Theme, reason, fix i18n.Text) {
 	w, h := g.Size()
 	y := max(0, h/3-1)
 	for _, part := range []struct {
 		text i18n.Text
 		role theme.Role
-	}{{reason, theme.Muted}, {cure, theme.Link}} {
-		for _, line := range cell.Wrap(t.Say(part.text), max(w-2, 1)) {
+	}{{reason, theme.Muted}, {fix, theme.Link}} {
+		for _, line := range cell.Wrap(t.Translate(part.text), max(w-2, 1)) {
 			g.Put(max(1, (w-cell.Width(line))/2), y, line, t.Style(part.role))
 			y++
 		}

@@ -123,7 +123,7 @@ func (i *Input) Draw(g *cell.Grid, t *theme.Theme, hint i18n.Text) int {
 		i.left = at - w + 1
 	}
 	if i.Text == "" {
-		g.Put(0, 0, cell.Cut(t.Say(hint), w, t.Glyphs().Ellipsis), t.Style(theme.Muted))
+		g.Put(0, 0, cell.Cut(t.Translate(hint), w, t.Glyphs().Ellipsis), t.Style(theme.Muted))
 		return 0
 	}
 	style := t.Style(theme.Text)

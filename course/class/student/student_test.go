@@ -231,8 +231,8 @@ func TestCodesChange(t *testing.T) {
 		if m, _ := ann.Membership(); err == nil || m.Code != s.code {
 			s.Error(m, err)
 		}
-		if former, err := trainer.Read(filepath.Join(s.dir, "room.previous")); len(former.Students) != 1 {
-			s.Error(former, err)
+		if previous, err := trainer.Read(filepath.Join(s.dir, "room.previous")); len(previous.Students) != 1 {
+			s.Error(previous, err)
 		}
 	})
 }

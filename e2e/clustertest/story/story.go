@@ -125,7 +125,7 @@ func (s *story) inspect(t *testing.T) {
 	s.Run(t, "reads guestbook at "+database+":3306", "logs", "/app1")
 	s.Run(t, database, "shell", "/back", "--", "cat", "/etc/hosts")
 	_, err := s.Try("shell", "/app1", "--", "sh", "-c", "exit 7")
-	if exit, is := errors.AsType[*exec.ExitError](err); !is || exit.ExitCode() != 7 {
+	if exit, ok := errors.AsType[*exec.ExitError](err); !ok || exit.ExitCode() != 7 {
 		t.Errorf("the shell ends with %v, want the code 7", err)
 	}
 	s.Run(t, "", "drift")

@@ -61,7 +61,7 @@ func (p *project) later() map[string][]string {
 func (w *scriptWriter) instruction() (start int, ok bool) {
 	for {
 		b := w.before[start:]
-		if rest, is := behind(b, "if exists"); is {
+		if rest, ok := behind(b, "if exists"); ok {
 			at := start + len(b) - len(rest)
 			path := w.path(rest)
 			if path == "" {
@@ -69,7 +69,7 @@ func (w *scriptWriter) instruction() (start int, ok bool) {
 				return 0, false
 			}
 			start = at + len(path) + 1
-		} else if rest, is := behind(b, "repeat"); is {
+		} else if rest, ok := behind(b, "repeat"); ok {
 			_, right, found := divide(rest, "times", false)
 			if !found {
 				w.over(w.word())

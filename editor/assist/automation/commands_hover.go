@@ -55,7 +55,7 @@ func (Commands) Hover(g langquery.Snapshot, file string, at int) (langquery.Hove
 		return langquery.Hover{}, false
 	}
 	h := &scriptHover{scriptPage: p, line: l, at: at}
-	if span, ok := h.look(); ok {
+	if span, ok := h.describeWord(); ok {
 		return h.Hover(span)
 	}
 	return langquery.Hover{}, false
@@ -79,8 +79,8 @@ func (h *scriptHover) state() command.State {
 	return *h.seen
 }
 
-// look finds the word at the place and describes it.
-func (h *scriptHover) look() (source.Span, bool) {
+// describeWord finds the word at the place and describes it.
+func (h *scriptHover) describeWord() (source.Span, bool) {
 	for _, v := range h.line.Variables {
 		if v.Contains(h.at) {
 			h.mention(v.Of(h.text))
@@ -376,7 +376,7 @@ func (h *scriptHover) definition(v command.Variable) (written string) {
 
 func (h *scriptHover) message(text string) {
 	subject, body, ok := strings.Cut(h.resolve(text), "\n")
-	if rest, has := strings.CutPrefix(subject, "Subject:"); has && ok {
+	if rest, found := strings.CutPrefix(subject, "Subject:"); found && ok {
 		h.Add(locale.In(h.Language, hasSubject, render.Code(strings.TrimSpace(rest))))
 		h.Add("```\n" + body + "\n```")
 		return

@@ -297,7 +297,7 @@ func (w *ruleWriter) events(but map[string]bool) (items []langquery.Item) {
 		}
 	}
 	for _, e := range rule.PlatformEvents {
-		name, argument, has := strings.Cut(strings.TrimSuffix(e, ")"), "(")
+		name, argument, ok := strings.Cut(strings.TrimSuffix(e, ")"), "(")
 		if but[e] {
 			continue
 		}
@@ -305,7 +305,7 @@ func (w *ruleWriter) events(but map[string]bool) (items []langquery.Item) {
 			Label: name, Kind: langquery.KindEvent, Detail: locale.In(w.Language, byPlatform),
 			Doc: locale.In(w.Language, platform[name]), Text: e,
 		}
-		if has {
+		if ok {
 			item.Text = name + "(${1:" + argument + "})"
 			item.Snippet = true
 		}

@@ -99,9 +99,9 @@ func (w *ruleWriter) wordsBefore() []string {
 // scaleRule offers a whole line scale, if a probe measures something and no other rule follows.
 func (w *ruleWriter) scaleRule() {
 	if quantity, component, ok := w.likelyReading(); ok && strings.TrimSpace(w.text[w.Replace.End:]) == "" {
-		least := max(1, w.countOf(component))
+		minimum := max(1, w.countOf(component))
 		w.Snippet(2, langquery.KindRule, rule.KeyScale, locale.In(w.Language, scaleLines[rule.KeyScale]),
-			"scale ${1:"+esc(component)+"} between ${2:"+strconv.Itoa(least)+"} and ${3:"+strconv.Itoa(3*least)+
+			"scale ${1:"+esc(component)+"} between ${2:"+strconv.Itoa(minimum)+"} and ${3:"+strconv.Itoa(3*minimum)+
 				"} to keep ${4:"+esc(quantity)+"} at ${5:100}")
 	}
 }

@@ -17,7 +17,7 @@ func (p *page) namesConsumers(owner syntax.Node, property string) bool {
 }
 
 func (p *page) explainFor() string {
-	return p.say("The types that may import from this instance, with commas between them. Those that extend them may too.")
+	return p.translate("The types that may import from this instance, with commas between them. Those that extend them may too.")
 }
 
 // possibleConsumers returns the components that import something that the component of an instance exports.
@@ -78,7 +78,7 @@ func (w *writer) references(owner syntax.Node, rank int) {
 }
 
 // reference describes the variable that $(name) refers to; "" if there is none.
-func (l *look) reference(owner syntax.Node, name string) string {
+func (l *hoverQuery) reference(owner syntax.Node, name string) string {
 	exports := l.exportsOf(owner)
 	if k := model.Referred(nameOf(owner), exports, name); k >= 0 {
 		return l.variable(model.SplitName(exports[k].Name))

@@ -40,12 +40,12 @@ func (Language) Complete(g langquery.Snapshot, file string, at int) langquery.Co
 // bracket offers to close an open block.
 func (w *writer) bracket(owner syntax.Node) {
 	if unclosed(owner) && syntax.Trim(w.line.Of(w.text)) == "" {
-		w.plainItem(ranks-1, langquery.KindKeyword, "}", w.say("close the block"), "")
+		w.plainItem(ranks-1, langquery.KindKeyword, "}", w.translate("close the block"), "")
 	}
 }
 
-// most is the maximal number of items in one answer. The client asks again after the next letter.
-const most = 250
+// maxItems is the maximal number of items in one answer. The client asks again after the next letter.
+const maxItems = 250
 
 // writer collects the completions at a place.
 type writer struct {
@@ -91,7 +91,7 @@ func (w *writer) offer(rank int, label string, of any, make func(*writer, candid
 // first are kept.
 func (w *writer) wants(rank int, label string) (score int, ok bool) {
 	score, ok = render.Resemble(label, w.typed)
-	if ok && w.size[score][rank] >= most {
+	if ok && w.size[score][rank] >= maxItems {
 		w.more = true
 		return score, false
 	}
@@ -120,8 +120,8 @@ func (w *writer) snippet(rank int, kind langquery.Kind, label, detail, doc, text
 // completion converts the best candidates to items.
 func (w *writer) completion() langquery.Completion {
 	best := choose(w.list)
-	out := langquery.Completion{Incomplete: w.more || len(best) > most}
-	for i, c := range best[:min(len(best), most)] {
+	out := langquery.Completion{Incomplete: w.more || len(best) > maxItems}
+	for i, c := range best[:min(len(best), maxItems)] {
 		item := c.make(w, c)
 		item.Replace = w.replace
 		if w.lead != "" || w.tail != "" {

@@ -16,29 +16,29 @@ func (p *page) explain(name string, owner syntax.Kind) string {
 	facet := owner == syntax.Facet
 	switch {
 	case name == "children":
-		return p.say("What may be deployed on this: components, or facets that stand for all components that have " +
+		return p.translate("What may be deployed on this: components, or facets that stand for all components that have " +
 			"them. Sub-components may hold the same.")
 	case name == "exports" && facet:
-		return p.say("The variables that every component with this facet publishes once it is started.")
+		return p.translate("The variables that every component with this facet publishes once it is started.")
 	case name == "exports":
-		return p.say("The variables that an instance publishes once it is started. A value can be overridden in each " +
+		return p.translate("The variables that an instance publishes once it is started. A value can be overridden in each " +
 			"instance; `ip` is set by the platform.")
 	case name == "extends" && facet:
-		return p.say("The facets whose exports and children this one takes over.")
+		return p.translate("The facets whose exports and children this one takes over.")
 	case facet:
 		return ""
 	}
 	switch name {
 	case "installer":
-		return p.say("The plug-in that runs the recipe of this component on its machine. `target` means that the " +
+		return p.translate("The plug-in that runs the recipe of this component on its machine. `target` means that the " +
 			"component is a machine. A component without installer inherits it from the one that it extends.")
 	case "imports":
-		return p.say("The variables that this component needs from others. An instance starts only when another " +
+		return p.translate("The variables that this component needs from others. An instance starts only when another " +
 			"instance exports each prefix that is not `(optional)`. It is updated when the values change.")
 	case "facets":
-		return p.say("The roles of this component: it exports their variables, and can run wherever they are listed as children.")
+		return p.translate("The roles of this component: it exports their variables, and can run wherever they are listed as children.")
 	case "extends":
-		return p.say("The one component whose installer, exports, imports, facets and children this one takes over.")
+		return p.translate("The one component whose installer, exports, imports, facets and children this one takes over.")
 	}
 	return ""
 }
@@ -46,24 +46,25 @@ func (p *page) explain(name string, owner syntax.Kind) string {
 func (p *page) explainInInstance(name string) string {
 	switch name {
 	case "name":
-		return p.say("The name of the instance, unique beside its siblings. Together with those above it makes the " +
+		return p.translate("The name of the instance, unique beside its siblings. Together with those above it makes the " +
 			"path, such as `/vm 1/tomcat`.")
 	case "count":
-		return p.say("How many copies to make of this instance with all that runs on it. Each gets its number behind " +
+		return p.translate("How many copies to make of this instance with all that runs on it. Each gets its number behind " +
 			"the name: `vm1`, `vm2`.")
 	case "channels":
-		return p.say("Labels of this instance, with commas between them. They have no meaning of their own.")
+		return p.translate("Labels of this instance, with commas between them. They have no meaning of their own.")
 	case "instance-state":
-		return p.say("The state in which the instance was saved. The platform writes it; a model rarely does.")
+		return p.translate("The state in which the instance was saved. The platform writes it; a model rarely does.")
 	case "instance-data":
-		return p.say("What the platform remembers of this instance, as `key = value` pairs. A model rarely holds any.")
+		return p.translate("What the platform remembers of this instance, as `key = value` pairs. A model rarely holds any.")
 	}
 	if syntax.IsData(name) {
 		docker, _ := targetkeys.Find("docker")
 		if k, known := targetkeys.Known(docker.Keys, name[len("data."):]); known {
-			return p.say(k.Does)
+			return p.translate(k.Does)
 		}
-		return p.say("Private data of this instance, under the key behind the dot. No component imports it, and `count` does not copy it.")
+		return p.translate("Private data of this instance, under the key behind the dot. No component imports it, " +
+			"and `count` does not copy it.")
 	}
 	return ""
 }
@@ -72,33 +73,33 @@ func (p *page) explainInInstance(name string) string {
 func (p *page) explainInstaller(name string) string {
 	switch strings.ToLower(name) {
 	case "script":
-		return p.say("Runs the scripts of the recipe folder: `scripts/deploy.sh`, `start.sh`, `update.sh`, `stop.sh`, `undeploy.sh`.")
+		return p.translate("Runs the scripts of the recipe folder: `scripts/deploy.sh`, `start.sh`, `update.sh`, `stop.sh`, `undeploy.sh`.")
 	case "puppet":
-		return p.say("Applies the Puppet module of the recipe folder. Each import must be named, rather than taken with `*`.")
+		return p.translate("Applies the Puppet module of the recipe folder. Each import must be named, rather than taken with `*`.")
 	case "file":
-		return p.say("Downloads, copies, moves and deletes files, as `instructions.properties` in the recipe folder says.")
+		return p.translate("Downloads, copies, moves and deletes files, as `instructions.properties` in the recipe folder says.")
 	case "logger":
-		return p.say("Only writes to the log what it would have to do. Good for trying a model out.")
+		return p.translate("Only writes to the log what it would have to do. Good for trying a model out.")
 	case model.MachineInstaller:
-		return p.say("The component is a machine: a target creates it, and an agent runs what is deployed on it.")
+		return p.translate("The component is a machine: a target creates it, and an agent runs what is deployed on it.")
 	}
 	if file := p.Result.Installers[strings.ToLower(name)]; file != "" {
-		return p.say("An external installer: the agent calls %s with the operation as its argument.", code(file))
+		return p.translate("An external installer: the agent calls %s with the operation as its argument.", code(file))
 	}
 	return ""
 }
 
 func (p *page) explainNetwork() string {
-	return p.say("The address of the machine. The platform sets it when the machine is there; " +
+	return p.translate("The address of the machine. The platform sets it when the machine is there; " +
 		"a value that is written in the model does not last.")
 }
 
 // explainRandom describes random[...] by its kind, or by its whole text.
 func (p *page) explainRandom(kind string) string {
 	if strings.Contains(strings.ToLower(kind), "secret") {
-		return p.say("A password is generated once for each instance. Only its agent and those of its importers get it.")
+		return p.translate("A password is generated once for each instance. Only its agent and those of its importers get it.")
 	}
-	return p.say("A free port is chosen for each instance when the application is created, from 10000 upwards, " +
+	return p.translate("A free port is chosen for each instance when the application is created, from 10000 upwards, " +
 		"unique on its machine. It never changes afterwards.")
 }
 
@@ -106,15 +107,15 @@ func (p *page) explainRandom(kind string) string {
 func (p *page) explainMeta(name string) string {
 	switch name {
 	case "ROBOCONF_INSTANCE_NAME":
-		return p.say("Replaced by the name of the instance: `tomcat-a`.")
+		return p.translate("Replaced by the name of the instance: `tomcat-a`.")
 	case "ROBOCONF_INSTANCE_PATH":
-		return p.say("Replaced by the path of the instance: `/vm 1/tomcat-a`.")
+		return p.translate("Replaced by the path of the instance: `/vm 1/tomcat-a`.")
 	case "ROBOCONF_COMPONENT_NAME":
-		return p.say("Replaced by the name of the component: `Tomcat`.")
+		return p.translate("Replaced by the name of the component: `Tomcat`.")
 	case "ROBOCONF_CLEAN_INSTANCE_PATH":
-		return p.say("Replaced by the path of the instance, fit for a file name: `vm_1_tomcat_a`.")
+		return p.translate("Replaced by the path of the instance, fit for a file name: `vm_1_tomcat_a`.")
 	case "ROBOCONF_CLEAN_REVERSED_INSTANCE_PATH":
-		return p.say("Replaced by the path of the instance from its end, fit for a file name: `tomcat_a_vm_1`.")
+		return p.translate("Replaced by the path of the instance from its end, fit for a file name: `tomcat_a_vm_1`.")
 	}
 	return ""
 }
@@ -129,25 +130,25 @@ var states = []string{
 func (p *page) explainState(state string) string {
 	switch strings.ToLower(state) {
 	case "not_deployed":
-		return p.say("Declared in the model; nothing exists on a machine.")
+		return p.translate("Declared in the model; nothing exists on a machine.")
 	case "deploying":
-		return p.say("The recipe is deploying, or the machine is being created.")
+		return p.translate("The recipe is deploying, or the machine is being created.")
 	case "deployed_stopped":
-		return p.say("The software is installed and does not run.")
+		return p.translate("The software is installed and does not run.")
 	case "unresolved":
-		return p.say("It must start, and waits for an import.")
+		return p.translate("It must start, and waits for an import.")
 	case "waiting_for_ancestor":
-		return p.say("It must start, and waits for its parent.")
+		return p.translate("It must start, and waits for its parent.")
 	case "starting":
-		return p.say("The recipe is starting it.")
+		return p.translate("The recipe is starting it.")
 	case "deployed_started":
-		return p.say("It runs, and what it exports is published.")
+		return p.translate("It runs, and what it exports is published.")
 	case "stopping":
-		return p.say("What it exports is withdrawn, and the recipe is stopping it.")
+		return p.translate("What it exports is withdrawn, and the recipe is stopping it.")
 	case "undeploying":
-		return p.say("The recipe is undeploying, or the machine is being terminated.")
+		return p.translate("The recipe is undeploying, or the machine is being terminated.")
 	case "problem":
-		return p.say("The agent of the machine does not answer any more.")
+		return p.translate("The agent of the machine does not answer any more.")
 	}
 	return ""
 }

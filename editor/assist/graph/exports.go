@@ -76,7 +76,8 @@ func (w *writer) exportNames(owner syntax.Node, taken map[string]bool, valued bo
 		if model.IsNetworkName(local) {
 			text = render.Escape(local)
 		}
-		add(0, local, w.say("imported, but not exported"), w.say("Imported by %s.", w.names(asked[local])), text)
+		add(0, local, w.translate("imported, but not exported"),
+			w.translate("Imported by %s.", w.names(asked[local])), text)
 		taken[local] = true
 	}
 	for _, v := range w.inherited(owner) {
@@ -88,15 +89,16 @@ func (w *writer) exportNames(owner syntax.Node, taken map[string]bool, valued bo
 		if !v.Value.Set {
 			text = render.Escape(local) + " = ${1:8080}"
 		}
-		add(3, local, w.say("inherited: %s", w.valueText(v)), w.say("From %s.", code(v.Name)), text)
+		add(3, local, w.translate("inherited: %s", w.valueText(v)), w.translate("From %s.", code(v.Name)), text)
 		taken[local] = true
 	}
-	add(1, "ip", w.say("set by the platform"), w.explainNetwork(), "ip")
+	add(1, "ip", w.translate("set by the platform"), w.explainNetwork(), "ip")
 	add(2, "port", "", "", "port = ${1:8080}")
 	if !valued {
-		w.snippet(2, langquery.KindKeyword, "random[port]", w.say("a random port"), w.explainRandom("port"),
+		w.snippet(2, langquery.KindKeyword, "random[port]", w.translate("a random port"), w.explainRandom("port"),
 			"random[port] "+stop(1, drawn))
-		w.snippet(3, langquery.KindKeyword, "random[secret]", w.say("a generated password"), w.explainRandom("secret"),
+		w.snippet(3, langquery.KindKeyword, "random[secret]",
+			w.translate("a generated password"), w.explainRandom("secret"),
 			"random[secret] "+stop(1, unused(taken, "password")))
 	}
 }

@@ -110,7 +110,7 @@ func (h *hinter) typ(n syntax.Node) {
 	c := h.types.Component(name)
 	if n.Kind() == syntax.Component && c != nil && c.Installer.Name == "" && !has(n, "installer") {
 		if effective := h.types.Installer(c); effective != "" {
-			h.hint(n.Head().End, "installer: "+effective, h.say("inherited"))
+			h.hint(n.Head().End, "installer: "+effective, h.translate("inherited"))
 		}
 	}
 	for child := range n.Children() {
@@ -136,7 +136,7 @@ func (h *hinter) exports(owner, n syntax.Node, c *model.Component) {
 		at := value.Start + end
 		if owner.Kind() == syntax.Component && e.HasValue {
 			if old, from := h.inheritedValue(c, e.Name); from != "" && old != e.Value {
-				h.hint(at, h.say("instead of %s", old), h.say("from %s", from))
+				h.hint(at, h.translate("instead of %s", old), h.translate("from %s", from))
 			}
 		}
 		_, local := model.SplitName(model.FullName(name, e.Name))
@@ -212,6 +212,6 @@ func (h *hinter) override(n syntax.Node, exports []model.Variable, name string) 
 		text = text[1 : len(text)-1]
 	}
 	if fixed(v) && v.Value.Text != text {
-		h.hint(n.Head().End, h.say("instead of %s", h.valueText(v)), v.Name)
+		h.hint(n.Head().End, h.translate("instead of %s", h.valueText(v)), v.Name)
 	}
 }

@@ -17,7 +17,7 @@ func (Language) Hover(g langquery.Snapshot, file string, at int) (langquery.Hove
 	if !ok {
 		return langquery.Hover{}, false
 	}
-	l := &look{page: p, spot: p.spotAt(at)}
+	l := &hoverQuery{page: p, spot: p.spotAt(at)}
 	if !l.known || l.inComment(p.text) {
 		return langquery.Hover{}, false
 	}
@@ -27,17 +27,17 @@ func (Language) Hover(g langquery.Snapshot, file string, at int) (langquery.Hove
 	return langquery.Hover{Markdown: text, Span: span}, text != ""
 }
 
-// look is the state of one hover query.
-type look struct {
+// hoverQuery is the state of one hover query.
+type hoverQuery struct {
 	*page
 	spot
 }
 
 // on reports whether the offset is in a span of the file that is not empty.
-func (l *look) on(s source.Span) bool { return s.Len() > 0 && s.Contains(l.at) }
+func (l *hoverQuery) on(s source.Span) bool { return s.Len() > 0 && s.Contains(l.at) }
 
 // word returns the description of the word at the offset, and its span; "" if there is none.
-func (l *look) word() (string, source.Span) {
+func (l *hoverQuery) word() (string, source.Span) {
 	name := l.abs(l.node.Name())
 	keyword := l.abs(l.node.Keyword())
 	switch kind := l.node.Kind(); {
@@ -48,10 +48,10 @@ func (l *look) word() (string, source.Span) {
 	case kind == syntax.Import && l.on(name):
 		return l.importedFile(nameOf(l.node)), name
 	case kind == syntax.Import && l.on(keyword):
-		return l.say("Adds another file of the same kind. Its place is relative to the folder of the language, " +
+		return l.translate("Adds another file of the same kind. Its place is relative to the folder of the language, " +
 			"whichever file imports it."), keyword
 	case kind == syntax.Facet && l.on(keyword):
-		return l.say("A facet is a role: where it is listed as a child, every component that has it is allowed."),
+		return l.translate("A facet is a role: where it is listed as a child, every component that has it is allowed."),
 			keyword
 	case kind == syntax.Instance && l.on(keyword):
 		return l.instance(append(l.around, l.node)), keyword
@@ -61,7 +61,7 @@ func (l *look) word() (string, source.Span) {
 	return "", source.Span{}
 }
 
-func (l *look) propertyName(span source.Span) (string, source.Span) {
+func (l *hoverQuery) propertyName(span source.Span) (string, source.Span) {
 	owner, inside := l.owner()
 	if !inside {
 		return "", span
@@ -77,7 +77,7 @@ func (l *look) propertyName(span source.Span) (string, source.Span) {
 }
 
 // value describes the value of a property.
-func (l *look) value() (string, source.Span) {
+func (l *hoverQuery) value() (string, source.Span) {
 	owner, inside := l.owner()
 	value := l.filledValue()
 	if !inside || !l.on(value) {
@@ -109,10 +109,10 @@ func (l *look) value() (string, source.Span) {
 }
 
 // filledValue returns the value of the property without the blanks at its ends.
-func (l *look) filledValue() source.Span { return l.spot.value(l.text).Trim(l.text) }
+func (l *hoverQuery) filledValue() source.Span { return l.spot.value(l.text).Trim(l.text) }
 
 // metaVariable describes $(NAME) in a value (MOD-115, MOD-118).
-func (l *look) metaVariable(owner syntax.Node, value source.Span) (string, source.Span) {
+func (l *hoverQuery) metaVariable(owner syntax.Node, value source.Span) (string, source.Span) {
 	start := strings.LastIndex(l.text[value.Start:min(l.at+1, value.End)], "$(")
 	if start < 0 {
 		return "", value
@@ -127,7 +127,7 @@ func (l *look) metaVariable(owner syntax.Node, value source.Span) (string, sourc
 	return cmp.Or(l.explainMeta(name), l.reference(owner, name)), span
 }
 
-func (l *look) instanceValue(owner syntax.Node, name string, value source.Span) (string, source.Span) {
+func (l *hoverQuery) instanceValue(owner syntax.Node, name string, value source.Span) (string, source.Span) {
 	switch {
 	case name == "name":
 		return l.instance(l.around), value
@@ -148,7 +148,7 @@ func (l *look) instanceValue(owner syntax.Node, name string, value source.Span) 
 }
 
 // export describes an entry of exports.
-func (l *look) export(owner syntax.Node, value source.Span) (string, source.Span) {
+func (l *hoverQuery) export(owner syntax.Node, value source.Span) (string, source.Span) {
 	found, _ := syntax.ScanExports(value.Of(l.text))
 	for _, e := range found {
 		random := e.Random.Shift(value.Start)
@@ -169,7 +169,7 @@ func (l *look) export(owner syntax.Node, value source.Span) (string, source.Span
 }
 
 // imported describes an entry of imports: its type, or the variable with the components that export it.
-func (l *look) imported(value source.Span) (string, source.Span) {
+func (l *hoverQuery) imported(value source.Span) (string, source.Span) {
 	found, _, _ := syntax.ScanImports(value.Of(l.text))
 	for _, e := range found {
 		name := e.Span.Shift(value.Start)
@@ -180,7 +180,7 @@ func (l *look) imported(value source.Span) (string, source.Span) {
 		}
 		switch {
 		case l.on(e.Optional.Shift(value.Start)):
-			return l.say("The instance starts without it, and is updated when it becomes available."),
+			return l.translate("The instance starts without it, and is updated when it becomes available."),
 				e.Optional.Shift(value.Start)
 		case l.on(e.External.Shift(value.Start)):
 			return l.external(i), e.External.Shift(value.Start)
@@ -196,12 +196,12 @@ func (l *look) imported(value source.Span) (string, source.Span) {
 }
 
 // importedFile describes the file of an import line.
-func (l *look) importedFile(location string) string {
+func (l *hoverQuery) importedFile(location string) string {
 	var s render.Sheet
 	file := l.target(location)
 	s.Add(code(file))
 	if f := l.Result.Files[file]; f == nil {
-		s.Add(l.say("There is no such file. A location is relative to %s.", code(l.root()+"/")))
+		s.Add(l.translate("There is no such file. A location is relative to %s.", code(l.root()+"/")))
 	}
 	s.Add(l.holds(file))
 	return s.String()

@@ -50,26 +50,26 @@ func countOf(n syntax.Node) int {
 }
 
 // instance describes the instance of nested blocks.
-func (l *look) instance(blocks []syntax.Node) string {
+func (l *hoverQuery) instance(blocks []syntax.Node) string {
 	if len(blocks) == 0 {
 		return ""
 	}
 	b := branchOf(blocks)
 	component := nameOf(blocks[len(blocks)-1])
 	var s render.Sheet
-	s.Add(fmt.Sprintf("**%s** %s", l.say("instance"), l.pathOf(b)))
+	s.Add(fmt.Sprintf("**%s** %s", l.translate("instance"), l.pathOf(b)))
 	c := l.types.Component(component)
 	if c == nil {
-		s.Add(l.say("Nothing declares %s.", code(component)))
+		s.Add(l.translate("Nothing declares %s.", code(component)))
 		return s.String()
 	}
-	s.Fact(l.say("Component"), l.componentLine(c))
+	s.Fact(l.translate("Component"), l.componentLine(c))
 	i := model.Find(l.Result.App.Instances, b.first)
 	if i == nil || i.Component != component {
 		return s.String()
 	}
 	if machine := model.Scoped(l.types, l.Result.App.Instances, b.first); machine != b.first {
-		s.Fact(l.say("Machine"), code(machine))
+		s.Fact(l.translate("Machine"), code(machine))
 	}
 	l.effective(&s, b.first, i)
 	l.waits(&s, b.first, c)
@@ -81,10 +81,10 @@ func (p *page) pathOf(b branch) string {
 	if b.copies == 1 {
 		return code(b.first)
 	}
-	return p.say("%s to %s, %d copies", code(b.first), code(b.last), b.copies)
+	return p.translate("%s to %s, %d copies", code(b.first), code(b.last), b.copies)
 }
 
-func (l *look) componentLine(c *model.Component) string {
+func (l *hoverQuery) componentLine(c *model.Component) string {
 	text := code(c.Name)
 	if doc := l.doc(c.Name); doc != "" {
 		first, _, _ := strings.Cut(doc, "\n")
@@ -95,7 +95,7 @@ func (l *look) componentLine(c *model.Component) string {
 
 // effective lists the variables that the instance publishes under the name of its component, and those that only its
 // recipes get (MOD-115).
-func (l *look) effective(s *render.Sheet, path string, i *model.Instance) {
+func (l *hoverQuery) effective(s *render.Sheet, path string, i *model.Instance) {
 	declared := l.types.Exports(l.types.Component(i.Component))
 	lines := 0
 	for _, v := range model.ResolvedExports(l.types, path, i, "", model.FinderOf(l.Result.App.Instances)) {
@@ -104,10 +104,10 @@ func (l *look) effective(s *render.Sheet, path string, i *model.Instance) {
 			continue
 		}
 		if lines == 0 {
-			s.Add("**" + l.say("Exports") + "**")
+			s.Add("**" + l.translate("Exports") + "**")
 		}
 		lines++
-		if lines > render.Most {
+		if lines > render.Max {
 			s.Item("…")
 			return
 		}
@@ -116,26 +116,26 @@ func (l *look) effective(s *render.Sheet, path string, i *model.Instance) {
 }
 
 // instead returns the default of the graph that the instance overrides.
-func (l *look) instead(declared []model.Variable, v model.Variable) string {
+func (l *hoverQuery) instead(declared []model.Variable, v model.Variable) string {
 	at := slices.IndexFunc(declared, func(d model.Variable) bool { return d.Name == v.Name })
 	switch {
 	case at < 0:
-		return ", " + l.say("for its own recipes only")
+		return ", " + l.translate("for its own recipes only")
 	case declared[at].Value != v.Value && fixed(declared[at]) && !strings.Contains(declared[at].Value.Text, "$("):
-		return ", " + l.say("instead of %s", code(l.valueText(declared[at])))
+		return ", " + l.translate("instead of %s", code(l.valueText(declared[at])))
 	}
 	return ""
 }
 
 // waits lists the imports that the instance needs to start, with the instances that export them (MOD-147).
-func (l *look) waits(s *render.Sheet, path string, c *model.Component) {
+func (l *hoverQuery) waits(s *render.Sheet, path string, c *model.Component) {
 	needs := bind.Needs(l.types, c)
 	outside := slices.DeleteFunc(slices.Clone(l.types.Imports(c)), func(i model.Import) bool { return !i.External })
 	parent := model.Parent(path)
 	if len(needs)+len(outside) == 0 && parent == "" {
 		return
 	}
-	s.Add("**" + l.say("To start, it waits for") + "**")
+	s.Add("**" + l.translate("To start, it waits for") + "**")
 	if parent != "" {
 		s.Item(code(parent))
 	}
@@ -143,7 +143,7 @@ func (l *look) waits(s *render.Sheet, path string, c *model.Component) {
 		s.Item(l.need(c, n, path))
 	}
 	for _, i := range outside {
-		line := l.say("%s, from another application", code(i.Full()))
+		line := l.translate("%s, from another application", code(i.Full()))
 		if i.Optional {
 			line += " " + optional
 		}
@@ -151,16 +151,16 @@ func (l *look) waits(s *render.Sheet, path string, c *model.Component) {
 	}
 }
 
-func (l *look) need(c *model.Component, n bind.Need, path string) string {
-	paths, all := l.instancesOf(l.serving(bind.Providers(l.types, n.Prefix), c), render.Most+1)
+func (l *hoverQuery) need(c *model.Component, n bind.Need, path string) string {
+	paths, all := l.instancesOf(l.serving(bind.Providers(l.types, n.Prefix), c), render.Max+1)
 	if at := slices.Index(paths, path); at >= 0 {
 		paths = slices.Delete(paths, at, at+1)
 		all--
 	}
-	paths = paths[:min(len(paths), render.Most)]
+	paths = paths[:min(len(paths), render.Max)]
 	line := code(n.Prefix) + " ← " + l.pathList(paths, all)
 	if all == 0 {
-		line = code(n.Prefix) + ", " + l.say("which no instance publishes")
+		line = code(n.Prefix) + ", " + l.translate("which no instance publishes")
 	}
 	if n.Optional {
 		line += " " + optional
@@ -169,7 +169,7 @@ func (l *look) need(c *model.Component, n bind.Need, path string) string {
 }
 
 // copies describes the instances that a count creates.
-func (l *look) copies() string {
+func (l *hoverQuery) copies() string {
 	var s render.Sheet
 	s.Add(l.explainInInstance("count"))
 	if b := branchOf(l.around); b.copies > 1 {
@@ -179,7 +179,7 @@ func (l *look) copies() string {
 }
 
 // override describes a variable that an instance sets.
-func (l *look) override(owner syntax.Node, name string) string {
+func (l *hoverQuery) override(owner syntax.Node, name string) string {
 	component := nameOf(owner)
 	exports := l.types.Exports(l.types.Component(component))
 	var s render.Sheet
@@ -189,16 +189,16 @@ func (l *look) override(owner syntax.Node, name string) string {
 		changed = []int{m.Full}
 	}
 	if len(changed) == 0 {
-		s.Add(l.say("%s exports no variable of this name: it becomes a variable of this instance only, "+
+		s.Add(l.translate("%s exports no variable of this name: it becomes a variable of this instance only, "+
 			"which no component can import.", code(component)))
 		return s.String()
 	}
-	s.Add(fmt.Sprintf("**%s** %s", l.say("override"), code(name)))
+	s.Add(fmt.Sprintf("**%s** %s", l.translate("override"), code(name)))
 	for _, k := range changed {
-		s.Item(l.equation(exports[k]) + " " + l.say("in the graph"))
+		s.Item(l.equation(exports[k]) + " " + l.translate("in the graph"))
 	}
 	if len(changed) > 1 && !l.types.OneVariable(exports, changed) {
-		s.Add(l.say("The name stands for all of them. Write the full name to change a single one."))
+		s.Add(l.translate("The name stands for all of them. Write the full name to change a single one."))
 	}
 	first := exports[changed[0]]
 	if model.IsNetworkName(first.Name) {
@@ -207,6 +207,6 @@ func (l *look) override(owner syntax.Node, name string) string {
 		s.Add(l.explainRandom(first.Kind))
 	}
 	prefix, local := model.SplitName(first.Name)
-	s.Fact(l.say("Imported by"), l.names(l.importers(prefix, local)))
+	s.Fact(l.translate("Imported by"), l.names(l.importers(prefix, local)))
 	return s.String()
 }

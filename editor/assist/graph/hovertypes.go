@@ -12,7 +12,7 @@ import (
 )
 
 // typ describes a component or a facet. If both have the name, facet selects one.
-func (l *look) typ(name string, facet bool) string {
+func (l *hoverQuery) typ(name string, facet bool) string {
 	c := l.types.Component(name)
 	f := l.types.Facet(name)
 	switch {
@@ -27,75 +27,75 @@ func (l *look) typ(name string, facet bool) string {
 }
 
 // unknownType reports that no type has the name, with similar names (DIA-45).
-func (l *look) unknownType(name string) string {
+func (l *hoverQuery) unknownType(name string) string {
 	var known []string
 	for _, c := range l.types.Components() {
 		known = append(known, c.Name)
 	}
 	known = append(known, facetNames(l.types.Facets())...)
 	var s render.Sheet
-	s.Add(l.say("Nothing declares %s.", code(name)))
-	s.Fact(l.say("Near it"), l.names(near.Names(name, known)))
+	s.Add(l.translate("Nothing declares %s.", code(name)))
+	s.Fact(l.translate("Near it"), l.names(near.Names(name, known)))
 	return s.String()
 }
 
-func (l *look) component(c *model.Component) string {
+func (l *hoverQuery) component(c *model.Component) string {
 	var s render.Sheet
-	s.Add(fmt.Sprintf("**%s** %s — %s", l.say("component"), code(c.Name), code(c.File)))
+	s.Add(fmt.Sprintf("**%s** %s — %s", l.translate("component"), code(c.Name), code(c.File)))
 	s.Add(render.Prose(l.doc(c.Name)))
-	s.Fact(l.say("Installer"), l.installerOf(c))
+	s.Fact(l.translate("Installer"), l.installerOf(c))
 	if supers := l.types.Supers(c); len(supers) > 1 {
-		s.Fact(l.say("Extends"), l.names(typeNames(supers[1:])))
+		s.Fact(l.translate("Extends"), l.names(typeNames(supers[1:])))
 	}
-	s.Fact(l.say("Extended by"), l.names(typeNames(l.types.Subs(c))))
-	s.Fact(l.say("Facets"), l.names(facetNames(l.types.FacetsOf(c))))
-	s.Fact(l.say("Runs on"), l.names(typeNames(l.types.Ancestors(c))))
-	s.Fact(l.say("May hold"), l.names(typeNames(l.types.Children(c))))
+	s.Fact(l.translate("Extended by"), l.names(typeNames(l.types.Subs(c))))
+	s.Fact(l.translate("Facets"), l.names(facetNames(l.types.FacetsOf(c))))
+	s.Fact(l.translate("Runs on"), l.names(typeNames(l.types.Ancestors(c))))
+	s.Fact(l.translate("May hold"), l.names(typeNames(l.types.Children(c))))
 	l.exportLines(&s, c)
 	l.importLines(&s, c)
-	s.Fact(l.say("Imported by"), l.names(l.importers(c.Name, "")))
+	s.Fact(l.translate("Imported by"), l.names(l.importers(c.Name, "")))
 	own := func(i *model.Instance) bool { return i.Component == c.Name }
-	s.Fact(l.say("Instances"), l.pathList(l.instancesOf(own, render.Most)))
+	s.Fact(l.translate("Instances"), l.pathList(l.instancesOf(own, render.Max)))
 	return s.String()
 }
 
 // installerOf returns the effective installer and the type that sets it (MOD-50).
-func (l *look) installerOf(c *model.Component) string {
+func (l *hoverQuery) installerOf(c *model.Component) string {
 	name := l.types.Installer(c)
 	if name == "" {
-		return l.say("none, so its recipe does not run")
+		return l.translate("none, so its recipe does not run")
 	}
 	if c.Installer.Name == name {
 		return code(name)
 	}
 	for _, super := range l.types.Supers(c) {
 		if super.Installer.Name != "" {
-			return l.say("%s, from %s", code(name), code(super.Name))
+			return l.translate("%s, from %s", code(name), code(super.Name))
 		}
 	}
 	for _, f := range l.types.FacetsOf(c) {
 		if f.Installer.Name == name {
-			return l.say("%s, from %s", code(name), code(f.Name))
+			return l.translate("%s, from %s", code(name), code(f.Name))
 		}
 	}
 	return code(name)
 }
 
 // exportLines lists all variables that a component exports under its own name (MOD-72).
-func (l *look) exportLines(s *render.Sheet, c *model.Component) {
+func (l *hoverQuery) exportLines(s *render.Sheet, c *model.Component) {
 	list := under(l.types.Exports(c), c.Name)
 	if len(list) == 0 {
 		return
 	}
-	s.Add("**" + l.say("Exports") + "**")
+	s.Add("**" + l.translate("Exports") + "**")
 	for i, v := range list {
-		if i == render.Most {
-			s.Item(l.say("and %d more", len(list)-i))
+		if i == render.Max {
+			s.Item(l.translate("and %d more", len(list)-i))
 			return
 		}
 		line := l.equation(v)
 		if from := l.originOf(c, v); from != "" {
-			line += ", " + l.say("from %s", code(from))
+			line += ", " + l.translate("from %s", code(from))
 		}
 		s.Item(line)
 	}
@@ -106,11 +106,11 @@ func (p *page) equation(v model.Variable) string {
 	if fixed(v) {
 		return code(v.Name) + " = " + code(p.valueText(v))
 	}
-	return p.say("%s: %s", code(v.Name), p.valueText(v))
+	return p.translate("%s: %s", code(v.Name), p.valueText(v))
 }
 
 // originOf returns the type from which a component inherits a variable; "" if it declares the variable itself.
-func (l *look) originOf(c *model.Component, v model.Variable) string {
+func (l *hoverQuery) originOf(c *model.Component, v model.Variable) string {
 	_, local := model.SplitName(v.Name)
 	if slices.ContainsFunc(c.Exports,
 		func(own model.Variable) bool { return model.FullName(c.Name, own.Name) == v.Name }) {
@@ -125,23 +125,23 @@ func (l *look) originOf(c *model.Component, v model.Variable) string {
 	return ""
 }
 
-func (l *look) importLines(s *render.Sheet, c *model.Component) {
+func (l *hoverQuery) importLines(s *render.Sheet, c *model.Component) {
 	list := l.types.Imports(c)
 	if len(list) == 0 {
 		return
 	}
-	s.Add("**" + l.say("Imports") + "**")
+	s.Add("**" + l.translate("Imports") + "**")
 	for i, imp := range list {
-		if i == render.Most {
-			s.Item(l.say("and %d more", len(list)-i))
+		if i == render.Max {
+			s.Item(l.translate("and %d more", len(list)-i))
 			return
 		}
 		line := code(imp.Full())
 		switch by := typeNames(l.exporters(imp)); {
 		case imp.External:
-			line += ", " + l.say("from another application")
+			line += ", " + l.translate("from another application")
 		case len(by) == 0:
-			line += ", " + l.say("which no component exports")
+			line += ", " + l.translate("which no component exports")
 		default:
 			line += " ← " + l.names(by)
 		}
@@ -152,59 +152,59 @@ func (l *look) importLines(s *render.Sheet, c *model.Component) {
 	}
 }
 
-func (l *look) facet(f *model.Facet) string {
+func (l *hoverQuery) facet(f *model.Facet) string {
 	var s render.Sheet
-	s.Add(fmt.Sprintf("**%s** %s — %s", l.say("facet"), code(f.Name), code(f.File)))
+	s.Add(fmt.Sprintf("**%s** %s — %s", l.translate("facet"), code(f.Name), code(f.File)))
 	s.Add(render.Prose(f.Doc))
-	s.Fact(l.say("Extends"), l.names(facetNames(l.types.SuperFacets(f))))
+	s.Fact(l.translate("Extends"), l.names(facetNames(l.types.SuperFacets(f))))
 	if members := typeNames(l.types.Members(f)); len(members) > 0 {
-		s.Fact(l.say("Components"), l.names(members))
+		s.Fact(l.translate("Components"), l.names(members))
 	} else {
-		s.Add(l.say("No component has this facet."))
+		s.Add(l.translate("No component has this facet."))
 	}
-	s.Fact(l.say("May hold"), l.names(refNames(f.Children)))
+	s.Fact(l.translate("May hold"), l.names(refNames(f.Children)))
 	if list := l.types.FacetExports(f); len(list) > 0 {
-		s.Add("**" + l.say("Exports") + "**")
+		s.Add("**" + l.translate("Exports") + "**")
 		for i, v := range list {
-			if i == render.Most {
-				s.Item(l.say("and %d more", len(list)-i))
+			if i == render.Max {
+				s.Item(l.translate("and %d more", len(list)-i))
 				break
 			}
 			s.Item(l.equation(v))
 		}
 	}
-	s.Fact(l.say("Imported by"), l.names(l.importers(f.Name, "")))
+	s.Fact(l.translate("Imported by"), l.names(l.importers(f.Name, "")))
 	return s.String()
 }
 
 // variable describes an exported variable: its value under each of its names, and the components that import it.
-func (l *look) variable(owner, written string) string {
+func (l *hoverQuery) variable(owner, written string) string {
 	full := model.FullName(owner, written)
 	_, local := model.SplitName(full)
 	exporters := bind.Providers(l.types, owner)
 	var s render.Sheet
-	s.Add(fmt.Sprintf("**%s** %s", l.say("variable"), code(full)))
+	s.Add(fmt.Sprintf("**%s** %s", l.translate("variable"), code(full)))
 	l.nature(&s, owner, full)
 	l.published(&s, exporters, owner, local)
 	if len(exporters) == 0 {
-		s.Add(l.say("No component publishes it."))
+		s.Add(l.translate("No component publishes it."))
 	}
 	d := l.Result.App.Descriptor
 	for _, e := range d.Exports {
 		if e.Variable == full {
-			s.Fact(l.say("Other applications import it as"), code(d.ExportsPrefix+"."+e.Alias))
+			s.Fact(l.translate("Other applications import it as"), code(d.ExportsPrefix+"."+e.Alias))
 		}
 	}
 	by := l.importers(owner, local)
-	s.Fact(l.say("Imported by"), l.names(by))
+	s.Fact(l.translate("Imported by"), l.names(by))
 	if len(by) == 0 {
-		s.Add(l.say("No component imports it as %s.", code(full)))
+		s.Add(l.translate("No component imports it as %s.", code(full)))
 	}
 	return s.String()
 }
 
 // nature explains values that are not written in the file.
-func (l *look) nature(s *render.Sheet, owner, full string) {
+func (l *hoverQuery) nature(s *render.Sheet, owner, full string) {
 	for _, v := range l.variables(owner) {
 		switch {
 		case v.Name != full:
@@ -213,14 +213,14 @@ func (l *look) nature(s *render.Sheet, owner, full string) {
 		case v.Random:
 			s.Add(l.explainRandom(v.Kind))
 		case !v.Value.Set:
-			s.Add(l.say("It has no value in the graph: each instance must give it one."))
+			s.Add(l.translate("It has no value in the graph: each instance must give it one."))
 		}
 	}
 }
 
 // published lists the values of a variable under all names with which it is exported, its own name first, and the
 // exporting components if the name does not show them.
-func (l *look) published(s *render.Sheet, exporters []*model.Component, owner, local string) {
+func (l *hoverQuery) published(s *render.Sheet, exporters []*model.Component, owner, local string) {
 	var lines []string
 	by := map[string][]string{}
 	for _, c := range exporters {
@@ -246,36 +246,36 @@ func (l *look) published(s *render.Sheet, exporters []*model.Component, owner, l
 		return strings.Compare(a, b)
 	})
 	for i, line := range lines {
-		if i == render.Most {
+		if i == render.Max {
 			s.Item("…")
 			return
 		}
 		if who := by[line]; len(who) > 1 || !strings.HasPrefix(line, code(who[0]+"."+local)) {
-			line += ", " + l.say("published by %s", l.names(who))
+			line += ", " + l.translate("published by %s", l.names(who))
 		}
 		s.Item(line)
 	}
 }
 
 // importEntry describes the types and instances that satisfy an import (MOD-140, MOD-147).
-func (l *look) importEntry(i model.Import) string {
+func (l *hoverQuery) importEntry(i model.Import) string {
 	var s render.Sheet
-	s.Add(fmt.Sprintf("**%s** %s", l.say("import"), code(i.Full())))
+	s.Add(fmt.Sprintf("**%s** %s", l.translate("import"), code(i.Full())))
 	by := l.exporters(i)
 	if len(by) == 0 {
-		s.Add(l.say("No component exports it, so components that need it can never start."))
+		s.Add(l.translate("No component exports it, so components that need it can never start."))
 		var known []string
 		for _, v := range l.variables(i.Prefix) {
 			known = append(known, v.Name)
 		}
-		s.Fact(l.say("Near it"), l.names(near.Names(i.Full(), known)))
-		s.Fact(l.say("%s exports", code(i.Prefix)), l.names(known))
+		s.Fact(l.translate("Near it"), l.names(near.Names(i.Full(), known)))
+		s.Fact(l.translate("%s exports", code(i.Prefix)), l.names(known))
 		return s.String()
 	}
 	if i.Optional {
-		s.Add(l.say("The instance starts without it, and is updated when it becomes available."))
+		s.Add(l.translate("The instance starts without it, and is updated when it becomes available."))
 	} else {
-		s.Add(l.say("The instance starts only when another one exports %s.", code(i.Prefix)))
+		s.Add(l.translate("The instance starts only when another one exports %s.", code(i.Prefix)))
 	}
 	l.answers(&s, i, by)
 	consumers := l.types.Components()
@@ -283,25 +283,25 @@ func (l *look) importEntry(i model.Import) string {
 		c := l.types.Component(nameOf(owner))
 		consumers = append([]*model.Component{c}, l.types.Subs(c)...)
 	}
-	paths, all := l.instancesOf(l.serving(by, consumers...), render.Most)
-	s.Fact(l.say("Instances that answer"), l.pathList(paths, all))
+	paths, all := l.instancesOf(l.serving(by, consumers...), render.Max)
+	s.Fact(l.translate("Instances that answer"), l.pathList(paths, all))
 	if all == 0 {
-		s.Add(l.say("No instance answers yet."))
+		s.Add(l.translate("No instance answers yet."))
 	}
 	return s.String()
 }
 
 // answers lists the imported values.
-func (l *look) answers(s *render.Sheet, i model.Import, by []*model.Component) {
+func (l *hoverQuery) answers(s *render.Sheet, i model.Import, by []*model.Component) {
 	told := map[string]bool{}
-	s.Fact(l.say("Exported by"), l.names(typeNames(by)))
+	s.Fact(l.translate("Exported by"), l.names(typeNames(by)))
 	for _, c := range by {
 		for _, v := range under(l.types.Exports(c), i.Prefix) {
 			line := l.equation(v)
 			if (i.Name != "*" && v.Name != i.Full()) || told[line] {
 				continue
 			}
-			if len(told) == render.Most {
+			if len(told) == render.Max {
 				s.Item("…")
 				return
 			}
@@ -312,10 +312,11 @@ func (l *look) answers(s *render.Sheet, i model.Import, by []*model.Component) {
 }
 
 // external describes the open application that exports a prefix (MOD-133).
-func (l *look) external(i model.Import) string {
+func (l *hoverQuery) external(i model.Import) string {
 	var s render.Sheet
-	s.Add(fmt.Sprintf("**%s** %s", l.say("external import"), code(i.Full())))
-	s.Add(l.say("Another application answers it: the prefix %s must be bound to it when both run.", code(i.Prefix)))
+	s.Add(fmt.Sprintf("**%s** %s", l.translate("external import"), code(i.Full())))
+	s.Add(l.translate("Another application answers it: the prefix %s must be bound to it when both run.",
+		code(i.Prefix)))
 	found := false
 	for _, n := range l.Beside {
 		if n.Result == nil || n.Result.App == nil || n.Result.App.Descriptor.ExportsPrefix != i.Prefix {
@@ -323,7 +324,7 @@ func (l *look) external(i model.Import) string {
 		}
 		d := n.Result.App.Descriptor
 		found = true
-		s.Fact(l.say("Application"), render.Prose(d.DisplayName))
+		s.Fact(l.translate("Application"), render.Prose(d.DisplayName))
 		for _, e := range d.Exports {
 			if i.Name == "*" || e.Alias == i.Name {
 				s.Item(code(i.Prefix+"."+e.Alias) + " ← " + code(e.Variable))
@@ -331,7 +332,7 @@ func (l *look) external(i model.Import) string {
 		}
 	}
 	if !found {
-		s.Add(l.say("None of the open applications exports under this prefix."))
+		s.Add(l.translate("None of the open applications exports under this prefix."))
 	}
 	return strings.TrimSpace(s.String())
 }

@@ -107,7 +107,7 @@ func takenImports(text string, list []piece, not piece) map[string]bool {
 func (w *writer) flag(before string) {
 	w.lead = before
 	w.plainItem(0, langquery.KindKeyword, optional,
-		"", w.say("The instance starts without it, and is updated when it becomes available."))
+		"", w.translate("The instance starts without it, and is updated when it becomes available."))
 }
 
 // importsOf offers the variables of this application.
@@ -205,7 +205,7 @@ func (s *importScan) rank(name string) int {
 // full reports whether no variable of a type can be among the returned items, because there are enough better ones.
 func (s *importScan) full(name string, rank int) bool {
 	starts := len(s.typed) <= len(name) && strings.EqualFold(name[:len(s.typed)], s.typed)
-	return starts && s.size[render.Start][rank] >= most && s.size[render.Start][rank+1] >= most
+	return starts && s.size[render.Start][rank] >= maxItems && s.size[render.Start][rank+1] >= maxItems
 }
 
 func (s *importScan) variable(o *offered, rank int, label string) {
@@ -225,11 +225,11 @@ func (s *importScan) item(w *writer, c candidate) langquery.Item {
 	if v, one := find(o.list, c.label); one {
 		item.Detail = w.valueText(v)
 	} else {
-		item.Detail = w.say("import all the variables")
+		item.Detail = w.translate("import all the variables")
 	}
 	if o.own && !s.flagged {
 		item.Text += " " + optional
-		item.Detail = w.say("exported by itself, so it must be optional")
+		item.Detail = w.translate("exported by itself, so it must be optional")
 	}
 	return item
 }
@@ -240,17 +240,17 @@ func (p *page) importDoc(o *offered, all bool) string {
 	s.Add(render.Prose(p.doc(o.name)))
 	if all {
 		for i, v := range o.list {
-			if i == render.Most {
-				s.Item(p.say("and %d more", len(o.list)-i))
+			if i == render.Max {
+				s.Item(p.translate("and %d more", len(o.list)-i))
 				break
 			}
 			s.Item(p.equation(v))
 		}
 	}
 	if f := p.types.Facet(o.name); f != nil {
-		s.Fact(p.say("Exported by"), p.names(typeNames(p.types.Members(f))))
+		s.Fact(p.translate("Exported by"), p.names(typeNames(p.types.Members(f))))
 	} else if subs := p.types.Subs(p.types.Component(o.name)); len(subs) > 0 {
-		s.Fact(p.say("Exported by"), p.names(append([]string{o.name}, typeNames(subs)...)))
+		s.Fact(p.translate("Exported by"), p.names(append([]string{o.name}, typeNames(subs)...)))
 	}
 	if o.uses > 0 {
 		s.Add(p.count(o.uses, "Imported by %d component.", "Imported by %d components."))
@@ -264,18 +264,18 @@ func (w *writer) externals(ref reference, taken map[string]bool) {
 	if ref.external && w.replace.Start >= ref.name.Start {
 		word = ""
 	} else if w.typed != "" {
-		w.snippet(8, langquery.KindKeyword, external, w.say("external import"),
-			w.say("Another application answers it."), external+" ${1:Application}.${2:variable}")
+		w.snippet(8, langquery.KindKeyword, external, w.translate("external import"),
+			w.translate("Another application answers it."), external+" ${1:Application}.${2:variable}")
 	}
 	for _, n := range w.Beside {
 		if n.Result == nil || n.Result.App == nil || n.Result.App.Descriptor.ExportsPrefix == "" {
 			continue
 		}
 		d := n.Result.App.Descriptor
-		w.external(word, d.ExportsPrefix+".*", w.say("all that %s exports", d.DisplayName), "", taken)
+		w.external(word, d.ExportsPrefix+".*", w.translate("all that %s exports", d.DisplayName), "", taken)
 		for _, e := range d.Exports {
-			w.external(word, d.ExportsPrefix+"."+e.Alias, w.say("application %s", d.DisplayName),
-				w.say("%s of that application.", code(e.Variable)), taken)
+			w.external(word, d.ExportsPrefix+"."+e.Alias, w.translate("application %s", d.DisplayName),
+				w.translate("%s of that application.", code(e.Variable)), taken)
 		}
 	}
 }

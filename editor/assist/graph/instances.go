@@ -322,10 +322,10 @@ func (w *writer) overrideDoc(v model.Variable) string {
 	if v.Random {
 		s.Add(w.explainRandom(v.Kind))
 	} else if !v.Value.Set {
-		s.Add(w.say("It has no value in the graph: each instance must give it one."))
+		s.Add(w.translate("It has no value in the graph: each instance must give it one."))
 	}
 	prefix, local := model.SplitName(v.Name)
-	s.Fact(w.say("Imported by"), w.names(w.importers(prefix, local)))
+	s.Fact(w.translate("Imported by"), w.names(w.importers(prefix, local)))
 	return s.String()
 }
 

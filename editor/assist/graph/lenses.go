@@ -75,11 +75,11 @@ func (p *page) simulations() []langquery.Lens {
 		}
 		lens := langquery.Lens{Span: n.Head().Shift(start), At: n.Name().Start + start, Command: simulate}
 		if len(out) == 0 {
-			lens.Title = p.say("Simulate the application")
+			lens.Title = p.translate("Simulate the application")
 			out = append(out, lens)
 		}
 		if path := branchOf([]syntax.Node{n}).first; roots[path] {
-			lens.Title = p.say("Simulate from here")
+			lens.Title = p.translate("Simulate from here")
 			lens.Arg = path
 			out = append(out, lens)
 		}

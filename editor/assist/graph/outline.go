@@ -57,11 +57,11 @@ func named(name string) string {
 
 func (p *page) typeSymbol(start int, n syntax.Node) langquery.Symbol {
 	s := langquery.Symbol{
-		Name: named(nameOf(n)), Kind: langquery.KindComponent, Detail: p.say("component"),
+		Name: named(nameOf(n)), Kind: langquery.KindComponent, Detail: p.translate("component"),
 		Whole: Extent(start, n), Place: n.Name().Shift(start),
 	}
 	if n.Kind() == syntax.Facet {
-		s.Detail = p.say("facet")
+		s.Detail = p.translate("facet")
 		s.Kind = langquery.KindFacet
 	}
 	for child := range n.Children() {
@@ -112,7 +112,7 @@ func (p *page) instanceSymbol(start int, n syntax.Node) langquery.Symbol {
 		s.Place = at.Value().Shift(start)
 	}
 	if k := countOf(n); k > 1 {
-		s.Detail += " " + p.say("× %d", k)
+		s.Detail += " " + p.translate("× %d", k)
 	}
 	for child := range n.Children() {
 		switch name := nameOf(child); {
@@ -152,7 +152,7 @@ func (Language) Links(g langquery.Snapshot, file string) []langquery.Link {
 			out = append(out, langquery.Link{
 				Span:   n.Name().Shift(start),
 				Target: target,
-				Title:  p.say("Open %s", path.Base(target)),
+				Title:  p.translate("Open %s", path.Base(target)),
 			})
 		}
 	}

@@ -63,9 +63,9 @@ func (w *writer) openings() {
 		return
 	}
 	if files := w.importable(source.Span{}); len(files) > 0 && !w.begun() {
-		what := w.say("the types of another file")
+		what := w.translate("the types of another file")
 		if w.instances {
-			what = w.say("the instances of another file")
+			what = w.translate("the instances of another file")
 		}
 		w.snippet(1, langquery.KindKeyword, "import", what, "", "import "+stop(1, files[0])+";")
 	}
@@ -99,19 +99,19 @@ func (w *writer) newTypes() {
 			}
 		})
 	}
-	script := w.say("A component is one kind of software: its recipe installs it, starts it, stops it.")
-	block(3, component, stop(1, component), w.say("new component"), script,
+	script := w.translate("A component is one kind of software: its recipe installs it, starts it, stops it.")
+	block(3, component, stop(1, component), w.translate("new component"), script,
 		"installer: ${2:script};", "exports: ${3:ip, port = 8080};")
-	target := w.say("A machine is a component whose installer is `target`. Everything else runs on one.")
-	block(4, machine, stop(1, machine), w.say("new machine"), target, "installer: target;", "exports: ${2:ip};")
+	target := w.translate("A machine is a component whose installer is `target`. Everything else runs on one.")
+	block(4, machine, stop(1, machine), w.translate("new machine"), target, "installer: target;", "exports: ${2:ip};")
 	if !w.begun() && (w.typed == "" || strings.HasPrefix("facet", strings.ToLower(w.typed))) {
-		role := w.say("A facet is a role: where it is listed as a child, every component that has it is allowed.")
+		role := w.translate("A facet is a role: where it is listed as a child, every component that has it is allowed.")
 		w.offer(5, "facet", nil, func(*writer, candidate) langquery.Item {
 			text := w.block("facet "+stop(1, facet), "\n$0", "exports: ${2:variable};")
 			return langquery.Item{
 				Label:   "facet {…}",
 				Kind:    langquery.KindFacet,
-				Detail:  w.say("new facet"),
+				Detail:  w.translate("new facet"),
 				Doc:     role,
 				Text:    text,
 				Snippet: true,
@@ -176,9 +176,9 @@ func makeMissing(want model.Want) func(*writer, candidate) langquery.Item {
 			Label:  c.label,
 			Kind:   langquery.KindComponent,
 			Text:   c.label,
-			Detail: w.say("used, but not declared"),
+			Detail: w.translate("used, but not declared"),
 		}
-		item.Doc = w.say("Named by %s.", w.names(c.of.([]string)))
+		item.Doc = w.translate("Named by %s.", w.names(c.of.([]string)))
 		if want == model.WantFacet {
 			item.Kind = langquery.KindFacet
 		}
@@ -221,7 +221,7 @@ func (w *writer) locations(from int) {
 func (w *writer) fileItem(c candidate) langquery.Item {
 	item := langquery.Item{Label: c.label, Kind: langquery.KindFile, Text: c.label, Detail: w.holds(w.target(c.label))}
 	if c.of.(bool) {
-		item.Doc = w.say("Nothing imports this file yet.")
+		item.Doc = w.translate("Nothing imports this file yet.")
 	}
 	return item
 }

@@ -298,15 +298,15 @@ func (p *page) summary(name string) string {
 	var s render.Sheet
 	s.Add(render.Prose(p.doc(name)))
 	if f := p.types.Facet(name); f != nil {
-		s.Fact(p.say("Components"), p.names(typeNames(p.types.Members(f))))
+		s.Fact(p.translate("Components"), p.names(typeNames(p.types.Members(f))))
 	}
 	var exports []string
 	for _, v := range p.variables(name) {
 		exports = append(exports, v.Name)
 	}
-	s.Fact(p.say("Exports"), p.names(exports))
+	s.Fact(p.translate("Exports"), p.names(exports))
 	if c := p.types.Component(name); c != nil {
-		s.Fact(p.say("Runs on"), p.names(typeNames(p.types.Ancestors(c))))
+		s.Fact(p.translate("Runs on"), p.names(typeNames(p.types.Ancestors(c))))
 	}
 	return s.String()
 }

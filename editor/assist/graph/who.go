@@ -111,7 +111,7 @@ func (p *page) serving(list []*model.Component, consumers ...*model.Component) f
 func (p *page) pathList(paths []string, all int) string {
 	text := p.names(paths)
 	if all > len(paths) {
-		text += " " + p.say("and %d more", all-len(paths))
+		text += " " + p.translate("and %d more", all-len(paths))
 	}
 	return text
 }
@@ -163,17 +163,17 @@ func (p *page) doc(name string) string {
 func (p *page) valueText(v model.Variable) string {
 	switch {
 	case v.RandomSecret() && !v.Value.Set:
-		return p.say("a generated password")
+		return p.translate("a generated password")
 	case v.Random && !v.Value.Set:
-		return p.say("a random port")
+		return p.translate("a random port")
 	case model.IsNetworkName(v.Name):
-		return p.say("set by the platform")
+		return p.translate("set by the platform")
 	case v.Value.Set && v.Value.Text == "":
 		return `""`
 	case v.Value.Set:
 		return v.Value.Text
 	}
-	return p.say("no value yet")
+	return p.translate("no value yet")
 }
 
 // fixed reports whether the graph sets the final value of the variable (MOD-77).

@@ -6,7 +6,9 @@ import (
 	"github.com/roboconf/workbench/present/locale"
 )
 
-func (p *page) say(text i18n.Text, args ...any) string { return locale.In(p.Language, text, args...) }
+func (p *page) translate(text i18n.Text, args ...any) string {
+	return locale.In(p.Language, text, args...)
+}
 
 // count returns a text with a number: one is the singular, many contains %d.
 func (p *page) count(n int, one, many i18n.Text) string {

@@ -29,14 +29,14 @@ func Code(s string) string {
 	return "`" + strings.ReplaceAll(s, "\n", " ") + "`"
 }
 
-// Most is how many names of a list are written out.
-const Most = 8
+// Max is how many names of a list are written out.
+const Max = 8
 
 // List writes names between back quotes, the first ones of a long list.
 func List(lang diag.Language, names []string) string {
 	var b strings.Builder
 	for i, name := range names {
-		if i == Most {
+		if i == Max {
 			b.WriteString(" " + locale.In(lang, "and %d more", len(names)-i))
 			break
 		}

@@ -141,7 +141,7 @@ func (Check) Hover(g langquery.Snapshot, file string, at int) (langquery.Hover, 
 		return langquery.Hover{}, false
 	}
 	out.Add("**" + string(code) + "**")
-	out.Add(why(code, g.Language))
+	out.Add(explanation(code, g.Language))
 	if code.Ours() {
 		out.Add(locale.In(g.Language, usualLevel, render.Code(diag.Lookup(code).Level.String())))
 	} else {
@@ -151,8 +151,8 @@ func (Check) Hover(g langquery.Snapshot, file string, at int) (langquery.Hover, 
 	return out.Hover(s.place())
 }
 
-// why returns the explanation of a code, without its examples.
-func why(c diag.Code, lang diag.Language) string {
+// explanation returns the explanation of a code, without its examples.
+func explanation(c diag.Code, lang diag.Language) string {
 	p, ok := page.Of(c)
 	switch {
 	case ok && lang == diag.French && p.French != "":

@@ -87,7 +87,7 @@ func placesIn(files fs.FS) (names []string) {
 	}
 	entries, _ := fs.ReadDir(files, targetsFolder) // without the folder there are none
 	for _, e := range entries {
-		if name, is := strings.CutSuffix(e.Name(), propertiesExt); is {
+		if name, ok := strings.CutSuffix(e.Name(), propertiesExt); ok {
 			names = append(names, name)
 		}
 	}

@@ -182,12 +182,12 @@ func (s spot) keys(items *render.Items, list []key) {
 		if !k.required {
 			rank += len(list)
 		}
-		s.keyItem(items, min(rank, most), k)
+		s.keyItem(items, min(rank, lowestRank), k)
 	}
 }
 
-// most is the rank of rarely used keys.
-const most = 90
+// lowestRank is the rank of rarely used keys.
+const lowestRank = 90
 
 // taken reports whether another line has the key.
 func (s spot) taken(name string) bool {

@@ -37,7 +37,7 @@ func Describe(p *detect.Project) *detect.Description {
 	v := chooseVersion(p, w)
 	programs := findPrograms(p, w)
 	if len(programs) == 0 {
-		p.Fail(detect.Place{File: p.Manifest},
+		p.Fail(detect.SourceLine{File: p.Manifest},
 			"no package is a program, with package main and func main; a library cannot be started")
 		return nil
 	}
@@ -56,7 +56,7 @@ func Describe(p *detect.Project) *detect.Description {
 		for n, program := range programs {
 			names[n] = program.name
 		}
-		chosen := programs[slices.Index(names, p.ChooseApp(detect.Place{File: p.Manifest}, names))]
+		chosen := programs[slices.Index(names, p.ChooseApp(detect.SourceLine{File: p.Manifest}, names))]
 		main := output{chosen, cmp.Or(unknownProgram(p), "bin/"+chosen.name)}
 		if !slices.Contains(outputs, main) {
 			outputs = slices.Insert(outputs, 0, main)
@@ -78,7 +78,7 @@ func proposeServices(p *detect.Project, w workspace, d *detect.Description) {
 	}
 	for _, name := range slices.Sorted(maps.Keys(drivers)) {
 		if len(w.modules) == 0 && imports(p, name) { // go mod tidy will add it
-			w.requires = append(w.requires, requirement{path: name, at: detect.Place{File: p.Manifest}})
+			w.requires = append(w.requires, requirement{path: name, at: detect.SourceLine{File: p.Manifest}})
 		}
 	}
 	embedded := slices.ContainsFunc(w.requires, func(r requirement) bool {
@@ -185,7 +185,7 @@ func stages(p *detect.Project, w workspace, v version, outputs []output, runsGo 
 	flags := ""
 	vendored := p.Has("vendor/modules.txt")
 	if !vendored && !w.isWorkspace && len(w.requires) > 0 && !p.Has("go.sum") {
-		p.Note(detect.Place{File: goMod},
+		p.Note(detect.SourceLine{File: goMod},
 			"go.sum is missing, so the modules are not pinned to their content; run go mod tidy, and commit it")
 		flags = " -mod=mod"
 	}

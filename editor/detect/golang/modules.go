@@ -33,12 +33,12 @@ type workspace struct {
 type requirement struct {
 	path   string // without its major version
 	direct bool
-	at     detect.Place
+	at     detect.SourceLine
 }
 
 type declared struct {
 	text string
-	at   detect.Place
+	at   detect.SourceLine
 }
 
 func readWorkspace(p *detect.Project) workspace {
@@ -73,7 +73,7 @@ func (w *workspace) readModule(p *detect.Project, dir string) {
 		return
 	}
 	if mod.Module == nil {
-		p.Fail(detect.Place{File: name}, "it has no line module; add one, such as: module example.com/shop")
+		p.Fail(detect.SourceLine{File: name}, "it has no line module; add one, such as: module example.com/shop")
 		return
 	}
 	w.modules[dir] = mod.Module.Mod.Path
@@ -86,14 +86,14 @@ func (w *workspace) readModule(p *detect.Project, dir string) {
 
 // add takes the lines that go.mod and go.work share.
 func (w *workspace) add(p *detect.Project, name, sums string,
-	least *modfile.Go, toolchain *modfile.Toolchain, replaces []*modfile.Replace,
+	minimum *modfile.Go, toolchain *modfile.Toolchain, replaces []*modfile.Replace,
 ) {
 	w.manifests = append(w.manifests, name)
 	if p.Has(sums) {
 		w.manifests = append(w.manifests, sums)
 	}
-	if least != nil {
-		w.versions = append(w.versions, declared{least.Version, placeOf(name, least.Syntax)})
+	if minimum != nil {
+		w.versions = append(w.versions, declared{minimum.Version, placeOf(name, minimum.Syntax)})
 	}
 	if toolchain != nil && toolchain.Name != "default" {
 		w.versions = append(w.versions, declared{toolchain.Name, placeOf(name, toolchain.Syntax)})
@@ -119,13 +119,13 @@ func moduleDir(p *detect.Project, file, named string, line *modfile.Line) (dir s
 	return dir, found
 }
 
-func placeOf(file string, line *modfile.Line) detect.Place {
-	return detect.Place{File: file, Line: line.Start.Line}
+func placeOf(file string, line *modfile.Line) detect.SourceLine {
+	return detect.SourceLine{File: file, Line: line.Start.Line}
 }
 
 func failAt(p *detect.Project, name string, err error) {
-	at := detect.Place{File: name}
-	if list, is := errors.AsType[modfile.ErrorList](err); is && len(list) > 0 {
+	at := detect.SourceLine{File: name}
+	if list, ok := errors.AsType[modfile.ErrorList](err); ok && len(list) > 0 {
 		at.Line = list[0].Pos.Line
 		err = list[0].Err
 	}

@@ -71,9 +71,9 @@ func findPrograms(p *detect.Project, w workspace) (programs []program) {
 		}
 	}
 	// A library may open the port, so only a project without a library for HTTP is known not to serve.
-	least := never
+	minimum := never
 	if slices.ContainsFunc(w.requires, func(r requirement) bool { return framework.MatchString(r.path) }) {
-		least = maybe
+		minimum = maybe
 	}
 	for _, dir := range slices.Sorted(maps.Keys(s.files)) {
 		imported := s.importPath(dir)
@@ -81,7 +81,7 @@ func findPrograms(p *detect.Project, w workspace) (programs []program) {
 			continue
 		}
 		imported, _, _ = module.SplitPathVersion(imported)
-		found := program{path.Base(imported), dir, least}
+		found := program{path.Base(imported), dir, minimum}
 		if slices.ContainsFunc(programs, func(other program) bool { return other.name == found.name }) {
 			found.name = strings.ReplaceAll(dir, "/", "-")
 		}

@@ -45,7 +45,7 @@ type module struct {
 // dependency is one that the program has when it runs.
 type dependency struct {
 	artifact string
-	at       detect.Place
+	at       detect.SourceLine
 }
 
 // tool is Maven or Gradle, with the files of one project.
@@ -191,7 +191,7 @@ func chooseModule(p *detect.Project, all []module) module {
 	for n, m := range programs {
 		names[n] = m.dir
 	}
-	return programs[slices.Index(names, p.ChooseApp(detect.Place{File: p.Manifest}, names))]
+	return programs[slices.Index(names, p.ChooseApp(detect.SourceLine{File: p.Manifest}, names))]
 }
 
 var (
@@ -208,8 +208,8 @@ func serves(p *detect.Project, m module, others []module) bool {
 		slices.ContainsFunc(others, func(other module) bool { return other.form == library && serves(p, other, nil) })
 }
 
-// mostSources is the number of files that are read of one module.
-const mostSources = 300
+// maxSources is the number of files that are read of one module.
+const maxSources = 300
 
 // sources returns the code of a module, the files nearest to its root first.
 func sources(p *detect.Project, dir string) (names []string) {
@@ -221,7 +221,7 @@ func sources(p *detect.Project, dir string) (names []string) {
 		}
 	}
 	slices.SortStableFunc(names, func(a, b string) int { return strings.Count(a, "/") - strings.Count(b, "/") })
-	return names[:min(len(names), mostSources)]
+	return names[:min(len(names), maxSources)]
 }
 
 var (

@@ -117,7 +117,7 @@ func proposeServices(p *detect.Project, d *detect.Description, m module, all []m
 }
 
 // keepH2 moves the folder of a database of H2 to the volume.
-func keepH2(p *detect.Project, d *detect.Description, file string, at detect.Place) {
+func keepH2(p *detect.Project, d *detect.Description, file string, at detect.SourceLine) {
 	if dir := path.Dir(path.Clean(file)); strings.HasPrefix(file, "./") && dir != "." && !strings.Contains(dir, "..") {
 		d.Data = append(d.Data, dir+"/")
 	} else {

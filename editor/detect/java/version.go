@@ -10,7 +10,7 @@ import (
 
 type declared struct {
 	text string
-	at   detect.Place
+	at   detect.SourceLine
 }
 
 // usual is the version of a project that declares none, and that of the fallback. newest is the last known one.

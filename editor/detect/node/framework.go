@@ -280,7 +280,7 @@ func (p *project) angular(m *manifest) framework {
 			dir = output
 		case map[string]any:
 			dir, _ = output["base"].(string)
-			if text, is := output["browser"].(string); is {
+			if text, ok := output["browser"].(string); ok {
 				browser = text
 			}
 		}

@@ -71,7 +71,7 @@ func (p *project) planInstallation() (i installation) {
 		strings.Contains(p.Text(".yarnrc"), "yarn-offline-mirror")
 	if p.hasCommittedPackages() { // a later copy would mix them with the installed ones
 		i.sourceFirst = true
-		p.Note(detect.Place{File: p.root.file},
+		p.Note(detect.SourceLine{File: p.root.file},
 			"git sees node_modules, so each change installs again; let git ignore that folder")
 	}
 	return i
@@ -85,7 +85,7 @@ func (p *project) hasCommittedPackages() bool {
 }
 
 // hasLocalPath reports whether a package depends on a file or folder. It fails for one outside of the project.
-func (p *project) hasLocalPath(m *manifest) (has bool) {
+func (p *project) hasLocalPath(m *manifest) (ok bool) {
 	all := m.all()
 	for _, name := range slices.Sorted(maps.Keys(all)) {
 		found := localPath.FindStringSubmatch(all[name])
@@ -96,9 +96,9 @@ func (p *project) hasLocalPath(m *manifest) (has bool) {
 			p.Warn(p.at(m, name), "%s is not among the files of the project, so the build lacks %s; move it there",
 				target, name)
 		}
-		has = true
+		ok = true
 	}
-	return has
+	return ok
 }
 
 var patchFile = regexp.MustCompile(`[\w@./+-]+\.patch\b`)

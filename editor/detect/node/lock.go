@@ -18,7 +18,7 @@ type locked func(m *manifest) map[string]string
 // lockAgrees reports whether the lock file was made for the present dependencies. If not, it adds a finding.
 func (p *project) lockAgrees(pm manager) bool {
 	if at := p.Find(pm.lock, "\n<<<<<<< "); at.Line > 0 {
-		p.Fail(detect.Place{File: pm.lock, Line: at.Line + 1},
+		p.Fail(detect.SourceLine{File: pm.lock, Line: at.Line + 1},
 			"a merge left a conflict; run %s install, and commit the result", pm.tool)
 	}
 	read := map[tool]func(string) locked{npm: p.npmLock, pnpm: p.pnpmLock, yarn: p.yarnLock}[pm.tool](pm.lock)
@@ -26,7 +26,7 @@ func (p *project) lockAgrees(pm manager) bool {
 		want := m.all()
 		have := read(m)
 		for _, name := range slices.Sorted(maps.Keys(want)) {
-			if got, has := have[name]; !has || (got != want[name] && !p.overridden(name)) {
+			if got, ok := have[name]; !ok || (got != want[name] && !p.overridden(name)) {
 				p.Note(p.at(m, name), "%s lacks %s %s, so versions may change with each build; run %s install, "+
 					"and commit the result", pm.lock, name, want[name], pm.tool)
 				return false
@@ -34,7 +34,7 @@ func (p *project) lockAgrees(pm manager) bool {
 		}
 		// Only pnpm refuses a lock file that has more.
 		if pm.tool == pnpm && len(have) > len(want) && !strings.Contains(p.Text(m.file), "peerDependencies") {
-			p.Note(detect.Place{File: pm.lock}, "it has packages that %s no longer names; run pnpm install, "+
+			p.Note(detect.SourceLine{File: pm.lock}, "it has packages that %s no longer names; run pnpm install, "+
 				"and commit the result", m.file)
 			return false
 		}
@@ -62,10 +62,10 @@ func (p *project) npmLock(name string) locked {
 		}
 		have := m.all()
 		maps.DeleteFunc(have, func(name, wanted string) bool {
-			entry, has := lock.Dependencies[name]
+			entry, ok := lock.Dependencies[name]
 			allowed, badRange := semver.NewConstraint(wanted)
 			got, badVersion := semver.NewVersion(entry.Version)
-			return !has || (badRange == nil && badVersion == nil && !allowed.Check(got))
+			return !ok || (badRange == nil && badVersion == nil && !allowed.Check(got))
 		})
 		return have
 	}
@@ -88,18 +88,18 @@ func (p *project) pnpmLock(name string) locked {
 		Importers map[string]pnpmImporter `yaml:"importers"`
 	}
 	if yaml.Unmarshal([]byte(head), &lock) != nil {
-		p.Fail(detect.Place{File: name}, "this is no lock file of pnpm; delete it, and run pnpm install")
+		p.Fail(detect.SourceLine{File: name}, "this is no lock file of pnpm; delete it, and run pnpm install")
 	}
 	return func(m *manifest) map[string]string {
-		importer, has := lock.Importers[m.dir]
-		if !has && m == p.root {
+		importer, ok := lock.Importers[m.dir]
+		if !ok && m == p.root {
 			importer = lock.Root
 		}
 		have := map[string]string{}
 		maps.Copy(have, importer.Specifiers)
 		for _, entries := range []map[string]any{importer.Dev, importer.Dependencies, importer.Optional} {
 			for name, entry := range entries {
-				if fields, is := entry.(map[string]any); is {
+				if fields, ok := entry.(map[string]any); ok {
 					have[name], _ = fields["specifier"].(string)
 				}
 			}

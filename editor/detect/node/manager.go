@@ -52,7 +52,7 @@ func (p *project) chooseManager() manager {
 		case t == "":
 			t = other
 		case t != other:
-			p.Note(detect.Place{File: lock}, "it is not used, because %s installs the dependencies; "+
+			p.Note(detect.SourceLine{File: lock}, "it is not used, because %s installs the dependencies; "+
 				`delete it, or name %s as "packageManager" in package.json`, t, other)
 		}
 	}
@@ -122,7 +122,7 @@ func (p *project) declaredManager() (tool, string) {
 
 func (p *project) managerWithoutLock() tool {
 	if lock := p.First("bun.lock", "bun.lockb"); lock != "" {
-		p.Note(detect.Place{File: lock},
+		p.Note(detect.SourceLine{File: lock},
 			"Bun is not supported, so its versions are not used; commit a package-lock.json")
 	}
 	switch {

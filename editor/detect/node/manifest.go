@@ -55,7 +55,7 @@ func (m *manifest) needs(names ...string) string {
 
 func firstKey(in map[string]string, names []string) string {
 	for _, name := range names {
-		if _, has := in[name]; has {
+		if _, ok := in[name]; ok {
 			return name
 		}
 	}
@@ -66,7 +66,7 @@ func firstKey(in map[string]string, names []string) string {
 func (m *manifest) path(name string) string { return path.Join(m.dir, name) }
 
 // at returns the line of a key or a dependency.
-func (p *project) at(m *manifest, key string) detect.Place {
+func (p *project) at(m *manifest, key string) detect.SourceLine {
 	if at := p.Find(m.file, `"`+key+`"`); at.Line > 0 {
 		return at
 	}
@@ -100,7 +100,7 @@ func (p *project) manifestIn(dir string) *manifest {
 func (p *project) decodeYAML(name, text string, into any) {
 	var value map[string]any
 	if err := yaml.Unmarshal([]byte(text), &value); err != nil {
-		p.Fail(detect.Place{File: name}, "this cannot be read: %s", strings.Join(strings.Fields(err.Error()), " "))
+		p.Fail(detect.SourceLine{File: name}, "this cannot be read: %s", strings.Join(strings.Fields(err.Error()), " "))
 	} else if data, err := json.Marshal(value); err == nil {
 		_ = json.Unmarshal(data, into) // a value of an unexpected type is left out
 	}

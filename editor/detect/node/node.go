@@ -72,7 +72,7 @@ func (p *project) isFinished(site *static.Site) bool {
 
 func (p *project) describeSite(site *static.Site) *detect.Description {
 	if site.Dir == ".." || strings.HasPrefix(site.Dir, "../") {
-		p.Fail(detect.Place{File: p.app.file}, "the build writes to %s, which is outside of the project", site.Dir)
+		p.Fail(detect.SourceLine{File: p.app.file}, "the build writes to %s, which is outside of the project", site.Dir)
 	}
 	i := p.planInstallation()
 	lines := p.buildLines(nil)
@@ -94,7 +94,7 @@ func (p *project) describeProgram() *detect.Description {
 		lines = []string{cmp.Or(p.Start, d.Start), d.Release}
 		d.Worker = p.Start == "" && len(start) > 0 && p.isWorker(start[len(start)-1])
 		if d.Worker {
-			p.Note(detect.Place{File: p.app.file}, "nothing seems to listen, so the program runs as a worker; "+
+			p.Note(detect.SourceLine{File: p.app.file}, "nothing seems to listen, so the program runs as a worker; "+
 				"if it serves HTTP, add a Procfile with the line: web: %s", d.Start)
 		}
 	} else {
@@ -112,7 +112,7 @@ func (p *project) describeProgram() *detect.Description {
 	build := p.buildLines(commands)
 	if name := p.First("client/package.json", "frontend/package.json"); name != "" && len(build)+len(p.members) == 0 &&
 		p.root.Scripts["postinstall"] == "" {
-		p.Note(detect.Place{File: name},
+		p.Note(detect.SourceLine{File: name},
 			"it is not built; if the program serves its pages, add to the scripts of package.json: "+
 				`"build": "cd %s && npm install && npm run build"`, path.Dir(name))
 	}
@@ -145,7 +145,7 @@ func (p *project) checkCommands(lines []string, commands []command) {
 	}
 	for _, line := range lines {
 		if p.plugAndPlay() && line != "" && !strings.Contains(line, "yarn ") {
-			p.Warn(detect.Place{File: p.manager.lock},
+			p.Warn(detect.SourceLine{File: p.manager.lock},
 				"with Plug'n'Play, only Yarn finds the packages; write: yarn %s", line)
 		}
 	}

@@ -81,7 +81,7 @@ func (p *project) chooseApp() {
 	own := p.frameworkOf(p.root).name != "" && !p.Has("nx.json")
 	apps = append(apps, examples...)
 	if len(apps) > 0 && (p.App != "" || !own) {
-		p.app = p.manifestIn(p.ChooseApp(detect.Place{File: p.root.file}, apps))
+		p.app = p.manifestIn(p.ChooseApp(detect.SourceLine{File: p.root.file}, apps))
 		p.entry = p.app
 	}
 }

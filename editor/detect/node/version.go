@@ -75,7 +75,7 @@ type version struct {
 }
 
 // declaredVersion returns the range of Node that the project declares, and its place.
-func (p *project) declaredVersion() (string, detect.Place) {
+func (p *project) declaredVersion() (string, detect.SourceLine) {
 	if text, at := p.Declared([]string{".nvmrc", ".node-version", p.app.path(".nvmrc")}, "nodejs", "node"); text != "" {
 		return text, at
 	}
@@ -88,7 +88,7 @@ func (p *project) declaredVersion() (string, detect.Place) {
 			return text, p.at(m, "node")
 		}
 	}
-	return "*", detect.Place{File: p.root.file}
+	return "*", detect.SourceLine{File: p.root.file}
 }
 
 func (p *project) chooseVersion() version {
@@ -131,7 +131,7 @@ var engineStrict = regexp.MustCompile(`(?m)^(engine-strict\s*=|engineStrict:)\s*
 
 // oldPin returns the dependency that needs the oldest Node, that version, and its place. Without one, it returns
 // the usual version.
-func (p *project) oldPin() (pin i18n.Text, node uint64, at detect.Place) {
+func (p *project) oldPin() (pin i18n.Text, node uint64, at detect.SourceLine) {
 	// npm 7 of 2020 rewrites that format. Libraries of that time call functions that Node 22 and 23 have removed.
 	node = preferred[0]
 	if strings.Contains(p.Text("package-lock.json"), `"lockfileVersion": 1,`) {
@@ -143,7 +143,7 @@ func (p *project) oldPin() (pin i18n.Text, node uint64, at detect.Place) {
 		// npm 7 writes that hidden file
 		pin = i18n.Raw("node_modules")
 		node = 20
-		at = detect.Place{File: p.root.file}
+		at = detect.SourceLine{File: p.root.file}
 	}
 	for _, old := range oldPins {
 		for _, m := range []*manifest{p.app, p.root} {

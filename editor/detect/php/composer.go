@@ -51,7 +51,7 @@ func parseRange(text string) (*semver.Constraints, error) {
 // chooseVersion returns the tag of a PHP that the project and its locked packages allow.
 func (c composer) chooseVersion(p *detect.Project) string {
 	var ranges []*semver.Constraints
-	require := func(r *semver.Constraints, text string, at detect.Place) {
+	require := func(r *semver.Constraints, text string, at detect.SourceLine) {
 		if r == nil || detect.ChooseVersion(versions, r) == "" {
 			p.Fail(at, "there is no usable image of PHP %s; name a version such as %s", text, versions[0])
 		} else if detect.ChooseVersion(versions, append(ranges, r)...) != "" {
@@ -87,7 +87,7 @@ func (c composer) install(p *detect.Project, between detect.Step) detect.Step {
 		return detect.Steps(between, detect.Copy(".", "."))
 	}
 	if !p.Has(lockFile) && len(c.packages()) > 0 {
-		p.Note(detect.Place{File: manifestFile},
+		p.Note(detect.SourceLine{File: manifestFile},
 			"%s is missing, so the packages are not pinned; run composer install, and commit it", lockFile)
 	}
 	const install = "composer install --no-dev --no-interaction"

@@ -58,10 +58,10 @@ var (
 
 // findExtensions returns the extensions that the project declares or calls, and proposes their services unless a
 // framework has chosen.
-func findExtensions(p *detect.Project, c composer, d *detect.Description) map[string]detect.Place {
-	wanted := map[string]detect.Place{}
+func findExtensions(p *detect.Project, c composer, d *detect.Description) map[string]detect.SourceLine {
+	wanted := map[string]detect.SourceLine{}
 	hasChosen := d.Release != ""
-	propose := func(driver string, at detect.Place) {
+	propose := func(driver string, at detect.SourceLine) {
 		if service, known := drivers[driver]; known && !(hasChosen && service.IsSQL()) {
 			d.NeedOneDatabase(detect.Need{Service: service, Driver: driver, At: at}, false)
 		}
@@ -100,7 +100,7 @@ func findExtensions(p *detect.Project, c composer, d *detect.Description) map[st
 	}
 	for service, name := range usual {
 		if slices.Contains(services, service) && (service != detect.Redis || !c.requires("predis/predis")) {
-			wanted[name] = detect.Place{}
+			wanted[name] = detect.SourceLine{}
 		}
 	}
 	return wanted
@@ -108,7 +108,7 @@ func findExtensions(p *detect.Project, c composer, d *detect.Description) map[st
 
 // installExtensions returns the step that gives the official image extensions and Composer, and the packages of Debian
 // that do the same for the fallback.
-func installExtensions(p *detect.Project, wanted map[string]detect.Place, version string,
+func installExtensions(p *detect.Project, wanted map[string]detect.SourceLine, version string,
 	withComposer bool,
 ) (detect.Step, []string) {
 	var debian, headers, bundled, pecl, lines []string

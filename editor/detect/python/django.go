@@ -117,7 +117,7 @@ func (p *project) allowHosts(settings []detect.Match) {
 // noteDefault adds a finding about the command, unless the user wrote another one.
 func (p *project) noteDefault(file string, text i18n.Text) {
 	if p.Start == "" && p.Processes[detect.WebProcess] == "" {
-		p.Note(detect.Place{File: file}, "%s", text)
+		p.Note(detect.SourceLine{File: file}, "%s", text)
 	}
 }
 

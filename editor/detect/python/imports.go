@@ -39,7 +39,7 @@ var onDemand = map[string]*regexp.Regexp{
 // guessLibraries adds the well-known libraries that a program without a manifest imports, and names the others.
 func (p *project) guessLibraries() {
 	var unknown []string
-	var first detect.Place
+	var first detect.SourceLine
 	for _, m := range p.Search(importLine, ".py") {
 		module := m.Groups[1]
 		beside := path.Join(path.Dir(m.At.File), module)

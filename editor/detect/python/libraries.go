@@ -71,7 +71,7 @@ func (p *project) addMissing() {
 	for _, server := range []string{"gunicorn", "uvicorn", "hypercorn", "daphne"} {
 		if slices.Contains(words, server) && !p.uses(server) {
 			p.added = append(p.added, server)
-			p.Note(detect.Place{File: p.Manifest},
+			p.Note(detect.SourceLine{File: p.Manifest},
 				"%s is added, because it serves the program; list it to fix its version", server)
 		}
 	}

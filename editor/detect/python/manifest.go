@@ -23,7 +23,7 @@ type library struct {
 	extras string
 	// pin is its version if that is fixed, or else the highest one that is allowed; "" if any will do.
 	pin string
-	at  detect.Place
+	at  detect.SourceLine
 	// indirect is set if only a lock file has it.
 	indirect bool
 }
@@ -39,7 +39,7 @@ var (
 func normal(name string) string { return separators.ReplaceAllString(strings.ToLower(name), "-") }
 
 // declare adds the library of a specifier. It returns false if the text is none.
-func (p *project) declare(specifier string, at detect.Place) bool {
+func (p *project) declare(specifier string, at detect.SourceLine) bool {
 	m := requirement.FindStringSubmatch(strings.TrimSpace(specifier))
 	if m == nil {
 		return false
@@ -61,7 +61,7 @@ func (p *project) lock(file, name, version string) {
 		p.libraries = append(p.libraries, library{
 			name:     normal(name),
 			pin:      version,
-			at:       detect.Place{File: file},
+			at:       detect.SourceLine{File: file},
 			indirect: true,
 		})
 	}
@@ -187,7 +187,7 @@ type requirements struct {
 	// local is set if a line installs a file or folder of the project.
 	local bool
 	// skipped are the lines that cannot be installed.
-	skipped []detect.Place
+	skipped []detect.SourceLine
 }
 
 var (
@@ -203,7 +203,7 @@ func (p *project) readRequirements(file string, r *requirements) {
 	}
 	r.files = append(r.files, file)
 	for n, line := range strings.Split(p.Text(file), "\n") {
-		at := detect.Place{File: file, Line: n + 1}
+		at := detect.SourceLine{File: file, Line: n + 1}
 		line = strings.TrimSpace(strings.TrimSuffix(strings.TrimSpace(comment.ReplaceAllString(line, "")), `\`))
 		p.installer.git = p.installer.git || strings.Contains(line, "git+")
 		switch m := included.FindStringSubmatch(line); {

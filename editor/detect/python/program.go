@@ -46,7 +46,7 @@ func (p *project) choose(names []string) string {
 	if p.Start != "" || (len(p.Processes) > 0 && p.App == "") {
 		return names[0]
 	}
-	return p.ChooseApp(detect.Place{File: p.Manifest}, names)
+	return p.ChooseApp(detect.SourceLine{File: p.Manifest}, names)
 }
 
 // scripts returns the commands that a package installs.
@@ -137,7 +137,7 @@ func (p *project) findApplication() bool {
 		unguardedRun.MatchString(script) {
 		p.d.Start = detect.Line("python %s", file)
 		if p.Start == "" && len(p.Processes) == 0 {
-			p.Note(detect.Place{File: file},
+			p.Note(detect.SourceLine{File: file},
 				"it runs as a script, with the server that it starts itself, because an import would "+
 					"skip its setup; to choose another: roboconf init --start COMMAND")
 		}

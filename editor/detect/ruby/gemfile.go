@@ -17,7 +17,7 @@ const gemfile, lockfile = "Gemfile", "Gemfile.lock"
 // bundle is what the Gemfile and its lock say. The Gemfile is a program, so it is read by patterns.
 type bundle struct {
 	// direct has the gems that the Gemfile names outside of the groups for development.
-	direct map[string]detect.Place
+	direct map[string]detect.SourceLine
 	// locked has the versions of all gems.
 	locked map[string]string
 }
@@ -31,7 +31,7 @@ var (
 
 func readBundle(p *detect.Project) bundle {
 	p.WarnUnlessUTF8(gemfile, "Bundler")
-	b := bundle{map[string]detect.Place{}, map[string]string{}}
+	b := bundle{map[string]detect.SourceLine{}, map[string]string{}}
 	var end string // the line that ends a group for development
 	for n, line := range strings.Split(p.Text(gemfile), "\n") {
 		line, _, _ = strings.Cut(line, "#")
@@ -45,7 +45,7 @@ func readBundle(p *detect.Project) bundle {
 		case m == nil && development.MatchString(line):
 			end = line[:len(line)-len(strings.TrimLeft(line, " \t"))] + "end"
 		case m != nil && !development.MatchString(line):
-			b.direct[m[1]] = detect.Place{File: gemfile, Line: n + 1}
+			b.direct[m[1]] = detect.SourceLine{File: gemfile, Line: n + 1}
 		}
 	}
 	for _, m := range lockedGem.FindAllStringSubmatch(p.Text(lockfile), -1) {
@@ -163,10 +163,10 @@ func variables(p *detect.Project) detect.Step {
 		p.Note(p.Find(gemfile, "ENV"),
 			"variables choose the gems; if you set one for the program, also add it as ENV to the Dockerfile")
 		value := app.Env[m[1]]
-		if object, is := value.(map[string]any); is {
+		if object, ok := value.(map[string]any); ok {
 			value = object["value"]
 		}
-		if text, is := value.(string); is && !slices.Contains(pairs, m[1]) {
+		if text, ok := value.(string); ok && !slices.Contains(pairs, m[1]) {
 			pairs = append(pairs, m[1], text)
 		}
 	}
@@ -176,7 +176,7 @@ func variables(p *detect.Project) detect.Step {
 // install returns the steps that install the gems and copy the source.
 func install(p *detect.Project, between detect.Step) detect.Step {
 	if !p.Has(lockfile) {
-		p.Note(detect.Place{File: gemfile},
+		p.Note(detect.SourceLine{File: gemfile},
 			"%s is missing, so the gems are not pinned; run bundle install, and commit it",
 			lockfile)
 	}
@@ -186,7 +186,7 @@ func install(p *detect.Project, between detect.Step) detect.Step {
 		dirs = append(dirs, path.Clean(m[1]))
 	}
 	if readsFiles.MatchString(text) || slices.Contains(dirs, ".") {
-		p.Note(detect.Place{File: gemfile},
+		p.Note(detect.SourceLine{File: gemfile},
 			"it reads other files of the project, so each change of the source installs the gems again")
 		return detect.Steps(between, detect.Copy(".", "."), detect.Run("bundle install"))
 	}

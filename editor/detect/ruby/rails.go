@@ -14,17 +14,17 @@ func isRails(p *detect.Project) bool {
 }
 
 // enabled returns the line that sets an option of Rails to true; no line if there is none.
-func enabled(p *detect.Project, option string) (at detect.Place, found bool) {
+func enabled(p *detect.Project, option string) (at detect.SourceLine, found bool) {
 	pattern := regexp.MustCompile(`(?m)^[ \t]*config\.` + option + `[ \t]*=[ \t]*true`)
 	for _, name := range []string{production, application} {
 		if text := p.Code(name); pattern.MatchString(text) {
-			return detect.Place{
+			return detect.SourceLine{
 				File: name,
 				Line: 1 + strings.Count(text[:pattern.FindStringIndex(text)[0]], "\n"),
 			}, true
 		}
 	}
-	return detect.Place{}, false
+	return detect.SourceLine{}, false
 }
 
 // describeRails fills a description, and returns what compiles the assets. Rails is called through Bundler, because
@@ -65,7 +65,7 @@ func checkSettings(p *detect.Project, b bundle) {
 	if at, requires := enabled(p, "require_master_key"); requires {
 		p.Warn(at, "Rails does not start or compile its assets without its key; remove this line, and "+key)
 	} else if name := p.First("config/credentials/production.yml.enc", "config/credentials.yml.enc"); name != "" {
-		p.Note(detect.Place{File: name}, "these credentials are empty without their key; if they are used, "+key)
+		p.Note(detect.SourceLine{File: name}, "these credentials are empty without their key; if they are used, "+key)
 	}
 	for _, worker := range [][2]string{
 		{"sidekiq", "sidekiq"}, {"solid_queue", "rake solid_queue:start"}, {"good_job", "good_job start"},

@@ -85,7 +85,7 @@ func findStart(p *detect.Project, b bundle, d *detect.Description) {
 		d.Summary = append(d.Summary, "Rack")
 		d.Start = "bundle exec " + servers[at].line
 		if servers[at].gem == "rack" && !b.has("webrick", "rackup") {
-			p.Warn(detect.Place{File: gemfile}, "no gem serves config.ru; run: bundle add puma")
+			p.Warn(detect.SourceLine{File: gemfile}, "no gem serves config.ru; run: bundle add puma")
 		}
 	case len(sinatra) > 0: // in production it listens on all addresses, and reads PORT
 		d.Summary = append(d.Summary, "Sinatra")

@@ -73,7 +73,7 @@ func describe(p *detect.Project) *detect.Description {
 		return golang.Describe(p)
 	}
 	if at := slices.IndexFunc(p.Files, otherManifest.MatchString); at >= 0 {
-		p.Fail(detect.Place{File: p.Files[at]},
+		p.Fail(detect.SourceLine{File: p.Files[at]},
 			"this language is not recognised; write a Dockerfile for it, and run roboconf init again")
 	}
 	s := detect.Stage{From: p.Debian.Image(), Fallback: []string{}}

@@ -55,7 +55,7 @@ func Folder(p *detect.Project) string {
 }
 
 // Root returns the folder that the Staticfile names; "" for none.
-func Root(p *detect.Project) (string, detect.Place) {
+func Root(p *detect.Project) (string, detect.SourceLine) {
 	root, at := setting(p, "root")
 	if root == "" {
 		return "", at
@@ -68,14 +68,14 @@ func Root(p *detect.Project) (string, detect.Place) {
 }
 
 // setting returns a value of the Staticfile; "" for none.
-func setting(p *detect.Project, key string) (string, detect.Place) {
+func setting(p *detect.Project, key string) (string, detect.SourceLine) {
 	for n, line := range strings.Split(p.Text(staticfile), "\n") {
 		if value, found := strings.CutPrefix(line, key+":"); found {
 			value, _, _ = strings.Cut(value, " #")
-			return strings.Trim(value, " \t\"'"), detect.Place{File: staticfile, Line: n + 1}
+			return strings.Trim(value, " \t\"'"), detect.SourceLine{File: staticfile, Line: n + 1}
 		}
 	}
-	return "", detect.Place{}
+	return "", detect.SourceLine{}
 }
 
 // Site is a folder of pages.

@@ -24,10 +24,10 @@ type Reader struct {
 func NewReader(r io.Reader) *Reader { return &Reader{from: bufio.NewReaderSize(r, 64<<10)} }
 
 // BadFrame means that bytes were skipped because they are not a message. Reading can continue.
-type BadFrame struct{ Why string }
+type BadFrame struct{ Reason string }
 
 // Error describes what was skipped.
-func (e *BadFrame) Error() string { return e.Why }
+func (e *BadFrame) Error() string { return e.Reason }
 
 // Read returns the content of the next frame. After a *BadFrame the caller can continue to read. Any other error is
 // final: io.EOF between two frames, io.ErrUnexpectedEOF inside one.

@@ -16,7 +16,7 @@ func all(r *Reader) (got []string, err error) {
 	for {
 		content, err := r.Read()
 		if bad := (*BadFrame)(nil); errors.As(err, &bad) {
-			got = append(got, "!"+bad.Why)
+			got = append(got, "!"+bad.Reason)
 			continue
 		}
 		if err != nil {

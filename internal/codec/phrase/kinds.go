@@ -73,11 +73,11 @@ func readString(v reflect.Value, text string) bool {
 }
 
 // Number returns the kind of whole numbers in a range.
-func Number(least, most int) Kind {
+func Number(minimum, limit int) Kind {
 	return placeholder("N", Of(i18n.Textf("a number from %d to %d is needed here",
-		least, most), func(text string) (int, bool) {
+		minimum, limit), func(text string) (int, bool) {
 		n, err := strconv.Atoi(text)
-		return n, err == nil && n >= least && n <= most
+		return n, err == nil && n >= minimum && n <= limit
 	}, strconv.Itoa))
 }
 

@@ -210,11 +210,11 @@ func (l *liner) percent(w word) (float64, *Mistake) {
 	return rate / 100, nil
 }
 
-func (l *liner) count(w word, most int) (int, *Mistake) {
+func (l *liner) count(w word, limit int) (int, *Mistake) {
 	n, err := strconv.Atoi(w.text)
-	if err != nil || n < 1 || n > most {
+	if err != nil || n < 1 || n > limit {
 		return 0, l.mistake(w.at, diag.Say("%s is not a number from 1 to %s",
-			strconv.Quote(w.text), strconv.Itoa(most)))
+			strconv.Quote(w.text), strconv.Itoa(limit)))
 	}
 	return n, nil
 }

@@ -56,8 +56,8 @@ func clusterRules(t *target) {
 	}
 }
 
-// leastMemory is what an agent needs to start. It also catches a number without its unit.
-const leastMemory = 32 << 20
+// minMemory is what an agent needs to start. It also catches a number without its unit.
+const minMemory = 32 << 20
 
 // ParseMemory parses a size in bytes as Docker or Kubernetes write it. All units are powers of 1024.
 func ParseMemory(text string) (int64, error) {
@@ -68,7 +68,7 @@ func ParseMemory(text string) (int64, error) {
 	}
 	n, err := strconv.ParseFloat(number, 64)
 	n *= unit
-	if err == nil && n >= leastMemory && n < 1<<60 {
+	if err == nil && n >= minMemory && n < 1<<60 {
 		return int64(n), nil
 	}
 	return 0, refusal(diag.Say("it must be a size from 32m, such as 512m or 2Gi, not %s", strconv.Quote(text)))

@@ -120,7 +120,7 @@ func EC2Region(endpoint string) string {
 }
 
 // EBSLimits returns the least and the most GB of a type of volumes (API reference of EC2, CreateVolume, Size).
-func EBSLimits(kind string) (least, most int) {
+func EBSLimits(kind string) (minimum, maximum int) {
 	switch kind {
 	case "standard":
 		return 1, 1024

@@ -120,8 +120,8 @@ func (m Message) write() (envelope, error) {
 // parts returns the subject, which is one line, and the text below it.
 func (m Message) parts() (subject, text string) {
 	first, rest, _ := strings.Cut(m.Text, "\n")
-	subject, has := strings.CutPrefix(first, "Subject:")
-	if !has {
+	subject, ok := strings.CutPrefix(first, "Subject:")
+	if !ok {
 		return DefaultSubject, m.Text
 	}
 	subject = strings.TrimSpace(strings.Map(func(r rune) rune {

@@ -100,8 +100,8 @@ func (s SMTP) deliver(ctx context.Context, address string, d *delivery) error {
 
 // temporary reports whether the server has replied with 4xx, or has closed the connection as it does after 421.
 func temporary(err error) bool {
-	reply, is := errors.AsType[*smtp.SMTPError](err)
-	return (is && reply.Temporary()) || errors.Is(err, io.EOF)
+	reply, ok := errors.AsType[*smtp.SMTPError](err)
+	return (ok && reply.Temporary()) || errors.Is(err, io.EOF)
 }
 
 func (s SMTP) attempt(ctx context.Context, address string, d *delivery) error {
@@ -134,10 +134,10 @@ func (d *delivery) transfer(c *smtp.Client) error {
 	var deferred error
 	d.to = slices.DeleteFunc(d.to, func(to string) (refused bool) {
 		err := c.Rcpt(to, nil)
-		switch reply, is := errors.AsType[*smtp.SMTPError](err); {
+		switch reply, ok := errors.AsType[*smtp.SMTPError](err); {
 		case err == nil:
 			accepted = append(accepted, to)
-		case is && !reply.Temporary():
+		case ok && !reply.Temporary():
 			d.refusals = append(d.refusals, fmt.Sprintf("the recipient %s: %v", to, err))
 			refused = true
 		default:

@@ -82,7 +82,7 @@ func (h Hook) post(ctx context.Context, m Message, backoff time.Duration) (time.
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}
 	answer, err := client.Do(r)
-	if _, is := errors.AsType[*tls.CertificateVerificationError](err); is {
+	if _, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
 		return 0, errors.New("the certificate of the server is not valid on this host")
 	} else if err != nil {
 		return backoff, withoutAddress(err)
@@ -134,13 +134,13 @@ func retryAfter(value string) time.Duration {
 // withoutAddress returns the cause of a failed request. It leaves out the host too, which is the secret part for some
 // services.
 func withoutAddress(err error) error {
-	if _, is := errors.AsType[*net.DNSError](err); is {
+	if _, ok := errors.AsType[*net.DNSError](err); ok {
 		return errors.New("the name of the server cannot be resolved")
 	}
-	if e, is := errors.AsType[net.Error](err); is && e.Timeout() {
+	if e, ok := errors.AsType[net.Error](err); ok && e.Timeout() {
 		return errors.New("the server does not answer in time")
 	}
-	if errno, is := errors.AsType[syscall.Errno](err); is {
+	if errno, ok := errors.AsType[syscall.Errno](err); ok {
 		return errno
 	}
 	if errors.Is(err, http.ErrSchemeMismatch) {

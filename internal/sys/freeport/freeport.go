@@ -9,13 +9,13 @@ import (
 
 // Linux takes the ports of outgoing connections, and of listeners that ask for any, from 32768 on
 // (ip_local_port_range).
-const least, span = 20_000, 12_000
+const minPort, span = 20_000, 12_000
 
 // Listen listens on a free TCP port of a host that the system gives to no other program by itself.
 func Listen(host string) (l net.Listener, err error) {
 	const tries = 50
 	for range tries {
-		if l, err = net.Listen("tcp", net.JoinHostPort(host, strconv.Itoa(least+rand.N(span)))); err == nil {
+		if l, err = net.Listen("tcp", net.JoinHostPort(host, strconv.Itoa(minPort+rand.N(span)))); err == nil {
 			break
 		}
 	}

@@ -172,15 +172,15 @@ func (c checked) usedIn(n ast.Node) (used []types.Object) {
 
 // nameOf returns a name that is the same in the source of a package and in its importers.
 func nameOf(o types.Object) string {
-	if f, is := o.(*types.Func); is {
+	if f, ok := o.(*types.Func); ok {
 		return f.FullName()
 	}
 	return o.Pkg().Path() + "." + o.Name()
 }
 
 func isRoute(o types.Object) bool {
-	named, is := o.Type().(*types.Named)
-	return is && named.Obj().Name() == "Route" && o.Pkg().Path() == module+"/runtime/api"
+	named, ok := o.Type().(*types.Named)
+	return ok && named.Obj().Name() == "Route" && o.Pkg().Path() == module+"/runtime/api"
 }
 
 // routes returns the names of the routes that objects lead to.
@@ -231,7 +231,7 @@ func (p *program) acts() map[string][]string {
 // implementations returns a method of each type that implements an interface.
 func (c checked) implementations(contract *types.Interface, method string) (list []types.Object) {
 	for _, name := range c.Scope().Names() {
-		if o, is := c.Scope().Lookup(name).(*types.TypeName); is &&
+		if o, ok := c.Scope().Lookup(name).(*types.TypeName); ok &&
 			types.Implements(types.NewPointer(o.Type()), contract) {
 			found, _, _ := types.LookupFieldOrMethod(o.Type(), true, c.Package, method)
 			list = append(list, found)
@@ -244,8 +244,8 @@ func (c checked) implementations(contract *types.Interface, method string) (list
 // whole declaration if that sets RunE later.
 func (c checked) eachCommand(decl ast.Decl, found func(name string, run ast.Node)) {
 	for n := range ast.Preorder(decl) {
-		literal, is := n.(*ast.CompositeLit)
-		if !is || literal.Type == nil || types.ExprString(literal.Type) != "cobra.Command" {
+		literal, ok := n.(*ast.CompositeLit)
+		if !ok || literal.Type == nil || types.ExprString(literal.Type) != "cobra.Command" {
 			continue
 		}
 		name := ""
@@ -272,8 +272,8 @@ func (p *program) forwarded() (routes []string) {
 		c := p.packages[name]
 		for _, f := range c.files {
 			for n := range ast.Preorder(f) {
-				call, is := n.(*ast.CallExpr)
-				if is && strings.HasPrefix(types.ExprString(call.Fun), path.Base(clientPackage)+".") {
+				call, ok := n.(*ast.CallExpr)
+				if ok && strings.HasPrefix(types.ExprString(call.Fun), path.Base(clientPackage)+".") {
 					routes = append(routes, p.routes(c.usedIn(call))...)
 				}
 			}
@@ -309,7 +309,7 @@ func TestFreshActsAreRoutes(t *testing.T) {
 	}
 	count := 0
 	for _, name := range table.Scope().Names() {
-		if o, is := table.Scope().Lookup(name).(*types.Var); is && isRoute(o) {
+		if o, ok := table.Scope().Lookup(name).(*types.Var); ok && isRoute(o) {
 			count++
 			if slices.Contains(used, name) == (forScripts[name] != "") {
 				t.Errorf("%s needs either a client that sends it or a reason in forScripts", name)

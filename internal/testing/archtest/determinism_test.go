@@ -177,8 +177,8 @@ func inspect(t *testing.T, p pkg, exports types.Importer) {
 				return true
 			}
 			at := fset.Position(n.Pos())
-			if why := unsteady(n, info, said[at.Line] || sorted[n]); why != "" {
-				t.Errorf("%s/%s:%d: %s", p.Name, filepath.Base(at.Filename), at.Line, why)
+			if reason := unsteady(n, info, said[at.Line] || sorted[n]); reason != "" {
+				t.Errorf("%s/%s:%d: %s", p.Name, filepath.Base(at.Filename), at.Line, reason)
 			}
 			return true
 		})

@@ -21,7 +21,7 @@ func TestImportsGoDown(t *testing.T) {
 		}
 		for _, other := range reached[p.Name] {
 			if !allowed(reach, other) {
-				t.Errorf("%s reaches %s (%s): %s", p.Name, other, chain(ours(t), p.Name, other), rule.why)
+				t.Errorf("%s reaches %s (%s): %s", p.Name, other, chain(ours(t), p.Name, other), rule.reason)
 			}
 		}
 	}

@@ -13,8 +13,8 @@ import (
 func TestOnlyPlatformsKnowTheKindsOfMachines(t *testing.T) {
 	kinds := []string{`"processes"`, `"containers"`, `"hosts"`, `"cloud"`}
 	isKind := func(e ast.Expr) bool {
-		literal, is := e.(*ast.BasicLit)
-		return is && slices.Contains(kinds, literal.Value)
+		literal, ok := e.(*ast.BasicLit)
+		return ok && slices.Contains(kinds, literal.Value)
 	}
 	for name, f := range goFiles(t) {
 		registry := name == "cmd/roboconf/platforms.go" || strings.HasSuffix(name, "/reachtest.go") // that of tests
@@ -25,8 +25,8 @@ func TestOnlyPlatformsKnowTheKindsOfMachines(t *testing.T) {
 			asks := false
 			switch n := n.(type) {
 			case *ast.SelectorExpr:
-				of, is := n.X.(*ast.Ident)
-				asks = is && n.Sel.Name == "Kind" && imports(f, module+"/runtime/platform/"+of.Name)
+				of, ok := n.X.(*ast.Ident)
+				asks = ok && n.Sel.Name == "Kind" && imports(f, module+"/runtime/platform/"+of.Name)
 			case *ast.BinaryExpr:
 				asks = (n.Op == token.EQL || n.Op == token.NEQ) && (isKind(n.X) || isKind(n.Y))
 			case *ast.CaseClause:

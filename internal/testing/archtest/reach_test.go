@@ -88,7 +88,7 @@ const (
 )
 
 // importRule says what a package may import, directly or through others, and why no more.
-type importRule struct{ pkg, why, reach string }
+type importRule struct{ pkg, reason, reach string }
 
 // mayReach has one rule per package, sorted by name. A path that ends with ... stands for all below it. The standard
 // library, model/debian and model/scalar are in reach of all; those of system, of all that may use files.

@@ -59,8 +59,8 @@ func newVocabulary(catalogue string) vocabulary {
 	original := ""
 	var translations []string
 	for line := range strings.SplitSeq(strings.ReplaceAll(catalogue, "¶", " _ "), "\n") {
-		translation, is := strings.CutPrefix(line, "\t")
-		if !is {
+		translation, ok := strings.CutPrefix(line, "\t")
+		if !ok {
 			original = line
 			continue
 		}

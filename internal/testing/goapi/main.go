@@ -139,11 +139,11 @@ func exports(packages []*types.Package) []string {
 // aliases lists the aliases that a package has for listed types.
 func (l *listing) aliases(p *types.Package) {
 	for _, name := range p.Scope().Names() {
-		o, is := p.Scope().Lookup(name).(*types.TypeName)
-		if !is || !o.Exported() || !o.IsAlias() {
+		o, ok := p.Scope().Lookup(name).(*types.TypeName)
+		if !ok || !o.Exported() || !o.IsAlias() {
 			continue
 		}
-		if named, is := types.Unalias(o.Type()).(*types.Named); is &&
+		if named, ok := types.Unalias(o.Type()).(*types.Named); ok &&
 			(l.used[named.Obj()] || l.whole[named.Obj().Pkg()]) {
 			l.typeName(o)
 		}

@@ -77,7 +77,7 @@ func measure(args []string) int {
 	}()
 	err := cmd.Wait()
 	fmt.Printf("testrun: %.1fs of CPU\n", (cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()).Seconds())
-	if exit, is := errors.AsType[*exec.ExitError](err); is && !exit.Exited() {
+	if exit, ok := errors.AsType[*exec.ExitError](err); ok && !exit.Exited() {
 		fmt.Fprintln(os.Stderr, err) // it names the signal
 		return 1
 	}

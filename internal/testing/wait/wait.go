@@ -150,7 +150,7 @@ func (l *Log[E]) wait(
 			if seen = check(); seen == nil {
 				return found, at
 			}
-			if stop, is := errors.AsType[final](seen); is {
+			if stop, ok := errors.AsType[final](seen); ok {
 				seen = nil
 				fail(stop)
 			}

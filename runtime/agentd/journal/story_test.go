@@ -144,7 +144,7 @@ func (s *story) remember() {
 // take applies events as one batch, like the event loop.
 func (s *story) take(events ...fsm.Event) {
 	var steps []Step
-	var wishes []fsm.Effect
+	var requests []fsm.Effect
 	for _, ev := range events {
 		s.now = s.now.Add(time.Second)
 		step := Step{At: s.now, Event: ev, Counts: s.a.Counts()}
@@ -153,7 +153,7 @@ func (s *story) take(events ...fsm.Event) {
 			steps = append(steps, step)
 			continue
 		}
-		from := len(wishes)
+		from := len(requests)
 		for _, e := range s.a.Step(s.now, ev) {
 			if _, save := e.(fsm.Save); save {
 				step.Saves = true
@@ -162,20 +162,20 @@ func (s *story) take(events ...fsm.Event) {
 			if p, ok := e.(fsm.Publish); ok && agent.Lasting(p.Msg.Body) {
 				s.published = append(s.published, p.Msg.ID)
 			}
-			wishes = append(wishes, e)
+			requests = append(requests, e)
 		}
-		step.Effects = slices.Clone(wishes[from:])
+		step.Effects = slices.Clone(requests[from:])
 		steps = append(steps, step)
 		s.remember()
 	}
-	s.watched(func() error { return s.j.Record(steps, s.early(wishes)) })
+	s.watched(func() error { return s.j.Record(steps, s.early(requests)) })
 	for _, ev := range events {
 		if d, ok := ev.(fsm.Delivered); ok {
 			s.facts.acked = append(s.facts.acked, d.Msg.ID)
 		}
 	}
 	s.watched(s.j.Done)
-	for _, e := range wishes {
+	for _, e := range requests {
 		s.do(e)
 	}
 }
@@ -204,8 +204,8 @@ func (s *story) watched(f func() error) {
 }
 
 // early returns a function that starts an update during fsync, as the agent does; nil when there is none.
-func (s *story) early(wishes []fsm.Effect) func() {
-	for _, e := range wishes {
+func (s *story) early(requests []fsm.Effect) func() {
+	for _, e := range requests {
 		if r, ok := e.(agent.Run); ok && r.Op == lifecycle.Update {
 			return func() { s.facts.begun[reason(r)]++ }
 		}

@@ -17,11 +17,11 @@ import (
 	"github.com/roboconf/workbench/runtime/target/userdata"
 )
 
-// place tries once to read the user data.
-type place func(context.Context) (machineData, error)
+// userDataSource tries once to read the user data.
+type userDataSource func(context.Context) (machineData, error)
 
 // either reads from the second place if the first one has nothing (TG-41).
-func either(first, second place) place {
+func either(first, second userDataSource) userDataSource {
 	return func(ctx context.Context) (machineData, error) {
 		t, err := first(ctx)
 		if err == nil {
@@ -43,7 +43,7 @@ func (s *source) get(ctx context.Context, path string, header http.Header) (stri
 // run returns the output of a program.
 func run(ctx context.Context, program string, arguments ...string) (string, error) {
 	text, err := exec.CommandContext(ctx, program, arguments...).Output()
-	if ended, is := errors.AsType[*exec.ExitError](err); is {
+	if ended, ok := errors.AsType[*exec.ExitError](err); ok {
 		err = fmt.Errorf("%s: %w: %s", program, err, strings.TrimSpace(string(ended.Stderr)))
 	}
 	return string(text), err

@@ -269,8 +269,8 @@ type reader struct {
 	errs []error
 }
 
-func (r *reader) reject(name, why string) {
-	r.errs = append(r.errs, fmt.Errorf("setting %s: %q %s", name, r.v[name], why))
+func (r *reader) reject(name, reason string) {
+	r.errs = append(r.errs, fmt.Errorf("setting %s: %q %s", name, r.v[name], reason))
 }
 
 func (r *reader) duration(name string) time.Duration {

@@ -53,7 +53,7 @@ const reset = "@reset@"
 
 // read reads the user data. It reads a file once, and tries remote sources again until they answer.
 func (s *source) read(ctx context.Context) (t machineData, err error) {
-	var once place
+	var once userDataSource
 	tries := s.tries
 	switch from := s.from; {
 	case from == "":

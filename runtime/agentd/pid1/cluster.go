@@ -53,7 +53,7 @@ func loadSettings(file string) error {
 func variablesIn(settings string) (map[string]string, error) {
 	variables := map[string]string{}
 	for line := range strings.SplitSeq(settings, "\n") {
-		if encoded, is := strings.CutPrefix(line, variableMark); is {
+		if encoded, ok := strings.CutPrefix(line, variableMark); ok {
 			text, err := base64.StdEncoding.DecodeString(encoded)
 			if err != nil {
 				return nil, err

@@ -86,7 +86,7 @@ func (s scanner) expand(text string) string {
 	return os.Expand(text, func(reference string) string {
 		name, fallback, _ := strings.Cut(reference, ":")
 		for _, v := range s.Env {
-			if value, is := strings.CutPrefix(v, name+"="); is && value != "" {
+			if value, ok := strings.CutPrefix(v, name+"="); ok && value != "" {
 				return value
 			}
 		}
@@ -108,7 +108,7 @@ func (s scanner) scanWords(words []string, depth int) {
 		case "save":
 			s.volatile = w == ""
 		}
-		if password, is := strings.CutPrefix(w, ">"); is && user != "" {
+		if password, ok := strings.CutPrefix(w, ">"); ok && user != "" {
 			s.addLogin(user, password)
 		}
 		previous = w

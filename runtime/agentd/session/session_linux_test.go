@@ -70,7 +70,7 @@ func TestCommands(t *testing.T) {
 	expect(t, must(open(t, database, execwire.Pipes, "printenv", "A")), "", "b\n", 0)
 	expect(t, must(open(t, service.ExecContext{Setup: "false"}, execwire.Pipes, "pwd")), "", "", 1)
 	_, err := open(t, plain, execwire.Pipes, "ls -l")
-	if failure, is := errors.AsType[*execwire.Failure](err); !is || failure.Code != 127 {
+	if failure, ok := errors.AsType[*execwire.Failure](err); !ok || failure.Code != 127 {
 		t.Errorf("a missing program: %v", err)
 	}
 }

@@ -75,15 +75,15 @@ func (c *Client) RunCommand(ctx context.Context, op operation.RunCommand) (run C
 
 // PastCommands returns the history of rules and of a number of commands with their instructions, the oldest first. Page
 // 1 has the newest commands.
-func (c *Client) PastCommands(ctx context.Context, app string, most, page int) ([]api.Record, error) {
+func (c *Client) PastCommands(ctx context.Context, app string, limit, page int) ([]api.Record, error) {
 	all, err := List(ctx, c, api.GetHistory, api.HistoryQuery{})
 	all = slices.DeleteFunc(all, func(r api.Record) bool {
 		return r.App != app || (r.Kind != ruleKind && r.Kind != commandKind && r.Kind != instructionKind)
 	})
 	for ; page > 1 && len(all) > 0; page-- {
-		all = all[:startOfLast(all, most)]
+		all = all[:startOfLast(all, limit)]
 	}
-	return all[startOfLast(all, most):], err
+	return all[startOfLast(all, limit):], err
 }
 
 // startOfLast returns where the records of the last commands begin. That of a command follows those of its

@@ -48,8 +48,8 @@ func classifyPlan(p *api.Plan) {
 	if p.Conflict == nil {
 		return
 	}
-	for k, cure := range p.Conflict.Cures {
-		if cure.Kind == "" && cure.Text.String() == "push --at-once" {
+	for k, fix := range p.Conflict.Cures {
+		if fix.Kind == "" && fix.Text.String() == "push --at-once" {
 			p.Conflict.Cures[k].Kind = api.CurePushAtOnce
 		}
 	}

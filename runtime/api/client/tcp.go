@@ -110,7 +110,7 @@ func (t *tcpTransport) ping(ctx context.Context) {
 	req.URL.Path = "*"
 	if res, err := t.http.RoundTrip(req.WithContext(ctx)); err == nil {
 		_ = res.Body.Close() // it is empty
-	} else if timeout, is := errors.AsType[net.Error](err); is && timeout.Timeout() { // that is no reaction
+	} else if timeout, ok := errors.AsType[net.Error](err); ok && timeout.Timeout() { // that is no reaction
 		<-ctx.Done()
 	}
 }

@@ -317,10 +317,10 @@ func (s *Subscription) Err() error {
 	return s.err
 }
 
-func (f *Feed) end(s *Subscription, why error) {
+func (f *Feed) end(s *Subscription, cause error) {
 	if _, on := f.subs[s]; on {
 		delete(f.subs, s)
-		s.err = why
+		s.err = cause
 		close(s.events)
 	}
 }

@@ -39,8 +39,8 @@ type Segment struct {
 	Bytes  int64
 }
 
-// Place is the location of a record.
-type Place struct {
+// Location is the location of a record.
+type Location struct {
 	Segment uint64
 	Batch   uint64 // passed to Synced when the record is on disk
 }
@@ -162,7 +162,7 @@ func (l *Log) own(opened *os.File, err error) error {
 }
 
 // Append adds a record. With wait, Synced is called when it is on disk; otherwise it is written soon.
-func (l *Log) Append(record []byte, wait bool) Place {
+func (l *Log) Append(record []byte, wait bool) Location {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if len(l.pending) == 0 {
@@ -176,7 +176,7 @@ func (l *Log) Append(record []byte, wait bool) Place {
 	last := &l.segments[len(l.segments)-1]
 	last.Bytes += int64(added)
 	l.ring(wait)
-	return Place{last.Number, l.batch}
+	return Location{last.Number, l.batch}
 }
 
 func (l *Log) push(fresh bool) {
@@ -237,11 +237,11 @@ func (l *Log) Batch() uint64 {
 }
 
 // Sync requests that everything appended so far is written to disk.
-func (l *Log) Sync() Place {
+func (l *Log) Sync() Location {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.ring(true)
-	return Place{l.segments[len(l.segments)-1].Number, l.batch}
+	return Location{l.segments[len(l.segments)-1].Number, l.batch}
 }
 
 // Safe reports whether a batch is on disk.

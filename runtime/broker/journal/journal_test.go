@@ -307,7 +307,7 @@ func BenchmarkAppend(b *testing.B) {
 			l, _ := open(b, b.TempDir(), Options{})
 			record := make([]byte, 1200)
 			b.SetBytes(int64(len(record)))
-			var last Place
+			var last Location
 			for b.Loop() {
 				last = l.Append(record, wait)
 				if bytes, flushed := l.Pending(); bytes > 16<<20 {

@@ -28,8 +28,8 @@ func segmentsOf(dir string) ([]uint64, error) {
 	}
 	var numbers []uint64
 	for _, e := range entries {
-		name, is := strings.CutSuffix(e.Name(), ".log")
-		if n, err := strconv.ParseUint(name, 16, 64); is && err == nil && len(name) == 16 {
+		name, ok := strings.CutSuffix(e.Name(), ".log")
+		if n, err := strconv.ParseUint(name, 16, 64); ok && err == nil && len(name) == 16 {
 			numbers = append(numbers, n)
 		}
 	}

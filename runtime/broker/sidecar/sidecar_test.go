@@ -16,27 +16,27 @@ import (
 	"github.com/roboconf/workbench/runtime/broker"
 )
 
-// place is where the broker runs. Programs are started in it as a container engine starts them.
-type place struct {
+// runner is where the broker runs. Programs are started in it as a container engine starts them.
+type runner struct {
 	dir     string
 	clients net.Listener
 	stop    context.CancelFunc
 	ended   chan error
 }
 
-func start(t *testing.T, dir string) *place {
+func start(t *testing.T, dir string) *runner {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
 	ctx, stop := context.WithCancel(t.Context())
-	p := &place{dir: dir, clients: l, stop: stop, ended: make(chan error, 1)}
+	p := &runner{dir: dir, clients: l, stop: stop, ended: make(chan error, 1)}
 	go func() { p.ended <- run(ctx, dir, l, slog.New(slog.DiscardHandler)) }()
 	return p
 }
 
-func (p *place) end(t *testing.T) {
+func (p *runner) end(t *testing.T) {
 	t.Helper()
 	p.stop()
 	if err := <-p.ended; err != nil {
@@ -55,7 +55,7 @@ func program(ctx context.Context, args []string) (net.Conn, error) {
 }
 
 // login connects through the input and output of a program.
-func (p *place) login(t *testing.T, user, password string) error {
+func (p *runner) login(t *testing.T, user, password string) error {
 	t.Helper()
 	conn, err := amqp.DialConfig("amqp://"+user+":"+password+"@broker/", amqp.Config{
 		Dial: func(string, string) (net.Conn, error) {

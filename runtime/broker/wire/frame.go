@@ -24,7 +24,7 @@ const (
 	Overhead  = 8    // of a frame besides its payload
 	MinFrame  = 4096 // every peer accepts frames of this size
 	firstRead = 4 << 10
-	mostRead  = 64 << 10
+	maxRead   = 64 << 10
 )
 
 // ProtocolHeader is what a client sends first. A server answers with it if the client sent something else.
@@ -182,9 +182,9 @@ func (f *Reader) resize(n int) {
 	size := len(f.buf)
 	switch {
 	case n > size:
-		size = max(n, min(2*size, mostRead))
+		size = max(n, min(2*size, maxRead))
 	case f.little < 0:
-		size = max(size, min(2*size, mostRead))
+		size = max(size, min(2*size, maxRead))
 	case f.little > 64 && size > firstRead:
 		size = max(n, f.w-f.r, size/2)
 	}

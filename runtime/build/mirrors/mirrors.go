@@ -153,7 +153,7 @@ func (s *Settings) system(name string) string { return filepath.Join(s.root, nam
 
 // text returns the content of a file; "" if the name is empty, or the user has no such file to read.
 func (s *Settings) text(name string) string {
-	if rest, is := strings.CutPrefix(name, "~/"); is {
+	if rest, ok := strings.CutPrefix(name, "~/"); ok {
 		name = s.home(rest)
 	}
 	if info, err := os.Stat(name); err != nil || !info.Mode().IsRegular() {
@@ -250,7 +250,7 @@ func (s *Settings) mirrors(texts ...string) (kept []string) {
 		for _, u := range s.addresses(address) {
 			kept = append(kept, text)
 			s.hosts = append(s.hosts, u.Host, u.Hostname())
-			if password, has := u.User.Password(); has { // lock files have the URL without them
+			if password, ok := u.User.Password(); ok { // lock files have the URL without them
 				s.logins = append(s.logins, login{u.Hostname(), u.User.Username(), password})
 			}
 		}

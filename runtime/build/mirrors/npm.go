@@ -112,7 +112,7 @@ func parseNpmrc(text string) map[string]string {
 		} else if !strings.HasPrefix(value, `"`) || json.Unmarshal([]byte(value), &value) != nil {
 			value = strings.TrimSpace(value[:strings.IndexAny(value+";", ";#")])
 		}
-		if name, is := strings.CutSuffix(key, "[]"); is {
+		if name, ok := strings.CutSuffix(key, "[]"); ok {
 			key = name
 			value = strings.TrimPrefix(values[name]+"\n"+value, "\n")
 		}

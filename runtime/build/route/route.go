@@ -81,14 +81,14 @@ type Rule struct {
 // Effect is what a save needs. The zero value is nothing.
 type Effect struct {
 	Rebuild  bool // then the rest is empty
-	Places   []dockerfile.Place
-	Mounted  bool               // the container has the file already
-	Compiled []dockerfile.Place // see dockerfile.Fate
-	Restart  bool               // of a program that is no job
-	Left     bool               // to the program, which reloads by itself
-	Withheld bool               // it needs a restart, which would run the Setup again
-	Migrate  bool               // a job runs again
-	Exec     []string           // runs in the container after the copy
+	Places   []dockerfile.ImageFile
+	Mounted  bool                   // the container has the file already
+	Compiled []dockerfile.ImageFile // see dockerfile.Fate
+	Restart  bool                   // of a program that is no job
+	Left     bool                   // to the program, which reloads by itself
+	Withheld bool                   // it needs a restart, which would run the Setup again
+	Migrate  bool                   // a job runs again
+	Exec     []string               // runs in the container after the copy
 	// MayBeOutput limits Migrate to a file that is newer than the last run, because the job may have written it.
 	MayBeOutput bool
 }
@@ -113,7 +113,7 @@ var (
 func IsMigration(name string) bool { return migration.MatchString(name) }
 
 // Inside returns the path of a file from a folder, with slashes.
-func Inside(dir, file string) (name string, is bool) {
+func Inside(dir, file string) (name string, ok bool) {
 	name, err := filepath.Rel(dir, file)
 	return filepath.ToSlash(name), dir != "" && err == nil && filepath.IsLocal(name)
 }
@@ -127,8 +127,8 @@ func (r *Route) Of(file string) Effect {
 	e, ruled := r.byRules(file, built)
 	if !ruled {
 		inMount := slices.ContainsFunc(r.Mounts, func(m Mount) bool {
-			_, is := Inside(m.Dir, file)
-			return is
+			_, ok := Inside(m.Dir, file)
+			return ok
 		})
 		e = r.byMounts(file, built)
 		if e.Restart && r.withholds(inMount) {
@@ -144,14 +144,14 @@ func (r *Route) Of(file string) Effect {
 }
 
 // SourceOf returns the file of this host that the build would copy to a place, if its name is that of source.
-func (r *Route) SourceOf(place string) (file string, is bool) {
+func (r *Route) SourceOf(place string) (file string, ok bool) {
 	switch path.Ext(place) {
 	case ".sql", ".json", ".xml", ".mako": // elsewhere they may be dumps
-		is = migration.MatchString(place) || path.Base(place) == "package.json"
+		ok = migration.MatchString(place) || path.Base(place) == "package.json"
 	default:
-		is = code.MatchString(place) || path.Ext(place) == ".po"
+		ok = code.MatchString(place) || path.Ext(place) == ".po"
 	}
-	if !is || r.Flow == nil {
+	if !ok || r.Flow == nil {
 		return "", false
 	}
 	name := r.Flow.Origin(place)
@@ -174,8 +174,8 @@ func (r *Route) IsInput(dir, name string, committed bool) bool {
 // mayBeWritten reports whether a mounted file may come from a program instead of the user.
 func (r *Route) mayBeWritten(file string) bool {
 	hasFile := func(dir string) bool {
-		_, is := Inside(dir, file)
-		return is
+		_, ok := Inside(dir, file)
+		return ok
 	}
 	isJobInput := slices.ContainsFunc(r.Mounts, func(m Mount) bool { return m.Use == JobInput && hasFile(m.Dir) })
 
@@ -190,13 +190,13 @@ func (r *Route) byMounts(file string, e Effect) Effect {
 		return Effect{} // a program may have written it, and would write it again after a restart
 	}
 	for _, m := range r.Mounts {
-		name, is := Inside(m.Dir, file)
-		if !is || path.Base(name) == ".env" || ((e.Rebuild || e.Compiled != nil) && r.Reloads == Nothing) {
+		name, ok := Inside(m.Dir, file)
+		if !ok || path.Base(name) == ".env" || ((e.Rebuild || e.Compiled != nil) && r.Reloads == Nothing) {
 			continue
 		}
-		place := dockerfile.Place{Path: path.Join(m.Target, name)}
+		place := dockerfile.ImageFile{Path: path.Join(m.Target, name)}
 		e = Effect{
-			Places:  slices.DeleteFunc(e.Places, func(p dockerfile.Place) bool { return p.Path == place.Path }),
+			Places:  slices.DeleteFunc(e.Places, func(p dockerfile.ImageFile) bool { return p.Path == place.Path }),
 			Mounted: !m.Copied, Migrate: migration.MatchString(place.Path),
 			Restart: !aboutProject.MatchString(name) && !r.Reloads.covers(name), Left: r.Reloads.later(name),
 		}
@@ -215,15 +215,15 @@ func (r *Route) byMounts(file string, e Effect) Effect {
 }
 
 func (r *Route) byBuild(file string) Effect {
-	name, is := Inside(r.Context, file)
-	if !is || (r.Recipe != nil && r.Recipe.Lacks(name)) {
+	name, ok := Inside(r.Context, file)
+	if !ok || (r.Recipe != nil && r.Recipe.Lacks(name)) {
 		return Effect{}
 	}
 	fate := dockerfile.Fate{Read: true}
 	if r.Flow != nil {
 		fate = r.Flow.Of(name)
 	} else if r.Recipe != nil {
-		fate = dockerfile.Fate{Places: []dockerfile.Place{{Path: name}}}
+		fate = dockerfile.Fate{Places: []dockerfile.ImageFile{{Path: name}}}
 	}
 	switch {
 	case aboutProject.MatchString(name):
@@ -238,20 +238,20 @@ func (r *Route) byBuild(file string) Effect {
 }
 
 // byRules applies all rules that match, as Compose does. A file that a rule ignores and no other takes has no effect.
-func (r *Route) byRules(file string, built Effect) (e Effect, has bool) {
+func (r *Route) byRules(file string, built Effect) (e Effect, ok bool) {
 	for _, rule := range r.Rules {
-		name, is := Inside(rule.Path, file)
-		if !is || (rule.Include != nil && !matches(rule.Include, name)) {
+		name, found := Inside(rule.Path, file)
+		if !found || (rule.Include != nil && !matches(rule.Include, name)) {
 			continue
 		}
-		has = true
+		ok = true
 		if rule.Ignore != nil && matches(rule.Ignore, name) {
 			continue
 		}
 		if rule.Target != "" {
-			place := dockerfile.Place{Path: path.Join(rule.Target, name)}
+			place := dockerfile.ImageFile{Path: path.Join(rule.Target, name)}
 			if at := slices.IndexFunc(built.Places,
-				func(p dockerfile.Place) bool { return p.Path == place.Path }); at >= 0 {
+				func(p dockerfile.ImageFile) bool { return p.Path == place.Path }); at >= 0 {
 				place = built.Places[at] // with its owner
 			}
 			e.Places = append(e.Places, place)
@@ -267,7 +267,7 @@ func (r *Route) byRules(file string, built Effect) (e Effect, has bool) {
 			e.Exec = rule.Exec
 		}
 	}
-	return e, has
+	return e, ok
 }
 
 func matches(m *patternmatcher.PatternMatcher, name string) bool {

@@ -119,8 +119,8 @@ func TestSourceOfAPlace(t *testing.T) {
 		"/app/shop/migrations/1.py": "p/src/shop/migrations/1.py", "/app/run.sh": "p/run.sh",
 		"/app/db.sqlite3": "", "/app/dump.sql": "", "/srv/a.py": "",
 	} {
-		if got, is := r.SourceOf(place); is != (want != "") || (is && filepath.ToSlash(got) != want) {
-			t.Errorf("%s: %q, %v", place, got, is)
+		if got, ok := r.SourceOf(place); ok != (want != "") || (ok && filepath.ToSlash(got) != want) {
+			t.Errorf("%s: %q, %v", place, got, ok)
 		}
 	}
 }

@@ -89,12 +89,12 @@ func OpenDeadLetters(cfg Config, domain string) (*DeadLetters, error) {
 }
 
 // List returns the oldest letters without their bodies, at most most.
-func (d *DeadLetters) List(ctx context.Context, most int) ([]Letter, error) {
+func (d *DeadLetters) List(ctx context.Context, limit int) ([]Letter, error) {
 	var list []Letter
 	err := d.walk(ctx, func(_ *letterChannel, m *amqp.Delivery, l Letter) (bool, error) {
 		l.Body = nil
 		list = append(list, l)
-		return len(list) < most, nil
+		return len(list) < limit, nil
 	})
 	if err != nil {
 		return nil, fmt.Errorf("list dead letters: %w", err)

@@ -221,12 +221,12 @@ func Classify(what string, refusal error) (user string, err error) {
 // token defines the name, and the client learns it only when the broker refuses a message. learn reports whether the
 // text was such a refusal.
 func (d *dialer) learn(reason string) bool {
-	_, name, is := strings.Cut(reason, "but authenticated user was '")
-	if end := strings.LastIndexByte(name, '\''); is && end >= 0 {
+	_, name, ok := strings.Cut(reason, "but authenticated user was '")
+	if end := strings.LastIndexByte(name, '\''); ok && end >= 0 {
 		name = name[:end]
 		d.user.Store(&name)
 	}
-	return is
+	return ok
 }
 
 // dial opens a connection. Only one goroutine calls it.

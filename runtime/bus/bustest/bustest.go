@@ -183,8 +183,8 @@ func (c *client) publish(to message.Target, body message.Body) *message.Envelope
 	return msg
 }
 
-// say sends a text, which the receiver can check with hears.
-func (c *client) say(to message.Target, text string) {
+// sendText sends a text, which the receiver can check with hears.
+func (c *client) sendText(to message.Target, text string) {
 	c.w.t.Helper()
 	c.publish(to, &message.Ping{Text: text, Nonce: "n"})
 }

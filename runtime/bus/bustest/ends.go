@@ -39,7 +39,7 @@ func badMessages(t *testing.T, w *world) {
 		w.f.Publish(t, w.domain, a.id.Own(), []byte(c.body))
 		want = append(want, c.reason)
 	}
-	m.say(a.id.Own(), "end")
+	m.sendText(a.id.Own(), "end")
 	a.hears("end")
 	wait.True(t, "the dead letters", func() bool { return len(w.f.Dead(t, w.domain)) >= len(want) })
 	if got := w.f.Dead(t, w.domain); !slices.Equal(got, want) {
@@ -47,7 +47,7 @@ func badMessages(t *testing.T, w *world) {
 	}
 	a.end() // they were acknowledged, so they are not delivered again
 	b := w.agent("shop", "/a")
-	m.say(b.id.Own(), "new")
+	m.sendText(b.id.Own(), "new")
 	b.hears("new")
 }
 
@@ -74,7 +74,7 @@ func ignored(t *testing.T, w *world) {
 		t.Fatal(err)
 	}
 	wait.True(t, "the end of its time", func() bool { return short.Expired(time.Now()) })
-	m.say(a.id.Own(), "end")
+	m.sendText(a.id.Own(), "end")
 	m.Wait("the confirms", func(h *Heard) bool { return len(h.Confirmed) == 2 })
 	b := w.agent("shop", "/a")
 	b.hears("end")
@@ -90,7 +90,7 @@ func closeSends(_ *testing.T, w *world) {
 	a := w.agent("shop", "/a")
 	want := []string{"settled"}
 	for i := range 500 {
-		a.say(message.Manager("shop"), strconv.Itoa(i))
+		a.sendText(message.Manager("shop"), strconv.Itoa(i))
 		want = append(want, strconv.Itoa(i))
 	}
 	a.end()
@@ -109,7 +109,7 @@ func closeSends(_ *testing.T, w *world) {
 func closeEnds(t *testing.T, w *world) {
 	defer w.f.Away(t)()
 	a := w.open("shop", "/a", Options{})
-	a.say(a.id.Own(), "too late")
+	a.sendText(a.id.Own(), "too late")
 	ctx, cancel := timeout(50 * time.Millisecond)
 	defer cancel()
 	if err := a.Close(ctx); !errors.Is(err, context.DeadlineExceeded) {
@@ -131,8 +131,8 @@ func slowConsumer(t *testing.T, w *world) {
 	want := []string{"settled"}
 	quick.settle()
 	for i := range n {
-		m.say(slow.id.Own(), strconv.Itoa(i))
-		m.say(quick.id.Own(), strconv.Itoa(i))
+		m.sendText(slow.id.Own(), strconv.Itoa(i))
+		m.sendText(quick.id.Own(), strconv.Itoa(i))
 		want = append(want, strconv.Itoa(i))
 	}
 	quick.hears(want...)
@@ -156,7 +156,7 @@ func conflict(t *testing.T, w *world) {
 		t.Errorf("the second client is %+v", s)
 	}
 	for i := range 20 {
-		m.say(first.id.Own(), fmt.Sprint(i))
+		m.sendText(first.id.Own(), fmt.Sprint(i))
 	}
 	first.Wait("all", func(h *Heard) bool { return len(h.Delivered) == 20 })
 	if h := second.Heard(); len(h.Delivered) > 0 || h.Connected > 0 {
@@ -164,14 +164,14 @@ func conflict(t *testing.T, w *world) {
 	}
 	first.end()
 	second.ready()
-	m.say(second.id.Own(), "taken over")
+	m.sendText(second.id.Own(), "taken over")
 	second.hears("taken over")
 }
 
 func removals(t *testing.T, w *world) {
 	m := w.manager()
 	a := w.agent("shop", "/a")
-	m.say(a.id.Own(), "one")
+	m.sendText(a.id.Own(), "one")
 	a.hears("one")
 	a.end()
 	ctx, cancel := timeout(limit)
@@ -181,21 +181,21 @@ func removals(t *testing.T, w *world) {
 			t.Errorf("delete the queue: %v", err)
 		}
 	}
-	m.say(a.id.Own(), "lost")
+	m.sendText(a.id.Own(), "lost")
 	m.Wait("the return", func(h *Heard) bool { return len(h.Returned) == 1 })
 	for range 2 {
 		if err := m.DeleteApplication(ctx, "shop"); err != nil {
 			t.Errorf("delete the exchange: %v", err)
 		}
 	}
-	m.say(message.Importers("shop", "P", false), "to nobody")
-	m.say(message.Manager(""), "alive")
+	m.sendText(message.Importers("shop", "P", false), "to nobody")
+	m.sendText(message.Manager(""), "alive")
 	m.hears("alive")
 	if m.Heard().Lost > 0 {
 		t.Error("the manager lost its connection")
 	}
 	again := w.agent("shop", "/a")
-	m.say(again.id.Own(), "two")
+	m.sendText(again.id.Own(), "two")
 	again.hears("two")
 
 	back := w.f.Away(t)
@@ -218,6 +218,6 @@ func refused(t *testing.T, w *world) {
 		t.Error("a message with NUL was taken")
 	}
 	large := strings.Repeat("é", 400_000) // needs several frames
-	a.say(a.id.Own(), large)
+	a.sendText(a.id.Own(), large)
 	a.hears(large)
 }

@@ -20,8 +20,8 @@ import (
 func redelivered(t *testing.T, w *world) {
 	m := w.manager()
 	a := w.agent("shop", "/a", func(e *Recorder) { e.Keep = func(d bus.Delivery) bool { return !d.Again } })
-	m.say(a.id.Own(), "one")
-	m.say(a.id.Own(), "two")
+	m.sendText(a.id.Own(), "one")
+	m.sendText(a.id.Own(), "two")
 	a.Wait("the first deliveries", func(h *Heard) bool { return len(h.Delivered) == 2 })
 	w.f.Cut(t, a.id)
 	a.Wait("the second deliveries", func(h *Heard) bool { return len(h.Delivered) == 4 })
@@ -33,7 +33,7 @@ func redelivered(t *testing.T, w *world) {
 	for _, d := range a.Heard().Delivered[:2] {
 		d.Ack() // it belongs to the old connection and must have no effect
 	}
-	m.say(a.id.Own(), "three")
+	m.sendText(a.id.Own(), "three")
 	a.Wait("the third message", func(h *Heard) bool { return len(h.Delivered) == 5 })
 }
 
@@ -41,12 +41,12 @@ func acknowledged(_ *testing.T, w *world) {
 	m := w.manager()
 	a := w.agent("shop", "/a")
 	for i := range 100 {
-		m.say(a.id.Own(), fmt.Sprint(i))
+		m.sendText(a.id.Own(), fmt.Sprint(i))
 	}
 	a.Wait("all", func(h *Heard) bool { return len(h.Delivered) == 100 })
 	a.end() // Close sends the acknowledgements first
 	b := w.agent("shop", "/a")
-	m.say(b.id.Own(), "new")
+	m.sendText(b.id.Own(), "new")
 	b.hears("new")
 }
 
@@ -64,7 +64,7 @@ func anyOrder(_ *testing.T, w *world) {
 	})
 	const n = 20 // below the prefetch limit
 	for i := range n {
-		m.say(a.id.Own(), fmt.Sprint(i))
+		m.sendText(a.id.Own(), fmt.Sprint(i))
 	}
 	a.Wait("all", func(h *Heard) bool { return len(h.Delivered) == n })
 	mu.Lock()
@@ -76,7 +76,7 @@ func anyOrder(_ *testing.T, w *world) {
 	mu.Unlock()
 	a.end()
 	b := w.agent("shop", "/a")
-	m.say(b.id.Own(), "end")
+	m.sendText(b.id.Own(), "end")
 	b.hears(fmt.Sprint(n-1-8), fmt.Sprint(n-1-7), "end")
 }
 
@@ -86,8 +86,8 @@ func brokerLater(_ *testing.T, w *world) {
 	a := w.open("shop", "/a", Options{Retry: 100 * time.Millisecond})
 	a.Bind(message.Importers("shop", "P", false))
 	m.Bind(message.Manager("shop"))
-	a.say(message.Importers("shop", "P", false), "to all")
-	a.say(message.Manager("shop"), "to the manager")
+	a.sendText(message.Importers("shop", "P", false), "to all")
+	a.sendText(message.Manager("shop"), "to the manager")
 	wait.True(w.t, "an attempt that did not succeed", func() bool { return a.State().Reason != "" })
 	if s := a.State(); s.Status == bus.Ready || s.Outbox != 2 || s.Bytes == 0 {
 		w.t.Errorf("without a broker the state is %+v", s)
@@ -114,7 +114,7 @@ func thousand(t *testing.T, w *world, trouble func(exporter *client, importers [
 	}
 	var want []string
 	for i := range n {
-		exporter.say(to, strconv.Itoa(i))
+		exporter.sendText(to, strconv.Itoa(i))
 		want = append(want, strconv.Itoa(i))
 		if i == n/2 {
 			trouble(exporter, importers)
@@ -157,7 +157,7 @@ func short(t *testing.T, w *world) {
 	})
 	const n = 100 // above the prefetch limit
 	for i := range n {
-		m.say(a.id.Own(), strconv.Itoa(i))
+		m.sendText(a.id.Own(), strconv.Itoa(i))
 	}
 	m.Wait("the confirms", func(h *Heard) bool { return len(h.Confirmed) == n })
 	a.Wait("some of them", func(h *Heard) bool { return len(h.Delivered) >= 32 })
@@ -166,7 +166,7 @@ func short(t *testing.T, w *world) {
 	said := 0 // a client stops publishing when it is informed in time, so some messages must be in transit
 	told := func() bool { return len(a.Heard().Blocked) > 0 }
 	for ; !told(); said++ {
-		a.say(message.Importers("shop", "P", false), strings.Repeat("x", 1000))
+		a.sendText(message.Importers("shop", "P", false), strings.Repeat("x", 1000))
 		if said%100 == 0 {
 			wait.True(t, "room in the outbox", func() bool { return told() || a.State().Outbox < 1000 })
 		}
@@ -188,7 +188,7 @@ func managerDown(_ *testing.T, w *world) {
 	a := w.agent("shop", "/a")
 	var want []string
 	for i := range 100 {
-		a.say(message.Manager("shop"), strconv.Itoa(i))
+		a.sendText(message.Manager("shop"), strconv.Itoa(i))
 		want = append(want, strconv.Itoa(i))
 	}
 	a.Wait("the confirms", func(h *Heard) bool { return len(h.Confirmed) == 100 })
@@ -215,8 +215,8 @@ func threeTimes(t *testing.T, w *world) {
 func returnedToManager(t *testing.T, w *world) {
 	m := w.manager()
 	lost := m.publish(message.Agent("shop", "/nobody"), &message.InstancesSend{})
-	m.say(message.Importers("shop", "P", false), "nobody needs to hear a broadcast")
-	m.say(message.Manager(""), "end")
+	m.sendText(message.Importers("shop", "P", false), "nobody needs to hear a broadcast")
+	m.sendText(message.Manager(""), "end")
 	m.hears("end")
 	m.Wait("the answers", func(h *Heard) bool { return len(h.Returned)+len(h.Confirmed) >= 3 })
 	h := m.Heard()
@@ -229,11 +229,11 @@ func returnedToManager(t *testing.T, w *world) {
 func keptByAgent(t *testing.T, w *world) {
 	a := w.open("shop", "/a", Options{Retry: 300 * time.Millisecond}).ready()
 	for i := range 5 {
-		a.say(message.Manager("shop"), strconv.Itoa(i))
+		a.sendText(message.Manager("shop"), strconv.Itoa(i))
 	}
 	a.Wait("a return", func(h *Heard) bool { return len(h.Returned) > 0 }) // later messages may be held already
-	a.say(message.Manager("shop"), "5")
-	a.say(a.id.Own(), "others go on")
+	a.sendText(message.Manager("shop"), "5")
+	a.sendText(a.id.Own(), "others go on")
 	a.hears("others go on")
 	a.Wait("the confirm", func(h *Heard) bool { return len(h.Confirmed) == 1 })
 	if n := a.State().Outbox; n != 6 {
@@ -249,14 +249,14 @@ func full(t *testing.T, w *world) {
 	back := w.f.Away(w.t)
 	a := w.open("shop", "/a", Options{Outbox: 10})
 	for i := range 10 {
-		a.say(a.id.Own(), strconv.Itoa(i))
+		a.sendText(a.id.Own(), strconv.Itoa(i))
 	}
 	if err := a.Publish(a.id.Own(), a.msg(&message.Ping{Nonce: "n"})); !errors.Is(err, bus.ErrFull) {
 		t.Errorf("the eleventh message: %v", err)
 	}
 	back()
 	a.Wait("room", func(h *Heard) bool { return len(h.Confirmed) == 10 })
-	a.say(a.id.Own(), "room")
+	a.sendText(a.id.Own(), "room")
 	a.hears("0", "1", "2", "3", "4", "5", "6", "7", "8", "9", "room")
 }
 
@@ -280,7 +280,7 @@ func coalesced(t *testing.T, w *world) {
 	if s := a.State(); s.Outbox != 2 {
 		t.Errorf("%d states wait, want the last of each instance", s.Outbox)
 	}
-	a.say(message.Manager("shop"), "end")
+	a.sendText(message.Manager("shop"), "end")
 	back()
 	m.hears("settled", "end")
 	var last []uint64

@@ -15,14 +15,14 @@ func direct(t *testing.T, w *world) {
 	b := w.agent("shop", "/tc-vm 2")
 	m.Bind(message.Manager("shop"))
 	for i := range 3 {
-		m.say(message.Agent("shop", "/tc-vm 1"), fmt.Sprint("a", i))
-		m.say(message.Agent("shop", "/tc-vm 2"), fmt.Sprint("b", i))
+		m.sendText(message.Agent("shop", "/tc-vm 1"), fmt.Sprint("a", i))
+		m.sendText(message.Agent("shop", "/tc-vm 2"), fmt.Sprint("b", i))
 	}
-	m.say(message.Manager(""), "echo")
+	m.sendText(message.Manager(""), "echo")
 	a.hears("a0", "a1", "a2")
 	b.hears("b0", "b1", "b2")
 	m.hears("echo")
-	a.say(message.Manager("shop"), "thanks")
+	a.sendText(message.Manager("shop"), "thanks")
 	m.hears("echo", "thanks")
 	d := a.Heard().Delivered[0]
 	if again, err := message.Decode(d.Raw); err != nil || again.ID != d.Msg.ID || d.Again {
@@ -48,12 +48,12 @@ func broadcast(_ *testing.T, w *world) {
 	for _, c := range []*client{one, two, deaf, stranger} {
 		c.settle()
 	}
-	exporter.say(to, "here")
+	exporter.sendText(to, "here")
 	one.hears("settled", "here")
 	two.hears("settled", "here")
-	exporter.say(message.Agent("shop", "/deaf"), "direct")
+	exporter.sendText(message.Agent("shop", "/deaf"), "direct")
 	deaf.hears("settled", "direct")
-	stranger.say(stranger.id.Own(), "end")
+	stranger.sendText(stranger.id.Own(), "end")
 	stranger.hears("settled", "end")
 }
 
@@ -62,7 +62,7 @@ func broadcast(_ *testing.T, w *world) {
 func (c *client) settle() {
 	c.w.t.Helper()
 	own := c.id.Own()
-	c.say(own, "settled")
+	c.sendText(own, "settled")
 	c.Wait("a message to itself", func(h *Heard) bool { return slices.Contains(h.Texts(), "settled") })
 }
 
@@ -72,8 +72,8 @@ func external(_ *testing.T, w *world) {
 	to := message.Importers("shop", "Lamp", true)
 	shop.Bind(to)
 	shop.settle()
-	erp.say(message.Importers("erp", "Lamp", false), "internal")
-	erp.say(message.Importers("erp", "Lamp", true), "external")
+	erp.sendText(message.Importers("erp", "Lamp", false), "internal")
+	erp.sendText(message.Importers("erp", "Lamp", true), "external")
 	shop.hears("settled", "external")
 }
 
@@ -87,10 +87,10 @@ func isolated(_ *testing.T, w *world) {
 		c.settle()
 	}
 	m := w.manager()
-	m.say(to, "all")
-	m.say(message.Agent("shop", "/a"), "one")
+	m.sendText(to, "all")
+	m.sendText(message.Agent("shop", "/a"), "one")
 	here.hears("settled", "all", "one")
-	there.say(there.id.Own(), "end")
+	there.sendText(there.id.Own(), "end")
 	there.hears("settled", "end")
 }
 
@@ -117,14 +117,14 @@ func names(_ *testing.T, w *world) {
 		a.settle()
 	}
 	for i, a := range agents {
-		m.say(a.id.Own(), fmt.Sprint("to ", i))
+		m.sendText(a.id.Own(), fmt.Sprint("to ", i))
 	}
 	for _, prefix := range prefixes {
-		m.say(message.Importers("shop", prefix, false), "import "+prefix)
-		m.say(message.Exporters("", prefix, true), "export "+prefix)
+		m.sendText(message.Importers("shop", prefix, false), "import "+prefix)
+		m.sendText(message.Exporters("", prefix, true), "export "+prefix)
 	}
 	for _, a := range agents {
-		m.say(a.id.Own(), "end")
+		m.sendText(a.id.Own(), "end")
 	}
 	for i, a := range agents {
 		prefix := prefixes[i%len(paths)%len(prefixes)]
@@ -184,7 +184,7 @@ func bindThenPublish(_ *testing.T, w *world) {
 		if i%5 == 0 {
 			a.Bind(message.Exporters("shop", fmt.Sprint("Q", i), false))
 		}
-		a.say(to, fmt.Sprint(i))
+		a.sendText(to, fmt.Sprint(i))
 		want = append(want, fmt.Sprint(i))
 	}
 	a.hears(want...)
@@ -197,15 +197,15 @@ func counted(_ *testing.T, w *world) {
 	a.Bind(to)
 	a.Bind(to)
 	a.Unbind(to)
-	a.say(to, "still")
+	a.sendText(to, "still")
 	a.Unbind(to)
-	a.say(to, "never")
+	a.sendText(to, "never")
 	a.Bind(to)
 	a.Unbind(to)
-	a.say(to, "never")
+	a.sendText(to, "never")
 	a.Unbind(to)
 	a.Bind(to)
-	a.say(to, "anew")
+	a.sendText(to, "anew")
 	a.settle()
 	a.hears("still", "anew", "settled")
 }
@@ -224,10 +224,10 @@ func bindingsStay(_ *testing.T, w *world) {
 	a.Bind(late)
 	a.Unbind(kept)
 	a.Bind(kept)
-	a.say(late, "late")
+	a.sendText(late, "late")
 	back()
 	a.Wait("the connection", func(h *Heard) bool { return h.Connected > 1 })
-	a.say(gone, "gone")
-	a.say(kept, "kept")
+	a.sendText(gone, "gone")
+	a.sendText(kept, "kept")
 	a.hears("settled", "late", "kept")
 }

@@ -30,9 +30,9 @@ func (s *executor) do(ctx context.Context, actions []action) (happening, error) 
 			s.serve()
 		case hangUp:
 			s.closeConnection(ctx)
-		case tellLost:
+		case reportLoss:
 			s.c.notifier.enqueue(event{kind: lostEvent, err: d.err})
-		case tellFailed:
+		case reportFailure:
 			s.c.cfg.Log.Warn("the broker cannot be used with these settings", "from", s.c.id.Own(), "error", d.err)
 			s.c.notifier.enqueue(event{kind: failedEvent, err: d.err})
 		case wait:

@@ -231,7 +231,7 @@ func (c *Client) taken(e *entry) {
 // refused drops the message for which the broker closed the connection. Otherwise it would break the next connection
 // too and block all later messages.
 func (c *Client) refused(err error) error {
-	if why := (*RejectedError)(nil); !errors.As(err, &why) {
+	if reason := (*RejectedError)(nil); !errors.As(err, &reason) {
 		return err
 	}
 	c.mu.Lock()

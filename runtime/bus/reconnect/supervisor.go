@@ -40,7 +40,7 @@ type action struct {
 	do      actionKind
 	address string        // dial
 	after   time.Duration // wait
-	err     error         // tellLost, tellFailed
+	err     error         // reportLoss, reportFailure
 }
 
 type actionKind uint8
@@ -48,10 +48,10 @@ type actionKind uint8
 const (
 	dial actionKind = iota
 	configure
-	serve      // report Connected and send the waiting messages
-	hangUp     // close the connection
-	tellLost   // report the loss of a ready connection
-	tellFailed // report an error that a retry will not fix soon
+	serve         // report Connected and send the waiting messages
+	hangUp        // close the connection
+	reportLoss    // report the loss of a ready connection
+	reportFailure // report an error that a retry will not fix soon
 	wait
 )
 
@@ -74,7 +74,7 @@ func (m *supervisor) step(now time.Time, what happening, err error) []action {
 	case passive:
 		m.reason = err.Error()
 		m.status = bus.Failing
-		return []action{{do: tellFailed, err: err}}
+		return []action{{do: reportFailure, err: err}}
 	case broke:
 		return m.broke(now, err)
 	}
@@ -111,14 +111,14 @@ func (m *supervisor) broke(now time.Time, err error) []action {
 		actions = append(actions, action{do: hangUp})
 	}
 	if was == bus.Ready {
-		actions = append(actions, action{do: tellLost, err: err})
+		actions = append(actions, action{do: reportLoss, err: err})
 		if now.Sub(m.since) >= m.pace.Steady {
 			m.delay = 0
 		}
 	}
 	if permanent := (*PermanentError)(nil); errors.As(err, &permanent) {
 		m.status = bus.Failing
-		return append(actions, action{do: tellFailed, err: err}, action{do: wait, after: m.jitter(m.pace.Failing)})
+		return append(actions, action{do: reportFailure, err: err}, action{do: wait, after: m.jitter(m.pace.Failing)})
 	}
 	if was == bus.Connecting && len(m.left) > 0 {
 		return m.next()

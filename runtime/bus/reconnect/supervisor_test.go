@@ -31,8 +31,8 @@ func TestSupervisorMS76(t *testing.T) {
 	conf := action{do: configure}
 	run := action{do: serve}
 	end := action{do: hangUp}
-	lost := func(err error) action { return action{do: tellLost, err: err} }
-	failed := func(err error) action { return action{do: tellFailed, err: err} }
+	lost := func(err error) action { return action{do: reportLoss, err: err} }
+	failed := func(err error) action { return action{do: reportFailure, err: err} }
 	for name, c := range map[string]struct {
 		addresses []string
 		story     []moment

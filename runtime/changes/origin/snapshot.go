@@ -26,8 +26,8 @@ import (
 
 const (
 	snapshotFormat = 1
-	mostBytes      = 8 << 20 // of the contents in one snapshot
-	mostSnapshots  = 30      // of a deployment; well above the number of its releases
+	maxBytes       = 8 << 20 // of the contents in one snapshot
+	maxSnapshots   = 30      // of a deployment; well above the number of its releases
 )
 
 // snapshot has the files of a project that differ from its commit; all of them if it has none.
@@ -49,7 +49,7 @@ func isSetting(name string) bool { return strings.Contains("/"+name, "/"+changes
 
 func takeSnapshot(dir string, names []string) snapshot {
 	s := snapshot{snapshotFormat, map[string]entry{}}
-	room := mostBytes
+	room := maxBytes
 	for _, name := range slices.DeleteFunc(names, isSetting) {
 		e := readEntry(filepath.Join(dir, name))
 		if changes.IsPrivate(name) || len(e.Content) > room || changes.HasPrivateKey(string(e.Content)) {
@@ -114,7 +114,7 @@ func (s snapshot) store(dir string) error {
 		}
 	}
 	names := slices.SortedFunc(maps.Keys(written), func(a, b string) int { return written[b].Compare(written[a]) })
-	for _, name := range names[min(len(names), mostSnapshots):] {
+	for _, name := range names[min(len(names), maxSnapshots):] {
 		err = errors.Join(err, os.Remove(filepath.Join(dir, name)))
 	}
 	return err

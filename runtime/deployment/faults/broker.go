@@ -13,7 +13,7 @@ import (
 // stopBroker ends the broker, unless the fault only starts it again.
 func (s *Injector) stopBroker(ctx context.Context, f fault.Fault) error {
 	_, only := f.(fault.StartBroker)
-	switch away := s.holds(ended, place{}); {
+	switch away := s.holds(ended, machineRef{}); {
 	case only && away:
 		return nil
 	case only:
@@ -21,9 +21,9 @@ func (s *Injector) stopBroker(ctx context.Context, f fault.Fault) error {
 	case away:
 		return i18n.Errorf("the broker is stopped already; broker start ends that")
 	}
-	s.set(ended, place{}, f.Fault(), "broker start")
+	s.set(ended, machineRef{}, f.Fault(), "broker start")
 	if err := s.o.StopBroker(ctx); err != nil {
-		s.clear(ended, place{})
+		s.clear(ended, machineRef{})
 		return err
 	}
 	return nil
@@ -50,9 +50,9 @@ func (s *Injector) startBroker(ctx context.Context) error {
 	if err := s.o.StartBroker(ctx); err != nil {
 		return i18n.Errorf("%w; broker start tries again", err)
 	}
-	s.clear(ended, place{})
+	s.clear(ended, machineRef{})
 	s.reunited()
-	s.o.Tell(feed.Event{What: feed.Said, Text: "the broker runs again"})
+	s.o.OnEvent(feed.Event{What: feed.Said, Text: "the broker runs again"})
 	return nil
 }
 
@@ -70,7 +70,7 @@ func (s *Injector) startLater(away time.Duration) {
 			return
 		}
 		if err := s.startBroker(context.WithoutCancel(ctx)); err != nil {
-			s.o.Tell(feed.Event{What: feed.Said, Text: i18n.Textf("the broker does not come back: %s", err)})
+			s.o.OnEvent(feed.Event{What: feed.Said, Text: i18n.Textf("the broker does not come back: %s", err)})
 		}
 	})
 }
@@ -84,4 +84,4 @@ func (s *Injector) cancelRestart() {
 }
 
 // BrokerStopped reports whether the broker is stopped by a fault.
-func (s *Injector) BrokerStopped() bool { return s.holds(ended, place{}) }
+func (s *Injector) BrokerStopped() bool { return s.holds(ended, machineRef{}) }

@@ -34,7 +34,7 @@ func (h *host) saboteur() *Injector {
 	h.began = time.Now()
 	h.runs = true
 	s, _ := Open(Options{
-		StopBroker: turn(false, "stop"), StartBroker: turn(true, "start"), Tell: func(feed.Event) {},
+		StopBroker: turn(false, "stop"), StartBroker: turn(true, "start"), OnEvent: func(feed.Event) {},
 		Machines: func() ([]Machine, error) { return nil, nil },
 	})
 	return s

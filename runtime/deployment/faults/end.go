@@ -18,39 +18,40 @@ var endOrder = []string{ended, paused, slow, cut, drop, delay, limit, down}
 
 // heal ends every fault of a machine and of the machines in it. Without a path, it ends all faults of the application
 // and those of everything.
-func (s *Injector) heal(ctx context.Context, at place) error {
+func (s *Injector) heal(ctx context.Context, at machineRef) error {
 	if at.path != "" {
 		if _, err := s.machine(at); err != nil {
 			return err
 		}
 	}
-	var wrong error
+	var err error
 	held := s.subjects()
 	for _, what := range endOrder {
 		for _, a := range held {
 			if a.what == what &&
-				((at.path != "" && a.in(at)) || (at.path == "" && (at.app == a.app || a.place == (place{})))) {
-				wrong = errors.Join(wrong, s.endFault(ctx, a))
+				((at.path != "" && a.in(at)) ||
+					(at.path == "" && (at.app == a.app || a.machineRef == (machineRef{})))) {
+				err = errors.Join(err, s.endFault(ctx, a))
 			}
 		}
 	}
-	return wrong
+	return err
 }
 
 // endFault ends one fault. If that fails, it stays active.
 func (s *Injector) endFault(ctx context.Context, a subject) error {
-	m, err := s.machine(a.place)
+	m, err := s.machine(a.machineRef)
 	if a.path != "" && (m.Ending || errors.Is(err, api.ErrNoInstance)) { // it is gone or being undeployed
-		s.forgetMachine(a.place)
+		s.forgetMachine(a.machineRef)
 		return nil
 	}
 	switch a.what {
 	case ended:
 		return s.startBroker(ctx)
 	case slow:
-		return s.slowDown(ctx, a.place, 1)
+		return s.slowDown(ctx, a.machineRef, 1)
 	case paused, down:
-		m, err := s.machine(a.place)
+		m, err := s.machine(a.machineRef)
 		if err != nil {
 			return err
 		}
@@ -63,13 +64,13 @@ func (s *Injector) endFault(ctx context.Context, a subject) error {
 			s.reunited()
 			break
 		}
-		if _, err := s.plug(ctx, a.place, target.Plug); err != nil {
+		if _, err := s.plug(ctx, a.machineRef, target.Plug); err != nil {
 			return err
 		}
 	}
-	s.clear(a.what, a.place)
+	s.clear(a.what, a.machineRef)
 	s.mu.Lock()
-	delete(s.wrong, a.place) // other faults of this link end with it
+	delete(s.wrong, a.machineRef) // other faults of this link end with it
 	s.mu.Unlock()
 	s.apply()
 	return nil
@@ -82,7 +83,7 @@ func (s *Injector) again(ctx context.Context, m Machine) error {
 	}
 	s.clear(down, m.at())
 	_, err := target.Converge(ctx, m.Handler, m.Spec, target.Up, target.Options{})
-	if wrong := (*target.Error)(nil); errors.As(err, &wrong) && wrong.Class == target.Conflict {
+	if invalid := (*target.Error)(nil); errors.As(err, &invalid) && invalid.Class == target.Conflict {
 		return nil // it is being undeployed meanwhile
 	}
 	return err
@@ -94,7 +95,7 @@ func (s *Injector) EndAll(ctx context.Context) error {
 	defer s.doing.Unlock()
 	for _, a := range s.subjects() {
 		if a.what == down {
-			s.clear(down, a.place)
+			s.clear(down, a.machineRef)
 		}
 	}
 	var apps []string
@@ -103,7 +104,7 @@ func (s *Injector) EndAll(ctx context.Context) error {
 	}
 	var err error
 	for _, app := range slices.Compact(apps) { // sorted; the first one also ends what concerns the broker
-		err = errors.Join(err, s.heal(ctx, place{app: app}))
+		err = errors.Join(err, s.heal(ctx, machineRef{app: app}))
 	}
 	return err
 }

@@ -22,7 +22,7 @@ func (g guarded) Observe(ctx context.Context, spec target.Spec) (target.Machine,
 		return target.Machine{Key: spec.Key, Phase: target.Absent}, nil
 	}
 	m, err := g.Handler.Observe(ctx, spec)
-	if err == nil && m.Phase == target.Stopped && g.s.holds(down, place{spec.Key.App, spec.Key.Scope}) {
+	if err == nil && m.Phase == target.Stopped && g.s.holds(down, machineRef{spec.Key.App, spec.Key.Scope}) {
 		m.Phase = target.Failing
 		m.Reason = "it was ended on purpose"
 	}
@@ -32,14 +32,14 @@ func (g guarded) Observe(ctx context.Context, spec target.Spec) (target.Machine,
 // Advance may follow an Observe from before a fault. Then it ends the agent that it has started.
 func (g guarded) Advance(ctx context.Context, spec target.Spec, seen target.Machine) (bool, time.Duration, error) {
 	done, again, err := g.Handler.Advance(ctx, spec, seen)
-	if err == nil && g.s.holds(down, place{spec.Key.App, spec.Key.Scope}) {
+	if err == nil && g.s.holds(down, machineRef{spec.Key.App, spec.Key.Scope}) {
 		err = inject(ctx, Machine{Handler: g.Handler, Spec: spec}, target.KillAgent)
 	}
 	return done, again, err
 }
 
 func (g guarded) Destroy(ctx context.Context, spec target.Spec) error {
-	g.s.pauseSlowdown(place{spec.Key.App, spec.Key.Scope}) // a suspended machine could not end
+	g.s.pauseSlowdown(machineRef{spec.Key.App, spec.Key.Scope}) // a suspended machine could not end
 	if err := g.Handler.Destroy(ctx, spec); err != nil {
 		return err
 	}
@@ -49,7 +49,7 @@ func (g guarded) Destroy(ctx context.Context, spec target.Spec) error {
 
 // forget removes everything about a machine that is gone.
 func (s *Injector) forget(k target.Key) {
-	s.forgetMachine(place{k.App, k.Scope})
+	s.forgetMachine(machineRef{k.App, k.Scope})
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.dropLink(k)
@@ -62,12 +62,12 @@ func (s *Injector) destroyed(k target.Key) bool {
 }
 
 // forgetMachine ends the faults of a machine that does not exist any more.
-func (s *Injector) forgetMachine(at place) {
+func (s *Injector) forgetMachine(at machineRef) {
 	s.endSlowdown(at)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for about := range s.active {
-		if about.place == at {
+		if about.machineRef == at {
 			delete(s.active, about)
 		}
 	}

@@ -32,8 +32,8 @@ type Options struct {
 	// StopBroker ends the broker of the deployment, which keeps its data; an error says why it cannot. StartBroker
 	// starts it again.
 	StopBroker, StartBroker func(ctx context.Context) error
-	// Tell receives events about faults that begin or end.
-	Tell func(feed.Event)
+	// OnEvent receives events about faults that begin or end.
+	OnEvent func(feed.Event)
 }
 
 // Machine is an existing machine with its handler.
@@ -52,36 +52,36 @@ type Injector struct {
 
 	mu     sync.Mutex // guards the fields below; never held during calls of others
 	active map[subject]api.Fault
-	wrong  map[place]proxy.Trouble // of links, by machine
+	wrong  map[machineRef]proxy.Trouble // of links, by machine
 	links  []*link
-	slow   map[place]*slowdown
+	slow   map[machineRef]*slowdown
 	gone   map[target.Key]bool // destroyed by a fault; the manager may not know yet
 	back   time.Time           // when the manager could reach its broker again after a fault
 }
 
-// place is a machine of an application; the zero value stands for all machines and the broker.
-type place struct{ app, path string }
+// machineRef is a machine of an application; the zero value stands for all machines and the broker.
+type machineRef struct{ app, path string }
 
 // placeOf returns the place that a fault names.
-func placeOf(app, path string) place {
+func placeOf(app, path string) machineRef {
 	if path == "" {
-		return place{}
+		return machineRef{}
 	}
-	return place{app, path}
+	return machineRef{app, path}
 }
 
 // at returns the place of a machine.
-func (m Machine) at() place { return place{m.Key.App, m.Key.Scope} }
+func (m Machine) at() machineRef { return machineRef{m.Key.App, m.Key.Scope} }
 
 // in reports whether a machine is another one, or in it.
-func (p place) in(other place) bool {
+func (p machineRef) in(other machineRef) bool {
 	return p.app == other.app && (p.path == other.path || strings.HasPrefix(p.path, other.path+"/"))
 }
 
 // subject is what a fault concerns.
 type subject struct {
 	what string
-	place
+	machineRef
 }
 
 const (
@@ -100,7 +100,7 @@ func (s *Injector) Do(ctx context.Context, app string, f fault.Fault) error {
 	if err := s.do(ctx, app, f); err != nil {
 		return i18n.Errorf("%s: %w", f.Fault(), err)
 	}
-	s.o.Tell(feed.OfFault(fault.Words(f)))
+	s.o.OnEvent(feed.OfFault(fault.Words(f)))
 	if err := s.restoreBroker(ctx, f); err != nil {
 		return i18n.Errorf("%s: %w", f.Fault(), err)
 	}
@@ -110,31 +110,31 @@ func (s *Injector) Do(ctx context.Context, app string, f fault.Fault) error {
 func (s *Injector) do(ctx context.Context, app string, f fault.Fault) error {
 	switch f := f.(type) {
 	case fault.Stop:
-		if s.holds(paused, place{app, f.Machine}) {
+		if s.holds(paused, machineRef{app, f.Machine}) {
 			return i18n.Errorf("it stands still; heal it first")
 		}
-		return s.endAgent(ctx, place{app, f.Machine}, "halt", target.EndAgent)
+		return s.endAgent(ctx, machineRef{app, f.Machine}, "halt", target.EndAgent)
 	case fault.Kill:
-		return s.endAgent(ctx, place{app, f.Machine}, "kill", target.KillAgent)
+		return s.endAgent(ctx, machineRef{app, f.Machine}, "kill", target.KillAgent)
 	case fault.Crash:
-		if m, found := s.hostOf(place{app, f.Machine}); found {
+		if m, found := s.hostOf(machineRef{app, f.Machine}); found {
 			return killService(ctx, m, f.Machine)
 		}
-		return s.withInner(place{app, f.Machine}, func(m Machine) error {
+		return s.withInner(machineRef{app, f.Machine}, func(m Machine) error {
 			return s.end(ctx, m.at(), "crash", target.PowerOff)
 		})
 	case fault.Destroy:
-		return s.withInner(place{app, f.Machine}, func(m Machine) error { return s.destroy(ctx, m) })
+		return s.withInner(machineRef{app, f.Machine}, func(m Machine) error { return s.destroy(ctx, m) })
 	case fault.Evict:
-		return s.withInner(place{app, f.Machine}, func(m Machine) error { return evict(ctx, m) })
+		return s.withInner(machineRef{app, f.Machine}, func(m Machine) error { return evict(ctx, m) })
 	case fault.Wipe, fault.Split:
 		return i18n.Errorf("only a simulation can do that; in a cluster, evict gives a machine an empty disk")
 	case fault.Pause:
-		return s.withInner(place{app, f.Machine}, func(m Machine) error { return s.pause(ctx, m) })
+		return s.withInner(machineRef{app, f.Machine}, func(m Machine) error { return s.pause(ctx, m) })
 	case fault.Heal:
-		return s.heal(ctx, place{app, f.Machine})
+		return s.heal(ctx, machineRef{app, f.Machine})
 	case fault.Slow:
-		return s.slowDown(ctx, place{app, f.Path}, f.Factor)
+		return s.slowDown(ctx, machineRef{app, f.Path}, f.Factor)
 	case fault.StopBroker, fault.StartBroker, fault.RestartBroker:
 		return s.stopBroker(ctx, f)
 	case fault.Fail:
@@ -155,7 +155,7 @@ func (s *Injector) machines() ([]Machine, error) {
 }
 
 // machine returns an existing machine.
-func (s *Injector) machine(at place) (Machine, error) {
+func (s *Injector) machine(at machineRef) (Machine, error) {
 	all, err := s.machines()
 	if err != nil {
 		return Machine{}, err
@@ -167,7 +167,7 @@ func (s *Injector) machine(at place) (Machine, error) {
 }
 
 // hostOf returns the machine that an instance is on. found is false for a machine itself.
-func (s *Injector) hostOf(at place) (m Machine, found bool) {
+func (s *Injector) hostOf(at machineRef) (m Machine, found bool) {
 	all, _ := s.machines() // the fault of a machine reports the error
 	for _, m := range slices.Backward(all) {
 		if at.in(m.at()) {
@@ -178,23 +178,23 @@ func (s *Injector) hostOf(at place) (m Machine, found bool) {
 }
 
 func evict(ctx context.Context, m Machine) error {
-	e, can := target.As[target.Evicter](m.Handler, m.Properties)
-	if !can {
+	e, ok := target.As[target.Evicter](m.Handler, m.Properties)
+	if !ok {
 		return i18n.Errorf("no engine brings this machine back; destroy loses its disk too: %w", errors.ErrUnsupported)
 	}
 	return e.Evict(ctx, m.Spec)
 }
 
 func killService(ctx context.Context, m Machine, path string) error {
-	k, can := m.Handler.(target.ServiceKiller)
-	if !can {
+	k, ok := m.Handler.(target.ServiceKiller)
+	if !ok {
 		return i18n.Errorf("the target %s cannot kill a service: %w", m.Describe().Handler, errors.ErrUnsupported)
 	}
 	return k.KillService(ctx, m.Spec, path)
 }
 
 // withInner calls a function for a machine and the machines in it, inner ones first.
-func (s *Injector) withInner(at place, do func(Machine) error) error {
+func (s *Injector) withInner(at machineRef, do func(Machine) error) error {
 	if _, err := s.machine(at); err != nil {
 		return err
 	}
@@ -209,8 +209,8 @@ func (s *Injector) withInner(at place, do func(Machine) error) error {
 
 // inject asks the target of a machine.
 func inject(ctx context.Context, m Machine, what target.FaultKind) error {
-	b, can := m.Handler.(target.FaultInjector)
-	if !can {
+	b, ok := m.Handler.(target.FaultInjector)
+	if !ok {
 		return i18n.Errorf("%s: the target %s cannot do that: %w", what, m.Describe().Handler, errors.ErrUnsupported)
 	}
 	return b.Harm(ctx, m.Spec, what)
@@ -218,7 +218,7 @@ func inject(ctx context.Context, m Machine, what target.FaultKind) error {
 
 // end ends an agent, alone or with its machine. The fault is set first, so that the manager does not start the machine
 // again.
-func (s *Injector) end(ctx context.Context, at place, verb string, what target.FaultKind) error {
+func (s *Injector) end(ctx context.Context, at machineRef, verb string, what target.FaultKind) error {
 	m, err := s.machine(at)
 	if err != nil {
 		return err
@@ -253,7 +253,7 @@ func (s *Injector) destroy(ctx context.Context, m Machine) error {
 }
 
 // endAgent ends a running agent.
-func (s *Injector) endAgent(ctx context.Context, at place, verb string, what target.FaultKind) error {
+func (s *Injector) endAgent(ctx context.Context, at machineRef, verb string, what target.FaultKind) error {
 	if s.holds(down, at) {
 		return i18n.Errorf("no agent runs at %s now", at.path)
 	}
@@ -310,7 +310,7 @@ func (s *Injector) resume(ctx context.Context, m Machine) error {
 }
 
 // set adds an active fault. It returns the previous one.
-func (s *Injector) set(what string, at place, line, ends string) (before api.Fault) {
+func (s *Injector) set(what string, at machineRef, line, ends string) (before api.Fault) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	about := subject{what, at}
@@ -320,7 +320,7 @@ func (s *Injector) set(what string, at place, line, ends string) (before api.Fau
 }
 
 // restore undoes set.
-func (s *Injector) restore(what string, at place, before api.Fault) {
+func (s *Injector) restore(what string, at machineRef, before api.Fault) {
 	s.clear(what, at)
 	if before.Fault != "" {
 		s.mu.Lock()
@@ -329,13 +329,13 @@ func (s *Injector) restore(what string, at place, before api.Fault) {
 	}
 }
 
-func (s *Injector) clear(what string, at place) {
+func (s *Injector) clear(what string, at machineRef) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	delete(s.active, subject{what, at})
 }
 
-func (s *Injector) holds(what string, at place) bool {
+func (s *Injector) holds(what string, at machineRef) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	_, holds := s.active[subject{what, at}]
@@ -348,7 +348,7 @@ func (s *Injector) List(app string) []api.Fault {
 	defer s.mu.Unlock()
 	list := make([]api.Fault, 0, len(s.active))
 	for about, a := range s.active {
-		if about.app == app || about.place == (place{}) {
+		if about.app == app || about.machineRef == (machineRef{}) {
 			list = append(list, a)
 		}
 	}

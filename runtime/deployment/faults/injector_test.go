@@ -44,7 +44,7 @@ func TestFaultsOfWhatIsNotThere(t *testing.T) {
 	vm := Machine{Handler: b, Spec: target.Spec{ID: "1", Key: target.Key{App: app, Scope: "/vm", Gen: 1}}}
 	s, err := Open(Options{
 		File:     filepath.Join(t.TempDir(), "links.json"),
-		Tell:     func(feed.Event) {},
+		OnEvent:  func(feed.Event) {},
 		Ours:     func(string) bool { return true },
 		Machines: func() ([]Machine, error) { return []Machine{vm}, nil },
 	})
@@ -52,9 +52,9 @@ func TestFaultsOfWhatIsNotThere(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer s.Close()
-	refused := func(f fault.Fault, why string) {
+	refused := func(f fault.Fault, reason string) {
 		t.Helper()
-		if err := s.Do(t.Context(), app, f); err == nil || !strings.Contains(err.Error(), why) {
+		if err := s.Do(t.Context(), app, f); err == nil || !strings.Contains(err.Error(), reason) {
 			t.Errorf("%s: %v", f.Fault(), err)
 		}
 	}

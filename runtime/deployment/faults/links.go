@@ -30,7 +30,7 @@ type link struct {
 }
 
 // at returns the place of the agent; the zero value for the manager.
-func (k *link) at() place { return place{k.Key.App, k.Key.Scope} }
+func (k *link) at() machineRef { return machineRef{k.Key.App, k.Key.Scope} }
 
 // Open returns an Injector without active faults. It restores the links that an earlier process gave to agents, if they
 // lead to an own broker.
@@ -38,8 +38,8 @@ func Open(o Options) (*Injector, error) {
 	s := &Injector{
 		o:      o,
 		active: map[subject]api.Fault{},
-		wrong:  map[place]proxy.Trouble{},
-		slow:   map[place]*slowdown{},
+		wrong:  map[machineRef]proxy.Trouble{},
+		slow:   map[machineRef]*slowdown{},
 		gone:   map[target.Key]bool{},
 	}
 	text, err := os.ReadFile(o.File)
@@ -171,9 +171,9 @@ func (s *Injector) changeLinks(ctx context.Context, app string, f fault.Fault) e
 		return s.change(placeOf(app, f.Machine), f, limit, true, func(t *proxy.Trouble) { t.Rate = f.Rate })
 	case fault.Partition:
 		if f.Machine != "" {
-			if done, err := s.plug(ctx, place{app, f.Machine}, target.Unplug); done || err != nil {
+			if done, err := s.plug(ctx, machineRef{app, f.Machine}, target.Unplug); done || err != nil {
 				if err == nil {
-					s.set(cut, place{app, f.Machine}, f.Fault(), "heal "+f.Machine)
+					s.set(cut, machineRef{app, f.Machine}, f.Fault(), "heal "+f.Machine)
 				}
 				return err
 			}
@@ -187,7 +187,7 @@ func (s *Injector) changeLinks(ctx context.Context, app string, f fault.Fault) e
 
 // plug disconnects or connects the network of a machine. Without a network of its own, done is false; its links can be
 // cut instead.
-func (s *Injector) plug(ctx context.Context, at place, what target.FaultKind) (done bool, err error) {
+func (s *Injector) plug(ctx context.Context, at machineRef, what target.FaultKind) (done bool, err error) {
 	m, err := s.machine(at)
 	if err != nil {
 		return false, err
@@ -201,26 +201,26 @@ func (s *Injector) plug(ctx context.Context, at place, what target.FaultKind) (d
 
 // linked returns an error if a machine does not exist or has no links; for the zero value, if there are no links at
 // all.
-func (s *Injector) linked(at place) error {
-	if at != (place{}) {
+func (s *Injector) linked(at machineRef) error {
+	if at != (machineRef{}) {
 		if _, err := s.machine(at); err != nil {
 			return err
 		}
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if !slices.ContainsFunc(s.links, func(k *link) bool { return at == (place{}) || k.at() == at }) {
+	if !slices.ContainsFunc(s.links, func(k *link) bool { return at == (machineRef{}) || k.at() == at }) {
 		return i18n.Errorf("the broker is reached at its own address: only the way to a broker of this host can be harmed")
 	}
 	return nil
 }
 
 // change sets or ends a fault of the links of a machine; of all links for the zero value.
-func (s *Injector) change(at place, f fault.Fault, what string, wrong bool, how func(*proxy.Trouble)) error {
+func (s *Injector) change(at machineRef, f fault.Fault, what string, wrong bool, how func(*proxy.Trouble)) error {
 	if err := s.linked(at); err != nil {
 		return err
 	}
-	if at != (place{}) {
+	if at != (machineRef{}) {
 		s.mu.Lock()
 		t := s.wrong[at]
 		how(&t)
@@ -246,17 +246,17 @@ func (s *Injector) apply() {
 	}
 }
 
-func (s *Injector) reset(at place) error {
+func (s *Injector) reset(at machineRef) error {
 	if err := s.linked(at); err != nil {
 		return err
 	}
-	if at == (place{}) {
+	if at == (machineRef{}) {
 		s.reunited()
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, k := range s.links {
-		if at == (place{}) || k.at() == at {
+		if at == (machineRef{}) || k.at() == at {
 			k.Reset()
 		}
 	}

@@ -23,20 +23,20 @@ type slowdown struct {
 }
 
 // slowDown limits the processor of a machine; a factor of 1 ends that.
-func (s *Injector) slowDown(ctx context.Context, at place, factor float64) error {
+func (s *Injector) slowDown(ctx context.Context, at machineRef, factor float64) error {
 	m, err := s.machine(at)
 	if err != nil {
 		return i18n.Errorf("%w: a recipe cannot be slowed down alone, its whole machine can", err)
 	}
-	processor, has := m.Handler.(target.CPUThrottler)
-	if has {
+	processor, ok := m.Handler.(target.CPUThrottler)
+	if ok {
 		err := processor.Slow(ctx, m.Spec, factor)
-		has = !errors.Is(err, errors.ErrUnsupported)
-		if has && err != nil {
+		ok = !errors.Is(err, errors.ErrUnsupported)
+		if ok && err != nil {
 			return err
 		}
 	}
-	if _, suspends := m.Handler.(target.FaultInjector); !has && !suspends && factor > 1 {
+	if _, suspends := m.Handler.(target.FaultInjector); !ok && !suspends && factor > 1 {
 		return i18n.Errorf("the target %s cannot slow down a machine: %w", m.Describe().Handler, errors.ErrUnsupported)
 	}
 	s.endSlowdown(at)
@@ -44,7 +44,7 @@ func (s *Injector) slowDown(ctx context.Context, at place, factor float64) error
 		return nil
 	}
 	s.set(slow, at, fault.Slow{Path: at.path, Factor: factor}.Fault(), "slow "+at.path+" x1")
-	if has {
+	if ok {
 		return nil
 	}
 	s.mu.Lock()
@@ -74,7 +74,7 @@ func (c *slowdown) start() {
 }
 
 // pauseSlowdown lets a machine run at full speed until resumeSlowdown.
-func (s *Injector) pauseSlowdown(at place) {
+func (s *Injector) pauseSlowdown(at machineRef) {
 	s.mu.Lock()
 	c := s.slow[at]
 	s.mu.Unlock()
@@ -85,7 +85,7 @@ func (s *Injector) pauseSlowdown(at place) {
 	}
 }
 
-func (s *Injector) resumeSlowdown(at place) {
+func (s *Injector) resumeSlowdown(at machineRef) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if c := s.slow[at]; c != nil && c.stop == nil {
@@ -93,7 +93,7 @@ func (s *Injector) resumeSlowdown(at place) {
 	}
 }
 
-func (s *Injector) endSlowdown(at place) {
+func (s *Injector) endSlowdown(at machineRef) {
 	s.pauseSlowdown(at)
 	s.mu.Lock()
 	defer s.mu.Unlock()

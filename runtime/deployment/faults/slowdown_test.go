@@ -30,7 +30,7 @@ func TestAMachineIsSlowedDownWithoutItsEngine(t *testing.T) {
 		Spec:    target.Spec{Key: target.Key{App: app, Scope: "/vm"}},
 	}
 	s, err := Open(Options{
-		File: filepath.Join(t.TempDir(), "links.json"), Tell: func(feed.Event) {},
+		File: filepath.Join(t.TempDir(), "links.json"), OnEvent: func(feed.Event) {},
 		Machines: func() ([]Machine, error) { return []Machine{vm}, nil },
 	})
 	if err != nil {
@@ -58,7 +58,7 @@ func (plainHost) Describe() target.Description { return target.Description{Handl
 func TestSlowdownOfAHostIsRefused(t *testing.T) {
 	vm := Machine{Handler: plainHost{}, Spec: target.Spec{Key: target.Key{App: app, Scope: "/vm"}}}
 	s, err := Open(Options{
-		File: filepath.Join(t.TempDir(), "links.json"), Tell: func(feed.Event) {},
+		File: filepath.Join(t.TempDir(), "links.json"), OnEvent: func(feed.Event) {},
 		Machines: func() ([]Machine, error) { return []Machine{vm}, nil },
 	})
 	if err != nil {

@@ -84,8 +84,8 @@ func (r Repository) Connect(ctx context.Context) error {
 		}
 	}
 	err := r.restic(ctx, nil, "timeout 30 restic cat config --no-lock") // it would retry for 15 minutes
-	switch failed, is := errors.AsType[*target.StageError](err); {
-	case !is:
+	switch failed, ok := errors.AsType[*target.StageError](err); {
+	case !ok:
 		return err
 	case failed.Code == exitNoRepository:
 		return i18n.Errorf("%s: %w", r.Address, ErrNone)
@@ -109,7 +109,7 @@ func (r Repository) logIn(ctx context.Context) error {
 		Text: sshSetup, Args: append([]string{r.User, r.Host, cmp.Or(r.Port, "22")}, r.HostKeys...),
 		In: bytes.NewReader(pem.EncodeToMemory(private)),
 	})
-	if failed, is := errors.AsType[*target.StageError](err); is && failed.Code == exitUnreachable {
+	if failed, ok := errors.AsType[*target.StageError](err); ok && failed.Code == exitUnreachable {
 		return i18n.Errorf("the server cannot reach %s (%w); check its name and port, its SSH server and its firewall",
 			r.Address, err)
 	} else if err != nil {
@@ -133,7 +133,7 @@ func (r Repository) restic(ctx context.Context, out io.Writer, script string, ar
 	}
 	env = append(env, "RESTIC_REPOSITORY="+location)
 	err := r.Run(ctx, target.StageScript{Text: script, Args: args, Env: env, Out: out})
-	if failed, is := errors.AsType[*target.StageError](err); is {
+	if failed, ok := errors.AsType[*target.StageError](err); ok {
 		return resticError{failed}
 	}
 	return err
@@ -203,7 +203,7 @@ func (r Repository) List(ctx context.Context) ([]api.DataBackup, error) {
 	list := []api.DataBackup{}
 	for _, s := range snapshots {
 		for _, tag := range s.Tags {
-			if series, is := strings.CutPrefix(tag, seriesTag); is {
+			if series, ok := strings.CutPrefix(tag, seriesTag); ok {
 				list = append(list, api.DataBackup{
 					ID: s.ID[:min(8, len(s.ID))], Time: s.Time, Host: s.Hostname,
 					Bytes: s.Summary.Bytes, Series: series, Incomplete: slices.Contains(s.Tags, incompleteTag),

@@ -28,8 +28,8 @@ const (
 	S3
 )
 
-// Place has the repositories of any applications and environments.
-type Place struct {
+// Storage has the repositories of any applications and environments.
+type Storage struct {
 	Kind             Kind
 	Address          string // as the user wrote it
 	User, Host, Port string // of SFTP; the port may be ""
@@ -40,30 +40,32 @@ var loginWord = regexp.MustCompile(`^[A-Za-z0-9_:][A-Za-z0-9_.:-]*$`)
 
 // ParsePlace parses the value of targetkeys.Backup. As for sftp, a folder of SFTP begins at the home folder, unless it
 // has a second slash.
-func ParsePlace(address string) (Place, error) {
+func ParsePlace(address string) (Storage, error) {
 	if address == "" {
-		return Place{}, nil
+		return Storage{}, nil
 	}
 	if path.IsAbs(address) && path.Clean(address) != "/" && !strings.Contains(address, ":") {
-		return Place{Kind: Folder, Address: address, Path: path.Clean(address)}, nil
+		return Storage{Kind: Folder, Address: address, Path: path.Clean(address)}, nil
 	}
 	if u, err := url.Parse(address); err == nil && u.Host != "" && !strings.ContainsAny(address, "?#") {
 		_, password := u.User.Password()
 		switch scheme := map[string]string{"s3": "https", "s3+http": "http"}[u.Scheme]; {
 		case scheme != "" && u.User == nil && strings.Trim(u.Path, "/") != "":
-			return Place{Kind: S3, Address: address, Path: scheme + "://" + u.Host + path.Clean(u.Path)}, nil
+			return Storage{Kind: S3, Address: address, Path: scheme + "://" + u.Host + path.Clean(u.Path)}, nil
 		case u.Scheme == "sftp" && !password && loginWord.MatchString(u.User.Username()) &&
 			loginWord.MatchString(u.Hostname()):
-			return Place{SFTP, address, u.User.Username(), u.Hostname(), u.Port(), strings.TrimPrefix(u.Path, "/")}, nil
+			return Storage{
+				SFTP, address, u.User.Username(), u.Hostname(), u.Port(), strings.TrimPrefix(u.Path, "/"),
+			}, nil
 		}
 	}
-	return Place{}, i18n.Errorf("the line backup of the environment must be sftp://USER@HOST/FOLDER, " +
+	return Storage{}, i18n.Errorf("the line backup of the environment must be sftp://USER@HOST/FOLDER, " +
 		"s3://HOST/BUCKET or an absolute folder, without a password")
 }
 
 // Settings are those of an environment about backups.
 type Settings struct {
-	Place
+	Storage
 	Schedule *cron.Schedule
 	HostKey  string
 	values   map[string]string // with their defaults
@@ -75,7 +77,7 @@ func Read(environment map[string]string) (s Settings, err error) {
 	for _, k := range targetkeys.Server {
 		s.values[k.Name] = cmp.Or(s.values[k.Name], k.Default)
 	}
-	s.Place, err = ParsePlace(s.values[targetkeys.Backup])
+	s.Storage, err = ParsePlace(s.values[targetkeys.Backup])
 	if err != nil || s.Kind == Nowhere {
 		return Settings{}, err
 	}

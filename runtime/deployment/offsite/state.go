@@ -50,7 +50,7 @@ type State struct {
 }
 
 // For returns the state with the times of a place.
-func (st State) For(p Place, now time.Time) State {
+func (st State) For(p Storage, now time.Time) State {
 	if st.Place != p.Address {
 		st.Place = p.Address
 		st.Since = now

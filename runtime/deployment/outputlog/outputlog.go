@@ -30,11 +30,11 @@ type Piece struct {
 
 // Log is the file. Add may be called from any goroutine and never waits for the disk.
 type Log struct {
-	file   string
-	most   int64
-	pieces chan Piece
-	done   chan struct{}
-	last   atomic.Uint64 // Seq of the newest line
+	file     string
+	maxBytes int64
+	pieces   chan Piece
+	done     chan struct{}
+	last     atomic.Uint64 // Seq of the newest line
 
 	mu        sync.Mutex
 	lost      int // pieces that were dropped since the last stored one, because the disk was slow
@@ -49,9 +49,9 @@ const (
 )
 
 // Open opens the file for writing. most limits its size in bytes; 16 MiB when zero.
-func Open(file string, most int64) (*Log, error) {
+func Open(file string, limit int64) (*Log, error) {
 	b := &Log{
-		file: file, most: cmp.Or(most, defaultMost), pieces: make(chan Piece, waiting), done: make(chan struct{}),
+		file: file, maxBytes: cmp.Or(limit, defaultMost), pieces: make(chan Piece, waiting), done: make(chan struct{}),
 		followers: map[chan api.LogLine]struct{}{},
 	}
 	f, err := b.append()
@@ -138,9 +138,9 @@ func (b *Log) write(f *os.File) {
 			}
 			n, _ := f.Write(append(text, '\n')) // a full disk must not stop a deployment
 			size += int64(n)
-			b.tell(line)
+			b.publish(line)
 		}
-		if size > b.most {
+		if size > b.maxBytes {
 			f, size = b.turn(f)
 		}
 	}
@@ -170,7 +170,7 @@ func (b *Log) turn(f *os.File) (*os.File, int64) {
 	return next, 0
 }
 
-func (b *Log) tell(l api.LogLine) {
+func (b *Log) publish(l api.LogLine) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	for to := range b.followers {

@@ -13,9 +13,9 @@ import (
 
 // pausedReader streams a log that gets many lines while its reader pauses at the first one. It returns how many the
 // reader got, and how many it was told to have missed.
-func pausedReader(t *testing.T, most int64, count int) (got, skipped uint64) {
+func pausedReader(t *testing.T, limit int64, count int) (got, skipped uint64) {
 	t.Helper()
-	b, err := Open(filepath.Join(t.TempDir(), "log"), most)
+	b, err := Open(filepath.Join(t.TempDir(), "log"), limit)
 	if err != nil {
 		t.Fatal(err)
 	}

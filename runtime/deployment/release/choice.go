@@ -56,7 +56,7 @@ func (s *Store) Choose(w Wanted, app api.App, source string) (Choice, error) {
 	if err != nil || !w.Back {
 		return p, err
 	}
-	target, there := kept.formerGood()
+	target, there := kept.previousGood()
 	// A script that runs "push || back" must neither fail nor go back a second time.
 	undoneAlready := there && !w.Automatic() && kept.rolledBack() != nil
 	if w.Release != 0 {

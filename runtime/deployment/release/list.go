@@ -22,8 +22,8 @@ const (
 	indexFile   = "releases.json"
 	indexFormat = 1
 	// Kept is how many releases are kept, besides the last good one and those that instances still run.
-	Kept        = 10
-	mostChanges = 20 // names of changed files in a release
+	Kept       = 10
+	maxChanges = 20 // names of changed files in a release
 )
 
 // Release is an entry of the index.
@@ -87,8 +87,8 @@ func (list List) find(number int) (Release, bool) {
 	return Release{}, false
 }
 
-// formerGood returns the last good release before the current one.
-func (list List) formerGood() (Release, bool) {
+// previousGood returns the last good release before the current one.
+func (list List) previousGood() (Release, bool) {
 	for _, r := range slices.Backward(list[:max(0, len(list)-1)]) {
 		if r.Result == api.ReleaseGood {
 			return r, true
@@ -149,7 +149,7 @@ func (list List) withCurrent(change func(*Release)) List {
 
 // pruned returns the releases that are kept.
 func (list List) pruned() List {
-	good, _ := list.formerGood()
+	good, _ := list.previousGood()
 	needed := append(slices.Collect(maps.Values(list.Current().Older)), good.Number)
 	return slices.DeleteFunc(slices.Clone(list), func(r Release) bool {
 		return r.Number <= list.Current().Number-Kept && !slices.Contains(needed, r.Number)

@@ -39,7 +39,7 @@ func (s *Store) unnumbered() (list List) {
 		}
 		if len(list) > 0 {
 			changes := changedFiles(s.path(list[0].Folder), dir)
-			r.Changes = changes[:min(len(changes), mostChanges)]
+			r.Changes = changes[:min(len(changes), maxChanges)]
 			r.Changed = len(changes)
 		}
 		started, _ := os.ReadFile(s.path("started")) // there may be none

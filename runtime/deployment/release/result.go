@@ -39,9 +39,9 @@ func failureIn(app api.App) i18n.Text {
 	return api.ErrStuck.Words()
 }
 
-// relapse describes a service that keeps crashing right after the last rollout, or an image that the rollout has
-// deployed and that stays down; "" for none.
-func relapse(app api.App) i18n.Text {
+// crashAfterRollout describes a service that keeps crashing right after the last rollout, or an image that the rollout
+// has deployed and that stays down; "" for none.
+func crashAfterRollout(app api.App) i18n.Text {
 	const crashes = 3
 	for _, st := range app.Statuses {
 		f := st.Failure
@@ -67,8 +67,8 @@ func (r Release) resultIn(app api.App, stuck bool) (result api.Result, reason i1
 	switch own := rollout.Release == r.Number; {
 	case r.Number == 0 || r.Relapsed:
 	case r.Result == api.ReleaseGood:
-		if why := relapse(app); own && why != "" {
-			return api.ReleaseFailed, why
+		if reason := crashAfterRollout(app); own && reason != "" {
+			return api.ReleaseFailed, reason
 		}
 	case r.abortedIn(app) && rollout.Back && rollout.Cause.Kind != status.CauseRequest: // by a gate
 		return api.ReleaseAborted, rollout.ReasonText

@@ -9,7 +9,7 @@ func (p Choice) RollbackTarget() (number int, exists bool) {
 		return current.Number, !p.Same
 	}
 
-	target, exists := p.Kept.formerGood()
+	target, exists := p.Kept.previousGood()
 	return target.Number, exists && target.Content != p.Content
 }
 

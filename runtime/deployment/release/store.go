@@ -243,7 +243,7 @@ func (s *Store) next(c Change) (Release, error) {
 	}
 	if last.Number > 0 {
 		changes := changedFiles(s.path(last.Folder), s.path(r.Folder))
-		r.Changes = changes[:min(len(changes), mostChanges)]
+		r.Changes = changes[:min(len(changes), maxChanges)]
 		r.Changed = len(changes)
 	}
 	return r, nil

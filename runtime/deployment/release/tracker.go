@@ -289,7 +289,7 @@ func (t *Tracker[P]) Watch(ctx context.Context) {
 func (t *Tracker[P]) awaitNews(ctx context.Context) (stuck func(api.App) bool, err error) {
 	var news, starting bool
 	var last api.App
-	look := func(app api.App) {
+	scan := func(app api.App) {
 		last, app = app, t.app.Known(app)
 		list, _ := t.List(app) // plans report a damaged index
 		now := list.Current()
@@ -299,12 +299,12 @@ func (t *Tracker[P]) awaitNews(ctx context.Context) (stuck func(api.App) bool, e
 	}
 	for err == nil && !news {
 		err = t.app.Wait(ctx, func(app api.App) bool {
-			look(app)
+			scan(app)
 			return news || starting
 		})
 		if err == nil && !news {
 			err = t.app.Await(ctx, func(app api.App) bool {
-				look(app)
+				scan(app)
 				return news || !starting
 			})
 		}

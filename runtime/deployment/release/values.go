@@ -45,8 +45,8 @@ func exportsOf(t *template.Template, path string, i *model.Instance) map[string]
 	}
 	maps.DeleteFunc(all, func(name string, v value) bool {
 		prefix, local := model.SplitName(name)
-		own, has := all[i.Component+"."+local]
-		return prefix != i.Component && has && own == v
+		own, ok := all[i.Component+"."+local]
+		return prefix != i.Component && ok && own == v
 	})
 	return all
 }
@@ -55,7 +55,7 @@ func variablesOf(t *template.Template, component string) map[string]value {
 	all := map[string]value{}
 	if spec := t.Images[component]; spec != nil {
 		for key, text := range spec.Values {
-			if name, is := strings.CutPrefix(key, image.KeyEnv); is || key == image.KeyImage {
+			if name, ok := strings.CutPrefix(key, image.KeyEnv); ok || key == image.KeyImage {
 				all[name] = value{text: text}
 			}
 		}
@@ -77,12 +77,12 @@ func (f *valueChanges) compare(owner string, old, next map[string]value) {
 	maps.Copy(both, next)
 	for _, name := range slices.Sorted(maps.Keys(both)) {
 		was, had := old[name]
-		is, has := next[name]
+		is, ok := next[name]
 		c := api.ValueChange{Name: name, Change: api.ChangeContent, Old: was.text, New: is.text}
 		switch {
 		case !had:
 			c.Change = api.ChangeAdded
-		case !has:
+		case !ok:
 			c.Change = api.ChangeRemoved
 		case was.text == is.text:
 			continue

@@ -46,7 +46,7 @@ func (r Remains) removable(
 				all = append(all, m)
 			}
 		}
-		if keeper, is := here.(platform.HostKeeper); is && silent[m.ID] != nil && slices.Contains(lost, m.ID) {
+		if keeper, ok := here.(platform.HostKeeper); ok && silent[m.ID] != nil && slices.Contains(lost, m.ID) {
 			if err := keeper.Hosts().GiveUp(ctx, m.Spec()); err != nil { // the next deployment ends it
 				return all, err
 			}

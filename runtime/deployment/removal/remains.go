@@ -63,7 +63,7 @@ func (r Remains) Remove(ctx context.Context, progress func(i18n.Text), lost ...s
 func (r Remains) EndMachines(ctx context.Context, application string, progress func(i18n.Text), lost ...string) error {
 	here := r.Open(progress)
 	defer here.Close()
-	if sweeper, is := here.(platform.Sweeper); is && application == "" {
+	if sweeper, ok := here.(platform.Sweeper); ok && application == "" {
 		if err := sweeper.RemoveDamaged(ctx, progress); err != nil {
 			return err
 		}

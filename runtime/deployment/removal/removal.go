@@ -18,8 +18,8 @@ func unclean(what i18n.Text) api.Report {
 // Progress receives the reports of a removal.
 type Progress func(api.Report)
 
-// Say reports a text.
-func (p Progress) Say(text i18n.Text) { p(api.Report{Text: text}) }
+// Report reports a text.
+func (p Progress) Report(text i18n.Text) { p(api.Report{Text: text}) }
 
 // State says how far the removal of a running application is. Its methods may be called from any goroutine.
 //
@@ -54,8 +54,8 @@ func (s *State) Finished() <-chan struct{} { return s.finished }
 func (s *State) AddOperation(id string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	const most = 1000 // earlier ones have ended long ago
-	s.operations = append(s.operations[max(0, len(s.operations)-most):], id)
+	const limit = 1000 // earlier ones have ended long ago
+	s.operations = append(s.operations[max(0, len(s.operations)-limit):], id)
 }
 
 func (s *State) takeOperations() []string {

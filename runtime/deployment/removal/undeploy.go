@@ -80,7 +80,7 @@ func (u Undeployment) Run(ctx context.Context) (done bool) {
 		err = u.EndMachines(ctx)
 	}
 	if err != nil {
-		u.Progress.Say(i18n.Textf("not everything could be undone: %v; it is ended by force", err))
+		u.Progress.Report(i18n.Textf("not everything could be undone: %v; it is ended by force", err))
 	}
 	return err == nil
 }
@@ -92,7 +92,7 @@ func (u Undeployment) statuses() []manager.Status {
 
 // EndMachines ends the machines of the application, then deletes it.
 func (u Undeployment) EndMachines(ctx context.Context) error {
-	u.Progress.Say("ending machines")
+	u.Progress.Report("ending machines")
 	if err := u.Manager.Shutdown(ctx, u.App); err != nil {
 		return err
 	}
@@ -122,7 +122,7 @@ func (u Undeployment) undeploySoftware(ctx context.Context) error {
 		}
 	}
 	if len(silent) > 0 {
-		u.Progress.Say(i18n.Textf("nothing is undeployed on machines whose agents are silent: %s",
+		u.Progress.Report(i18n.Textf("nothing is undeployed on machines whose agents are silent: %s",
 			strings.Join(silent, ", ")))
 	}
 	var tops []string
@@ -137,7 +137,7 @@ func (u Undeployment) undeploySoftware(ctx context.Context) error {
 	for _, id := range u.State.takeOperations() { // this kills recipes, so that a hanging start does not delay the end
 		_, _ = u.Manager.Do(ctx, u.App, manager.Cancel{ID: id}) // most have ended, which is an error
 	}
-	u.Progress.Say(i18n.Plural(len(tops), "undeploying %d instance", "undeploying %d instances"))
+	u.Progress.Report(i18n.Plural(len(tops), "undeploying %d instance", "undeploying %d instances"))
 	if _, err := u.Manager.Do(ctx, u.App, manager.UndeployAll{Software: true}); err != nil {
 		return err
 	}
@@ -209,7 +209,7 @@ func (u Undeployment) awaitProgress(ctx context.Context, pending func(manager.St
 	force := time.AfterFunc(usual, cancel)
 	defer force.Stop()
 	hint := time.AfterFunc(hintAfter, func() {
-		u.Progress.Say(i18n.Textf("waiting for %s; without progress for %s it is ended by force",
+		u.Progress.Report(i18n.Textf("waiting for %s; without progress for %s it is ended by force",
 			u.describePending(pending), time.Duration(grace.Load())))
 	})
 	defer hint.Stop()
@@ -241,9 +241,9 @@ func (u Undeployment) describePending(pending func(manager.Status) bool) i18n.Te
 			words = append(words, i18n.Textf("%s (%s)", st.Path, st.State))
 		}
 	}
-	const most = 5
-	if more := len(words) - most; more > 0 {
-		words = append(words[:most], i18n.Textf("%d more", more))
+	const limit = 5
+	if more := len(words) - limit; more > 0 {
+		words = append(words[:limit], i18n.Textf("%d more", more))
 	}
 	return i18n.Join(", ", words...)
 }

@@ -30,7 +30,7 @@ func NewCloudVolume(v api.Volume, remove func(context.Context) error) CloudVolum
 func (v CloudVolume) Remove(ctx context.Context) error {
 	for deadline := time.Now().Add(detachTimeout); ; {
 		err := v.remove(ctx)
-		if failed, is := errors.AsType[*target.Error](err); !is || !failed.Retry || time.Now().After(deadline) {
+		if failed, ok := errors.AsType[*target.Error](err); !ok || !failed.Retry || time.Now().After(deadline) {
 			return err
 		}
 		if target.Pause(ctx, 2*time.Second) != nil {
@@ -54,19 +54,19 @@ type Volumes struct {
 	// RemoveCertificates removes those of a proxy that serves no application any more. It may be nil.
 	RemoveCertificates func(context.Context) error
 
-	say func(i18n.Text) // may be nil
+	progress func(i18n.Text) // may be nil
 }
 
 // Saying returns volumes that name each one that is removed.
-func (s Volumes) Saying(say func(i18n.Text)) Volumes {
-	s.say = say
+func (s Volumes) Saying(report func(i18n.Text)) Volumes {
+	s.progress = report
 	return s
 }
 
 // report names a volume unless its removal has failed, and returns that error.
 func (s Volumes) report(name string, err error) error {
-	if err == nil && s.say != nil {
-		s.say(i18n.Textf("removed the volume %s", name))
+	if err == nil && s.progress != nil {
+		s.progress(i18n.Textf("removed the volume %s", name))
 	}
 	return err
 }

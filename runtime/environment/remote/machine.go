@@ -61,8 +61,8 @@ type MachineReview struct {
 // addTo puts the review before the lines of a plan.
 func (m MachineReview) addTo(p *api.Plan) {
 	var lines []planline.Line
-	for _, why := range m.Blockers {
-		lines = append(lines, planline.Refusalf(why))
+	for _, reason := range m.Blockers {
+		lines = append(lines, planline.Refusalf(reason))
 	}
 	for _, l := range m.Lines {
 		lines = append(lines, l)

@@ -73,7 +73,7 @@ func (g moveGuard) moved(ctx context.Context) (now location, moved bool, err err
 	if g.last.App == "" || g.Restores {
 		return now, false, nil
 	}
-	if _, err := g.look(ctx); err != nil {
+	if _, err := g.detectStage(ctx); err != nil {
 		return now, false, err
 	}
 	now, err = g.locate(ctx, g.last)
@@ -172,7 +172,7 @@ func (g moveGuard) remove(ctx context.Context, lost bool, send func() error) err
 	if undoes || g.last.App == "" {
 		return send()
 	}
-	if _, err := g.look(ctx); err != nil && !lost {
+	if _, err := g.detectStage(ctx); err != nil && !lost {
 		return err
 	}
 	now, err := g.locate(ctx, g.last)

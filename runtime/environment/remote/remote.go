@@ -51,7 +51,7 @@ func (c *Connection) call(
 		if text := strings.TrimSpace(complaints.String()); text != "" {
 			err = errors.New(text[strings.LastIndexByte(text, '\n')+1:])
 		}
-		if c, is := c.Runner.(*sshRunner); is && c.quiet && ended != nil && ended.ExitCode() == sshFailed {
+		if c, ok := c.Runner.(*sshRunner); ok && c.quiet && ended != nil && ended.ExitCode() == sshFailed {
 			err = i18n.Errorf("%w (try ssh in a terminal, where it can ask about a new host key)", err)
 		}
 		return nil, i18n.Errorf("%s on %s: %w", command, c, cmp.Or(ctx.Err(), err))
@@ -135,7 +135,7 @@ func (c *Connection) send(ctx context.Context, write func(*tar.Writer) error, co
 	to := io.Writer(buffer)
 	finish := buffer.Flush
 	arguments := []string{argument}
-	if ssh, is := c.Runner.(*sshRunner); is && ssh.uncompressed {
+	if ssh, ok := c.Runner.(*sshRunner); ok && ssh.uncompressed {
 		small, _ := gzip.NewWriterLevel(buffer, gzip.BestSpeed) // the level is valid
 		to = small
 		finish = small.Close

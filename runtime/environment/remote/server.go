@@ -31,9 +31,9 @@ const (
 	prepared // also any other host of a manager
 )
 
-// look finds out the stage. A server with a deployment counts as prepared, even if its engine is down. That is
+// detectStage finds out the stage. A server with a deployment counts as prepared, even if its engine is down. That is
 // not so for a new machine, which has the deployment from the volume of a former one.
-func (r *Application) look(ctx context.Context) (_ stage, err error) {
+func (r *Application) detectStage(ctx context.Context) (_ stage, err error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if !r.env.OneServer() || r.stage == prepared {
@@ -95,7 +95,7 @@ func (r *Application) beforeServer(
 	ctx context.Context, request client.Request, take client.Take,
 ) (done bool, err error) {
 	removal, removes := request.Parameters.(*api.RemovalRequest)
-	stage, err := r.look(ctx)
+	stage, err := r.detectStage(ctx)
 	if removes && r.Machine != nil && ((err == nil && stage != prepared) || (err != nil && len(removal.Lost) > 0)) {
 		return true, r.removeSilentMachine(ctx, removal.Volumes, err != nil, take)
 	} else if err != nil {
@@ -209,8 +209,8 @@ func (r *Application) review(ctx context.Context) (all MachineReview, err error)
 			return all, err
 		}
 	}
-	if why := r.lineAdded(); why != "" {
-		all.Blockers = append(all.Blockers, why)
+	if reason := r.lineAdded(); reason != "" {
+		all.Blockers = append(all.Blockers, reason)
 	}
 	boots := r.state.Boots || r.Pod != nil
 	if s := r.survey; s != nil {
@@ -261,10 +261,10 @@ func (r *Application) PrepareServer(ctx context.Context) error {
 		r.expires = created.Expires
 		r.mu.Unlock()
 	}
-	stage, err := r.look(ctx)
+	stage, err := r.detectStage(ctx)
 	if stage == withoutEngine && err == nil {
 		if err = r.installEngine(ctx); err == nil {
-			stage, err = r.look(ctx)
+			stage, err = r.detectStage(ctx)
 		}
 	}
 	if err == nil && stage != prepared {
@@ -289,13 +289,13 @@ func (r *Application) installEngine(ctx context.Context) error {
 
 // Prepared reports whether PrepareServer has nothing to create or install.
 func (r *Application) Prepared(ctx context.Context) (bool, error) {
-	stage, err := r.look(ctx)
+	stage, err := r.detectStage(ctx)
 	return stage == prepared, err
 }
 
 // Processor returns that of the one server, such as amd64; "" while that does not exist.
 func (r *Application) Processor(ctx context.Context) (string, error) {
-	_, err := r.look(ctx)
+	_, err := r.detectStage(ctx)
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return linuxbin.Processor(strings.TrimPrefix(r.state.System, "Linux ")), err
@@ -303,7 +303,7 @@ func (r *Application) Processor(ctx context.Context) (string, error) {
 
 // Engine returns an address of the engine of the one server; "" until that is prepared.
 func (r *Application) Engine(ctx context.Context) (string, error) {
-	if stage, err := r.look(ctx); err != nil || stage != prepared {
+	if stage, err := r.detectStage(ctx); err != nil || stage != prepared {
 		return "", err
 	}
 	r.mu.Lock()

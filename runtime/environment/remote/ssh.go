@@ -121,7 +121,7 @@ func (c *sshRunner) disconnect() {
 func (c *sshRunner) address(ctx context.Context) string {
 	settings, _ := c.ssh(ctx, "-G").Output() // the connection reports what is wrong with them
 	for line := range strings.Lines(string(settings)) {
-		if name, is := strings.CutPrefix(line, "hostname "); is {
+		if name, ok := strings.CutPrefix(line, "hostname "); ok {
 			return strings.TrimSpace(name)
 		}
 	}

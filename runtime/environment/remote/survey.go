@@ -56,15 +56,15 @@ func surveyOf(said map[string]string) survey {
 
 // What a server needs at least, in MiB. One of 1 GiB reports about 900.
 const (
-	leastMemory = 850
-	leastDisk   = 2048
+	minMemory = 850
+	minDisk   = 2048
 )
 
 // review returns what a plan says about the server. https is set if that needs the port 443 too.
 func (s survey) review(host string, https bool) (r MachineReview) {
 	r.Lines = []planline.Line{planline.Notef("the server %s has %s on %s, %d MiB of memory, %.1f GiB of free disk",
 		host, cmp.Or(s.system, "Linux"), s.processor, s.memory, float64(s.disk)/1024)}
-	if s.memory > 0 && s.memory < leastMemory {
+	if s.memory > 0 && s.memory < minMemory {
 		r.Lines = append(r.Lines, planline.Warningf("with less than 1 GiB of memory, programs may be killed"))
 	}
 	refuse := func(format i18n.Text, args ...any) { r.Blockers = append(r.Blockers, i18n.Textf(format, args...)) }
@@ -82,7 +82,7 @@ func (s survey) review(host string, https bool) (r MachineReview) {
 			s.account)
 	case s.engine == engineClosed:
 		r.Lines = append(r.Lines, planline.Preparationf("start Docker with the server, and let %s use it", s.account))
-	case s.disk < leastDisk:
+	case s.disk < minDisk:
 		refuse("Docker and the images need at least 2 GiB of free disk")
 	default:
 		r.Lines = append(r.Lines, installation())

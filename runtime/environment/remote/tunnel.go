@@ -62,14 +62,14 @@ func (r *Application) send(ctx context.Context, request client.Request, take cli
 	if errors.Is(err, api.ErrUntrusted) && api.Arg(err, "environment") != "" {
 		err = i18n.Errorf("%w; to allow that, run %s", err, r.CommandLine("trust add"))
 	}
-	if e, is := errors.AsType[*api.Error](err); is && e == api.ErrEnded && t != nil { // not a line of the gateway
+	if e, ok := errors.AsType[*api.Error](err); ok && e == api.ErrEnded && t != nil { // not a line of the gateway
 		r.broken = true
 		return i18n.Errorf("ask %s: %w: %v", r.conn, client.ErrConnection, cmp.Or(t.close(), io.EOF))
 	}
 	switch q := request.Parameters.(type) {
 	case *api.RemovalRequest:
-		if why := r.lineAdded(); absent && why != "" {
-			err = api.ErrRefused.Errorf("%s", why)
+		if reason := r.lineAdded(); absent && reason != "" {
+			err = api.ErrRefused.Errorf("%s", reason)
 		}
 		if (err == nil || absent) && r.Machine != nil {
 			return cmp.Or(r.removeMachine(ctx, q.Volumes, !absent), err)
@@ -178,7 +178,7 @@ func (r *Application) absent(ctx context.Context) bool {
 // Lend gives the host the files for requests that need no deployment, and with admit access to the hosts. If nothing is
 // deployed, takeBack removes all that again.
 func (r *Application) Lend(ctx context.Context, admit bool) (takeBack func(context.Context) error, err error) {
-	stage, err := r.look(ctx)
+	stage, err := r.detectStage(ctx)
 	if err != nil {
 		return nil, err
 	}

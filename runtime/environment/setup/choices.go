@@ -9,30 +9,30 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// mostChoices is how many choices an error lists.
-const mostChoices = 5
+// maxChoices is how many choices an error lists.
+const maxChoices = 5
 
 // explain returns the text for the error of a handler about a question. If the answer is refused and is none of the
 // choices, these replace the advice of the handler, which is about a file that does not exist yet.
 func (a Application) explain(q target.Question, err error) string {
-	e, is := errors.AsType[*target.Error](err)
+	e, ok := errors.AsType[*target.Error](err)
 	var values []string
 	for _, c := range q.Choices {
 		values = append(values, c.Value)
 	}
-	refused := is && (e.Class == target.NotFound || e.Class == target.Invalid)
+	refused := ok && (e.Class == target.NotFound || e.Class == target.Invalid)
 	if !refused || q.Value == "" || values == nil || slices.Contains(values, q.Value) {
 		return err.Error()
 	}
 	if similar := near.Names(q.Value, values); len(similar) > 0 {
-		return a.say("%s; the nearest choices: %s", e.Err.Error(), strings.Join(similar, ", "))
+		return a.translate("%s; the nearest choices: %s", e.Err.Error(), strings.Join(similar, ", "))
 	}
 	var first []string
-	for _, c := range q.Choices[:min(len(values), mostChoices)] {
+	for _, c := range q.Choices[:min(len(values), maxChoices)] {
 		if c.Detail != "" {
 			c.Value += " (" + c.Detail + ")"
 		}
 		first = append(first, c.Value)
 	}
-	return a.say("%s; the first choices: %s", e.Err.Error(), strings.Join(first, ", "))
+	return a.translate("%s; the first choices: %s", e.Err.Error(), strings.Join(first, ", "))
 }

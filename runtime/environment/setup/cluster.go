@@ -56,7 +56,7 @@ func (a Application) checkRegistry(d Draft) error {
 // describeCluster says what a cluster lacks.
 func (a Application) describeCluster(d Draft) []string {
 	if _, built := a.clusterImages(d.Kind); built && d.Value(TopicRegistry) == "" {
-		return []string{a.say("The model builds images: without a registry, a push will be refused.")}
+		return []string{a.translate("The model builds images: without a registry, a push will be refused.")}
 	}
 	return nil
 }

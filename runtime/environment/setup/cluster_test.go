@@ -41,7 +41,7 @@ func TestAClusterForImages(t *testing.T) {
 	}
 	contains(t, strings.Join(with("").Summary, "\n"), "without a registry")
 	for _, wrong := range []string{"https://example.org", "example.org/Team", "example.org/a:1", "me:pw@example.org"} {
-		if m, is := errors.AsType[*setup.Mistake](with(wrong).Err); !is || m.Topic != setup.TopicRegistry {
+		if m, ok := errors.AsType[*setup.Mistake](with(wrong).Err); !ok || m.Topic != setup.TopicRegistry {
 			t.Errorf("%s is accepted", wrong)
 		}
 	}

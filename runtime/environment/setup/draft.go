@@ -122,7 +122,7 @@ func (a Application) Propose(ctx context.Context, last Draft, answers target.Ans
 	for _, q := range slices.Concat([]target.Question{name}, d.offer.Questions, mine) {
 		about := describe(q.Topic)
 		q.Value = cmp.Or(own[q.Topic], q.Value)
-		d.Fields = append(d.Fields, Field{q, a.say(about.Label), a.say(about.Hint)})
+		d.Fields = append(d.Fields, Field{q, a.translate(about.Label), a.translate(about.Hint)})
 	}
 	var warnings []string
 	warnings, d.Err = a.check(d, own)
@@ -210,7 +210,7 @@ func (a Application) ownQuestions(d Draft, own target.Answers) []target.Question
 	if !k.hasFirewall() {
 		return questions
 	}
-	anywhere := []target.Choice{{Value: targetkeys.Anywhere, Detail: a.say("every address")}}
+	anywhere := []target.Choice{{Value: targetkeys.Anywhere, Detail: a.translate("every address")}}
 	allow := target.Question{Topic: TopicAllow, Value: targetkeys.Anywhere, Choices: anywhere}
 	return slices.Insert(questions, 0, allow)
 }
@@ -245,7 +245,7 @@ func (a Application) checkOffer(d Draft) error {
 		return &Mistake{Topic: last.Topic, Err: o.err, Missing: isMissing(last), text: a.explain(last, o.err)}
 	case missing >= 0:
 		about := describe(o.Questions[missing].Topic)
-		m := a.mistake(about.Name, "a value is needed: %s", a.say(about.Hint))
+		m := a.mistake(about.Name, "a value is needed: %s", a.translate(about.Hint))
 		m.Missing = true
 		return m
 	}
@@ -259,21 +259,23 @@ func (a Application) summary(d Draft) (lines []string) {
 	}
 	lines = append(lines, a.describeOther(d)...)
 	if end := d.Value(TopicExpires); isNever(end) {
-		lines = append(lines, a.say("It has no end: it runs until you destroy it."))
+		lines = append(lines, a.translate("It has no end: it runs until you destroy it."))
 	} else if d.oneServer() && d.Kind.isCloud() {
-		lines = append(lines, a.say("It powers off %s after the first push; its data stay, and may cost.", end))
+		lines = append(lines, a.translate("It powers off %s after the first push; its data stay, and may cost.", end))
 	} else {
-		lines = append(lines, a.say("It is destroyed %s after the first push, with the data on its machines.", end))
+		lines = append(lines,
+			a.translate("It is destroyed %s after the first push, with the data on its machines.", end))
 	}
 	switch networks, _ := targetkeys.ParseAllow(d.Value(TopicAllow)); { // check has parsed them
 	case !d.Kind.hasFirewall():
 	case networks[0].Bits() == 0:
-		lines = append(lines, a.say("SSH and the published ports are open to every address."))
+		lines = append(lines, a.translate("SSH and the published ports are open to every address."))
 	case d.oneServer():
-		lines = append(lines, a.say("The server is open to %s only, so no public authority can issue its certificate.",
-			d.Value(TopicAllow)))
+		lines = append(lines,
+			a.translate("The server is open to %s only, so no public authority can issue its certificate.",
+				d.Value(TopicAllow)))
 	default:
-		lines = append(lines, a.say("SSH and the published ports are open to %s only; the manager must be there.",
+		lines = append(lines, a.translate("SSH and the published ports are open to %s only; the manager must be there.",
 			d.Value(TopicAllow)))
 	}
 	return lines

@@ -73,9 +73,9 @@ func (a Application) quote(
 			q.machines = append(q.machines, reader.partsOf(ctx, m))
 		}
 	}
-	fetcher, is := handler.(target.PriceFetcher)
-	q.fetches = is
-	if !is {
+	fetcher, ok := handler.(target.PriceFetcher)
+	q.fetches = ok
+	if !ok {
 		return q
 	}
 	q.prices.Of = map[target.Part]float64{}
@@ -97,11 +97,11 @@ func (a Application) quote(
 
 // usualParts returns the parts of a machine of a target with a volume, so that the price of a later volume is known.
 func usualParts(handler target.Proposer, keys map[string]string) []target.Part {
-	priced, is := handler.(target.Priced)
-	if !is {
+	priced, ok := handler.(target.Priced)
+	if !ok {
 		return nil
 	}
-	if attacher, is := handler.(target.VolumeAttacher); is {
+	if attacher, ok := handler.(target.VolumeAttacher); ok {
 		keys = maps.Clone(keys)
 		attacher.AddVolume(keys, "data", 10)
 	}
@@ -131,10 +131,10 @@ func (r partsReader) partsOf(ctx context.Context, machine map[string]string) []t
 	if parts, known := r.known[id]; known {
 		return parts
 	}
-	if priced, is := r.handler.(target.Priced); is {
+	if priced, ok := r.handler.(target.Priced); ok {
 		r.known[id] = priced.Parts(machine)
 	}
-	if reader, is := r.handler.(target.PartsReader); is {
+	if reader, ok := r.handler.(target.PartsReader); ok {
 		if parts, err := reader.ReadParts(ctx, machine); err == nil { // otherwise their sizes stay unknown
 			r.known[id] = parts
 		}
@@ -163,9 +163,9 @@ func (a Application) describeQuote(q quote) []string {
 	case err != nil:
 		lines = append(lines, a.pricesUnused(q, err).Error())
 	case q.err != nil:
-		lines = append(lines, a.say("Not all prices could be fetched: %s", q.err))
+		lines = append(lines, a.translate("Not all prices could be fetched: %s", q.err))
 	case unknown && q.modelErr == nil && len(q.machines) > 0:
-		lines = append(lines, a.say("You can write prices into %s.", config.Path(price.Folder, q.handler)))
+		lines = append(lines, a.translate("You can write prices into %s.", config.Path(price.Folder, q.handler)))
 	}
 	return lines
 }
@@ -173,27 +173,27 @@ func (a Application) describeQuote(q quote) []string {
 func (a Application) describeBill(q quote, b price.Bill) string {
 	machines := locale.Count(a.Language, len(q.machines), "%d machine", "%d machines")
 	if q.oneServer {
-		machines = a.say("One server")
+		machines = a.translate("One server")
 	}
 	hour := fmt.Sprintf("%.3f %s", b.During(time.Hour), b.Currency)
 	month := fmt.Sprintf("%.2f %s", b.Month, b.Currency)
 	switch {
 	case q.modelErr != nil:
-		return a.say("The price is unknown, because the model has severe problems.")
+		return a.translate("The price is unknown, because the model has severe problems.")
 	case len(q.machines) == 0 && q.err == nil:
-		return a.say("The model has no machines yet.")
+		return a.translate("The model has no machines yet.")
 	case len(b.Lines) == 0, b.Unknown > 0 && b.Month == 0:
-		return a.say("%s: the price is unknown.", machines)
+		return a.translate("%s: the price is unknown.", machines)
 	case b.Unknown > 0:
-		return a.say("%s: more than %s an hour, %s a month; some prices are unknown.", machines, hour, month)
+		return a.translate("%s: more than %s an hour, %s a month; some prices are unknown.", machines, hour, month)
 	}
-	return a.say("%s: %s an hour, %s a month (prices of %s).", machines, hour, month, b.Date)
+	return a.translate("%s: %s an hour, %s a month (prices of %s).", machines, hour, month, b.Date)
 }
 
 // pricesUnused says why fetched prices do not get into their file.
 func (a Application) pricesUnused(q quote, err error) error {
 	file := config.Path(price.Folder, q.handler)
-	if other, is := errors.AsType[price.OtherCurrency](err); is {
+	if other, ok := errors.AsType[price.OtherCurrency](err); ok {
 		return a.errorf("%s is not changed: its prices are in %s, the provider's in %s.",
 			file, other.File, other.Fetched)
 	}
@@ -264,7 +264,7 @@ func (a Application) refresh(
 	}
 	table, err := price.Read(a.files(), name)
 	if slices.ContainsFunc(slices.Collect(maps.Keys(q.prices.Of)), table.IsUsers) {
-		c.Notes = append(c.Notes, a.say("The prices that you wrote are kept."))
+		c.Notes = append(c.Notes, a.translate("The prices that you wrote are kept."))
 	}
 	c.Notes = append(c.Notes, a.describeQuote(q)[0])
 	if q.err != nil {

@@ -44,10 +44,10 @@ func (a Application) checkProtection(d Draft) error {
 func (a Application) describeProtection(d Draft) []string {
 	switch {
 	case d.isProtected():
-		return []string{a.say("It is protected: commands that stop or remove it need its name, also in scripts.")}
+		return []string{a.translate("It is protected: commands that stop or remove it need its name, also in scripts.")}
 	case d.OffersProtection:
 		return []string{
-			a.say("It is not protected: a script can remove it without naming it. Protect it for production."),
+			a.translate("It is not protected: a script can remove it without naming it. Protect it for production."),
 		}
 	}
 

@@ -49,7 +49,7 @@ func (a Application) Remove(ctx context.Context, name string) (c Changes, err er
 	}
 	for _, file := range a.Files(name) {
 		if others := users[file]; others != nil {
-			c.Notes = append(c.Notes, a.say("%s is kept for %s.", file, strings.Join(others, ", ")))
+			c.Notes = append(c.Notes, a.translate("%s is kept for %s.", file, strings.Join(others, ", ")))
 			continue
 		}
 		text, _ := os.ReadFile(a.path(file)) // it only adds a note
@@ -58,7 +58,7 @@ func (a Application) Remove(ctx context.Context, name string) (c Changes, err er
 		}
 		c.Files = append(c.Files, file)
 		for _, m := range secretReference.FindAllStringSubmatch(string(text), -1) {
-			c.Notes = append(c.Notes, a.say("The secret %s is kept; to delete it: %s", m[1],
+			c.Notes = append(c.Notes, a.translate("The secret %s is kept; to delete it: %s", m[1],
 				shellword.Join("roboconf", "secret", "remove", m[1])))
 		}
 	}
@@ -80,7 +80,7 @@ func (a Application) checkUnused(ctx context.Context, name string) (notes []stri
 		const text = "it is not known whether %s is deployed: %s; if it is not, delete %s yourself"
 		return nil, a.errorf(text, name, err, config.Path(config.Environments, name))
 	case deployed:
-		return nil, &Mistake{Err: ErrDeployed, text: a.say("%s is deployed: destroy it first", name)}
+		return nil, &Mistake{Err: ErrDeployed, text: a.translate("%s is deployed: destroy it first", name)}
 	}
 	e, _ := environment.Open(a.Dir, name) // Deployed has opened it
 	targets := ProviderOf(e)
@@ -93,10 +93,10 @@ func (a Application) checkUnused(ctx context.Context, name string) (notes []stri
 		for _, l := range left {
 			ids = append(ids, l.ID)
 		}
-		text := a.say("%s still has %s, which may cost: remove that first", name, strings.Join(ids, ", "))
+		text := a.translate("%s still has %s, which may cost: remove that first", name, strings.Join(ids, ", "))
 		return nil, &Mistake{Err: ErrLeftovers, text: text}
 	case err != nil: // a target whose account is gone must be removable
-		return []string{a.say("It is not known whether something is left there: %s", err)}, nil
+		return []string{a.translate("It is not known whether something is left there: %s", err)}, nil
 	}
 	return nil, nil
 }

@@ -75,8 +75,8 @@ func layoutOf(k Kind, n demand, own target.Answers, hostList string) string {
 // layoutQuestions returns the question for the layout, and those that only one server has.
 func (a Application) layoutQuestions(layout string) []target.Question {
 	q := target.Question{Topic: TopicLayout, Value: layout, Choices: []target.Choice{
-		{Value: OneServer, Detail: a.say("all machines are containers on one server")},
-		{Value: MachineEach, Detail: a.say("each machine has a server of its own")},
+		{Value: OneServer, Detail: a.translate("all machines are containers on one server")},
+		{Value: MachineEach, Detail: a.translate("each machine has a server of its own")},
 	}}
 	switch layout {
 	case "":
@@ -235,9 +235,9 @@ func (a Application) describeOther(d Draft) (lines []string) {
 	if other := d.offer.other; len(other.machines) > 0 {
 		bill, _ := a.billOf(other) // the line of the chosen layout has the error
 		if month := monthly(bill); month != "" && other.oneServer {
-			lines = append(lines, a.say("With one-server: %s.", month))
+			lines = append(lines, a.translate("With one-server: %s.", month))
 		} else if month != "" {
-			lines = append(lines, a.say("With machine-each: %s.", month))
+			lines = append(lines, a.translate("With machine-each: %s.", month))
 		}
 	}
 	return lines
@@ -247,21 +247,22 @@ func (a Application) describeOther(d Draft) (lines []string) {
 func (a Application) describeLayout(d Draft) (lines []string) {
 	if d.oneServer() {
 		if d.Value(TopicDomain) == "" {
-			lines = append(lines, a.say("Without a domain, the application has no HTTPS."))
+			lines = append(lines, a.translate("Without a domain, the application has no HTTPS."))
 		}
 		if d.Value(TopicBackup) == "" {
-			lines = append(lines, a.say("Without a place for backups, the data are only on the server."))
+			lines = append(lines, a.translate("Without a place for backups, the data are only on the server."))
 		}
 		return lines
 	}
 	if d.demand.images > 0 {
-		lines = append(lines, a.say("The model has images, which need one-server: a push will be refused."))
+		lines = append(lines, a.translate("The model has images, which need one-server: a push will be refused."))
 	}
 	if hosts := d.hosts(); len(hosts) > 0 && d.demand.machines > len(hosts) {
-		lines = append(lines, a.say("The model has %d machines, and each needs a host of its own.", d.demand.machines))
+		lines = append(lines,
+			a.translate("The model has %d machines, and each needs a host of its own.", d.demand.machines))
 	}
 	if host := d.firstHost(); host != "" && d.manager() == "" {
-		lines = append(lines, a.say("Only this folder can push, and rules and backups need this host; "+
+		lines = append(lines, a.translate("Only this folder can push, and rules and backups need this host; "+
 			"manager = %s avoids that.", host))
 	}
 	return lines
@@ -306,7 +307,7 @@ func (a Application) ServerOf(e environment.Environment) *Server {
 	for _, name := range cloudsOf(e.Server) {
 		handler, release := a.open(name)
 		table, err := price.Read(a.files(), name)
-		if priced, is := handler.(target.Priced); is && err == nil { // roboconf check reports the error
+		if priced, ok := handler.(target.Priced); ok && err == nil { // roboconf check reports the error
 			var bill price.Bill
 			bill.Add(table, priced.Parts(target.ServerMachine(handler, e.Server)))
 			s.Price = monthly(bill)

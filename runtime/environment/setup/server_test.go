@@ -48,8 +48,8 @@ func TestWrongPlaceForBackups(t *testing.T) {
 		"me@host:/srv": "write sftp://me@host//srv", "dir": "s3://HOST", "sftp://me:hunter2@host/dir": "s3://HOST",
 	} {
 		err := newUser(t).propose(target.Answers{"backup": place}).Err
-		m, is := errors.AsType[*setup.Mistake](err)
-		if !is || m.Topic != setup.TopicBackup || !strings.Contains(m.Error(), want) {
+		m, ok := errors.AsType[*setup.Mistake](err)
+		if !ok || m.Topic != setup.TopicBackup || !strings.Contains(m.Error(), want) {
 			t.Errorf("%s: %v", place, err)
 		}
 	}
@@ -84,7 +84,7 @@ func TestLayoutAndManagerOfHosts(t *testing.T) {
 		kind, _ := setup.FindKind("ssh")
 		d := u.Propose(t.Context(), setup.Draft{Kind: kind, Reviewed: c.reviewed}, c.answers)
 		got := d.Value("layout") + " " + d.Value("manager")
-		if m, is := errors.AsType[*setup.Mistake](d.Err); is {
+		if m, ok := errors.AsType[*setup.Mistake](d.Err); ok {
 			got = cmp.Or(string(m.Topic), m.Error())
 		}
 		if got != c.want {

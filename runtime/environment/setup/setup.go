@@ -147,22 +147,22 @@ func (m *Mistake) Error() string { return m.text }
 func (m *Mistake) Unwrap() error { return m.Err }
 
 func (a Application) mistake(topic target.Topic, text i18n.Text, args ...any) *Mistake {
-	return &Mistake{Topic: topic, text: a.say(text, args...)}
+	return &Mistake{Topic: topic, text: a.translate(text, args...)}
 }
 
-func (a Application) say(text i18n.Text, args ...any) string {
+func (a Application) translate(text i18n.Text, args ...any) string {
 	return locale.In(a.Language, text, args...)
 }
 
 func (a Application) errorf(text i18n.Text, args ...any) error {
-	return errors.New(a.say(text, args...))
+	return errors.New(a.translate(text, args...))
 }
 
 // open returns a handler, which the caller must release.
 func (a Application) open(name string) (handler target.Proposer, release func()) {
 	handler = a.Open(name)
 	return handler, func() {
-		if h, is := handler.(interface{ Close() }); is {
+		if h, ok := handler.(interface{ Close() }); ok {
 			h.Close()
 		}
 	}

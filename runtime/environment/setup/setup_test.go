@@ -131,7 +131,7 @@ func TestMistakesNameTheirField(t *testing.T) {
 			u := newUser(t)
 			u.put(".roboconf/environments/prod.properties", "")
 			d := u.propose(target.Answers{topic: value})
-			if m, is := errors.AsType[*setup.Mistake](d.Err); !is || m.Topic != topic || d.Summary != nil {
+			if m, ok := errors.AsType[*setup.Mistake](d.Err); !ok || m.Topic != topic || d.Summary != nil {
 				t.Errorf("%s = %q: %#v", topic, value, d.Err)
 			}
 			if _, err := u.Write(d); err == nil || len(u.files()) != 1 {

@@ -53,7 +53,7 @@ func (a Application) Write(d Draft) (c Changes, err error) {
 			return Changes{}, err
 		}
 		secrets[s.Key], undo = secret, append(undo, func() error { return a.Secrets.Remove(secret) })
-		c.Notes = append(c.Notes, a.say("The value of %s is stored as the secret %s.", s.Key, secret))
+		c.Notes = append(c.Notes, a.translate("The value of %s is stored as the secret %s.", s.Key, secret))
 	}
 	targetName := freeName(name, config.Names(a.files(), config.Targets))
 	for _, f := range []struct{ name, text string }{ // an environment is never without its target
@@ -61,7 +61,7 @@ func (a Application) Write(d Draft) (c Changes, err error) {
 		{config.Path(config.Environments, name), a.environmentText(d, targetName)},
 	} {
 		if err := create(a.path(f.name), f.text); err != nil {
-			return Changes{}, i18n.Errorf("%s: %w", a.say("write %s", f.name), err)
+			return Changes{}, i18n.Errorf("%s: %w", a.translate("write %s", f.name), err)
 		}
 		c.Files = append(c.Files, f.name)
 		undo = append(undo, func() error { return os.Remove(a.path(f.name)) })

@@ -27,29 +27,29 @@ func (x *Engine) withinLimits(key string, op operation.Op) error {
 	if r == nil || r.Effect == reaction.Repaired || (!r.Most.Set() && !r.Least.Set()) {
 		return nil
 	}
-	most := r.Most.Component.Text
-	least := r.Least.Component.Text
+	maximum := r.Most.Component.Text
+	minimum := r.Least.Component.Text
 	added := 0
 	ended := 0
 	switch op := op.(type) {
 	case operation.Add:
-		if op.Instance.Component == most {
+		if op.Instance.Component == maximum {
 			added = 1
 		}
 	case operation.Replicate:
-		added = x.countAt(most, op.Path)
+		added = x.countAt(maximum, op.Path)
 	case operation.StopAll:
-		ended = x.countAt(least, op.Path)
+		ended = x.countAt(minimum, op.Path)
 	case operation.UndeployAll:
-		ended = x.countAt(least, op.Path)
+		ended = x.countAt(minimum, op.Path)
 	case operation.Remove:
-		ended = x.countAt(least, op.Path)
+		ended = x.countAt(minimum, op.Path)
 	}
 	switch {
-	case added > 0 && x.Tree.Count(most, x.Tree.Roots()...)+added > r.Most.Count:
-		return i18n.Errorf("the rule %s allows at most %d %s", name, r.Most.Count, most)
-	case ended > 0 && x.Tree.Count(least, x.Tree.Roots()...)-ended < r.Least.Count:
-		return i18n.Errorf("the rule %s keeps at least %d %s", name, r.Least.Count, least)
+	case added > 0 && x.Tree.Count(maximum, x.Tree.Roots()...)+added > r.Most.Count:
+		return i18n.Errorf("the rule %s allows at most %d %s", name, r.Most.Count, maximum)
+	case ended > 0 && x.Tree.Count(minimum, x.Tree.Roots()...)-ended < r.Least.Count:
+		return i18n.Errorf("the rule %s keeps at least %d %s", name, r.Least.Count, minimum)
 	}
 	return nil
 }

@@ -130,7 +130,7 @@ func (x *Engine) NextWake() (next time.Time) {
 	}
 	files := x.files()
 	times := []time.Time{
-		x.rules.Wake(files.rules, x.Now, world{x}), x.jobs.Wake(x.scheduled(), x.Now), x.nextLook(),
+		x.rules.Wake(files.rules, x.Now, world{x}), x.jobs.Wake(x.scheduled(), x.Now), x.nextPlatformCheck(),
 	}
 	for i := range x.runs {
 		times = append(times, x.runs[i].innermost().until)

@@ -166,7 +166,7 @@ func endStep[T any](f *fake) (list []T) {
 		case CommandEnded:
 			f.CommandEnded(e)
 		}
-		if e, is := f.effects[i].(T); is {
+		if e, ok := f.effects[i].(T); ok {
 			list = append(list, e)
 		}
 	}

@@ -9,8 +9,9 @@ import (
 	"github.com/roboconf/workbench/runtime/manager/reaction"
 )
 
-// lookEvery is how often the events of the platform are repeated while their cause lasts, as probes repeat theirs.
-const lookEvery = 20 * time.Second
+// platformCheckInterval is how often the events of the platform are repeated while their cause lasts, as probes repeat
+// theirs.
+const platformCheckInterval = 20 * time.Second
 
 // Changed raises the events of the platform that follow from a change of an instance.
 func (x *Engine) Changed(e Change) {
@@ -149,7 +150,7 @@ func (x *Engine) NextDeath() (next time.Time) {
 
 // repeatEvents reports again what is still wrong.
 func (x *Engine) repeatEvents() {
-	if at := x.nextLook(); at.IsZero() || x.Now.Before(at) {
+	if at := x.nextPlatformCheck(); at.IsZero() || x.Now.Before(at) {
 		return
 	}
 	x.looked = x.Now
@@ -160,12 +161,12 @@ func (x *Engine) repeatEvents() {
 	}
 }
 
-// nextLook returns when to look for events of the platform again; zero if there is nothing to see.
-func (x *Engine) nextLook() (next time.Time) {
+// nextPlatformCheck returns when to look for events of the platform again; zero if there is nothing to see.
+func (x *Engine) nextPlatformCheck() (next time.Time) {
 	if len(x.files().platform) == 0 || (len(x.dead) == 0 && !x.Tree.Troubled()) {
 		return next
 	}
-	next = x.looked.Add(lookEvery)
+	next = x.looked.Add(platformCheckInterval)
 	if death := x.NextDeath(); !death.IsZero() && death.Before(next) {
 		return death
 	}

@@ -70,8 +70,8 @@ func probeQuantities(scripts []model.Script) (measuring map[string][]string, sca
 func allChecks(scripts []model.Script) iter.Seq2[string, measure.Check] {
 	return func(yield func(string, measure.Check) bool) {
 		for _, s := range scripts {
-			component, is := strings.CutSuffix(path.Base(s.Name), ".measures")
-			if !is || path.Dir(s.Name) != "probes" {
+			component, ok := strings.CutSuffix(path.Base(s.Name), ".measures")
+			if !ok || path.Dir(s.Name) != "probes" {
 				continue
 			}
 			for _, c := range Probes(scripts, component).Checks() {

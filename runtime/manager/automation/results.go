@@ -99,7 +99,7 @@ func (p *scripts) hasCaller(key string) bool { return p.calls(key, "") }
 
 // calls reports whether the rule or the job with a resultKey runs a command; "" for any.
 func (p *scripts) calls(key, name string) bool {
-	if of, is := strings.CutPrefix(key, resultKey(status.FromRule, "")); is {
+	if of, ok := strings.CutPrefix(key, resultKey(status.FromRule, "")); ok {
 		r := p.rule(of)
 		return r != nil && (name == "" || r.Scale != nil ||
 			slices.ContainsFunc(r.Commands, func(c rule.Word) bool { return c.Text == name }))

@@ -159,9 +159,9 @@ func RulesAddMachines(files []model.Script) bool {
 func (x *Engine) ChangeScripts(list []model.Script) error {
 	valid := job.Of(list)
 	for _, s := range list {
-		id, is := job.IDOf(s.Name)
+		id, ok := job.IDOf(s.Name)
 		same := func(j job.Job) bool { return j.ID == id }
-		if is && slices.ContainsFunc(x.files().jobs, same) && !slices.ContainsFunc(valid, same) {
+		if ok && slices.ContainsFunc(x.files().jobs, same) && !slices.ContainsFunc(valid, same) {
 			return i18n.Errorf("change the job %s: %s lacks a name, a command or a valid time; the job stays as it is",
 				id, s.Name)
 		}

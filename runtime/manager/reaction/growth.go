@@ -253,12 +253,12 @@ func (s *State) holdGrowth(r *Rule, rec Record, now time.Time, w World) Hold {
 	if h := until(g.Started.Add(takesLoad), now, "what it added must take load first"); h.Reason != "" {
 		return h
 	}
-	most := perMinute
+	maximum := perMinute
 	if len(rec.Touched) > 0 {
-		most = max(most, w.Alike(rec.Touched[0])/2) // half of them were added: they may double
+		maximum = max(maximum, w.Alike(rec.Touched[0])/2) // half of them were added: they may double
 	}
-	if last := since(rec.Recent, now.Add(-time.Minute)); len(last) >= most {
-		return until(last[len(last)-most].Add(time.Minute), now, "it adds at most %d instances in a minute", most)
+	if last := since(rec.Recent, now.Add(-time.Minute)); len(last) >= maximum {
+		return until(last[len(last)-maximum].Add(time.Minute), now, "it adds at most %d instances in a minute", maximum)
 	}
 	return Hold{}
 }

@@ -15,7 +15,7 @@ import (
 const (
 	tolerance   = 1.1 // a mean above this share of the target adds instances if it lasts
 	urgent      = 1.2 // one above this adds them at once
-	leastStep   = 4   // so many instances can be added at once, or as many as serve
+	minStep     = 4   // so many instances can be added at once, or as many as serve
 	shrinkAfter = 5 * time.Minute
 	shrinkSteps = 10              // removals are a tenth of that time apart
 	needsKept   = 30              // for that time
@@ -252,14 +252,14 @@ func (c *scaler) grow() Resize {
 		return m.Health == Serving || (m.Health == Starting && !m.broken(c.now)) ||
 			slices.ContainsFunc(c.growth.Pending, func(a Addition) bool { return a.Path == m.Path })
 	})
-	least := c.Least(c.now)
-	missing := least - c.count(func(m Member) bool { return m.Health != Leaving && !m.broken(c.now) })
-	z := Resize{Wanted: max(least, coming), Reason: i18n.Textf("its minimum of %d %s", least, c.Component.Text)}
+	minimum := c.Least(c.now)
+	missing := minimum - c.count(func(m Member) bool { return m.Health != Leaving && !m.broken(c.now) })
+	z := Resize{Wanted: max(minimum, coming), Reason: i18n.Textf("its minimum of %d %s", minimum, c.Component.Text)}
 	need := c.instances(c.Mean)
 	lasts := !c.High.IsZero() && c.At.Sub(c.High) >= minEventDuration
 	if c.current() && (c.Mean > urgent*c.Target || lasts) && whole(need) > coming {
-		z.Wanted = max(least, whole(need))
-		if more := min(whole(need), c.Serving()+max(leastStep, c.Serving())) - coming; more > missing {
+		z.Wanted = max(minimum, whole(need))
+		if more := min(whole(need), c.Serving()+max(minStep, c.Serving())) - coming; more > missing {
 			missing = more
 			z.Reason = c.load()
 		}
@@ -301,10 +301,10 @@ func (c *scaler) noRoom() i18n.Text {
 // shrink returns the removal of one machine, if fewer would have been enough for the whole window.
 func (c *scaler) shrink() Resize {
 	serving := c.Serving()
-	least := c.Least(c.now)
-	z := Resize{Wanted: max(least, min(serving, c.Max))}
+	minimum := c.Least(c.now)
+	z := Resize{Wanted: max(minimum, min(serving, c.Max))}
 	if c.current() {
-		z.Wanted = max(least, min(z.Wanted, whole(c.instances(c.Mean))))
+		z.Wanted = max(minimum, min(z.Wanted, whole(c.instances(c.Mean))))
 	}
 	list := slices.DeleteFunc(c.removable(), func(m Member) bool { return m.Health == Stopped || m.Health == Silent })
 	left := serving

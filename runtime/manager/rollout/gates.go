@@ -27,7 +27,7 @@ func atGate(w operation.Watch, kind status.CauseKind, detail i18n.Text) reason {
 func (s *State) gate() (*openStep, operation.Watch) {
 	if len(s.open) > 0 {
 		o := &s.open[len(s.open)-1]
-		if op, is := s.opOf(o).(operation.Watch); is {
+		if op, ok := s.opOf(o).(operation.Watch); ok {
 			return o, op
 		}
 	}
@@ -54,7 +54,7 @@ func (s *State) leaveGate() {
 // progressOfWatch returns how far a gate has come.
 func (r *Run) progressOfWatch(o *openStep, op operation.Watch) progress {
 	if op.For == 0 {
-		return progress{state: waiting, why: atGate(op, status.CausePromotion, "waits for promote")}
+		return progress{state: waiting, cause: atGate(op, status.CausePromotion, "waits for promote")}
 	}
 	list := r.selected(newOf(op))
 	for _, i := range list {
@@ -64,7 +64,7 @@ func (r *Run) progressOfWatch(o *openStep, op operation.Watch) progress {
 	}
 	if r.Now.Before(r.status.Until) {
 		text := i18n.Textf("is watched for %s", spec.Duration(op.For))
-		return progress{state: waiting, why: atGate(op, status.CauseWait, text)}
+		return progress{state: waiting, cause: atGate(op, status.CauseWait, text)}
 	}
 	if !o.confirming {
 		for _, i := range list {
@@ -77,11 +77,11 @@ func (r *Run) progressOfWatch(o *openStep, op operation.Watch) progress {
 	}
 	if open := r.Unanswered(o.checks); open != nil {
 		text := i18n.Textf("waits for the checks of %s", open[0])
-		return progress{state: waiting, why: atGate(op, status.CauseWait, text), timeout: silentTimeout}
+		return progress{state: waiting, cause: atGate(op, status.CauseWait, text), timeout: silentTimeout}
 	}
 	if o.failure.text != "" || o.passed < len(o.checks) {
 		text := i18n.Textf("the gate has no data: %s", cmp.Or(o.failure.text, "a machine has ended"))
-		return progress{state: undecided, why: atGate(op, status.CauseNoData, text)}
+		return progress{state: undecided, cause: atGate(op, status.CauseNoData, text)}
 	}
 	return progress{}
 }
@@ -128,14 +128,14 @@ func (r *Run) Watches(event, path string) bool {
 func (r *Run) Raised(path string, event i18n.Text) {
 	o, op := r.gate()
 	o.failed = true
-	why := atGate(op, status.CauseEvent, event)
-	why.cause.Path = path
-	r.rejectVersion(why)
+	reason := atGate(op, status.CauseEvent, event)
+	reason.cause.Path = path
+	r.rejectVersion(reason)
 }
 
 // failsGate reports whether the failure of a step is a problem of a new instance that a gate watches, or is going to.
 func (r *Run) failsGate(o *openStep) bool {
-	if _, is := r.opOf(o).(operation.Watch); is {
+	if _, ok := r.opOf(o).(operation.Watch); ok {
 		return true
 	}
 	for _, path := range o.instances() {
@@ -144,7 +144,7 @@ func (r *Run) failsGate(o *openStep) bool {
 			continue
 		}
 		for _, step := range r.steps[r.next:] {
-			if op, is := step.Op.(operation.Watch); is && op.For > 0 && r.selects(newOf(op), i) {
+			if op, ok := step.Op.(operation.Watch); ok && op.For > 0 && r.selects(newOf(op), i) {
 				return true
 			}
 		}
@@ -153,14 +153,14 @@ func (r *Run) failsGate(o *openStep) bool {
 }
 
 // rejectVersion aborts the rollout. Beyond its point of no return it pauses it.
-func (r *Run) rejectVersion(why reason) {
+func (r *Run) rejectVersion(reason reason) {
 	if r.status.NoReturn != "" {
 		r.status.Until = time.Time{}
-		r.fail(why)
+		r.fail(reason)
 		return
 	}
 	r.status.Back = true
-	r.drop(why)
+	r.drop(reason)
 }
 
 // Promote passes the open gate.

@@ -158,8 +158,8 @@ func (c *Census) stop(list []int32) {
 // definition returns the component that the instances of a class run, with its graph.
 func (c *Census) definition(k class) (*model.Graph, *model.Component) {
 	g := c.r.Graph()
-	if former := c.r.former.Graph; k.age == spec.Old && former.Component(k.component) != nil {
-		g = former
+	if previous := c.r.previous.Graph; k.age == spec.Old && previous.Component(k.component) != nil {
+		g = previous
 	}
 	return g, g.Component(k.component)
 }
@@ -230,9 +230,9 @@ func (c *Census) try(op operation.Op) error {
 func (c *Census) needsSilent(op operation.Op) error {
 	r := c.r
 	list := r.turnOf(op)
-	if w, is := op.(operation.Weigh); is && w.Weight == 0 && !w.Reset {
+	if w, ok := op.(operation.Weigh); ok && w.Weight == 0 && !w.Reset {
 		list = r.selected(w.Subject)
-	} else if request, is := op.(operation.Request); is && request.State == lifecycle.DeployedStopped {
+	} else if request, ok := op.(operation.Request); ok && request.State == lifecycle.DeployedStopped {
 		list = r.Subtree(request.Path, true)
 	}
 	for _, i := range list {
@@ -252,7 +252,7 @@ func (c *Census) keepsDefaults(op operation.Op) error {
 	var list []int32
 	if _, restarts := op.(operation.Restart); restarts {
 		list = c.r.turnOf(op)
-	} else if request, is := op.(operation.Request); is && request.State == lifecycle.NotDeployed {
+	} else if request, ok := op.(operation.Request); ok && request.State == lifecycle.NotDeployed {
 		list = c.r.Subtree(request.Path, true)
 	}
 	taken := map[string]int{}

@@ -13,15 +13,15 @@ import (
 // In a rollout with an order, an old instance is pinned until its turn: whatever starts or deploys it meanwhile gives
 // it the former version. So a repair or a rule cannot spread a version that has not passed its gates.
 
-// Former is the model that the application had when the rollout began.
-type Former struct {
+// Previous is the model that the application had when the rollout began.
+type Previous struct {
 	Graph   *model.Graph
 	Recipes map[string][]message.File
 	Decls   map[string]*model.Instance // by path, where values have changed since
 }
 
-// Former returns the former model, which must not be changed; the zero value without an order.
-func (s *State) Former() Former { return s.former }
+// Previous returns the former model, which must not be changed; the zero value without an order.
+func (s *State) Previous() Previous { return s.previous }
 
 // Ordered reports whether the rollout has an order.
 func (s *State) Ordered() bool { return s.order != nil }
@@ -37,16 +37,16 @@ func (s *State) ServesAlone(component string) bool {
 }
 
 // beginOrder pins the old instances of a new rollout. last is the one that it replaces.
-func (r *Run) beginOrder(order *operation.Order, present Former, last *State) {
+func (r *Run) beginOrder(order *operation.Order, present Previous, last *State) {
 	if order == nil {
 		r.endOrder()
 		return
 	}
 	r.unpin(r.Subtree("", false))
 	r.order = order
-	r.former = present
+	r.previous = present
 	if last.order != nil && !last.order.Back && !order.Back && last.status.NoReturn == "" {
-		r.former = last.former // the present model has not passed its gates
+		r.previous = last.previous // the present model has not passed its gates
 	}
 	if last.order != nil && !order.Back { // the last good release is still the one before its job
 		r.status.NoReturn = last.status.NoReturn
@@ -62,7 +62,7 @@ func (r *Run) beginOrder(order *operation.Order, present Former, last *State) {
 // endOrder lets all instances follow the present model, with their own weights.
 func (r *Run) endOrder() {
 	r.order = nil
-	r.former = Former{}
+	r.previous = Previous{}
 	r.weights = nil
 	r.unpin(r.Subtree("", false))
 	r.ResetWeights()
@@ -101,15 +101,15 @@ func (s *State) Age(component string, pinned bool) spec.Age {
 	return spec.New
 }
 
-// KeepFormerValues is called before the values of an instance change.
-func (s *State) KeepFormerValues(path string, decl *model.Instance) {
-	if s.order == nil || s.former.Decls[path] != nil {
+// KeepPreviousValues is called before the values of an instance change.
+func (s *State) KeepPreviousValues(path string, decl *model.Instance) {
+	if s.order == nil || s.previous.Decls[path] != nil {
 		return
 	}
-	if s.former.Decls == nil {
-		s.former.Decls = map[string]*model.Instance{}
+	if s.previous.Decls == nil {
+		s.previous.Decls = map[string]*model.Instance{}
 	}
-	s.former.Decls[path] = decl
+	s.previous.Decls[path] = decl
 }
 
 // LastPinned returns, by component, the path of the pinned instance that is upgraded last.

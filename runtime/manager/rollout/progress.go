@@ -35,7 +35,7 @@ const (
 // progress is how far a step has come. The zero value is done; all other states have a reason.
 type progress struct {
 	state stepState
-	why   reason
+	cause reason
 	// subject, if any, is the argument that the reason lacks. Of the many waits of a batch, only one is put in words.
 	subject string
 	timeout time.Duration // how long a wait may last before the rollout stalls; 0 for as long as recipes may run
@@ -51,9 +51,9 @@ func (p progress) failed() bool { return p.state == failed || p.state == interru
 
 func (p progress) reason() reason {
 	if p.subject != "" {
-		p.why.text = i18n.Textf(p.why.text, p.subject)
+		p.cause.text = i18n.Textf(p.cause.text, p.subject)
 	}
-	return p.why
+	return p.cause
 }
 
 // outlasts reports whether a wait is shown in place of an earlier one, because only it can last for ever.
@@ -69,18 +69,18 @@ func (p progress) interruptedIf(agentEnded bool) progress {
 }
 
 func waits(text i18n.Text, timeout time.Duration) progress {
-	return progress{state: waiting, why: because(status.CauseWait, text), timeout: timeout}
+	return progress{state: waiting, cause: because(status.CauseWait, text), timeout: timeout}
 }
 
 // fails returns a failure. path is "" if the instance is not known.
 func fails(path string, text i18n.Text) progress {
-	return progress{state: failed, why: reason{text, status.RolloutCause{Kind: status.CauseFailure, Path: path}}}
+	return progress{state: failed, cause: reason{text, status.RolloutCause{Kind: status.CauseFailure, Path: path}}}
 }
 
 // failureOf returns the failure that an instance has.
 func failureOf(n Instance) progress {
 	p := fails(n.Path, i18n.Textf("%s: %s", n.Path, n.Failure.Words()))
-	p.why.cause.Operation = n.Failure.Operation
+	p.cause.cause.Operation = n.Failure.Operation
 	return p
 }
 
@@ -108,7 +108,7 @@ func (r *Run) waitsFor(i int32, format i18n.Text) progress {
 	case n.State == lifecycle.Undeploying:
 		format = "%s is undeploying"
 	}
-	return progress{state: waiting, why: because(status.CauseWait, format), subject: n.Path}
+	return progress{state: waiting, cause: because(status.CauseWait, format), subject: n.Path}
 }
 
 // progressOf returns how far an open step has come.

@@ -22,7 +22,7 @@ type Run struct {
 }
 
 // Replace puts a new rollout, whose steps have passed CheckSteps, in the place of the last one. Start follows.
-func (r *Run) Replace(op operation.Rollout, corr string, present Former) {
+func (r *Run) Replace(op operation.Rollout, corr string, present Previous) {
 	s := status.RolloutStatus{ID: r.status.ID + 1, Release: op.Release, Began: r.Now, Steps: len(op.Steps)}
 	for _, step := range op.Steps {
 		if upgraded(step.Op) != "" {
@@ -48,21 +48,21 @@ func (r *Run) associateTargets() {
 }
 
 // hasReason compares in English if it must, because an older store has nothing else.
-func (s *State) hasReason(why reason) bool {
-	return s.status.ReasonText == why.text || s.status.Reason == why.text.String()
+func (s *State) hasReason(reason reason) bool {
+	return s.status.ReasonText == reason.text || s.status.Reason == reason.text.String()
 }
 
 // set changes the state of the rollout.
-func (r *Run) set(state status.RolloutState, why reason) {
+func (r *Run) set(state status.RolloutState, reason reason) {
 	s := &r.status
 	changed := s.State != state
-	if !changed && r.hasReason(why) {
+	if !changed && r.hasReason(reason) {
 		return
 	}
-	s.Reason = why.text.String()
+	s.Reason = reason.text.String()
 	s.State = state
-	s.ReasonText = why.text
-	s.Cause = why.cause
+	s.ReasonText = reason.text
+	s.Cause = reason.cause
 	r.Touch()
 	if !changed {
 		return
@@ -92,13 +92,13 @@ func (r *Run) set(state status.RolloutState, why reason) {
 func (r *Run) holdRules() bool { return r.Running() && r.order == nil && r.HoldRules() }
 
 // fail pauses the rollout after a failure.
-func (r *Run) fail(why reason) {
+func (r *Run) fail(reason reason) {
 	if r.status.Failed {
 		return // the first failure tells most
 	}
 	r.status.Failed = true
 	r.status.Back = r.rollsBack()
-	r.set(status.RolloutPaused, why)
+	r.set(status.RolloutPaused, reason)
 }
 
 // rollsBack reports whether a failure asks for the former release.
@@ -159,13 +159,13 @@ func (r *Run) Abort() error {
 }
 
 // Override ends an open rollout because of another operation.
-func (r *Run) Override(why i18n.Text) { r.drop(because(status.CauseOverridden, why)) }
+func (r *Run) Override(reason i18n.Text) { r.drop(because(status.CauseOverridden, reason)) }
 
 // drop ends an open rollout. What is being drained keeps running.
-func (r *Run) drop(why reason) {
+func (r *Run) drop(reason reason) {
 	if r.Open() {
 		r.RevokeStops()
-		r.set(status.RolloutAborted, why)
+		r.set(status.RolloutAborted, reason)
 	}
 }
 
@@ -227,8 +227,8 @@ func (r *Run) Advance() {
 
 // await records what the rollout waits for. It stalls if that stays the same for longer than its timeout.
 func (r *Run) await(now progress) {
-	why := now.reason()
-	same := r.hasReason(why)
+	reason := now.reason()
+	same := r.hasReason(reason)
 	if r.status.State == status.RolloutStalled && same && now.timeout > 0 {
 		return
 	}
@@ -238,7 +238,7 @@ func (r *Run) await(now progress) {
 	case !same || r.until.IsZero():
 		r.stallAt(r.Now.Add(now.timeout))
 	}
-	r.set(status.RolloutRunning, why)
+	r.set(status.RolloutRunning, reason)
 }
 
 // stallAt sets the time at which the rollout stalls; zero for never.

@@ -56,7 +56,7 @@ func TestFailurePausesUntilContinued(t *testing.T) {
 func TestInterruptedStepIsRepeatedThreeTimes(t *testing.T) {
 	f := newFleet(t, "/a", "/b")
 	f.begin(operation.Rollout{}, restartA)
-	for range mostTries + 1 {
+	for range maxTries + 1 {
 		f.end(0, &lifecycle.Failure{Operation: "start", Kind: lifecycle.Interrupted})
 		f.run.Advance()
 	}

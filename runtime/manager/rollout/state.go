@@ -32,9 +32,9 @@ type State struct {
 	until    time.Time   // when it stalls unless something happens; zero for never
 	others   wait        // see awaitOthers
 
-	order   *operation.Order
-	former  Former
-	weights []operation.Weigh // in the order of their steps
+	order    *operation.Order
+	previous Previous
+	weights  []operation.Weigh // in the order of their steps
 }
 
 // wait is a limited wait for importers.
@@ -47,7 +47,7 @@ type wait struct {
 func (s *State) Clone() State {
 	c := *s
 	c.open = slices.Clone(s.open)
-	c.former.Decls = maps.Clone(s.former.Decls)
+	c.previous.Decls = maps.Clone(s.previous.Decls)
 	return c
 }
 
@@ -82,7 +82,7 @@ func (s *State) Status() status.RolloutStatus {
 		}
 	}
 	for k, step := range s.steps {
-		if gate, is := step.Op.(operation.Watch); is {
+		if gate, ok := step.Op.(operation.Watch); ok {
 			out.Stages = append(out.Stages, gate.Stage)
 			out.StageTexts = append(out.StageTexts, gate.StageWords())
 			if k < s.next && !s.isOpen(k+1) {
@@ -103,7 +103,7 @@ func (s *State) opOf(o *openStep) operation.Op { return s.steps[o.number-1].Op }
 // Leaving returns the paths of the instances whose removal has not begun.
 func (s *State) Leaving() (paths []string) {
 	for _, step := range s.steps[s.next:] {
-		if op, is := step.Op.(operation.Remove); is {
+		if op, ok := step.Op.(operation.Remove); ok {
 			paths = append(paths, op.Path)
 		}
 	}
@@ -113,12 +113,12 @@ func (s *State) Leaving() (paths []string) {
 // Recipes returns the recipes of its steps and of the former model.
 func (s *State) Recipes() (recipes []operation.Recipe) {
 	for _, step := range s.steps {
-		if op, is := step.Op.(operation.SetRecipes); is {
+		if op, ok := step.Op.(operation.SetRecipes); ok {
 			recipes = append(recipes, op.Recipes...)
 		}
 	}
-	for _, c := range slices.Sorted(maps.Keys(s.former.Recipes)) {
-		recipes = append(recipes, operation.Recipe{Component: c, Files: s.former.Recipes[c]})
+	for _, c := range slices.Sorted(maps.Keys(s.previous.Recipes)) {
+		recipes = append(recipes, operation.Recipe{Component: c, Files: s.previous.Recipes[c]})
 	}
 	return recipes
 }

@@ -134,7 +134,7 @@ func (r *Run) executeStep(o *openStep) {
 	err := r.operateStep(o, step.Op)
 	if err == nil {
 		r.StepAccepted(step.Op)
-		if _, is := step.Op.(operation.SetGraph); is {
+		if _, ok := step.Op.(operation.SetGraph); ok {
 			r.associateTargets()
 		}
 		r.holdRules()
@@ -284,8 +284,8 @@ func (r *Run) closeSteps() (first progress) {
 	return first
 }
 
-// mostTries is how often a step is repeated after its agent ended.
-const mostTries = 3
+// maxTries is how often a step is repeated after its agent ended.
+const maxTries = 3
 
 // retry repeats an interrupted step. It returns the failure if it must not.
 func (r *Run) retry(o *openStep, failure progress) progress {
@@ -293,7 +293,7 @@ func (r *Run) retry(o *openStep, failure progress) progress {
 		top, _ := r.Find(o.path)
 		return r.waitsFor(top, "%s was interrupted") // the open requests may fail because of that
 	}
-	if o.tries >= mostTries || r.runsJobOnce(o) {
+	if o.tries >= maxTries || r.runsJobOnce(o) {
 		return failure
 	}
 	o.tries++

@@ -11,11 +11,11 @@ import (
 
 // Coders code the values that the store also has outside of rollouts.
 type Coders struct {
-	Steps  func(*[]operation.RolloutStep)
-	Weigh  func(*operation.Weigh)
-	Order  func(*operation.Order)
-	Checks func(*[]barrier.Check)
-	Former func(*Former)
+	Steps    func(*[]operation.RolloutStep)
+	Weigh    func(*operation.Weigh)
+	Order    func(*operation.Order)
+	Checks   func(*[]barrier.Check)
+	Previous func(*Previous)
 }
 
 // Code writes or reads the state, in any format of the store.
@@ -52,7 +52,7 @@ func (s *State) Code(c *codec.Coder, with Coders) {
 		codec.List(c, &s.weights, with.Weigh)
 		codec.Optional(c, &s.order, with.Order)
 		if s.order != nil {
-			with.Former(&s.former)
+			with.Previous(&s.previous)
 		}
 	}
 	if c.Format >= 15 {
@@ -100,11 +100,11 @@ func (o *openStep) code(c *codec.Coder, with Coders) {
 }
 
 // Validate checks the invariants of a state that was read. usesFormer says that an instance has the former model.
-func (s *State) Validate(usesFormer bool) error {
+func (s *State) Validate(usesPrevious bool) error {
 	if s.accepted < 0 || s.accepted > s.next || s.next > len(s.steps) {
 		return errors.New("its rollout is beyond its steps")
 	}
-	if s.former.Graph == nil && (s.order != nil || usesFormer) {
+	if s.previous.Graph == nil && (s.order != nil || usesPrevious) {
 		return errors.New("its rollout lacks the former graph")
 	}
 	last := 0

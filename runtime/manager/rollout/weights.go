@@ -62,8 +62,8 @@ func (r *Run) weigh(op operation.Weigh) error {
 }
 
 func isWeight(b message.Body) bool {
-	_, is := b.(*message.InstanceWeight)
-	return is
+	_, ok := b.(*message.InstanceWeight)
+	return ok
 }
 
 var getsWeight = map[spec.Age]i18n.Text{

@@ -69,7 +69,7 @@ func (f *fleet) begin(op operation.Rollout, steps ...operation.Op) {
 		}
 		op.Steps = append(op.Steps, operation.RolloutStep{Op: step, After: after})
 	}
-	f.run.Replace(op, "id", Former{Graph: f.graph})
+	f.run.Replace(op, "id", Previous{Graph: f.graph})
 	f.run.Start()
 	f.run.Advance()
 }

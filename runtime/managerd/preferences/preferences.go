@@ -124,11 +124,11 @@ func (p Preferences) AlarmRecipients() ([]string, error) {
 
 // Limits returns the limits of machines; false if the file sets none.
 func (p Preferences) Limits() (limits manager.SetLimits, set bool, err error) {
-	const most, strict = "autonomic.maximum.vm.number", "autonomic.strict.maximum.vm.number"
-	if err := p.values.ErrOf(most, strict); err != nil || p.value(most) == "" {
+	const limit, strict = "autonomic.maximum.vm.number", "autonomic.strict.maximum.vm.number"
+	if err := p.values.ErrOf(limit, strict); err != nil || p.value(limit) == "" {
 		return limits, false, err
 	}
-	n, _ := strconv.Atoi(p.value(most)) // the reader has checked it
+	n, _ := strconv.Atoi(p.value(limit)) // the reader has checked it
 	if n < 0 {
 		return limits, true, nil
 	}

@@ -142,7 +142,7 @@ func arguments(text string) (selector, installer string) {
 	const word = "installer="
 	for text = strings.TrimSpace(text); text != ""; text = strings.TrimSpace(text) {
 		var value string
-		if rest, is := strings.CutPrefix(text, word); is {
+		if rest, ok := strings.CutPrefix(text, word); ok {
 			installer, text = unquote(rest)
 			continue
 		}

@@ -62,8 +62,8 @@ func (s *Store) migrate(steps []migration) error {
 }
 
 // backup copies the file to the same folder.
-func (s *Store) backup(why string) error {
-	name := fmt.Sprintf("%s.%s.%s", fileName, why, time.Now().UTC().Format("20060102T150405.000000000"))
+func (s *Store) backup(reason string) error {
+	name := fmt.Sprintf("%s.%s.%s", fileName, reason, time.Now().UTC().Format("20060102T150405.000000000"))
 	err := s.db.View(func(tx *bbolt.Tx) error { return tx.CopyFile(filepath.Join(s.dir, name), 0o600) })
 	if err != nil {
 		_ = os.Remove(filepath.Join(s.dir, name)) // an incomplete copy could be mistaken for a complete one

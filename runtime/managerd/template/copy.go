@@ -28,10 +28,10 @@ const Output = recipe.Output
 
 // copyApplication copies the model in a folder, and its sources. From a Maven project around it, it adds the file of
 // the project. Unchanged files are shared with the former copy, so that a save writes only one file.
-func copyApplication(ctx context.Context, source string, loaded *load.Result, to, former string) error {
-	err := copyOnly(ctx, filepath.Join(source, filepath.FromSlash(loaded.Base)), to, former, loaded.Stored())
+func copyApplication(ctx context.Context, source string, loaded *load.Result, to, previous string) error {
+	err := copyOnly(ctx, filepath.Join(source, filepath.FromSlash(loaded.Base)), to, previous, loaded.Stored())
 	if err == nil {
-		err = sources.Store(ctx, source, loaded, to, former)
+		err = sources.Store(ctx, source, loaded, to, previous)
 	}
 	if err != nil || loaded.Base == "" {
 		return err
@@ -104,7 +104,7 @@ func hidden(folder, name string) bool {
 }
 
 // copyOnly copies the names that are wanted. Nothing below a folder that is not wanted is read.
-func copyOnly(ctx context.Context, from, to, former string, wanted func(name string, folder bool) bool) error {
+func copyOnly(ctx context.Context, from, to, previous string, wanted func(name string, folder bool) bool) error {
 	source := os.DirFS(from)
 	rules, err := recipe.ReadIgnore(source)
 	if err != nil {
@@ -140,7 +140,7 @@ func copyOnly(ctx context.Context, from, to, former string, wanted func(name str
 		case !d.Type().IsRegular():
 			return i18n.Errorf("%s is not a regular file: remove it", name)
 		}
-		n, shared := shareFile(source, name, former, to, left)
+		n, shared := shareFile(source, name, previous, to, left)
 		if !shared {
 			n, err = copyFile(source, name, root, left)
 		}
@@ -150,17 +150,17 @@ func copyOnly(ctx context.Context, from, to, former string, wanted func(name str
 }
 
 // shareFile links a file of the former copy, which never changes, if it equals that of the source. It returns its size.
-func shareFile(source fs.FS, name, former, to string, left int64) (n int64, shared bool) {
-	if former == "" {
+func shareFile(source fs.FS, name, previous, to string, left int64) (n int64, shared bool) {
+	if previous == "" {
 		return 0, false
 	}
-	old, err := digest(os.DirFS(former), name, name)
+	old, err := digest(os.DirFS(previous), name, name)
 	if info, _ := fs.Stat(source, name); err != nil || info == nil || info.Size() != old.Size || old.Size > left {
 		return 0, false
 	}
 	now, err := digest(source, name, name)
 	equal := err == nil && now.SHA256 == old.SHA256 && now.Mode == old.Mode
-	return old.Size, equal && os.Link(filepath.Join(former, name), filepath.Join(to, name)) == nil
+	return old.Size, equal && os.Link(filepath.Join(previous, name), filepath.Join(to, name)) == nil
 }
 
 var errHuge = i18n.Errorf("it has more than %d MiB; leave out what the application does not need (.rbcignore)",

@@ -111,8 +111,8 @@ func (t *Template) WithVariables(all config.Variables) *Template {
 // UsersOf returns the components for which a variable counts.
 func (t *Template) UsersOf(v config.Variable) (components []string) {
 	for _, c := range t.App.Graph.Components() {
-		s, has := t.SettingsOf(c.Name, config.Variables{v: ""})[v.Name]
-		if s.Passed || (has && t.Images[c.Name] != nil && t.Images[c.Name].Interpolates(v.Name)) {
+		s, ok := t.SettingsOf(c.Name, config.Variables{v: ""})[v.Name]
+		if s.Passed || (ok && t.Images[c.Name] != nil && t.Images[c.Name].Interpolates(v.Name)) {
 			components = append(components, c.Name)
 		}
 	}

@@ -105,12 +105,12 @@ func (b *batch) written(name string, info fs.FileInfo) bool {
 	if inherited || lstat(name+"-wal") != nil { // SQLite writes there first (sqlite.org/wal.html)
 		return true
 	}
-	if e, has := b.ledger.entries[name]; has {
+	if e, ok := b.ledger.entries[name]; ok {
 		return !e.Has(stampOf(info))
 	}
 	source, since := b.o.Source(name)
 	if source == "" {
-		since = b.began
+		since = b.firstAgentStart
 	}
 	// An image may have times of the future, and entry points change owners. A whole second was set, not taken.
 	modified := info.ModTime()

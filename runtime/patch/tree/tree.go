@@ -38,8 +38,8 @@ type Options struct {
 
 // Tree implements patch.Files. It keeps one original of each changed path, and stores an entry before each change.
 type Tree struct {
-	o     Options
-	began time.Time // of the first agent process, so before any program
+	o               Options
+	firstAgentStart time.Time // of the first agent process, so before any program
 
 	mu     sync.Mutex
 	ledger ledger
@@ -55,7 +55,7 @@ func Open(o Options) (*Tree, error) {
 	if err != nil {
 		return nil, err
 	}
-	t := &Tree{o: o, began: info.ModTime()}
+	t := &Tree{o: o, firstAgentStart: info.ModTime()}
 	return t, t.ledger.open(path.Join(o.Dir, LedgerFile))
 }
 
@@ -138,7 +138,7 @@ func (t *Tree) Reset(folder string) (changed bool, err error) {
 // dropOriginals ends a reset. Entries stay unless forget is set, because engines list restored files as changed.
 func (t *Tree) dropOriginals(names []string, forget bool) error {
 	for _, name := range names {
-		if e, has := t.ledger.entries[name]; !has || forget {
+		if e, ok := t.ledger.entries[name]; !ok || forget {
 			delete(t.ledger.entries, name)
 		} else if e.Origin != adopted {
 			t.ledger.entries[name] = Entry{Path: name, Stamps: e.Stamps}
@@ -179,7 +179,7 @@ func (t *Tree) record(name string, old fs.FileInfo, next Stamp) error {
 
 // recordFolder notes the folder of a changed path, because engines list it as changed from now on.
 func (t *Tree) recordFolder(dir string) error {
-	if _, has := t.ledger.entries[dir]; has {
+	if _, ok := t.ledger.entries[dir]; ok {
 		return nil
 	}
 	return t.ledger.set(Entry{Path: dir, Stamps: [2]Stamp{{Folder: true}}})

@@ -68,7 +68,7 @@ func (c *container) write(files project, age time.Duration) {
 	for name, text := range files {
 		name = path.Join(c.app, name)
 		c.must(os.MkdirAll(path.Dir(name), 0o755))
-		if target, is := strings.CutPrefix(text, ">"); is {
+		if target, ok := strings.CutPrefix(text, ">"); ok {
 			c.must(os.Symlink(target, name))
 		} else {
 			c.must(errors.Join(os.WriteFile(name, []byte(text), 0o644),
@@ -81,7 +81,7 @@ func (c *container) apply(files project, removed ...string) patch.Result {
 	var list []patch.File
 	for name, text := range files {
 		f := patch.File{Path: path.Join(c.app, name), Content: []byte(text)}
-		if target, is := strings.CutPrefix(text, ">"); is {
+		if target, ok := strings.CutPrefix(text, ">"); ok {
 			f.Kind = patch.Link
 			f.Target = target
 		}

@@ -210,20 +210,20 @@ func budget(e *api.Expenses, text string, machines int) error {
 	if text == "" {
 		return nil
 	}
-	most, err := scalar.Number(text)
-	if err != nil || most < 0 {
+	maximum, err := scalar.Number(text)
+	if err != nil || maximum < 0 {
 		return i18n.Errorf("the environment has %s = %q; write a number, in the currency of its prices",
 			target.Budget, text)
 	}
 	share := i18n.Textf("%.2f of a budget of %.2f %s a month",
-		e.Bill.Month, most, cmp.Or(i18n.Raw(e.Bill.Currency), "(no prices)"))
+		e.Bill.Month, maximum, cmp.Or(i18n.Raw(e.Bill.Currency), "(no prices)"))
 	if e.Bill.Unknown > 0 {
 		share = i18n.Textf("more than %s", share)
 	}
 	switch {
-	case e.Bill.Month > most && machines > 0:
+	case e.Bill.Month > maximum && machines > 0:
 		e.Refused = append(e.Refused, i18n.Textf("the machines cost %s", share))
-	case e.Bill.Month > nearly*most, e.Bill.Unknown > 0:
+	case e.Bill.Month > nearly*maximum, e.Bill.Unknown > 0:
 		e.Warning = i18n.Textf("the machines cost %s", share)
 	}
 	return nil

@@ -28,7 +28,7 @@ type inspection struct {
 
 // Inspect implements platform.Inspector.
 func (c *provider) Inspect(ctx context.Context, q platform.Inspection) (notes, blockers []i18n.Text) {
-	if other, is := c.other(q.Properties).(platform.Inspector); is {
+	if other, ok := c.other(q.Properties).(platform.Inspector); ok {
 		return other.Inspect(ctx, q)
 	}
 	if !c.Boots(q.Properties) {
@@ -160,9 +160,9 @@ func (i *inspection) openPorts() i18n.Text {
 
 // some names the first machines of a list.
 func some(paths []string) i18n.Text {
-	const most = 4
-	if len(paths) > most {
-		return i18n.Textf("%s and %d more", strings.Join(paths[:most-1], ", "), len(paths)-most+1)
+	const limit = 4
+	if len(paths) > limit {
+		return i18n.Textf("%s and %d more", strings.Join(paths[:limit-1], ", "), len(paths)-limit+1)
 	}
 	return i18n.Raw(strings.Join(paths, ", "))
 }

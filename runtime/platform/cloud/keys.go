@@ -45,8 +45,8 @@ func (k *keyStore) private() (ed25519.PrivateKey, error) {
 	if err == nil {
 		parsed, err = ssh.ParseRawPrivateKey(text)
 	}
-	key, is := parsed.(*ed25519.PrivateKey)
-	if err == nil && !is {
+	key, ok := parsed.(*ed25519.PrivateKey)
+	if err == nil && !ok {
 		err = i18n.Errorf("it is no ED25519 key")
 	}
 	if err != nil {

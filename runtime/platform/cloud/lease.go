@@ -49,7 +49,7 @@ var errLeased = i18n.Errorf("another manager has the machines of this environmen
 
 // checkRivals returns errLeased, with the name of the other manager and the ways out. has reports whether this
 // deployment has machines there.
-func (c *provider) checkRivals(ctx context.Context, app string) (has bool, err error) {
+func (c *provider) checkRivals(ctx context.Context, app string) (ok bool, err error) {
 	all, err := c.inClouds(ctx)
 	if err != nil {
 		return false, err
@@ -58,13 +58,13 @@ func (c *provider) checkRivals(ctx context.Context, app string) (has bool, err e
 	if o.Began.IsZero() { // it would begin now
 		o.Began = time.Now()
 	}
-	has = slices.ContainsFunc(all, func(m target.Machine) bool { return m.Key.Domain == c.Domain && m.Key.App == app })
+	ok = slices.ContainsFunc(all, func(m target.Machine) bool { return m.Key.Domain == c.Domain && m.Key.App == app })
 	other := rivals(all, target.Key{Domain: c.Domain, App: app}, o)
 	if other == nil {
-		return has, nil
+		return ok, nil
 	}
 	if other[0].Key.OfServer() {
-		return has, i18n.Errorf("%w: it runs on the server %s; restore one-server = true, or add another environment",
+		return ok, i18n.Errorf("%w: it runs on the server %s; restore one-server = true, or add another environment",
 			errLeased, other[0].ID)
 	}
 	var paths []string
@@ -73,7 +73,7 @@ func (c *provider) checkRivals(ctx context.Context, app string) (has bool, err e
 	}
 	slices.Sort(paths)
 	name := other[0].Key.Domain
-	return has, i18n.Errorf("%w: %s on the host %s, with %s; push from there, or to an environment with another name. "+
+	return ok, i18n.Errorf("%w: %s on the host %s, with %s; push from there, or to an environment with another name. "+
 		"If that host is gone for good: roboconf clean --at %s --lost %s",
 		errLeased, name, cmp.Or(other[0].Origin.Manager, "unknown"), strings.Join(paths, ", "),
 		shellword.Join(o.Environment), name)
@@ -106,7 +106,7 @@ const leaseTime = time.Minute
 // managers could take, so each one looks before and after its first creation.
 type leased struct {
 	target.Handler
-	check func(ctx context.Context, app string) (has bool, err error)
+	check func(ctx context.Context, app string) (ok bool, err error)
 
 	mu    sync.Mutex
 	until map[string]time.Time // by application: the end of its lease

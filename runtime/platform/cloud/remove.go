@@ -17,7 +17,7 @@ func (c *provider) Remove(ctx context.Context) (err error) {
 		failed := c.RemoveLeftovers(ctx, c.machines, p)
 		// the rights of 7c6d33f
 		if failed != nil && !target.OverSSH(p) && target.ClassOf(failed) == target.Credentials {
-			c.Say(i18n.Textf("%s; roboconf orphans shows what is left", failed))
+			c.ReportProgress(i18n.Textf("%s; roboconf orphans shows what is left", failed))
 		} else {
 			err = errors.Join(err, failed)
 		}

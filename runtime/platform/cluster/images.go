@@ -50,10 +50,10 @@ func inRegistry(own map[string]string, tag string) string {
 func Processors(ctx context.Context, p platform.Platform, environment map[string]string) (all []string) {
 	where := p.Open(platform.Deployment{Target: environment})
 	defer where.Close()
-	engine, can := where.Handler().(interface {
+	engine, ok := where.Handler().(interface {
 		Processors(context.Context, map[string]string) ([]string, error)
 	})
-	if !can {
+	if !ok {
 		return nil
 	}
 	for _, properties := range target.Each(environment) {

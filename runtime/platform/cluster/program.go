@@ -57,7 +57,7 @@ func BuiltImages(environment map[string]string, t *template.Template) map[string
 // addNames lets the other machines of an application with images reach a machine by its name and its aliases.
 func addNames(all, described map[string]string, machine string) {
 	names := targetkeys.Items(described[model.DockerAliases])
-	if _, has := described[modelPeers]; has || runsImage(described) {
+	if _, ok := described[modelPeers]; ok || runsImage(described) {
 		names = append(names, path.Base(machine))
 	}
 	names = slices.DeleteFunc(names, func(name string) bool { return !cluster.IsHostName(name) })
@@ -87,7 +87,7 @@ func addProgram(all, described map[string]string) {
 		cluster.ProgramPlatformKey: described[model.DockerPlatform],
 	})
 	for key, value := range described {
-		if name, is := strings.CutPrefix(key, model.DockerLabelPrefix); is {
+		if name, ok := strings.CutPrefix(key, model.DockerLabelPrefix); ok {
 			all[cluster.ProgramLabelPrefix+name] = value
 		}
 	}
@@ -112,8 +112,8 @@ func setAll(all, properties map[string]string) {
 
 // refusal says why a cluster cannot honour a key of a recipe.
 type refusal struct {
-	key string
-	why i18n.Text
+	key    string
+	reason i18n.Text
 }
 
 // refusals returns what a cluster cannot honour of the images of an application, each at the line of its key.
@@ -137,7 +137,7 @@ func (p *provider) refusals(t *template.Template) (blockers []i18n.Text) {
 				r.key = image.KeyVolumes
 			}
 			place := cmp.Or(lineOf(t, m.Path, r.key), where(model.DockerImageID), m.Path)
-			if text := i18n.Textf("%s: the key %s %s", place, r.key, r.why); !slices.Contains(blockers, text) {
+			if text := i18n.Textf("%s: the key %s %s", place, r.key, r.reason); !slices.Contains(blockers, text) {
 				blockers = append(blockers, text)
 			}
 		}
@@ -161,28 +161,28 @@ func volumeRefusals(described map[string]string, users map[string][]string) (lis
 	for _, v := range image.Mounts(described) {
 		_, _, invalid := targetkeys.ParseVolume(v.Source + ":" + v.Target)
 		machines := slices.Compact(slices.Clone(users[v.Source]))
-		why := i18n.Text("")
+		reason := i18n.Text("")
 		switch {
 		case v.Kind == image.Bind:
-			why = i18n.Textf("mounts %s, which the nodes of a cluster do not have; for files of the project, "+
+			reason = i18n.Textf("mounts %s, which the nodes of a cluster do not have; for files of the project, "+
 				"write mounts = copy in the environment; for others, use a named volume", v.Source)
 		case v.Definition.External || v.Definition.HasDriver() || v.Subpath != "":
-			why = i18n.Textf("mounts %s as an external volume, with a driver or with a subpath, "+
+			reason = i18n.Textf("mounts %s as an external volume, with a driver or with a subpath, "+
 				"but a cluster creates plain volumes; use one server", v.Source)
 		case len(machines) > 1:
-			why = i18n.Textf("mounts %s on %s, but in a cluster a volume belongs to one machine; "+
+			reason = i18n.Textf("mounts %s on %s, but in a cluster a volume belongs to one machine; "+
 				"share these files through a service, or use one server", v.Source, api.Few(machines))
 		case len(users[v.Source]) > 1,
 			slices.ContainsFunc(own, func(o targetkeys.Volume) bool { return o.Name == v.Source }):
-			why = i18n.Textf("mounts %s at two folders, but in a cluster a volume has one", v.Source)
+			reason = i18n.Textf("mounts %s at two folders, but in a cluster a volume has one", v.Source)
 		case v.ReadOnly || v.NoCopy:
-			why = i18n.Textf("mounts %s with ro or nocopy, which a cluster does not use", v.Source)
+			reason = i18n.Textf("mounts %s with ro or nocopy, which a cluster does not use", v.Source)
 		case invalid != nil:
-			why = i18n.Textf("mounts %s, which cannot be a volume of a machine: %s", v.Source, invalid)
+			reason = i18n.Textf("mounts %s, which cannot be a volume of a machine: %s", v.Source, invalid)
 		default:
 			continue
 		}
-		list = append(list, refusal{image.KeyVolumes, why})
+		list = append(list, refusal{image.KeyVolumes, reason})
 	}
 	return list
 }
@@ -195,11 +195,11 @@ func settingRefusals(machine string, own, described map[string]string) (list []r
 	}
 	for _, key := range slices.Sorted(maps.Keys(described)) {
 		used := key == modelMemory || key == modelCPUs || key == modelNanoCPUs
-		if name, is := strings.CutPrefix(key, modelOptions); is && !used {
+		if name, ok := strings.CutPrefix(key, modelOptions); ok && !used {
 			list = append(list, refusal{image.KeyOption + name, "has no effect in a cluster; remove it"})
 		}
-		name, is := strings.CutPrefix(key, model.DockerLabelPrefix)
-		if is && len(secret.References(described[key])) > 0 {
+		name, ok := strings.CutPrefix(key, model.DockerLabelPrefix)
+		if ok && len(secret.References(described[key])) > 0 {
 			list = append(list, refusal{
 				image.KeyLabel + name, "has a secret, which all users of the cluster could read",
 			})

@@ -64,7 +64,7 @@ func lookup(ctx context.Context, name string) ([]netip.Addr, error) {
 // CheckName says why a name may not lead to this host; "" if it does. certain means that it does not.
 func CheckName(ctx context.Context, name string) (problem i18n.Text, certain bool) {
 	found, err := lookup(ctx, name)
-	if failed, is := errors.AsType[*net.DNSError](err); err != nil && (!is || !failed.IsNotFound) {
+	if failed, ok := errors.AsType[*net.DNSError](err); err != nil && (!ok || !failed.IsNotFound) {
 		return i18n.Textf("the server cannot look up %s: %s", name, err), false
 	}
 	server := ServerName()

@@ -143,8 +143,8 @@ func (s Settings) Confine(properties map[string]string, gateway netip.Addr) {
 	}
 	properties[model.DockerPorts] = formatPorts(ports)
 	maps.DeleteFunc(properties, func(key, _ string) bool { // the handler itself replaces the mode of the network
-		option, is := strings.CutPrefix(key, "docker.option.run.")
-		return is && targetkeys.OptionName(option) == "publishallports"
+		option, ok := strings.CutPrefix(key, "docker.option.run.")
+		return ok && targetkeys.OptionName(option) == "publishallports"
 	})
 	set := func(name, value string) {
 		properties[platform.VariablePrefix+name] = cmp.Or(properties[platform.VariablePrefix+name], value)

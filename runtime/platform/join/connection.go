@@ -109,7 +109,7 @@ func (c *connection) Route(key target.Key, to bus.Settings) (bus.Settings, error
 func (c *connection) Invite(key target.Key) (string, error) {
 	j := c.server.Invite(key)
 	p := c.provider.Properties(c.manager.Machines()[key], c.manager.Agent)
-	if booter, is := c.provider.(Booter); !is || !booter.Boots(p) {
+	if booter, ok := c.provider.(Booter); !ok || !booter.Boots(p) {
 		return j.Format(), nil
 	}
 	b, plain, err := BootOf(c.manager.Source(key.App), p)
@@ -168,7 +168,7 @@ func (c *connection) settings(ctx context.Context, token string) (string, error)
 	settings, err := c.manager.Settings(ctx, key)
 	h := c.provider.Handler()
 	p := c.provider.Properties(m, c.manager.Agent)
-	if configurer, is := c.provider.(Configurer); is && err == nil {
+	if configurer, ok := c.provider.(Configurer); ok && err == nil {
 		var more string
 		more, err = configurer.AgentSettings(ctx, target.Spec{
 			Key: key, Origin: c.manager.Origin, ID: m.MachineID, Component: m.Component, Properties: p,

@@ -107,7 +107,7 @@ func Start(c Config) (*Server, error) {
 		Handler:        s.routes(),
 		ReadTimeout:    c.Patience,
 		IdleTimeout:    c.Patience,
-		MaxHeaderBytes: mostBytes,
+		MaxHeaderBytes: maxBytes,
 		ErrorLog:       slog.NewLogLogger(c.Log.Handler(), slog.LevelDebug),
 	}
 	s.work.Go(func() { _ = s.web.Serve(&s.requests) }) // it ends with the queue
@@ -204,7 +204,7 @@ const downloadTimeout = time.Minute
 // servePlain answers one request for an agent. It is apart from the other routes, which must never lack TLS.
 func (s *Server) servePlain(c peeked) {
 	defer c.Close()
-	r, err := http.ReadRequest(bufio.NewReader(io.LimitReader(c, mostBytes)))
+	r, err := http.ReadRequest(bufio.NewReader(io.LimitReader(c, maxBytes)))
 	if err != nil {
 		return
 	}
@@ -268,8 +268,8 @@ func (q *queue) Close() error { return nil }
 // Addr implements net.Listener.
 func (q *queue) Addr() net.Addr { return q.at }
 
-// mostBytes is the most that a request has.
-const mostBytes = 4 << 10
+// maxBytes is the most that a request has.
+const maxBytes = 4 << 10
 
 func (s *Server) routes() http.Handler {
 	mux := http.NewServeMux()
@@ -288,7 +288,7 @@ func (s *Server) routes() http.Handler {
 
 // join answers a token with the settings of its machine.
 func (s *Server) join(w http.ResponseWriter, r *http.Request) {
-	r.Body = http.MaxBytesReader(w, r.Body, mostBytes)
+	r.Body = http.MaxBytesReader(w, r.Body, maxBytes)
 	i, err := s.read(r.PostFormValue("token"))
 	if err != nil { // a stranger, who could fill the log
 		s.Log.Debug("a machine may not join", "from", r.RemoteAddr, "error", err)

@@ -35,7 +35,7 @@ func (p provider) Shell(ctx context.Context, m platform.Machine, t platform.Term
 		run = runInTerminal
 	}
 	err := run(cmd, t)
-	if ended, is := errors.AsType[*exec.ExitError](err); is {
+	if ended, ok := errors.AsType[*exec.ExitError](err); ok {
 		return ended.ExitCode(), nil
 	}
 	if execwire.IsHelper(command) && errors.Is(err, os.ErrNotExist) { // as on other platforms; the client explains it

@@ -44,7 +44,7 @@ func Check(machines []Machine, links []Link, manager string) Answer {
 	}
 	a.broker(machines, manager)
 	said := map[i18n.Text]bool{}
-	say := func(to *[]i18n.Text, text i18n.Text) {
+	report := func(to *[]i18n.Text, text i18n.Text) {
 		if !said[text] {
 			said[text] = true
 			*to = append(*to, text)
@@ -56,16 +56,16 @@ func Check(machines []Machine, links []Link, manager string) Answer {
 		switch {
 		case !importer || !exporter || l.From == l.To || from.Name == to.Name:
 		case to.Public:
-			say(&a.Ways, i18n.Textf("%s reaches %s by public addresses",
+			report(&a.Ways, i18n.Textf("%s reaches %s by public addresses",
 				i18n.FromKey(from.Name), i18n.FromKey(to.Name)))
 		case to.Inner:
-			say(&a.Blockers, i18n.Textf("%s imports from %s, whose address is private to %s: %s",
+			report(&a.Blockers, i18n.Textf("%s imports from %s, whose address is private to %s: %s",
 				l.From, l.To, i18n.FromKey(to.Name), fixInner))
 		case to.Closed || from.Far:
-			say(&a.Blockers, i18n.Textf("%s imports from %s, whose address is private to %s: %s",
+			report(&a.Blockers, i18n.Textf("%s imports from %s, whose address is private to %s: %s",
 				l.From, l.To, i18n.FromKey(to.Name), fix))
 		default:
-			say(&a.Ways, i18n.Textf("%s reaches %s by private addresses, if your network connects them",
+			report(&a.Ways, i18n.Textf("%s reaches %s by private addresses, if your network connects them",
 				i18n.FromKey(from.Name), i18n.FromKey(to.Name)))
 		}
 	}

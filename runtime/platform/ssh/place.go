@@ -35,7 +35,7 @@ func (p *Provider) Place(ctx context.Context, q platform.Placement) platform.Pla
 	choices, shortages := p.machines.Place(ctx, wanted)
 	lists := map[bool][]string{} // by whether the hosts have answered
 	for _, m := range q.Machines {
-		if choice, has := choices[m.Path]; has {
+		if choice, ok := choices[m.Path]; ok {
 			places.Hosts[m.Path] = choice.Host
 			if choice.Loss != "" {
 				places.Moves = append(places.Moves, platform.Move{
@@ -69,7 +69,7 @@ func (p *Provider) Place(ctx context.Context, q platform.Placement) platform.Pla
 // that the user has not given yet is left out. known has the values so far.
 func (p *Provider) resolve(properties, known map[string]string) bool {
 	for key, text := range properties {
-		if _, has := known[text]; !has {
+		if _, ok := known[text]; !ok {
 			one, err := p.deployment.Secrets.Resolve(map[string]string{key: text})
 			if err != nil && key != sshtarget.PasswordKey {
 				return false

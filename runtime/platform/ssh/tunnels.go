@@ -39,8 +39,8 @@ type tunnels struct {
 
 // Connect links the agents of any provider that is a Tunneler to the broker, through the connections of the manager.
 func Connect(ctx context.Context, p platform.Provider, m platform.Manager) (platform.Connection, error) {
-	tunneler, is := p.(Tunneler)
-	if !is {
+	tunneler, ok := p.(Tunneler)
+	if !ok {
 		return nil, i18n.Errorf("connect the agents: their machines have no SSH connection")
 	}
 	ctx, stop := context.WithCancel(context.WithoutCancel(ctx))
@@ -52,8 +52,8 @@ func Connect(ctx context.Context, p platform.Provider, m platform.Manager) (plat
 		case <-ctx.Done():
 		}
 	})
-	if keeper, is := p.(platform.HostKeeper); is {
-		if hosts, is := keeper.Hosts().(*Provider); is {
+	if keeper, ok := p.(platform.HostKeeper); ok {
+		if hosts, ok := keeper.Hosts().(*Provider); ok {
 			c.work.Go(func() { hosts.reclaim(ctx) })
 		}
 	}

@@ -109,7 +109,7 @@ func Configured(env model.Env) map[string]string {
 	decoded := map[string]string{}
 	plain := env.Values()
 	for name, value := range plain {
-		if name, is := strings.CutPrefix(name, model.EnvEncoded); is {
+		if name, ok := strings.CutPrefix(name, model.EnvEncoded); ok {
 			text, _ := base64.StdEncoding.DecodeString(value) // like any secret, it is empty if it was refused
 			_, decoded[name], _ = strings.Cut(string(text), "=")
 			delete(plain, model.EnvEncoded+name)

@@ -43,8 +43,8 @@ func read(entries []settings.Entry, action string) (list []instruction, err erro
 			return nil, reject("the position %q is not a positive number", words[1])
 		}
 		i := instruction{position: position, verb: words[2], key: e.Key, line: e.Line}
-		if why := i.parameter(e.Value); why != "" {
-			return nil, reject("%s", why)
+		if reason := i.parameter(e.Value); reason != "" {
+			return nil, reject("%s", reason)
 		}
 		slot := words[0] + " " + strconv.Itoa(position)
 		if other := taken[slot]; other > 0 {

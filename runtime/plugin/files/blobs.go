@@ -35,8 +35,8 @@ var ErrMissing = errors.New("the content is missing")
 // an interrupted transfer can continue, also after a restart. When the store exceeds its limit, the contents that
 // were not used for the longest time are deleted.
 type Blobs struct {
-	dir   string
-	least int64 // the limit without large requests
+	dir     string
+	minimum int64 // the limit without large requests
 
 	mu    sync.Mutex
 	limit int64
@@ -52,7 +52,7 @@ func OpenBlobs(dir string, limit int64) (*Blobs, error) {
 	if limit <= 0 {
 		limit = Limit
 	}
-	b := &Blobs{dir: dir, least: limit, limit: limit, now: time.Now}
+	b := &Blobs{dir: dir, minimum: limit, limit: limit, now: time.Now}
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, fmt.Errorf("create the blob store: %w", err)
 	}
@@ -98,7 +98,7 @@ func (b *Blobs) Missing(list []message.File) (digests []string) {
 	if message.Large(list) {
 		b.mu.Lock()
 		defer b.mu.Unlock()
-		b.limit = max(b.limit, b.least+total)
+		b.limit = max(b.limit, b.minimum+total)
 	}
 	return digests
 }

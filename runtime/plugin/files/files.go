@@ -102,32 +102,32 @@ func place(seen map[string]bool, name string) error {
 // CheckName checks that a name is relative and in its shortest form, without "..", backslash, drive or control
 // characters, and has at most MaxName bytes (MS-65). Errors are ErrRefused.
 func CheckName(name string) error {
-	why := ""
+	reason := ""
 	switch {
 	case name == "":
-		why = "it is empty"
+		reason = "it is empty"
 	case len(name) > MaxName:
-		why = fmt.Sprintf("it has more than %d bytes", MaxName)
+		reason = fmt.Sprintf("it has more than %d bytes", MaxName)
 	case !utf8.ValidString(name):
-		why = "it is not valid UTF-8"
+		reason = "it is not valid UTF-8"
 	case strings.ContainsRune(name, '\\'):
-		why = "it contains a backslash"
+		reason = "it contains a backslash"
 	case strings.ContainsFunc(name, unicode.IsControl):
-		why = "it contains a control character"
+		reason = "it contains a control character"
 	case name[0] == '/':
-		why = "it is absolute"
+		reason = "it is absolute"
 	case len(name) > 1 && name[1] == ':' && isLetter(name[0]):
-		why = "it begins with a drive"
+		reason = "it begins with a drive"
 	case path.Clean(name) != name || name == ".":
-		why = "it contains an empty part, . or .."
+		reason = "it contains an empty part, . or .."
 	case name == unfinished || strings.HasPrefix(name, unfinished+"/"):
-		why = "it is reserved for the agent"
+		reason = "it is reserved for the agent"
 	case name == ".." || strings.HasPrefix(name, "../"):
-		why = "it leaves the folder"
+		reason = "it leaves the folder"
 	default:
 		return nil
 	}
-	return refuse("name %.80q: %s", name, why)
+	return refuse("name %.80q: %s", name, reason)
 }
 
 func isLetter(b byte) bool { return b|0x20 >= 'a' && b|0x20 <= 'z' }
@@ -195,10 +195,10 @@ func writeAll(root *os.Root, dir string, list []message.File, open Opener, repla
 		return err
 	}
 	all := slices.Clone(plain)
-	former := readWritten(dir)
+	previous := readWritten(dir)
 	now := written{modes: map[string]string{}, packs: map[string]bool{}}
 	if !replace {
-		now.modes = maps.Clone(former.modes)
+		now.modes = maps.Clone(previous.modes)
 	}
 	for digest, files := range packed { // updateIndex sorts them
 		all = append(all, files...)
@@ -213,7 +213,7 @@ func writeAll(root *os.Root, dir string, list []message.File, open Opener, repla
 	put := func(f message.File) (err error) {
 		if f.Mode == message.ModeLink {
 			err = writeLink(root, f, open)
-		} else if !replace || former.otherMode(f) || !unchanged(root, f) { // a program may watch its files
+		} else if !replace || previous.otherMode(f) || !unchanged(root, f) { // a program may watch its files
 			err = write(root, f, open)
 		}
 		if err != nil {
@@ -227,7 +227,7 @@ func writeAll(root *os.Root, dir string, list []message.File, open Opener, repla
 		}
 	}
 	for _, f := range list {
-		if f.Mode == message.ModePack && (!replace || !former.intact(dir, f.SHA256, packed[f.SHA256])) {
+		if f.Mode == message.ModePack && (!replace || !previous.intact(dir, f.SHA256, packed[f.SHA256])) {
 			if err := readPack(f, open, true, put); err != nil {
 				return err
 			}

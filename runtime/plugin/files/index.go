@@ -21,7 +21,7 @@ func index(dir string) string { return dir + ".files" }
 
 // updateIndex adds files to the index before they are written. With replace, it deletes the others of the index.
 func updateIndex(root *os.Root, dir string, list []message.File, replace bool) error {
-	former, err := readIndex(root, dir)
+	previous, err := readIndex(root, dir)
 	if err != nil {
 		return err
 	}
@@ -31,9 +31,9 @@ func updateIndex(root *os.Root, dir string, list []message.File, replace bool) e
 	}
 	slices.Sort(names)
 	if !replace {
-		names = slices.Compact(slices.Sorted(slices.Values(append(names, former...))))
+		names = slices.Compact(slices.Sorted(slices.Values(append(names, previous...))))
 	}
-	for _, name := range former {
+	for _, name := range previous {
 		if _, stays := slices.BinarySearch(names, name); !stays {
 			for name != "." && root.Remove(name) == nil { // then its folders, as far as they are empty
 				name = path.Dir(name)

@@ -90,7 +90,7 @@ func GivePrivate(dir string, uid, gid int) error {
 	}
 	defer root.Close()
 	for name, mode := range modes { // the order does not matter
-		if p, is := message.Permissions(mode); is && p>>6&0o5 != p&0o5 {
+		if p, ok := message.Permissions(mode); ok && p>>6&0o5 != p&0o5 {
 			if err := root.Lchown(name, uid, gid); err != nil && !errors.Is(err, fs.ErrNotExist) {
 				return err
 			}

@@ -60,7 +60,7 @@ func Variables(address string, names []string, lookup func(string) (string, bool
 		return nil
 	}
 	for _, name := range slices.Compact(slices.Sorted(slices.Values(names))) {
-		if port, has := lookup(name); has && !slices.Contains(strings.Split(published, ","), port) {
+		if port, ok := lookup(name); ok && !slices.Contains(strings.Split(published, ","), port) {
 			list = append(list, Prefix+name+"="+address)
 		}
 	}

@@ -26,8 +26,8 @@ func TestVariables(t *testing.T) {
 	} {
 		env := map[string]string{"port": "80", "m_port": "8404", PublishedVariable: published}
 		lookup := func(name string) (string, bool) {
-			value, has := env[name]
-			return value, has
+			value, ok := env[name]
+			return value, ok
 		}
 		if got := strings.Join(Variables("::1", names, lookup), " "); got != want {
 			t.Errorf("%q gives %q", published, got)

@@ -161,8 +161,8 @@ func (p *Plugin) pretend(ctx context.Context, c *plugin.Call, op lifecycle.Opera
 		lasts += time.Duration(chance.Int64N(int64(rule.Max-rule.Min) + 1))
 	}
 	fails := run <= rule.First || chance.Float64() < rule.Rate
-	if why := wait(ctx, lasts); why != "" {
-		return plugin.Fail(why)
+	if reason := wait(ctx, lasts); reason != "" {
+		return plugin.Fail(reason)
 	}
 	if !fails {
 		return plugin.Result{}

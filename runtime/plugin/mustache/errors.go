@@ -22,7 +22,7 @@ func (e *lineError) Unwrap() error    { return e.err }
 
 // Line returns the line of the outermost template that an error is about; 0 for none.
 func Line(err error) int {
-	if e, is := errors.AsType[*lineError](err); is {
+	if e, ok := errors.AsType[*lineError](err); ok {
 		return e.line
 	}
 	return 0

@@ -69,7 +69,7 @@ func (d Direct) Spawn(mark procmark.Mark, record func(ID) error) (*Daemon, error
 // explain returns why the program did not start.
 func (d Direct) explain(err error) error {
 	line := shebang(d.Path)
-	if failed, is := errors.AsType[*fs.PathError](err); is {
+	if failed, ok := errors.AsType[*fs.PathError](err); ok {
 		err = failed.Err
 	}
 	switch {

@@ -34,10 +34,10 @@ func (m member) runs() bool { return (m.state != 'Z' && m.state != 'X') || m.thr
 // table yields all running processes. One that has ended since the listing may have started another one, so the list
 // is read again then.
 func table() iter.Seq[member] {
-	const mostListings = 10
+	const maxListings = 10
 	return func(yield func(member) bool) {
 		seen := map[int]bool{}
-		for n, again := 0, true; again && n < mostListings; n++ {
+		for n, again := 0, true; again && n < maxListings; n++ {
 			again = false
 			for _, pid := range listed() {
 				if seen[pid] {

@@ -29,7 +29,7 @@ func LookUp(root fs.FS, name string) (Account, error) {
 		a.GID, _ = number(entry[3])
 		a.Home = cmp.Or(entry[5], "/")
 		login = entry[0]
-	} else if uid, is := number(user); is {
+	} else if uid, ok := number(user); ok {
 		a.UID = uid
 	} else {
 		return a, i18n.Errorf("the image has no user %s", user)
@@ -40,8 +40,8 @@ func LookUp(root fs.FS, name string) (Account, error) {
 		if entry := find(groups, group); entry != nil {
 			id = entry[2]
 		}
-		gid, is := number(id)
-		if !is {
+		gid, ok := number(id)
+		if !ok {
 			return a, i18n.Errorf("the image has no group %s", group)
 		}
 		a.GID = gid
@@ -49,7 +49,7 @@ func LookUp(root fs.FS, name string) (Account, error) {
 	}
 	a.Groups = []uint32{a.GID}
 	for _, entry := range groups {
-		if gid, is := number(entry[2]); is && login != "" && slices.Contains(strings.Split(entry[3], ","), login) {
+		if gid, ok := number(entry[2]); ok && login != "" && slices.Contains(strings.Split(entry[3], ","), login) {
 			a.Groups = append(a.Groups, gid)
 		}
 	}

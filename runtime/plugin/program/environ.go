@@ -41,7 +41,7 @@ func (p Program) references(variable, value string) (tags []model.VariableTag) {
 // fill replaces the references in the value of a variable. One that the instance does not know stays as it is.
 func (p Program) fill(variable, value string, instance func(name string) (string, bool)) string {
 	for _, tag := range slices.Backward(p.references(variable, value)) {
-		if known, has := instance(tag.Name); has {
+		if known, ok := instance(tag.Name); ok {
 			value = value[:tag.Start] + known + value[tag.End:]
 		}
 	}
@@ -127,7 +127,7 @@ func EnvOf(machine []string) []string {
 func LookPath(name, dir string, env []string) (string, error) {
 	folders := []string{""}
 	for _, v := range env {
-		if path, is := strings.CutPrefix(v, "PATH="); is && !strings.Contains(name, "/") {
+		if path, ok := strings.CutPrefix(v, "PATH="); ok && !strings.Contains(name, "/") {
 			folders = filepath.SplitList(path)
 		}
 	}

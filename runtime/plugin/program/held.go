@@ -22,12 +22,12 @@ type HeldPorts map[uint16]uint16
 
 // HeldPortsFor chooses among the published ports of a program.
 func HeldPortsFor(published []uint16) HeldPorts {
-	const most = 16 // a long range is no web server
+	const limit = 16 // a long range is no web server
 	// That is above the default of ip_local_port_range (Linux, Documentation/networking/ip-sysctl.rst).
 	held := HeldPorts{}
 	own := uint16(61000)
 	for _, port := range slices.Compact(slices.Sorted(slices.Values(published))) {
-		if slices.Contains(DebugPorts, port) || slices.Contains(storePorts, port) || len(held) == most {
+		if slices.Contains(DebugPorts, port) || slices.Contains(storePorts, port) || len(held) == limit {
 			continue
 		}
 		own++

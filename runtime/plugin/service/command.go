@@ -23,10 +23,10 @@ import (
 // command is the program of a service with all that it gets.
 type command struct {
 	process.Command
-	call   *plugin.Call // without what belongs to one operation
-	image  *image       // nil unless its component is one
-	digest string       // of the variables of the instance and the rendered files
-	former *record      // of the process that a Restart replaces
+	call     *plugin.Call // without what belongs to one operation
+	image    *image       // nil unless its component is one
+	digest   string       // of the variables of the instance and the rendered files
+	previous *record      // of the process that a Restart replaces
 }
 
 // recipeEnv returns the variables of templates, checks and reloads. Those of an image win over those of its instance.

@@ -36,8 +36,8 @@ var errNoImage = i18n.Errorf("its machine does not run its image; add the instan
 // imageOf completes the command of a component that is an image. instance has the variables of a script.
 func (s *Supervisor) imageOf(want *command, instance environ.Environ) error {
 	c := want.call
-	encoded, has := s.o.Programs[program.Variable(c.View.Component)]
-	if !has {
+	encoded, ok := s.o.Programs[program.Variable(c.View.Component)]
+	if !ok {
 		return errNoImage
 	}
 	p, err := program.Decode(encoded)

@@ -33,7 +33,7 @@ func (a advised) Words() i18n.Text { return i18n.Join("; ", a.problem, a.fix) }
 
 // problemOf returns the text of an error without its fix.
 func problemOf(err error) i18n.Text {
-	if a, is := errors.AsType[advised](err); is {
+	if a, ok := errors.AsType[advised](err); ok {
 		return a.problem
 	}
 	return i18n.FromError(err)
@@ -96,7 +96,7 @@ func (v *service) explainUnready(err error) (message i18n.Text, output string) {
 
 	// The code is the cause after a save, and also if a program that serves visitors seems to be no web server.
 	_, servesVisitors := pageOf(v.o.Environ)
-	if a.otherCheck && (want.former != nil || (a.guess && servesVisitors)) {
+	if a.otherCheck && (want.previous != nil || (a.guess && servesVisitors)) {
 		err = i18n.Errorf(a.problem)
 		a.fix = ""
 	}

@@ -36,7 +36,7 @@ func TestTemplatesAndChecksOfAnImage(t *testing.T) {
 		t.Error("the user of the image cannot read its configuration")
 	}
 	m.must(want.exec(t.Context(), `test "$ROBOCONF_COMPONENT_NAME $SERVER" = "App own"`))
-	if _, has := (environ.Environ{Vars: want.Env}).Lookup("ROBOCONF_COMPONENT_NAME"); has {
+	if _, ok := (environ.Environ{Vars: want.Env}).Lookup("ROBOCONF_COMPONENT_NAME"); ok {
 		t.Error("the program gets a variable that it has not named")
 	}
 }

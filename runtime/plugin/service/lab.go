@@ -66,8 +66,8 @@ func (want command) checksOnce() bool {
 // because the program logs each request.
 func (v *service) startingInLab(ctx context.Context, k *checker) bool {
 	want, rec := v.current()
-	most := limit(want.call.Dir, lifecycle.Start, 0)
-	deadline := rec.Began.Add(cmp.Or(most, startTimeout))
+	maximum := limit(want.call.Dir, lifecycle.Start, 0)
+	deadline := rec.Began.Add(cmp.Or(maximum, startTimeout))
 	hinted := false
 	var failing time.Time // since when it listens, and fails its check
 	for {
@@ -88,7 +88,7 @@ func (v *service) startingInLab(ctx context.Context, k *checker) bool {
 			failing = time.Now()
 			hinted = true
 			v.tail.note("not ready yet: " + err.Error())
-			if patience := v.patienceWithErrors(ctx, k); most == 0 || patience == 0 {
+			if patience := v.patienceWithErrors(ctx, k); maximum == 0 || patience == 0 {
 				deadline = failing.Add(patience)
 			}
 		case !hinted && age > hintAfter:
@@ -103,7 +103,7 @@ func (v *service) startingInLab(ctx context.Context, k *checker) bool {
 		case left > 0:
 			pause = min(pause, left)
 		case failing.IsZero():
-			v.restate(v.unready(i18n.Errorf("not ready after %v: %w", cmp.Or(most, startTimeout), err)))
+			v.restate(v.unready(i18n.Errorf("not ready after %v: %w", cmp.Or(maximum, startTimeout), err)))
 		default:
 			v.restate(v.unready(err))
 		}
@@ -125,7 +125,7 @@ func (v *service) patienceWithErrors(ctx context.Context, k *checker) time.Durat
 		return startTimeout
 	case isUnavailable(a.status):
 		return unavailableTime
-	case want.former != nil: // after a save
+	case want.previous != nil: // after a save
 		return 0
 	}
 	return errorTime

@@ -87,21 +87,21 @@ func (k *checker) listens(ctx context.Context, port uint16, foreign []string) er
 	if k.addresses == nil {
 		k.addresses = addresses(k.v.o.Address)
 	}
-	var why i18n.Text
+	var reason i18n.Text
 	for _, address := range k.addresses {
 		at := netip.AddrPortFrom(address, port)
 		switch err := connect(ctx, at); {
-		case err != nil && why == "":
-			why = i18n.FromError(err)
+		case err != nil && reason == "":
+			reason = i18n.FromError(err)
 		case err != nil:
 		case (at == k.own && k.socket.path == "") || k.owns(at, foreign):
 			k.own = at
 			return nil
 		default:
-			why = "another process listens on it"
+			reason = "another process listens on it"
 		}
 	}
-	return i18n.Errorf("port %d: %s", port, why)
+	return i18n.Errorf("port %d: %s", port, reason)
 }
 
 // owns reports whether the service has the socket of an address that accepts connections.
@@ -123,8 +123,8 @@ func (k *checker) owns(at netip.AddrPort, foreign []string) bool {
 
 // foreign returns the sockets that listen on the port of a service before it starts.
 func (want command) foreign(ctx context.Context, machine string) (inodes []string) {
-	if want.former != nil {
-		return want.former.Foreign
+	if want.previous != nil {
+		return want.previous.Foreign
 	}
 	if want.web() != nil { // it may listen on any port
 		all, _ := sockets(0, true)
@@ -229,23 +229,23 @@ func reason(text string) string {
 // measure runs the handler of a probe like a program of the service.
 func (want command) measure(ctx context.Context, kind, source, name string) (probe.Measurement, error) {
 	v := &want.call.View
-	most, _ := model.ParseDuration(settings.Value(want.call.Dir, model.KeyReadyTimeout)) // check reports a wrong one
-	return measureOnce(ctx, kind, source, name, cmp.Or(most, checkTimeout), handler.Instance{
+	maximum, _ := model.ParseDuration(settings.Value(want.call.Dir, model.KeyReadyTimeout)) // check reports a wrong one
+	return measureOnce(ctx, kind, source, name, cmp.Or(maximum, checkTimeout), handler.Instance{
 		Path: v.Path, Component: v.Component, Dir: want.Dir, Environ: want.recipeEnv(), RunAs: want.RunAs,
 		Direct: true,
 	})
 }
 
 func measureOnce(
-	ctx context.Context, kind, source, name string, most time.Duration, on handler.Instance,
+	ctx context.Context, kind, source, name string, limit time.Duration, on handler.Instance,
 ) (probe.Measurement, error) {
-	ctx, cancel := context.WithTimeout(ctx, most)
+	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	c := measure.Check{Handler: kind, Measure: measure.Measure{Source: source, Timeout: most}}
+	c := measure.Check{Handler: kind, Measure: measure.Measure{Source: source, Timeout: limit}}
 	c.Name = name
 	all, err := handler.New(probe.Check{Check: c}, on)(ctx)
 	if errors.Is(ctx.Err(), context.DeadlineExceeded) {
-		err = i18n.Errorf("no answer within %v", most)
+		err = i18n.Errorf("no answer within %v", limit)
 	}
 	if err != nil {
 		return probe.Measurement{}, err

@@ -25,11 +25,11 @@ const (
 // unanswered reports whether the client of an incoming connection waits for an answer. A balancer opens a connection
 // for each request, so its later data belong to a WebSocket, and its checks in a lab send nothing. Other clients reuse
 // connections, and only the times tell their requests from the messages of a WebSocket.
-func (c connection) unanswered(balanced bool, most time.Duration) bool {
+func (c connection) unanswered(balanced bool, limit time.Duration) bool {
 	if c.sent == 0 {
 		return c.received > 0
 	}
-	return c.downloads() || (!balanced && c.sinceReceived < most && c.sinceSent > c.sinceReceived+followTime)
+	return c.downloads() || (!balanced && c.sinceReceived < limit && c.sinceSent > c.sinceReceived+followTime)
 }
 
 // downloads reports whether the answer is larger than the client takes at once, unlike an event or a message.
@@ -44,7 +44,7 @@ func isGateway(routes string, a netip.Addr) bool {
 
 // awaitRequests waits for the answers to the requests that are open at some ports now, and reports whether it gave up
 // on one. Later requests do not count, because without a balancer they may never end.
-func awaitRequests(ctx context.Context, at []netip.AddrPort, balanced bool, most time.Duration) (gaveUp bool) {
+func awaitRequests(ctx context.Context, at []netip.AddrPort, balanced bool, limit time.Duration) (gaveUp bool) {
 	all, _ := diagnoseConnections() // nothing else tells what is answered
 	routes := sync.OnceValue(func() string {
 		table, _ := os.ReadFile("/proc/net/route") // without it, no gateway is known
@@ -52,9 +52,9 @@ func awaitRequests(ctx context.Context, at []netip.AddrPort, balanced bool, most
 	})
 	open := slices.DeleteFunc(all, func(c connection) bool {
 		return !slices.ContainsFunc(at, func(a netip.AddrPort) bool { return a.Port() == c.localPort }) ||
-			!c.unanswered(balanced && c.remote != at[0].Addr() && !isGateway(routes(), c.remote), most)
+			!c.unanswered(balanced && c.remote != at[0].Addr() && !isGateway(routes(), c.remote), limit)
 	})
-	ctx, cancel := context.WithTimeout(ctx, most)
+	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	var waitedAt time.Time
 	ended := len(open) == 0 || process.Until(ctx, func() bool {
@@ -66,7 +66,7 @@ func awaitRequests(ctx context.Context, at []netip.AddrPort, balanced bool, most
 			case c.sent != open[i].sent && !c.downloads(): // the rest of the answer may follow
 				sends := c.sinceSent < followTime && c.received == open[i].received
 				waits = waits || (sends && time.Since(waitedAt) < requestTime)
-			case c.sinceReceived >= most:
+			case c.sinceReceived >= limit:
 				gaveUp = true
 			default:
 				waits = true

@@ -55,7 +55,7 @@ func (s *Supervisor) Restart(ctx context.Context, c *plugin.Call) (restarted boo
 		stopped, err = old.stopQuickly(ctx)
 		want, r = old.want, plugin.ResultOf(err)
 		want.digest = old.record.Digest
-		want.former = new(old.record)
+		want.previous = new(old.record)
 		old.release()
 	}
 	if old == nil || old.reported == agent.ServiceFinished {
@@ -165,11 +165,11 @@ func (v *service) awaitServing(ctx context.Context, at []netip.AddrPort) patch.S
 // deferChecks waits until the process of a Restart listens where the former one did.
 func (v *service) deferChecks(ctx context.Context) {
 	want, _ := v.current()
-	if want.former == nil || want.call.View.Policy.Ready.Kind == model.ReadyNone {
+	if want.previous == nil || want.call.View.Policy.Ready.Kind == model.ReadyNone {
 		return
 	}
 	at := v.entrances()
-	if web := want.former.Web; web.IsValid() {
+	if web := want.previous.Web; web.IsValid() {
 		at = []netip.AddrPort{dialAddress(web, false)}
 	}
 	ctx, cancel := context.WithTimeout(ctx, uncheckedTime)
@@ -228,15 +228,15 @@ func (s *Supervisor) Await(ctx context.Context, path string, checked bool) patch
 
 // LastLines returns the end of the output of the last process of an instance.
 func (s *Supervisor) LastLines(c *plugin.Call) (lines []string) {
-	const most = 20
+	const limit = 20
 	want, _ := s.command(c) // it has the secrets of an image if that has run
 	t := tail{folder: s.folder(c.View.Path), secrets: want.call.Secrets}
 	t.scan(0, lastPart, func(line string) { lines = append(lines, line) })
-	return lines[max(0, len(lines)-most):]
+	return lines[max(0, len(lines)-limit):]
 }
 
 // RunBeside runs a command like the program of an image, to its end.
-func (s *Supervisor) RunBeside(ctx context.Context, c *plugin.Call, command patch.Command, most time.Duration) error {
+func (s *Supervisor) RunBeside(ctx context.Context, c *plugin.Call, command patch.Command, limit time.Duration) error {
 	want, err := s.command(c)
 	if err != nil {
 		return err
@@ -256,7 +256,7 @@ func (s *Supervisor) RunBeside(ctx context.Context, c *plugin.Call, command patc
 	d.Env = append(d.Env, command.Env...)
 	run, err := want.image.command(command.Args)
 	if err == nil {
-		err = run.Check(ctx, most)
+		err = run.Check(ctx, limit)
 	}
 	if err != nil {
 		return i18n.Errorf(process.MaskText(i18n.FromError(err), want.call.Secrets))

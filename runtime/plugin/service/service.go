@@ -50,9 +50,9 @@ func newService(s *Supervisor, path string, want command) *service {
 }
 
 // gone returns a service without a process, which reports its end.
-func gone(s *Supervisor, path string, why plugin.Result) *service {
+func gone(s *Supervisor, path string, reason plugin.Result) *service {
 	v := newService(s, path, command{})
-	v.set(exit(path, why))
+	v.set(exit(path, reason))
 	return v
 }
 
@@ -218,8 +218,8 @@ func (v *service) starting(ctx context.Context, k *checker) bool {
 	if want.checksOnce() {
 		return v.startingInLab(ctx, k)
 	}
-	most := limit(want.call.Dir, lifecycle.Start, startTimeout)
-	limited, cancel := context.WithDeadline(ctx, rec.Began.Add(most))
+	maximum := limit(want.call.Dir, lifecycle.Start, startTimeout)
+	limited, cancel := context.WithDeadline(ctx, rec.Began.Add(maximum))
 	defer cancel()
 	var err error
 	hinted := false
@@ -234,7 +234,7 @@ func (v *service) starting(ctx context.Context, k *checker) bool {
 	case ctx.Err() != nil || !v.daemon.Alive():
 		return false
 	case err != nil:
-		v.set(v.unready(i18n.Errorf("not ready after %v: %w", most, err)))
+		v.set(v.unready(i18n.Errorf("not ready after %v: %w", maximum, err)))
 	default:
 		v.set(v.ready())
 	}

@@ -287,7 +287,7 @@ func (t *tail) since(size int64, wanted func(line string) bool) *cause.Output {
 }
 
 // scan passes on the masked lines that were written after the file had a size, as far as they are in its last bytes.
-func (t *tail) scan(size, most int64, take func(line string)) {
+func (t *tail) scan(size, limit int64, take func(line string)) {
 	f, err := os.Open(filepath.Join(t.folder, outputFile))
 	if err != nil {
 		return
@@ -302,7 +302,7 @@ func (t *tail) scan(size, most int64, take func(line string)) {
 		}
 	})
 	end := t.size()
-	from := max(end-most, min(size, end))
+	from := max(end-limit, min(size, end))
 	data := make([]byte, end-from)
 	n, _ := f.ReadAt(data, from) // less if it was shortened meanwhile
 	if from > size {

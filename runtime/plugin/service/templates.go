@@ -109,14 +109,14 @@ func store(want command, list []rendered) error {
 	for _, f := range list {
 		names = append(names, f.name)
 	}
-	index := dir + ".files"         // files.Remove deletes it with the folder
-	former, _ := os.ReadFile(index) // missing at first
-	for name := range strings.SplitSeq(string(former), "\n") {
+	index := dir + ".files"           // files.Remove deletes it with the folder
+	previous, _ := os.ReadFile(index) // missing at first
+	for name := range strings.SplitSeq(string(previous), "\n") {
 		if name != "" && !slices.Contains(names, name) {
 			_ = root.Remove(name) // the service may have removed it
 		}
 	}
-	if now := strings.Join(names, "\n"); now != string(former) {
+	if now := strings.Join(names, "\n"); now != string(previous) {
 		err = os.WriteFile(index, []byte(now), 0o600)
 	}
 	for _, f := range list {

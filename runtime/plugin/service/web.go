@@ -98,7 +98,7 @@ func (v *service) watchWeb(ctx context.Context) {
 		if s.chosen == nil || !listens(s.chosen.at) {
 			members := v.daemon.Members()
 			o.silence, o.idle = seen.update(o.output, members)
-			s.see(o.age, listenersOf(members, rec.Foreign))
+			s.updateEndpoints(o.age, listenersOf(members, rec.Foreign))
 			v.web.listened.CompareAndSwap(false, len(s.endpoints) > 0)
 		}
 		s.choose(o)
@@ -121,7 +121,7 @@ func (v *service) watchWeb(ctx context.Context) {
 		case !s.decides:
 		case state == agent.ServiceReady:
 			v.set(v.ready())
-		case state == agent.ServiceUnready, want.former != nil && s.answersError(): // after a save, at once
+		case state == agent.ServiceUnready, want.previous != nil && s.answersError(): // after a save, at once
 			v.restate(v.unready(err))
 		case err != nil && !hinted && !s.served && (o.age > hintAfter || (want.inLab() && s.answersError())):
 			hinted = true
@@ -220,8 +220,8 @@ func (s *webSearch) relayed() (list []netip.AddrPort) {
 }
 
 // closeWeb ends the relay after the end of the program, when slow clients have got the rest of their answers.
-func (v *service) closeWeb(ctx context.Context, most time.Duration) {
-	ctx, cancel := context.WithTimeout(ctx, most)
+func (v *service) closeWeb(ctx context.Context, limit time.Duration) {
+	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	v.web.relay.Close(ctx)
 }

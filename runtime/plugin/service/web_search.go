@@ -70,8 +70,8 @@ type webSearch struct {
 	gap       gap
 }
 
-// see takes the sockets on which the program listens.
-func (s *webSearch) see(age time.Duration, sockets []netip.AddrPort) {
+// updateEndpoints takes the sockets on which the program listens.
+func (s *webSearch) updateEndpoints(age time.Duration, sockets []netip.AddrPort) {
 	s.endpoints = slices.DeleteFunc(s.endpoints, func(e *endpoint) bool { return !slices.Contains(sockets, e.at) })
 	if !slices.Contains(s.endpoints, s.chosen) {
 		s.chosen = nil

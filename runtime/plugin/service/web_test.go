@@ -36,7 +36,7 @@ func search(s webSearch, b behaviour, servers ...server) (first string, requests
 				open = append(open, at)
 			}
 		}
-		s.see(age, open)
+		s.updateEndpoints(age, open)
 		for _, e := range s.due(age) {
 			requests[e.at.String()]++
 			e.answered(age, answers[e.at])

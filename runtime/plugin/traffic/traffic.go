@@ -44,10 +44,10 @@ func (c counts) after(earlier counts) counts {
 // Meter adds up the counters of the workers of a balancer, because each reload starts one that begins at 0. The zero
 // value is ready.
 type Meter struct {
-	mu      sync.Mutex
-	former  counts
-	present counts      // as read last; nil if that failed
-	leaving *connection // to the worker that a reload is replacing
+	mu       sync.Mutex
+	previous counts
+	present  counts      // as read last; nil if that failed
+	leaving  *connection // to the worker that a reload is replacing
 }
 
 // Read returns the counts of those backends that the balancer knows.
@@ -74,7 +74,7 @@ func (m *Meter) Read(dial Dial, backends []string) (list []message.BackendCount)
 
 func (m *Meter) total() counts {
 	total := counts{}
-	maps.Copy(total, m.former)
+	maps.Copy(total, m.previous)
 	for key, n := range m.present {
 		total.add(key, n)
 	}
@@ -106,9 +106,9 @@ func (m *Meter) Replaced(backends []string) {
 	m.readLeaving()
 	m.leaving.close()
 	stay := keysOf(backends)
-	m.former = m.total()
+	m.previous = m.total()
 	m.present = counts{}
-	maps.DeleteFunc(m.former, func(key string, _ count) bool { return stay[key] == 0 })
+	maps.DeleteFunc(m.previous, func(key string, _ count) bool { return stay[key] == 0 })
 }
 
 // EndReload follows BeginReload, whether the worker was replaced or not.
@@ -150,12 +150,12 @@ func (c *connection) read() counts {
 }
 
 func get(socket net.Conn) ([]byte, error) {
-	const mostBytes = 16 << 20
+	const maxBytes = 16 << 20
 	_ = socket.SetDeadline(time.Now().Add(Timeout)) // the write reports a closed socket
 	if _, err := io.WriteString(socket, "GET /metrics?scope=server HTTP/1.1\r\nHost: localhost\r\n\r\n"); err != nil {
 		return nil, err
 	}
-	answer, err := http.ReadResponse(bufio.NewReader(io.LimitReader(socket, mostBytes)), nil)
+	answer, err := http.ReadResponse(bufio.NewReader(io.LimitReader(socket, maxBytes)), nil)
 	if err != nil {
 		return nil, err
 	}

@@ -116,14 +116,14 @@ func (m *metric) growth(now time.Time, series []sample) (grown []sample) {
 
 func aggregate(name string, series []sample) float64 {
 	sum := 0.0
-	least := math.Inf(1)
-	most := math.Inf(-1)
+	minimum := math.Inf(1)
+	maximum := math.Inf(-1)
 	for _, s := range series {
 		sum += s.value
-		least = min(least, s.value)
-		most = max(most, s.value)
+		minimum = min(minimum, s.value)
+		maximum = max(maximum, s.value)
 	}
-	return map[string]float64{"sum": sum, "avg": sum / float64(len(series)), "min": least, "max": most}[name]
+	return map[string]float64{"sum": sum, "avg": sum / float64(len(series)), "min": minimum, "max": maximum}[name]
 }
 
 // maxLine limits a line of the wanted metric, in bytes.

@@ -58,7 +58,7 @@ func New(dial cloud.Dial) *Handler {
 
 // Describe implements target.Handler (TG-110).
 func (h *Handler) Describe() target.Description {
-	d := cloud.Describe(Name, mostData)
+	d := cloud.Describe(Name, maxData)
 	// Only Resource Manager deallocates a machine (Azure, "States and billing status of Azure Virtual Machines").
 	d.AfterPowerOff = i18n.Key("power off, but stay allocated and cost the full price until they are removed")
 	return d

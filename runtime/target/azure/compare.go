@@ -14,7 +14,7 @@ func (h *Handler) Compare(ctx context.Context, spec target.Spec) ([]target.Diffe
 	if err != nil {
 		return nil, failure(op, spec, err)
 	}
-	p, err := at.look(ctx)
+	p, err := at.readResources(ctx)
 	if err != nil || p.vm == nil || p.vm.Properties == nil {
 		return nil, failure(op, spec, err)
 	}

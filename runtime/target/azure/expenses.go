@@ -62,13 +62,13 @@ func tierOf(kind string, gb int) (tier, bool) {
 	family, redundancy, _ := strings.Cut(strings.ToUpper(kind), "_")
 	series, known := map[string]struct {
 		letter, product string
-		least           int
+		minimum         int
 	}{
 		"STANDARD": {"S", "Standard HDD", 32}, "STANDARDSSD": {"E", "Standard SSD", 4},
 		"PREMIUM": {"P", "Premium SSD", 4},
 	}[family]
 	for i, number := range []int{1, 2, 3, 4, 6, 10, 15, 20, 30, 40, 50, 60, 70, 80} {
-		if holds := 4 << i; known && gb > 0 && holds >= max(gb, series.least) {
+		if holds := 4 << i; known && gb > 0 && holds >= max(gb, series.minimum) {
 			meter := series.letter + strconv.Itoa(number) + " " + redundancy + " Disk"
 			return tier{holds, series.product + " Managed Disks", meter}, true
 		}

@@ -117,8 +117,8 @@ func (p parts) addressState() string {
 	return string(*p.address.Properties.ProvisioningState)
 }
 
-// look reads the resources of the machine.
-func (at site) look(ctx context.Context) (p parts, err error) {
+// readResources reads the resources of the machine.
+func (at site) readResources(ctx context.Context) (p parts, err error) {
 	p.vm, err = at.vm(ctx)
 	if err != nil {
 		return p, err
@@ -172,7 +172,7 @@ func (h *Handler) create(ctx context.Context, spec target.Spec) (target.Machine,
 	if _, err := at.customData(); err != nil {
 		return none, err
 	}
-	p, err := at.look(ctx)
+	p, err := at.readResources(ctx)
 	if err != nil {
 		return none, err
 	}
@@ -222,7 +222,7 @@ func (h *Handler) Observe(ctx context.Context, spec target.Spec) (target.Machine
 	if err != nil {
 		return unknown, failure(op, spec, err)
 	}
-	p, err := at.look(ctx)
+	p, err := at.readResources(ctx)
 	if err != nil {
 		return unknown, failure(op, spec, err)
 	}
@@ -344,7 +344,7 @@ func (e lateError) Unwrap() error { return e.error }
 
 // next makes the first resource that is missing, unless another one is not ready yet.
 func (at site) next(ctx context.Context) (again time.Duration, err error) {
-	p, err := at.look(ctx)
+	p, err := at.readResources(ctx)
 	switch {
 	case err != nil:
 		return 0, err
@@ -387,7 +387,7 @@ func (h *Handler) Destroy(ctx context.Context, spec target.Spec) error {
 	if err != nil {
 		return failure(op, spec, err)
 	}
-	p, err := at.look(ctx)
+	p, err := at.readResources(ctx)
 	if err == nil && p != (parts{}) && at.machine(p).Phase != target.Deleting {
 		err = at.remove(ctx, p)
 	}
@@ -426,7 +426,7 @@ func (h *Handler) Relabel(ctx context.Context, spec target.Spec) error {
 		return failure(op, spec, err)
 	}
 	ctx = patient(ctx)
-	p, err := at.look(ctx)
+	p, err := at.readResources(ctx)
 	if err == nil && at.hasStaleRules(p) && at.spec.Identifies(at.spec.ID, labels(p.firewall.Tags)) {
 		err = at.putFirewall(ctx, p.firewall)
 	}

@@ -70,12 +70,12 @@ func (at site) makeCard(ctx context.Context, subnet string) error {
 	return begun(at.network.NewInterfacesClient().BeginCreateOrUpdate(ctx, at.group, at.name, card, nil))
 }
 
-// mostData is the limit of custom data before their encoding (OSProfile.CustomData of armcompute).
-const mostData = 65535
+// maxData is the limit of custom data before their encoding (OSProfile.CustomData of armcompute).
+const maxData = 65535
 
 // customData returns the user data in the form of the service.
 func (at site) customData() (*string, error) {
-	data, err := cloud.UserData(at.spec.UserData, mostData)
+	data, err := cloud.UserData(at.spec.UserData, maxData)
 	if err != nil {
 		return nil, &target.Error{
 			Op: i18n.Key("create the machine"), Target: Name, Scope: at.spec.Key.Scope,

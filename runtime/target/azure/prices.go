@@ -68,9 +68,9 @@ func priceQuery(p target.Part) (filter, unit string, divisor float64) {
 
 // meters returns all pages of the price list for a filter.
 func (h *Handler) meters(ctx context.Context, filter string) (list []meter, err error) {
-	const mostPages = 20
+	const maxPages = 20
 	next := priceList + "?$filter=" + strings.ReplaceAll(url.QueryEscape(filter), "+", "%20")
-	for range mostPages {
+	for range maxPages {
 		var page struct {
 			Items        []meter
 			NextPageLink string
@@ -85,5 +85,5 @@ func (h *Handler) meters(ctx context.Context, filter string) (list []meter, err 
 		}
 		next = page.NextPageLink
 	}
-	return nil, i18n.Errorf("the price list has more than %d pages for one part", mostPages)
+	return nil, i18n.Errorf("the price list has more than %d pages for one part", maxPages)
 }

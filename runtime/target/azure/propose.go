@@ -12,7 +12,7 @@ import (
 )
 
 const (
-	leastGiB        = 2            // of a proposed size
+	minGiB          = 2            // of a proposed size
 	defaultLocation = "westeurope" // for an account that prefers none
 )
 
@@ -153,7 +153,7 @@ func (p *proposer) askSize(ctx context.Context) error {
 // with room in their quota, with the most common processor, burstable, small.
 func offeredSizes(sizes []size, quotas []quota) []size {
 	list := slices.DeleteFunc(slices.Clone(sizes), func(s size) bool {
-		return s.restricted || s.confidential || s.gib < leastGiB
+		return s.restricted || s.confidential || s.gib < minGiB
 	})
 	rank := map[string]int{}
 	for _, s := range list {

@@ -85,7 +85,7 @@ func (f flow) match(r *armnetwork.SecurityRulePropertiesFormat) extent {
 }
 
 // matchAddresses returns how much of a network the addresses of a rule match. Other tags than these are services.
-func matchAddresses(list []string, network netip.Prefix, inside bool) (most extent) {
+func matchAddresses(list []string, network netip.Prefix, inside bool) (maximum extent) {
 	for _, item := range list {
 		p, err := netip.ParsePrefix(item)
 		if err != nil {
@@ -96,13 +96,13 @@ func matchAddresses(list []string, network netip.Prefix, inside bool) (most exte
 			is(&item, "Internet") && !inside, cloud.Contains(p, network):
 			return extentAll
 		case p.Overlaps(network) && (inside || network.Bits() > 0 || !p.Addr().IsPrivate()):
-			most = extentSome
+			maximum = extentSome
 		}
 	}
-	return most
+	return maximum
 }
 
-func matchPorts(list []string, first, last int) (most extent) {
+func matchPorts(list []string, first, last int) (maximum extent) {
 	for _, item := range list {
 		from, to, _ := strings.Cut(item, "-")
 		low, _ := strconv.Atoi(from) // Azure has checked the numbers
@@ -111,10 +111,10 @@ func matchPorts(list []string, first, last int) (most extent) {
 		case item == "*", low <= first && last <= high:
 			return extentAll
 		case low <= last && first <= high:
-			most = extentSome
+			maximum = extentSome
 		}
 	}
-	return most
+	return maximum
 }
 
 // freePriority returns the priority for a new rule that comes before the denial of a verdict.

@@ -104,8 +104,8 @@ func (h *Handler) read(properties map[string]string) (settings, *target.Reader) 
 	}
 	var err error
 	s.firewall, err = cloud.FirewallOf(properties)
-	if wrong, is := errors.AsType[*cloud.PropertyError](err); is {
-		r.Wrong(wrong.Key, wrong.Err.Error())
+	if invalid, ok := errors.AsType[*cloud.PropertyError](err); ok {
+		r.Wrong(invalid.Key, invalid.Err.Error())
 	}
 	// A network made for the deployment has no other way out, and the manager is outside unless the user says
 	// otherwise.

@@ -19,12 +19,12 @@ func TestVolumeName(t *testing.T) {
 }
 
 func TestUserData(t *testing.T) {
-	const most = 1000
-	if got, err := UserData("short", most); err != nil || string(got) != "short" {
+	const limit = 1000
+	if got, err := UserData("short", limit); err != nil || string(got) != "short" {
 		t.Error(string(got), err)
 	}
-	long := strings.Repeat("the same line\n", most)
-	got, err := UserData(long, most)
+	long := strings.Repeat("the same line\n", limit)
+	got, err := UserData(long, limit)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -35,12 +35,12 @@ func TestUserData(t *testing.T) {
 	if text, err := io.ReadAll(r); err != nil || string(text) != long {
 		t.Errorf("%d bytes, %v", len(text), err)
 	}
-	noise := make([]byte, 3*most)
+	noise := make([]byte, 3*limit)
 	chance := seed.Rand(t)
 	for i := range noise {
 		noise[i] = byte(chance.IntN(256))
 	}
-	if _, err := UserData(string(noise), most); err == nil {
+	if _, err := UserData(string(noise), limit); err == nil {
 		t.Error("too much data is accepted")
 	}
 }

@@ -126,7 +126,7 @@ func settings(s target.Spec) string {
 func family(properties map[string]string, prefix string) map[string]string {
 	found := map[string]string{}
 	for key, value := range properties {
-		if name, is := strings.CutPrefix(key, prefix); is && name != "" {
+		if name, ok := strings.CutPrefix(key, prefix); ok && name != "" {
 			found[name] = value
 		}
 	}

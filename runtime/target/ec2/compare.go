@@ -18,7 +18,7 @@ func (h *Handler) Compare(ctx context.Context, s target.Spec) ([]target.Differen
 	if err != nil {
 		return nil, err
 	}
-	i, _, err := c.lookAgain(ctx)
+	i, _, err := c.awaitInstance(ctx)
 	if err == nil && i == nil {
 		err = errGone
 	}
@@ -75,7 +75,7 @@ func (h *Handler) Relabel(ctx context.Context, s target.Spec) error {
 	if err != nil {
 		return err
 	}
-	i, _, err := c.lookAgain(ctx)
+	i, _, err := c.awaitInstance(ctx)
 	if err == nil && i == nil {
 		err = errGone
 	}

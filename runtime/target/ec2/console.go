@@ -17,7 +17,7 @@ func (h *Handler) Console(ctx context.Context, s target.Spec) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	i, _, err := c.look(ctx)
+	i, _, err := c.findInstance(ctx)
 	if err != nil || i == nil {
 		return "", c.failure(err)
 	}

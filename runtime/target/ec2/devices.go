@@ -74,7 +74,7 @@ func (h *Handler) Devices(ctx context.Context, s target.Spec, name string) ([]st
 	if err != nil {
 		return nil, err
 	}
-	i, _, err := c.look(ctx)
+	i, _, err := c.findInstance(ctx)
 	at := slices.IndexFunc(c.volumes, func(v volume) bool { return v.name == nameInKeys(name) })
 	if err != nil || i == nil || at < 0 {
 		return nil, c.failure(err)

@@ -204,8 +204,8 @@ func readVolumes(r *target.Reader) []volume {
 		if err != nil || v.size <= 0 {
 			r.Wrong(keyFor(keyVolumeSize, name), "must be a number of GB")
 		}
-		if least, _ := targetkeys.EBSLimits(v.kind); strings.TrimSpace(sizes[name]) == "" {
-			v.size = max(v.size, least)
+		if minimum, _ := targetkeys.EBSLimits(v.kind); strings.TrimSpace(sizes[name]) == "" {
+			v.size = max(v.size, minimum)
 			if isSnapshot(v.source) {
 				v.size = 0
 			}

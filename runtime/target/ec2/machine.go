@@ -47,7 +47,7 @@ func (h *Handler) Create(ctx context.Context, s target.Spec) (target.Machine, er
 	if err != nil {
 		return none, c.failure(err)
 	}
-	found, ended, err := c.look(ctx)
+	found, ended, err := c.findInstance(ctx)
 	if err != nil {
 		return none, c.failure(err)
 	}
@@ -62,8 +62,8 @@ func (h *Handler) Create(ctx context.Context, s target.Spec) (target.Machine, er
 	return c.machine(*found), nil
 }
 
-// look returns the instance of the machine, nil if there is none, and those that ended.
-func (c *session) look(ctx context.Context) (found *types.Instance, ended []types.Instance, err error) {
+// findInstance returns the instance of the machine, nil if there is none, and those that ended.
+func (c *session) findInstance(ctx context.Context) (found *types.Instance, ended []types.Instance, err error) {
 	all, err := c.instances(ctx, with("tag:"+target.LabelToken, c.spec.Key.Token()))
 	if err == nil && len(all) == 0 && c.spec.ID != "" { // somebody may have removed its labels
 		all, err = c.instances(ctx, with("instance-id", c.spec.ID))
@@ -83,12 +83,12 @@ func (c *session) look(ctx context.Context) (found *types.Instance, ended []type
 	return found, ended, err
 }
 
-// lookAgain is look, repeated for a while if the instance is missing. A new one can be in one answer and missing in
+// awaitInstance is look, repeated for a while if the instance is missing. A new one can be in one answer and missing in
 // the next (developer guide, "Eventual consistency").
-func (c *session) lookAgain(ctx context.Context) (found *types.Instance, ended []types.Instance, err error) {
+func (c *session) awaitInstance(ctx context.Context) (found *types.Instance, ended []types.Instance, err error) {
 	const repeats = 4
 	for n := 0; ; n++ {
-		found, ended, err = c.look(ctx)
+		found, ended, err = c.findInstance(ctx)
 		known := slices.ContainsFunc(ended, func(i types.Instance) bool { return *i.InstanceId == c.spec.ID })
 		if err != nil || found != nil || known || n == repeats {
 			return found, ended, err
@@ -153,7 +153,7 @@ func (c *session) launchWith(ctx context.Context, in *ec2.RunInstancesInput) (*t
 func (c *session) awaitEarlier(ctx context.Context) (found *types.Instance, err error) {
 	const rounds = 12
 	for n := 0; n < rounds && found == nil && err == nil; n++ {
-		found, _, err = c.lookAgain(ctx)
+		found, _, err = c.awaitInstance(ctx)
 	}
 	return found, err
 }
@@ -193,11 +193,11 @@ func (h *Handler) Observe(ctx context.Context, s target.Spec) (target.Machine, e
 	if err != nil {
 		return none, err
 	}
-	look := c.look
+	scan := c.findInstance
 	if s.ID != "" { // a manager takes an absent machine for lost
-		look = c.lookAgain
+		scan = c.awaitInstance
 	}
-	found, ended, err := look(ctx)
+	found, ended, err := scan(ctx)
 	left := ""
 	if err == nil && found == nil && len(ended) > 0 {
 		left, err = c.remains(ctx)
@@ -229,7 +229,7 @@ func (h *Handler) Advance(
 	if err != nil {
 		return false, 0, err
 	}
-	i, _, err := c.look(ctx)
+	i, _, err := c.findInstance(ctx)
 	switch {
 	case err != nil:
 	case i == nil: // Observe decides whether it is late or gone
@@ -274,7 +274,7 @@ func (h *Handler) Destroy(ctx context.Context, s target.Spec) error {
 	if err != nil {
 		return err
 	}
-	found, _, err := c.lookAgain(ctx) // a process may have died right after its request
+	found, _, err := c.awaitInstance(ctx) // a process may have died right after its request
 	if err == nil {
 		err = c.release(ctx) // first, because the instance is the reason to come back after a failure
 	}

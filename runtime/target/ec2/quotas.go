@@ -87,7 +87,7 @@ func used(running []types.Instance, code string) (cores int) {
 func isSpot(i types.Instance) bool { return i.InstanceLifecycle == types.InstanceLifecycleTypeSpot }
 
 // quota returns a limit and its ARN, which contains the region and the account (API reference of Service Quotas).
-func (c *session) quota(ctx context.Context, code string) (most int, name string, err error) {
+func (c *session) quota(ctx context.Context, code string) (maximum int, name string, err error) {
 	var out struct {
 		Quota struct {
 			Value       *float64 // missing after an error (API reference, ServiceQuota)

@@ -72,8 +72,8 @@ func (c *session) request(ctx context.Context, dryRun bool) (*ec2.RunInstancesIn
 // resizedDisk returns the system disk with the size of the properties. Only the image knows its device.
 func (c *session) resizedDisk(ctx context.Context) ([]types.BlockDeviceMapping, error) {
 	image, err := c.describeImage(ctx)
-	if least := systemDiskOf(image).gb; c.systemDisk < least {
-		err = i18n.Errorf("%w: %s is %d, but the image has %d GB", errInvalid, keySystemDisk, c.systemDisk, least)
+	if minimum := systemDiskOf(image).gb; c.systemDisk < minimum {
+		err = i18n.Errorf("%w: %s is %d, but the image has %d GB", errInvalid, keySystemDisk, c.systemDisk, minimum)
 	}
 	gb := int32(min(c.systemDisk, math.MaxInt32))
 	ebs := &types.EbsBlockDevice{VolumeSize: &gb, DeleteOnTermination: aws.Bool(true)}

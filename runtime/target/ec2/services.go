@@ -50,7 +50,7 @@ func (c *session) addressOf(ctx context.Context, s service) string {
 		GetServiceBaseEndpoint(ctx context.Context, id string) (string, bool, error)
 	}
 	for _, source := range c.account.ConfigSources {
-		if e, has := source.(endpoints); has {
+		if e, ok := source.(endpoints); ok {
 			if address, found, _ := e.GetServiceBaseEndpoint(ctx, s.id); found { // an error finds nothing
 				return address
 			}

@@ -202,8 +202,8 @@ func fits(filters []types.Filter, tags []types.Tag, facts map[string]string) boo
 		if *f.Name == "tag-key" {
 			return !slices.ContainsFunc(f.Values, func(key string) bool { return facts["tag:"+key] != "" })
 		}
-		value, has := facts[*f.Name]
-		return !has || !slices.Contains(f.Values, value)
+		value, ok := facts[*f.Name]
+		return !ok || !slices.Contains(f.Values, value)
 	})
 }
 

@@ -200,15 +200,15 @@ func (c *session) checkNewVolume(ctx context.Context, v volume) (err error) {
 			return err
 		}
 	}
-	least, most := targetkeys.EBSLimits(v.kind)
+	minimum, maximum := targetkeys.EBSLimits(v.kind)
 	gb := cmp.Or(v.size, snapshot)
 	key := keyFor(keyVolumeSize, v.name)
 	switch {
 	case gb < snapshot:
 		return i18n.Errorf("%w: %s is %d, but the snapshot %s has %d GB", errInvalid, key, gb, v.source, snapshot)
-	case gb > 0 && (gb < least || gb > most):
+	case gb > 0 && (gb < minimum || gb > maximum):
 		return i18n.Errorf("%w: %s must be from %d to %d for the type %s, not %d",
-			errInvalid, key, least, most, v.kind, gb)
+			errInvalid, key, minimum, maximum, v.kind, gb)
 	}
 	return nil
 }

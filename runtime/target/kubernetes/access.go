@@ -80,21 +80,21 @@ func endpoints(s *kubeapi.Service, node string) (all []cluster.Endpoint) {
 func accessAdvice(s *kubeapi.Service, node, namespace string) i18n.Text {
 	tcp := slices.IndexFunc(s.Spec.Ports, func(p kubeapi.ServicePort) bool { return p.Protocol == "TCP" })
 	address, _ := netip.ParseAddr(node) // the pod may have no node yet
-	var why i18n.Text
+	var reason i18n.Text
 	switch {
 	case tcp < 0 || len(s.Status.LoadBalancer.Ingress) > 0:
 		return ""
 	case s.Spec.Type == loadBalancer:
-		why = "the load balancer has no address yet, which roboconf status will show"
+		reason = "the load balancer has no address yet, which roboconf status will show"
 	case s.Spec.Type == clusterIP:
-		why = "its address works only inside the cluster"
+		reason = "its address works only inside the cluster"
 	case address.IsPrivate():
-		why = i18n.Textf("%s is a private address", node)
+		reason = i18n.Textf("%s is a private address", node)
 	default:
 		return ""
 	}
 	return i18n.Textf("%s; to reach it from anywhere, run kubectl -n %s port-forward service/%s :%d",
-		why, namespace, s.Name, s.Spec.Ports[tcp].Port)
+		reason, namespace, s.Name, s.Spec.Ports[tcp].Port)
 }
 
 // Shell implements cluster.Engine.

@@ -20,8 +20,8 @@ func pathToken(k target.Key) string {
 }
 
 func isKept(o kubeapi.Object) bool {
-	s, is := o.(*kubeapi.Service)
-	return is && s.Labels[labelPath] != ""
+	s, ok := o.(*kubeapi.Service)
+	return ok && s.Labels[labelPath] != ""
 }
 
 // hasChosenAddress reports whether another Service would get another public address than a stored one.

@@ -41,12 +41,12 @@ func (h *Handler) Compare(ctx context.Context, s target.Spec) ([]target.Differen
 				return err
 			}
 			what := strings.ToLower(strings.TrimPrefix(o.Resource().Kind, "PersistentVolume"))
-			switch service, is := stored.(*kubeapi.Service); {
+			switch service, ok := stored.(*kubeapi.Service); {
 			case stored == nil:
 				d.add(what, o.Metadata().Name, "")
 			case stored.Metadata().Deleted():
 				d.add(what, o.Metadata().Name, "being deleted")
-			case is && stored.Metadata().Name == b.serviceName():
+			case ok && stored.Metadata().Name == b.serviceName():
 				d.add("ports", describePorts(b.service()), describePorts(service))
 			}
 		}
@@ -170,8 +170,8 @@ func (h *Handler) Relabel(ctx context.Context, s target.Spec) error {
 
 // publish gives a stored object the type that the target names, if it is a Service.
 func (b *blueprint) publish(ctx context.Context, c *kubeapi.Client, stored kubeapi.Object) error {
-	has, is := stored.(*kubeapi.Service)
-	if !is || has.Spec.Type == b.serviceType {
+	has, ok := stored.(*kubeapi.Service)
+	if !ok || has.Spec.Type == b.serviceType {
 		return nil
 	}
 	want := b.service()

@@ -141,7 +141,7 @@ func (h *Handler) call(op i18n.Text, s target.Spec, run func(*kubeapi.Client) er
 		return nil
 	}
 	named := target.Error{Err: err}
-	if e, is := errors.AsType[*target.Error](err); is {
+	if e, ok := errors.AsType[*target.Error](err); ok {
 		named = *e
 	}
 	named.Op = i18n.Key(op)
@@ -176,8 +176,8 @@ func checkNamespace(ctx context.Context, c *kubeapi.Client) error {
 
 // refusal reports whether the API server knows the user, and would give the same error again.
 func refusal(err error) bool {
-	e, is := errors.AsType[*target.Error](err)
-	return is && !e.Retry && (e.Class == target.Invalid || (e.Code != "" && e.Code != string(kubeapi.Unauthorized)))
+	e, ok := errors.AsType[*target.Error](err)
+	return ok && !e.Retry && (e.Class == target.Invalid || (e.Code != "" && e.Code != string(kubeapi.Unauthorized)))
 }
 
 func checkRights(ctx context.Context, c *kubeapi.Client) error {
@@ -197,9 +197,9 @@ func checkRights(ctx context.Context, c *kubeapi.Client) error {
 
 // few lists the first of some names.
 func few(names []string) i18n.Text {
-	const most = 6
-	if len(names) > most+1 {
-		return i18n.Textf("%s and %d more", strings.Join(names[:most], ", "), len(names)-most)
+	const limit = 6
+	if len(names) > limit+1 {
+		return i18n.Textf("%s and %d more", strings.Join(names[:limit], ", "), len(names)-limit)
 	}
 	return i18n.Raw(strings.Join(names, ", "))
 }

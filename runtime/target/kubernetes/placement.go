@@ -58,8 +58,8 @@ func readStorage(ctx context.Context, c *kubeapi.Client) (s *storage, err error)
 func (r *review) checkVolumes(ctx context.Context) (err error) {
 	var s *storage
 	for _, it := range r.items {
-		claim, is := cmp.Or(it.stored, it.object).(*kubeapi.PersistentVolumeClaim)
-		if !is || it.err != nil {
+		claim, ok := cmp.Or(it.stored, it.object).(*kubeapi.PersistentVolumeClaim)
+		if !ok || it.err != nil {
 			continue
 		}
 		if s == nil {
@@ -199,7 +199,7 @@ func (r *review) eligible(labels map[string]string) []kubeapi.Node {
 func (r *review) checkPods(ctx context.Context) error {
 	var secrets []string
 	for _, it := range r.items {
-		if pod, is := it.object.(*kubeapi.Pod); is && it.stored == nil {
+		if pod, ok := it.object.(*kubeapi.Pod); ok && it.stored == nil {
 			r.checkNodes(it.who, pod)
 		}
 		if it.machine != nil {

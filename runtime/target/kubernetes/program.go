@@ -134,8 +134,8 @@ func (b *blueprint) owner(o kubeapi.Object) target.Spec {
 
 // checkProgram refuses the keys of a recipe that this cluster cannot honour. It reads the pod of a dry run.
 func (r *review) checkProgram(it *item) {
-	pod, is := it.object.(*kubeapi.Pod)
-	if !is || it.machine == nil {
+	pod, ok := it.object.(*kubeapi.Pod)
+	if !ok || it.machine == nil {
 		return
 	}
 	const rule i18n.Text = "a name in Kubernetes has only letters, digits and dashes, and begins with a letter"

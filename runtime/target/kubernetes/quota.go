@@ -95,8 +95,8 @@ func covers(q kubeapi.QuotaSpec, o kubeapi.Object) bool {
 	for _, name := range q.Scopes {
 		scopes = append(scopes, kubeapi.Scope{ScopeName: name, Operator: "Exists"})
 	}
-	pod, is := o.(*kubeapi.Pod)
-	return !slices.ContainsFunc(scopes, func(s kubeapi.Scope) bool { return !is || !inScope(s, pod) })
+	pod, ok := o.(*kubeapi.Pod)
+	return !slices.ContainsFunc(scopes, func(s kubeapi.Scope) bool { return !ok || !inScope(s, pod) })
 }
 
 func inScope(s kubeapi.Scope, pod *kubeapi.Pod) bool {

@@ -122,7 +122,7 @@ func (r *review) block(who string, format i18n.Text, args ...any) {
 
 // reason returns an error without its operation.
 func reason(err error) i18n.Text {
-	if e, is := errors.AsType[*target.Error](err); is {
+	if e, ok := errors.AsType[*target.Error](err); ok {
 		return e.ReasonWords()
 	}
 	return i18n.FromError(err)
@@ -158,7 +158,7 @@ func (r *review) run(ctx context.Context, machines []target.Spec, manager []kube
 func (r *review) include(who string, machine *blueprint, objects []kubeapi.Object) {
 	for _, o := range objects {
 		r.items = append(r.items, &item{who: who, machine: machine, object: o})
-		if set, is := o.(*kubeapi.StatefulSet); is {
+		if set, ok := o.(*kubeapi.StatefulSet); ok {
 			pod := podOf(set)
 			pod.Spec.ServiceAccountName = "" // it may not exist yet
 			r.items = append(r.items, &item{who: who, machine: machine, object: pod})
@@ -199,11 +199,11 @@ func (r *review) dryRun(ctx context.Context) error {
 	work.Wait()
 	for _, it := range r.items {
 		r.checkProgram(it)
-		switch why := kubeapi.ReasonOf(it.err); {
+		switch cause := kubeapi.ReasonOf(it.err); {
 		case it.stored != nil && it.machine != nil && !belongs(it.stored, it.machine.owner(it.stored)):
 			r.block(it.who, "%s", reason(taken(it.stored)))
-		case it.err == nil, why == kubeapi.OverQuota: // checkQuotas has the sum
-		case why == kubeapi.NotFound: // a binding to a Role that is new too
+		case it.err == nil, cause == kubeapi.OverQuota: // checkQuotas has the sum
+		case cause == kubeapi.NotFound: // a binding to a Role that is new too
 		case it.replaces() && strings.Contains(it.err.Error(), "already allocated"):
 			// the node port of the former machine
 		case refusal(it.err):
@@ -236,8 +236,8 @@ func (r *review) listObjects() {
 func (r *review) checkPorts() {
 	fixed := map[int]string{}
 	for _, it := range r.items {
-		service, is := it.object.(*kubeapi.Service)
-		if !is || it.machine == nil || service.Name != it.machine.serviceName() { // the others are for names
+		service, ok := it.object.(*kubeapi.Service)
+		if !ok || it.machine == nil || service.Name != it.machine.serviceName() { // the others are for names
 			continue
 		}
 		s := it.machine.service()

@@ -43,7 +43,7 @@ func (w workloads) users(claim string) (all []kubeapi.Object) {
 }
 
 func inUse(claim string, user kubeapi.Object) error {
-	if pod, is := user.(*kubeapi.Pod); is && pod.Deleted() {
+	if pod, ok := user.(*kubeapi.Pod); ok && pod.Deleted() {
 		return busy("the volume %s is still in use: %s", claim, pod.Obstacle())
 	}
 	return busy("the volume %s is in use by the %s, which must end first", claim, title(user))

@@ -84,7 +84,7 @@ func (h *Handler) create(ctx context.Context, s target.Spec) (target.Machine, er
 			return none, err
 		}
 	}
-	return h.look(f, rec)
+	return h.readState(f, rec)
 }
 
 // mine reads the record of a machine and checks that it belongs to the key. The 8 hash characters in the folder name

@@ -231,7 +231,7 @@ func (h *Handler) List(ctx context.Context, properties map[string]string, domain
 		case err != nil:
 			return nil, failure(i18n.Textf("list the machines of %s", s.root), target.Spec{}, err)
 		case domain == "" || rec.Key.Domain == domain:
-			m, err := h.look(f, rec)
+			m, err := h.readState(f, rec)
 			if err != nil {
 				return nil, failure(i18n.Textf("list the machines of %s", s.root), target.Spec{Key: rec.Key}, err)
 			}

@@ -34,16 +34,16 @@ func (h *Handler) Observe(ctx context.Context, s target.Spec) (target.Machine, e
 	if err != nil {
 		return unknown, failure("inspect the machine", s, err)
 	}
-	m, err := h.look(f, rec)
+	m, err := h.readState(f, rec)
 	if err != nil {
 		return unknown, failure("inspect the machine", s, err)
 	}
 	return m, nil
 }
 
-// look reads the state of a machine without a lock. Files are replaced atomically, so it sees either the old or the
-// new ones.
-func (h *Handler) look(f folder, rec record) (target.Machine, error) {
+// readState reads the state of a machine without a lock. Files are replaced atomically, so it sees either the old or
+// the new ones.
+func (h *Handler) readState(f folder, rec record) (target.Machine, error) {
 	m := target.Machine{Key: rec.Key, ID: rec.ID, Address: rec.Address}
 	if f.destroying() {
 		m.Phase = target.Deleting

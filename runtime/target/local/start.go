@@ -231,7 +231,7 @@ func fileURL(path string) string {
 
 // lastOutput returns the last line that the agent printed, shortened. It usually says why the agent ended.
 func lastOutput(path string) string {
-	const most = 4096
+	const limit = 4096
 	f, err := os.Open(path)
 	if err != nil {
 		return ""
@@ -241,7 +241,7 @@ func lastOutput(path string) string {
 	if err != nil {
 		return ""
 	}
-	text := make([]byte, min(most, info.Size()))
+	text := make([]byte, min(limit, info.Size()))
 	if _, err := f.ReadAt(text, info.Size()-int64(len(text))); err != nil {
 		return ""
 	}

@@ -209,11 +209,11 @@ func (h *Handler) Leftovers(
 		}
 	}
 	shared := func(ctx context.Context, add func(target.Leftover)) error { return p.labelledShared(ctx, s, add) }
-	for _, look := range []func(context.Context, func(target.Leftover)) error{
+	for _, scan := range []func(context.Context, func(target.Leftover)) error{
 		p.labelledVolumes, p.labelledAddresses, shared,
 	} {
 		var noService *gophercloud.ErrEndpointNotFound
-		if err := look(ctx, add); err != nil && !errors.As(err, &noService) {
+		if err := scan(ctx, add); err != nil && !errors.As(err, &noService) {
 			return nil, failure(op, "", err)
 		}
 	}

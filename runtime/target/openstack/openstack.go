@@ -80,7 +80,7 @@ func (h *Handler) Client() *http.Client { return h.client }
 
 // Describe implements target.Handler (TG-110).
 func (h *Handler) Describe() target.Description {
-	d := cloud.Describe(Name, mostUserData)
+	d := cloud.Describe(Name, maxUserData)
 	d.AfterPowerOff = i18n.Key("power off; most providers still charge for them and their disks and addresses")
 	return d
 }
@@ -139,8 +139,8 @@ func (h *Handler) read(properties map[string]string) (settings, *target.Reader) 
 	s.allocate = s.allocate || (s.ssh && r.Text(keyAllocate) == "")
 	var err error
 	s.firewall, err = cloud.FirewallOf(properties)
-	if wrong, is := errors.AsType[*cloud.PropertyError](err); is && s.ssh {
-		r.Wrong(wrong.Key, wrong.Err.Error())
+	if invalid, ok := errors.AsType[*cloud.PropertyError](err); ok && s.ssh {
+		r.Wrong(invalid.Key, invalid.Err.Error())
 	}
 	return s, r
 }
@@ -193,7 +193,7 @@ func (h *Handler) inspect(
 	ctx context.Context,
 	op i18n.Text,
 	properties map[string]string,
-	look func(context.Context, *project, settings) error,
+	scan func(context.Context, *project, settings) error,
 ) error {
 	s, r := h.read(properties)
 	if err := r.Err(i18n.Key(op), ""); err != nil {
@@ -202,7 +202,7 @@ func (h *Handler) inspect(
 	ctx = patient(ctx)
 	p, err := h.open(ctx, s.account)
 	if err == nil {
-		err = look(ctx, p, s)
+		err = scan(ctx, p, s)
 	}
 	return failure(op, "", err)
 }

@@ -33,8 +33,8 @@ func (h *Handler) Probe(ctx context.Context, properties map[string]string) error
 	})
 }
 
-// leastDisk returns the GB that an image needs.
-func leastDisk(i images.Image) int {
+// minDisk returns the GB that an image needs.
+func minDisk(i images.Image) int {
 	const gb = 1 << 30
 	return max(i.MinDiskGigabytes, int((max(i.SizeBytes, i.VirtualSize)+gb-1)/gb))
 }
@@ -46,7 +46,7 @@ const useBootVolume = "set " + keyBootVolume + ", or choose another flavor"
 func (p *project) checkSizes(s settings, use choice) error {
 	f := use.flavor
 	i := use.image
-	need := leastDisk(use.image)
+	need := minDisk(use.image)
 	switch {
 	case f.RAM < i.MinRAMMegabytes:
 		return invalid(i18n.Textf("the image %s needs %d MB of memory, the flavor %s has %d",

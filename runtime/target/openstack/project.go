@@ -166,10 +166,10 @@ func patient(ctx context.Context) context.Context { return context.WithValue(ctx
 
 // repeatThrottled waits and returns nil if a failed request is to be sent again.
 func repeatThrottled(ctx context.Context, _, _ string, _ *gophercloud.RequestOpts, err error, failures uint) error {
-	const most, longest = 4, 10 * time.Second
+	const limit, longest = 4, 10 * time.Second
 	var e target.Error
 	classify(&e, err)
-	if ctx.Value(patience{}) == nil || e.Class != target.Throttled || failures > most || e.Wait > longest {
+	if ctx.Value(patience{}) == nil || e.Class != target.Throttled || failures > limit || e.Wait > longest {
 		return err
 	}
 	return target.Pause(ctx, max(e.Wait, 100*time.Millisecond<<failures))

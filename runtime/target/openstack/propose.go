@@ -175,14 +175,14 @@ func (p *proposer) image(ctx context.Context, size flavors.Flavor, all []images.
 	p.set(keyImage, image.ID, image.Name)
 	s := settings{}
 	if !holds(size, image) {
-		s.bootVolume = max(usualBootVolume, leastDisk(image))
+		s.bootVolume = max(usualBootVolume, minDisk(image))
 		p.set(keyBootVolume, strconv.Itoa(s.bootVolume), "the flavor has no disk for the image")
 	}
 	return p.project.checkSizes(s, choice{flavor: size, image: image})
 }
 
 // holds reports whether the disk of a flavor has room for an image.
-func holds(f flavors.Flavor, i images.Image) bool { return f.Disk >= max(1, leastDisk(i)) }
+func holds(f flavors.Flavor, i images.Image) bool { return f.Disk >= max(1, minDisk(i)) }
 
 // network chooses the external network, or a provider network in a cloud without routers.
 func (p *proposer) network(ctx context.Context) error {

@@ -142,8 +142,8 @@ func (p *project) server(ctx context.Context, id string) (*servers.Server, error
 	return s, err
 }
 
-// mostUserData is the limit of Nova, 65535 characters of base64, as bytes.
-const mostUserData = 65535 / 4 * 3
+// maxUserData is the limit of Nova, 65535 characters of base64, as bytes.
+const maxUserData = 65535 / 4 * 3
 
 // creating has the keys of the machines that this process creates now. Nova has no idempotency token, so that two
 // callers who find no server would both get one.
@@ -211,7 +211,7 @@ func (p *project) create(ctx context.Context, s settings, spec target.Spec) (str
 	if err != nil {
 		return "", err
 	}
-	data, err := cloud.UserData(spec.UserData, mostUserData)
+	data, err := cloud.UserData(spec.UserData, maxUserData)
 	if err != nil {
 		return "", &target.Error{Class: target.Invalid, Err: err}
 	}

@@ -70,7 +70,7 @@ func (h *Handler) onEach(ctx context.Context, properties map[string]string, op i
 		if err != nil {
 			return result{err: err}
 		}
-		if certificate, is := key.(*ssh.Certificate); is {
+		if certificate, ok := key.(*ssh.Certificate); ok {
 			key = certificate.Key
 		}
 		return result{line: knownhosts.Line([]string{knownhosts.Normalize(to.Address())}, key)}

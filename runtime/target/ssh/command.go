@@ -104,7 +104,7 @@ func (c *connection) checkPassword(ctx context.Context, password string) error {
 	}
 	check := shellword.Remote("sh", "-c", staysAccount+" ||\nexec sudo -k -S -p '' true")
 	_, err := c.run(ctx, check, strings.NewReader(password+"\n"))
-	if failed, is := errors.AsType[*commandError](err); is && errors.As(err, new(*ssh.ExitError)) {
+	if failed, ok := errors.AsType[*commandError](err); ok && errors.As(err, new(*ssh.ExitError)) {
 		err = i18n.Errorf("%w: %s", errPassword, failed.output)
 	} else if err != nil {
 		return err

@@ -23,9 +23,9 @@ const (
 	dialTimeout = 10 * time.Second
 	// keepAliveInterval is how often a host must answer on a connection.
 	keepAliveInterval = 10 * time.Second
-	// most is how many commands run at a time on one connection, besides a reporter and the shell of a user. OpenSSH
-	// allows 10 (sshd_config, MaxSessions).
-	most = 8
+	// maxSessions is how many commands run at a time on one connection, besides a reporter and the shell of a user.
+	// OpenSSH allows 10 (sshd_config, MaxSessions).
+	maxSessions = 8
 	// A session that a server refuses is requested again after sessionPause, for sessionTimeout.
 	sessionPause, sessionTimeout = 50 * time.Millisecond, 5 * time.Second
 )
@@ -73,7 +73,7 @@ type connection struct {
 func newConnection(client *ssh.Client, account string) *connection {
 	c := &connection{
 		client: client, account: account, stop: func() {}, lost: make(chan struct{}),
-		slots: make(chan struct{}, most), reporter: reporter{turn: make(chan struct{}, 1)},
+		slots: make(chan struct{}, maxSessions), reporter: reporter{turn: make(chan struct{}, 1)},
 	}
 	go func() {
 		_ = client.Wait() // how it was lost does not matter

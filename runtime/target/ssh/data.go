@@ -10,15 +10,15 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// dataPlace says where the latest data of a new machine are. It is zero for a machine that never had any.
-type dataPlace struct {
+// dataLocation says where the latest data of a new machine are. It is zero for a machine that never had any.
+type dataLocation struct {
 	home    string    // the host that has them, and that the machine must get
 	missing i18n.Text // why the machine cannot get them
 	doubt   i18n.Text // why they may be elsewhere
 }
 
 // findData compares the volumes that hosts report with the known ones.
-func findData(of Owner, w wish, answers map[string]found, known []Volume) (d dataPlace) {
+func findData(of Owner, w hostChoice, answers map[string]found, known []Volume) (d dataLocation) {
 	if len(w.folders) == 0 {
 		return d
 	}
@@ -30,13 +30,13 @@ func findData(of Owner, w wish, answers map[string]found, known []Volume) (d dat
 			silent = append(silent, id)
 		}
 	}
-	if _, has := latest(of, known); !has && silent != nil {
+	if _, ok := latest(of, known); !ok && silent != nil {
 		d.doubt = i18n.Textf("it may have data on a host that does not answer: %s", strings.Join(silent, ", "))
 	}
-	last, has := latest(of, slices.Concat(reported, known)) // a host may have got another name
+	last, ok := latest(of, slices.Concat(reported, known)) // a host may have got another name
 	f := answers[last.Host]
 	switch _, still := latest(of, f.state.volumes); {
-	case !has:
+	case !ok:
 	case !slices.Contains(w.hosts, last.Host):
 		d.missing = i18n.Textf("its data are on %s, which the target does not give to it", last.Host)
 	case f.silent():
@@ -50,7 +50,7 @@ func findData(of Owner, w wish, answers map[string]found, known []Volume) (d dat
 }
 
 // otherData returns a volume that a machine would find in its folders on a host, although its data are not there.
-func (w wish) otherData(id string, st state) (Volume, bool) {
+func (w hostChoice) otherData(id string, st state) (Volume, bool) {
 	for _, v := range st.volumes {
 		if id != w.data.home && slices.ContainsFunc(w.folders, v.overlaps) {
 			return v, true
@@ -60,24 +60,24 @@ func (w wish) otherData(id string, st state) (Volume, bool) {
 }
 
 // meetsOthers reports whether the folders of a machine on a host have data that were never its own.
-func (w wish) meetsOthers(of Owner, st state) bool {
+func (w hostChoice) meetsOthers(of Owner, st state) bool {
 	return slices.ContainsFunc(st.volumes, func(v Volume) bool {
 		return v.Owner != of && slices.ContainsFunc(w.folders, v.overlaps)
 	})
 }
 
 // loss returns what the user must confirm before a machine gets a host; "" for nothing.
-func (w wish) loss(id string, st state) i18n.Text {
-	why := i18n.Join("; ", w.data.missing, w.data.doubt)
-	switch v, has := w.otherData(id, st); {
-	case has:
-		return i18n.Join("; ", why,
+func (w hostChoice) loss(id string, st state) i18n.Text {
+	reason := i18n.Join("; ", w.data.missing, w.data.doubt)
+	switch v, ok := w.otherData(id, st); {
+	case ok:
+		return i18n.Join("; ", reason,
 			i18n.Textf("on %s it gets other data: those that %s of %s in %s had there from %s on",
 				id, v.Scope, v.App, v.Environment, v.Since.Local().Format(time.DateOnly)))
-	case why != "" && id != w.data.home:
-		return i18n.Textf("%s; it starts empty on %s", why, id)
+	case reason != "" && id != w.data.home:
+		return i18n.Textf("%s; it starts empty on %s", reason, id)
 	}
-	return why
+	return reason
 }
 
 var errNoData = i18n.Errorf("it is not created without its data")
@@ -91,10 +91,10 @@ func (s settings) usableHosts(
 	for i, f := range answers {
 		byID[s.hosts[i].ID()] = f
 	}
-	w := s.wish(key.Scope)
+	w := s.hostsFor(key.Scope)
 	w.data = findData(of, w, byID, l.Volumes)
 	if to := l.moveOf(key.App, key.Scope); to != "" && w.data.home == "" { // a move ends when the data are back
-		w.data = dataPlace{home: to}
+		w.data = dataLocation{home: to}
 	}
 	if w.data.missing != "" {
 		return nil, i18n.Errorf("%w: %s", errNoData, w.data.missing)

@@ -66,7 +66,7 @@ func TestMachinesFollowTheirData(t *testing.T) {
 	} {
 		s := withVolumes("data:/srv/db")
 		p := Placement{App: "shop", origin: target.Origin{Environment: "staging"}, known: tt.known}
-		choices, shortages := p.choose([]wish{withVolumes("").wish("/app"), s.wish("/db")}, tt.answers)
+		choices, shortages := p.choose([]hostChoice{withVolumes("").hostsFor("/app"), s.hostsFor("/db")}, tt.answers)
 		c := choices["/db"]
 		if shortages != nil || c.Host != tt.host || (c.Loss == "") != (tt.loss == "") ||
 			!strings.Contains(c.Loss.String(), tt.loss) {
@@ -99,9 +99,9 @@ func TestDataOfOthersAreForeign(t *testing.T) {
 	for _, of := range []Owner{database, {
 		"blog", "staging", "/db",
 	}, {"shop", "prod", "/db"}, {"shop", "staging", "/x"}} {
-		w := withVolumes("data:/srv/db").wish("/db")
+		w := withVolumes("data:/srv/db").hostsFor("/db")
 		w.hosts = []string{"one"}
-		choices, _ := p.choose([]wish{w}, poolWith("", volumeOn("one", of, 1)))
+		choices, _ := p.choose([]hostChoice{w}, poolWith("", volumeOn("one", of, 1)))
 		if c := choices["/db"]; c.Loss == "" || c.Foreign != (of != database) {
 			t.Errorf("%v: %+v", of, c)
 		}
@@ -128,7 +128,7 @@ func TestRefusalsNameTheWayToTakeOver(t *testing.T) {
 		p.origin.Environment = "staging"
 		for _, f.state.lost = range []bool{false, true} {
 			answers["one"] = f
-			_, shortages := p.choose([]wish{withVolumes("data:/srv/db").wish("/db")}, answers)
+			_, shortages := p.choose([]hostChoice{withVolumes("data:/srv/db").hostsFor("/db")}, answers)
 			if strings.Contains(fmt.Sprint(shortages), want) == f.state.lost {
 				t.Errorf("%s, lost %t: %q", domain, f.state.lost, shortages)
 			}
@@ -139,8 +139,8 @@ func TestRefusalsNameTheWayToTakeOver(t *testing.T) {
 func TestFilesOfOthersAreNotDeleted(t *testing.T) {
 	v := volumeOn("one", database, 1)
 	for folder, protected := range map[string]bool{"/srv": true, "/srv/db/x": true, "/srv/db2": false} {
-		if why := (state{volumes: []Volume{v, {Folder: folder}}}).protects(v); (why != "") != protected {
-			t.Errorf("beside %s: %q", folder, why)
+		if reason := (state{volumes: []Volume{v, {Folder: folder}}}).protects(v); (reason != "") != protected {
+			t.Errorf("beside %s: %q", folder, reason)
 		}
 	}
 	v, _ = parseVolume("found {}")

@@ -15,9 +15,9 @@ import (
 )
 
 const (
-	// leastDisk is the free space, in MB, without which the agent and its journal do not fit. Below littleDisk,
+	// minDisk is the free space, in MB, without which the agent and its journal do not fit. Below littleDisk,
 	// packages may not.
-	leastDisk, littleDisk = 50, 500
+	minDisk, littleDisk = 50, 500
 	// maxClockSkew is how much the clock of a host may differ from this one without a warning.
 	maxClockSkew = time.Minute
 )
@@ -102,7 +102,7 @@ func (h *Handler) Inspect(ctx context.Context, properties map[string]string) ([]
 	}
 	answers := each(s.hosts, func(to host) answer {
 		asked := time.Now()
-		f := h.look(ctx, s, to, "probe", BrokerPort)
+		f := h.runReadOnly(ctx, s, to, "probe", BrokerPort)
 		return answer{f, skew(f.state.clock, asked, time.Now())}
 	})
 	first := map[string]string{} // by identity
@@ -167,12 +167,12 @@ func (s settings) problems(on host, f found, skew time.Duration, noAgent error) 
 		add(noAgent != nil, Unfit, "%w", noAgent)
 		add(st.lacks != "", Unfit, "it lacks %s", st.lacks)
 		add(st.noExec != "", Unfit, "no program runs in %s, which is mounted with noexec", st.noExec)
-		add(st.readOnly != "" && (!st.hasFree || st.free >= leastDisk), Unfit,
+		add(st.readOnly != "" && (!st.hasFree || st.free >= minDisk), Unfit,
 			"no file can be created in %s", st.readOnly)
 		add(st.noForwarding, Unfit, "its SSH server does not forward ports, so the agent cannot reach the broker; "+
 			"allow that with AllowTcpForwarding and PermitListen")
-		add(st.hasFree && st.free < leastDisk, Unfit, "only %d MB of its disk are free", st.free)
-		add(st.hasFree && st.free >= leastDisk &&
+		add(st.hasFree && st.free < minDisk, Unfit, "only %d MB of its disk are free", st.free)
+		add(st.hasFree && st.free >= minDisk &&
 			st.free < littleDisk, Warning, "only %d MB of its disk are free", st.free)
 		add(st.portUsed, Warning, "another program uses the port %s, on which the agent reaches the broker", BrokerPort)
 		add(st.unprivileged && !s.pretend, Warning, "%w", ErrNoSudo)

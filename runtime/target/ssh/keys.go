@@ -41,7 +41,7 @@ func readKey(file string) (ssh.Signer, error) {
 func withCertificate(file string, key ssh.Signer) []ssh.Signer {
 	text, _ := os.ReadFile(file + "-cert.pub") // most keys have none
 	public, _, _, _, _ := ssh.ParseAuthorizedKey(text)
-	if certificate, is := public.(*ssh.Certificate); is {
+	if certificate, ok := public.(*ssh.Certificate); ok {
 		if signer, err := ssh.NewCertSigner(certificate, key); err == nil {
 			return []ssh.Signer{signer, key}
 		}

@@ -51,7 +51,7 @@ func (h *Handler) GiveUp(ctx context.Context, spec target.Spec) error {
 	if _, already := h.findLost(spec.ID, lease{spec.Key, h.Origin}); already || err != nil {
 		return err
 	}
-	if f := h.look(ctx, s, on, "status"); f.err == nil {
+	if f := h.runReadOnly(ctx, s, on, "status"); f.err == nil {
 		return ErrAnswers
 	}
 	if err := ctx.Err(); err != nil {
@@ -77,7 +77,7 @@ func (h *Handler) Reclaim(ctx context.Context, properties map[string]string, m L
 	s, _ := h.read(properties) // as for GiveUp
 	on, err := s.hostWithID(m.Host)
 	if err == nil {
-		err = h.look(ctx, s, on, "status").err
+		err = h.runReadOnly(ctx, s, on, "status").err
 	}
 	if err != nil {
 		return err
@@ -110,7 +110,7 @@ func (h *Handler) allReclaimed(ctx context.Context, s settings, properties map[s
 		return answers
 	}
 	for i, f := range answers {
-		if m, is := h.findLost(s.hosts[i].ID(), f.state.lease); is {
+		if m, ok := h.findLost(s.hosts[i].ID(), f.state.lease); ok {
 			_ = h.Reclaim(ctx, properties, m) // otherwise its host stays taken
 		}
 	}
@@ -119,8 +119,8 @@ func (h *Handler) allReclaimed(ctx context.Context, s settings, properties map[s
 
 // AdviseGiveUp adds the way out to the error of a host that does not answer.
 func (h *Handler) AdviseGiveUp(host string, err error) error {
-	e, is := errors.AsType[*target.Error](err)
-	if is && host != "" && h.Origin.Environment != "" && e.Fix == "" && (found{err: err}).silent() {
+	e, ok := errors.AsType[*target.Error](err)
+	if ok && host != "" && h.Origin.Environment != "" && e.Fix == "" && (found{err: err}).silent() {
 		e.Fix = i18n.Textf("if the host is gone for good: %s",
 			shellword.Join("roboconf", "give-up", host, "--at", h.Origin.Environment))
 	}

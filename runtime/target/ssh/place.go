@@ -71,7 +71,7 @@ func (h *Handler) Place(ctx context.Context, p Placement) (choices map[string]Ch
 	}
 	p.origin = h.Origin
 	p.known = l.Volumes
-	var wishes []wish
+	var requests []hostChoice
 	answers := map[string]found{}
 	for _, scope := range slices.Sorted(maps.Keys(p.Machines)) {
 		s, r := h.read(p.Machines[scope])
@@ -86,9 +86,9 @@ func (h *Handler) Place(ctx context.Context, p Placement) (choices map[string]Ch
 				answers[s.hosts[i].ID()] = f
 			}
 		}
-		wishes = append(wishes, s.wish(scope))
+		requests = append(requests, s.hostsFor(scope))
 	}
-	choices, shortages = p.choose(wishes, answers)
+	choices, shortages = p.choose(requests, answers)
 	for scope, c := range choices {
 		c.System = debian.ParseSystem(answers[c.Host].state.osRelease)
 		choices[scope] = c
@@ -96,18 +96,22 @@ func (h *Handler) Place(ctx context.Context, p Placement) (choices map[string]Ch
 	return choices, shortages
 }
 
-// wish has the hosts that fit a new machine.
-type wish struct {
+// hostChoice has the hosts that fit a new machine.
+type hostChoice struct {
 	scope string
 	hosts []string
 	need  i18n.Text // why there are none
 
 	folders []string // of its volumes
-	data    dataPlace
+	data    dataLocation
 }
 
-func (s settings) wish(scope string) wish {
-	w := wish{scope: scope, folders: s.folders, need: "all hosts of " + keyHosts + " are named for other machines"}
+func (s settings) hostsFor(scope string) hostChoice {
+	w := hostChoice{
+		scope:   scope,
+		folders: s.folders,
+		need:    "all hosts of " + keyHosts + " are named for other machines",
+	}
 	hosts := slices.Clone(s.hosts) // those with labels stay free for the machines that need them
 	slices.SortStableFunc(hosts, func(a, b host) int { return len(a.Labels) - len(b.Labels) })
 	for _, on := range hosts {
@@ -153,7 +157,7 @@ func (p Placement) availability(f found, scope string) availability {
 
 // best returns the host for a machine among those that are not promised; "" if there is none. Hosts with volumes are
 // taken late, because their machines may return.
-func (p Placement) best(w wish, answers map[string]found, promised map[string]string) (best string) {
+func (p Placement) best(w hostChoice, answers map[string]found, promised map[string]string) (best string) {
 	lowest := 2 * hostTaken
 	for _, id := range w.hosts {
 		f := answers[id]
@@ -172,21 +176,23 @@ func (p Placement) best(w wish, answers map[string]found, promised map[string]st
 }
 
 // choose gives each machine the best host that is left. Machines with data choose first, then those with few hosts.
-func (p Placement) choose(wishes []wish, answers map[string]found) (choices map[string]Choice, shortages []i18n.Text) {
-	for i := range wishes {
-		w := &wishes[i]
+func (p Placement) choose(
+	requests []hostChoice, answers map[string]found,
+) (choices map[string]Choice, shortages []i18n.Text) {
+	for i := range requests {
+		w := &requests[i]
 		w.data = findData(Owner{p.App, p.origin.Environment, w.scope}, *w, answers, p.known)
 		if w.data.home != "" {
 			w.hosts = []string{w.data.home}
 		}
 	}
-	slices.SortStableFunc(wishes, func(a, b wish) int {
+	slices.SortStableFunc(requests, func(a, b hostChoice) int {
 		return cmp.Or(len(a.hosts)-len(b.hosts), strings.Compare(b.data.home, a.data.home))
 	})
 	choices = map[string]Choice{}
 	promised := map[string]string{}
 	var without, wanted []string
-	for _, w := range wishes {
+	for _, w := range requests {
 		best := p.best(w, answers, promised)
 		home := w.data.home
 		switch {

@@ -41,15 +41,15 @@ func TestChoiceOfHosts(t *testing.T) {
 				"with one-server = true, a new environment runs all machines on one host]",
 		},
 	} {
-		var wishes []wish
+		var requests []hostChoice
 		for machine := range strings.FieldsSeq(tt.machines) {
 			scope, property, _ := strings.Cut(machine, ",")
 			key, value, _ := strings.Cut(property, "=")
 			s, _ := New().read(map[string]string{keyHosts: "one[ssd], two, three", key: value})
-			wishes = append(wishes, s.wish(scope))
+			requests = append(requests, s.hostsFor(scope))
 		}
 		p := Placement{Domain: "here", App: "shop", Leaving: []string{"/old"}}
-		choices, shortages := p.choose(wishes, tt.answers)
+		choices, shortages := p.choose(requests, tt.answers)
 		hosts := map[string]string{}
 		for scope, c := range choices {
 			hosts[scope] = fmt.Sprintf("{%s %t}", c.Host, c.Certain)

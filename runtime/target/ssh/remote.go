@@ -207,7 +207,7 @@ func (h *Handler) all(ctx context.Context, s settings) []found {
 			delete(h.scans, key) // later callers need later answers
 			h.mu.Unlock()
 			next.answers = each(s.hosts, func(to host) found {
-				return h.look(context.WithoutCancel(ctx), s, to, "status")
+				return h.runReadOnly(context.WithoutCancel(ctx), s, to, "status")
 			})
 			close(next.done)
 		}()
@@ -224,10 +224,10 @@ func (h *Handler) all(ctx context.Context, s settings) []found {
 // silentTimeout is how long a host has to answer that did not answer the last time.
 const silentTimeout = 2 * time.Second
 
-// look runs a command that only reads on a host. A silent host must not delay every new machine, so it is not waited
-// for much longer than others need. Its connection is opened in the background, so that a slow host is used from the
-// next time on.
-func (h *Handler) look(ctx context.Context, s settings, to host, command string, arguments ...string) (f found) {
+// runReadOnly runs a command that only reads on a host. A silent host must not delay every new machine, so it is not
+// waited for much longer than others need. Its connection is opened in the background, so that a slow host is used from
+// the next time on.
+func (h *Handler) runReadOnly(ctx context.Context, s settings, to host, command string, arguments ...string) (f found) {
 	h.mu.Lock()
 	limit := dialTimeout
 	if h.silent[to.Address()] {

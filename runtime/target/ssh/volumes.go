@@ -57,14 +57,14 @@ func (v Volume) is(other Volume) bool {
 }
 
 // latest returns the volume on the last host of a machine; of equally old ones, the first.
-func latest(of Owner, list []Volume) (last Volume, has bool) {
+func latest(of Owner, list []Volume) (last Volume, ok bool) {
 	for _, v := range list {
-		if v.Owner == of && (!has || v.Since.After(last.Since)) {
+		if v.Owner == of && (!ok || v.Since.After(last.Since)) {
 			last = v
-			has = true
+			ok = true
 		}
 	}
-	return last, has
+	return last, ok
 }
 
 func (o Options) volumesOf(s settings, host string, key target.Key, since time.Time) (list []Volume) {

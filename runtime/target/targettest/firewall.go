@@ -13,8 +13,8 @@ import (
 // unusedShared returns what the machines of the tests shared, and what none of them uses any more.
 func (b *bench) unusedShared() []target.Leftover {
 	b.Helper()
-	cleaner, is := b.New(b.T).(target.Cleaner)
-	if !is || (!b.Shares && !target.OverSSH(b.Properties)) {
+	cleaner, ok := b.New(b.T).(target.Cleaner)
+	if !ok || (!b.Shares && !target.OverSSH(b.Properties)) {
 		return nil
 	}
 	all, err := cleaner.Leftovers(b.ctx(), b.Properties, "")

@@ -28,7 +28,7 @@ func (j Join) Format() string {
 }
 
 // ParseJoin returns false if user data are complete already.
-func ParseJoin(text string) (j Join, is bool, err error) {
+func ParseJoin(text string) (j Join, ok bool, err error) {
 	if !strings.Contains(text, keyJoinURL) {
 		return j, false, nil
 	}

@@ -217,7 +217,9 @@ func (p *parsed) stores(s *bus.Settings) {
 	}
 }
 
-func (p *parsed) reject(key, why string) { p.errs = append(p.errs, i18n.Errorf("%s %s", key, why)) }
+func (p *parsed) reject(key, reason string) {
+	p.errs = append(p.errs, i18n.Errorf("%s %s", key, reason))
+}
 
 func (p *parsed) flag(key string) bool {
 	on, err := scalar.Bool(p.keys[key])

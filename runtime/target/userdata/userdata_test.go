@@ -82,10 +82,10 @@ func TestRefused(t *testing.T) {
 		"a = \xff":                          "not UTF-8",
 		strings.Repeat("a", MaxBytes) + "b": "the limit is",
 	}
-	for text, why := range tests {
+	for text, reason := range tests {
 		_, err := Parse(text, nil)
-		if err == nil || !strings.Contains(err.Error(), why) || strings.Contains(err.Error(), "secret") {
-			t.Errorf("%.60q: %v, want %q", text, err, why)
+		if err == nil || !strings.Contains(err.Error(), reason) || strings.Contains(err.Error(), "secret") {
+			t.Errorf("%.60q: %v, want %q", text, err, reason)
 		}
 	}
 	_, err := Parse(keyTrust+" = x", func(string) ([]byte, error) { return nil, errors.New("no such file") })

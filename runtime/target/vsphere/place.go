@@ -19,14 +19,14 @@ func (e notFound) Words() i18n.Text { return i18n.Textf("there is no %q (%s)", e
 // poolKinds are the kinds of objects that can run machines.
 const poolKinds = "ComputeResource ClusterComputeResource ResourcePool"
 
-// place is where a machine is created, and from what.
-type place struct {
+// placement is where a machine is created, and from what.
+type placement struct {
 	datacenter, folder, pool, template ref
 	datastore, snapshot                ref // the zero value for those of the template
 }
 
 // place finds everything that the settings name.
-func (c *client) place(ctx context.Context, s settings) (p place, err error) {
+func (c *client) place(ctx context.Context, s settings) (p placement, err error) {
 	if err := c.checkVCenter(); err != nil {
 		return p, err
 	}
@@ -63,7 +63,7 @@ func (c *client) place(ctx context.Context, s settings) (p place, err error) {
 }
 
 // source finds the template, and the snapshot for a linked clone.
-func (c *client) source(ctx context.Context, s settings, p *place) (err error) {
+func (c *client) source(ctx context.Context, s settings, p *placement) (err error) {
 	p.template, err = c.template(ctx, s)
 	if err != nil {
 		return err

@@ -62,9 +62,9 @@ func (h *Handler) Propose(ctx context.Context, answers target.Answers) (target.P
 
 // forProposal replaces advice that names keys, because there is no file yet.
 func forProposal(err error) error {
-	e, is := errors.AsType[*target.Error](err)
+	e, ok := errors.AsType[*target.Error](err)
 	switch _, untrusted := errors.AsType[*tls.CertificateVerificationError](err); {
-	case !is:
+	case !ok:
 	case untrusted:
 		e.Fix = "install the certificate of its authority on this host, or set GOVC_INSECURE=true"
 	case isFault(err, "InvalidLogin"):
@@ -187,17 +187,17 @@ func (p *proposer) askTemplate(ctx context.Context, datacenter string) error {
 		}
 		return nil
 	}
-	var chosen place
+	var chosen placement
 	s := settings{datacenter: datacenter, template: p.ask(target.TopicImage, keyTemplate, usual, choices)}
 	if err := p.source(ctx, s, &chosen); err != nil {
 		return err
 	}
 	o, err := p.get(ctx, chosen.template, propMemory)
 	memory := o.values[propMemory].asInt()
-	least := p.answers.Memory()
-	if err == nil && memory < least {
+	minimum := p.answers.Memory()
+	if err == nil && memory < minimum {
 		p.Settings = append(p.Settings, target.Setting{
-			Key: keyMemory, Value: strconv.Itoa(least), Comment: fmt.Sprintf("the template has %d MB", memory),
+			Key: keyMemory, Value: strconv.Itoa(minimum), Comment: fmt.Sprintf("the template has %d MB", memory),
 		})
 	}
 	return err

@@ -36,7 +36,7 @@ func (h *Handler) Review(ctx context.Context, m target.Spec) (review target.Revi
 	review.Cautions = []i18n.Text{open}
 	var template object
 	err = h.with(ctx, s, func(c *client) error {
-		var p place
+		var p placement
 		if err = c.source(ctx, s, &p); err == nil {
 			template, err = c.get(ctx, p.template, propCards, propTools)
 		}

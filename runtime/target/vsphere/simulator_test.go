@@ -94,7 +94,7 @@ func (v *vcenter) dial(t *testing.T) cloud.Dial {
 
 // handle refuses all requests after some changes, like the end of the process that sends them.
 func (v *vcenter) handle(m *simulator.Method) types.BaseMethodFault {
-	if clone, is := m.Body.(*types.CloneVM_Task); is {
+	if clone, ok := m.Body.(*types.CloneVM_Task); ok {
 		v.cloned.Store(clone)
 	}
 	left := v.changes.Load()

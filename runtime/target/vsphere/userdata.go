@@ -12,8 +12,8 @@ import (
 	"github.com/roboconf/workbench/runtime/target/cloud"
 )
 
-// mostUserData is what fits into a value of guestinfo, 64 KB, in base64 and with the frame of the guest tools.
-const mostUserData = 48_000
+// maxUserData is what fits into a value of guestinfo, 64 KB, in base64 and with the frame of the guest tools.
+const maxUserData = 48_000
 
 // userDataPath is the file of the user data on the machine.
 const userDataPath = "/etc/roboconf-agent/user-data"
@@ -56,7 +56,7 @@ func cloudConfig(userData string) string {
 // guestInfo returns the values that cloud-init reads in the machine (its documentation, data source VMware). redact
 // makes it delete the user data there once they are read, because they contain secrets.
 func guestInfo(s target.Spec) (map[string]string, error) {
-	userData, err := cloud.UserData(cloudConfig(s.UserData), mostUserData)
+	userData, err := cloud.UserData(cloudConfig(s.UserData), maxUserData)
 	if err != nil {
 		return nil, i18n.Errorf("%w: %w", errUserData, err)
 	}

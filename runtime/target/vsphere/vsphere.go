@@ -55,7 +55,7 @@ func New(dial cloud.Dial) *Handler {
 
 // Describe implements target.Handler (TG-110).
 func (h *Handler) Describe() target.Description {
-	d := cloud.Describe(Name, mostUserData)
+	d := cloud.Describe(Name, maxUserData)
 	d.AfterPowerOff = i18n.Key("power off, and their disks stay on the datastore")
 	return d
 }

@@ -20,8 +20,8 @@ type Ran struct {
 	Line  string
 }
 
-// most is the maximum number of commands.
-const most = 1000
+// maxCommands is the maximum number of commands.
+const maxCommands = 1000
 
 // Pane lists the commands, the newest last. Create it with New.
 type Pane struct {
@@ -47,7 +47,7 @@ func (p *Pane) Update(msg tea.Msg) []pane.Intent {
 		}
 		last := p.list.At+1 >= len(p.ran)
 		p.ran = append(p.ran, msg)
-		p.ran = p.ran[max(0, len(p.ran)-most):]
+		p.ran = p.ran[max(0, len(p.ran)-maxCommands):]
 		p.list.Resize(len(p.ran))
 		if last {
 			p.list.Select(len(p.ran) - 1)
@@ -104,13 +104,13 @@ func (p *Pane) Draw(g *cell.Grid, f pane.Frame) {
 	w, h := g.Size()
 	column := 0
 	for _, r := range p.ran {
-		column = max(column, cell.Width(t.Say(r.Title)))
+		column = max(column, cell.Width(t.Translate(r.Title)))
 	}
 	column = min(column, w/3)
 	from, to := p.list.Fit(h)
 	for i := from; i < to; i++ {
 		y := i - from
-		g.Put(1, y, cell.Cut(t.Say(p.ran[i].Title), column, t.Glyphs().Ellipsis), t.Style(theme.Muted))
+		g.Put(1, y, cell.Cut(t.Translate(p.ran[i].Title), column, t.Glyphs().Ellipsis), t.Style(theme.Muted))
 		g.Put(column+3, y, cell.Cut(p.ran[i].Line, w-column-5, t.Glyphs().Ellipsis), t.Style(theme.Text))
 		if i == p.list.At {
 			widget.Row(g, y, t, f.Focused)

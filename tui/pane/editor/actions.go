@@ -214,7 +214,7 @@ func (p *Pane) askLine() []pane.Intent {
 			at, ok := parsePosition(answer)
 			if !ok {
 				problem := i18n.Textf("%q is not a line: enter a number from 1 to %d.", answer, lines)
-				return []pane.Intent{pane.Tell{Text: problem, Problem: true}}
+				return []pane.Intent{pane.ShowStatus{Text: problem, Problem: true}}
 			}
 			return p.act(func(t *tab) { t.buf.SetCursors(text.At(t.buf.Text().Offset(at))) })
 		},

@@ -17,8 +17,8 @@ type tint struct {
 	role theme.Role
 }
 
-// look is a cache of the data for syntax highlighting.
-type look struct {
+// highlightCache is a cache of the data for syntax highlighting.
+type highlightCache struct {
 	tree    *syntax.Tree
 	version int // version of the buffer that tree or tokens belong to, plus 1
 	tokens  []langquery.Token
@@ -63,20 +63,20 @@ func (p *Pane) tree(t *tab) *syntax.Tree {
 		return nil
 	}
 	version := t.buf.Version() + 1
-	if t.look.version == version {
-		return t.look.tree
+	if t.highlights.version == version {
+		return t.highlights.tree
 	}
 	s := t.buf.String()
 	switch {
 	case p.snapTree(t.file, s) != nil:
-		t.look.tree = p.snapTree(t.file, s)
-	case t.look.tree != nil:
-		t.look.tree = t.look.tree.Reparse(s)
+		t.highlights.tree = p.snapTree(t.file, s)
+	case t.highlights.tree != nil:
+		t.highlights.tree = t.highlights.tree.Reparse(s)
 	default:
-		t.look.tree = syntax.Parse(s)
+		t.highlights.tree = syntax.Parse(s)
 	}
-	t.look.version = version
-	return t.look.tree
+	t.highlights.version = version
+	return t.highlights.tree
 }
 
 // snapTree returns the syntax tree of a file in the snapshot, or nil if the text differs.
@@ -110,7 +110,7 @@ var classes = map[syntax.Class]theme.Role{
 
 // colour returns the tints of a range of whole lines, in order.
 func (p *Pane) colour(t *tab, window source.Span) []tint {
-	tints := t.look.tints[:0]
+	tints := t.highlights.tints[:0]
 	switch t.language() {
 	case graphs:
 		for token := range p.tree(t).Tokens(window) {
@@ -129,7 +129,7 @@ func (p *Pane) colour(t *tab, window source.Span) []tint {
 	case properties:
 		return t.lines(window, &sheet{})
 	}
-	t.look.tints = tints
+	t.highlights.tints = tints
 	return tints
 }
 
@@ -137,13 +137,13 @@ func (p *Pane) colour(t *tab, window source.Span) []tint {
 // the previous tokens.
 func (p *Pane) tokens(t *tab) []langquery.Token {
 	version := t.buf.Version() + 1
-	if t.look.version == version || p.snap == nil || p.snap.Result == nil {
-		return t.look.tokens
+	if t.highlights.version == version || p.snap == nil || p.snap.Result == nil {
+		return t.highlights.tokens
 	}
 	snapshot := p.snap.QuerySnapshot(p.options.Language)
 	if text, ok := snapshot.Text(t.file); ok && text == t.buf.String() {
-		t.look.tokens = assist.Of(t.file).Colors(snapshot, t.file)
-		t.look.version = version
+		t.highlights.tokens = assist.Of(t.file).Colors(snapshot, t.file)
+		t.highlights.version = version
 	}
-	return t.look.tokens
+	return t.highlights.tokens
 }

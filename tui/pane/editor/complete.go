@@ -73,7 +73,7 @@ func (p *Pane) suggest() []pane.Intent {
 	p.offer()
 	if !p.complete.open() {
 		p.complete.close()
-		return []pane.Intent{pane.Tell{Text: "there are no completions here"}}
+		return []pane.Intent{pane.ShowStatus{Text: "there are no completions here"}}
 	}
 	return nil
 }

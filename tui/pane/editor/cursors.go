@@ -10,9 +10,9 @@ import (
 // cursorActions returns the actions for several cursors.
 func (p *Pane) cursorActions() []pane.Action {
 	none := when(p.tab() == nil, noFile)
-	below := func(id string, title, why i18n.Text, do func(*text.Buffer) bool) pane.Action {
+	below := func(id string, title, reason i18n.Text, do func(*text.Buffer) bool) pane.Action {
 		return pane.Action{ID: "editor." + id, Title: title, Off: none, Do: func() []pane.Intent {
-			return p.cursors(func(b *text.Buffer) i18n.Text { return when(!do(b), why) })
+			return p.cursors(func(b *text.Buffer) i18n.Text { return when(!do(b), reason) })
 		}}
 	}
 	acts := []pane.Action{
@@ -61,7 +61,7 @@ func (p *Pane) cursors(do func(*text.Buffer) i18n.Text) []pane.Intent {
 	var progress i18n.Text
 	intents := p.act(func(t *tab) { progress = do(t.buf) })
 	if progress != "" {
-		intents = append(intents, pane.Tell{Text: progress})
+		intents = append(intents, pane.ShowStatus{Text: progress})
 	}
 	return intents
 }

@@ -33,11 +33,14 @@ func (p *Pane) disk(c workspace.Change) []pane.Intent {
 		t.versions.prefer(t.buf)
 		problem := i18n.Textf("%s was deleted on disk. Its text is still open here; to write it again, edit it and press ^S.",
 			name)
-		return []pane.Intent{pane.Tell{Text: problem, Problem: true}}
+		return []pane.Intent{pane.ShowStatus{Text: problem, Problem: true}}
 	case c.Removed:
 		t.theirs = &c
 		return []pane.Intent{
-			pane.Tell{Text: i18n.Textf("%s was deleted on disk; your unsaved changes are kept.", name), Problem: true},
+			pane.ShowStatus{
+				Text:    i18n.Textf("%s was deleted on disk; your unsaved changes are kept.", name),
+				Problem: true,
+			},
 		}
 	case mine == c.Text:
 		t.theirs = nil
@@ -50,14 +53,14 @@ func (p *Pane) disk(c workspace.Change) []pane.Intent {
 		if p.index(c.File) < 0 {
 			return nil
 		}
-		return []pane.Intent{pane.Tell{Text: i18n.Textf("%s changed on disk and was reloaded.", name)}}
+		return []pane.Intent{pane.ShowStatus{Text: i18n.Textf("%s changed on disk and was reloaded.", name)}}
 	}
 	merged := text.Merge(c.Base, mine, c.Text)
 	if merged.Conflicts > 0 {
 		t.theirs = &c
 		return []pane.Intent{
 			pane.Rebased{File: c.File, Base: c.Base},
-			pane.Tell{
+			pane.ShowStatus{
 				Text: i18n.Textf("%s changed on disk, in the same lines as here. Your text is kept; press Esc to choose.",
 					name),
 				Problem: true,
@@ -77,7 +80,7 @@ func (p *Pane) settle(t *tab, c workspace.Change, now string, progress i18n.Text
 	return []pane.Intent{
 		pane.Edited{File: t.file, Text: t.buf.String()},
 		pane.Rebased{File: t.file, Base: c.Text, Gone: c.Removed},
-		pane.Tell{Text: progress},
+		pane.ShowStatus{Text: progress},
 	}
 }
 
@@ -142,7 +145,7 @@ func (p *Pane) compare() []pane.Intent {
 			Take: func() []pane.Intent {
 				if p.pending() != c {
 					return []pane.Intent{
-						pane.Tell{Text: "The file changed on disk again: compare again.", Problem: true},
+						pane.ShowStatus{Text: "The file changed on disk again: compare again.", Problem: true},
 					}
 				}
 				return take()

@@ -89,7 +89,7 @@ func (p *Pane) inSight(t *tab, rows int) bool {
 func (p *Pane) drawEmpty(f *frame) {
 	w, h := f.g.Size()
 	for i, text := range []i18n.Text{"No file is open.", "Press ^O to open one."} {
-		line := cell.Cut(f.Theme.Say(text), w, f.Theme.Glyphs().Ellipsis)
+		line := cell.Cut(f.Theme.Translate(text), w, f.Theme.Glyphs().Ellipsis)
 		f.g.Put((w-cell.Width(line))/2, max(0, h/2-1)+i, line, f.style(theme.Muted))
 	}
 }
@@ -271,7 +271,7 @@ func (p *Pane) drawFoot(f *frame, top int) int {
 	}
 	lines := atMost(cell.Wrap(d.Message(p.options.Language), max(10, w-3)), 3, f.Theme.Glyphs().Ellipsis)
 	if titles := p.fixTitles(); len(titles) > 0 {
-		lines = append(lines, f.Theme.Say("F7: %s", titles[0]))
+		lines = append(lines, f.Theme.Translate("F7: %s", titles[0]))
 	}
 	if bottom-len(lines) < top+3 {
 		lines = lines[:max(0, min(len(lines), bottom-top-3))]
@@ -313,7 +313,7 @@ func (p *Pane) question() i18n.Text {
 // bars draws a text in up to three rows above bottom, and returns the first of them.
 func (f *frame) bars(top, bottom int, r theme.Role, text i18n.Text) int {
 	w, _ := f.g.Size()
-	s := f.Theme.Say(text)
+	s := f.Theme.Translate(text)
 	lines := []string{s}
 	if cell.Width(s) > w-1 {
 		lines = atMost(cell.Wrap(s, max(10, w-2)), min(3, bottom-1-top), f.Theme.Glyphs().Ellipsis)
@@ -340,19 +340,19 @@ func (f *finder) draw(p *Pane, fr *frame, y int) {
 	key := fr.Theme.On(fr.style(theme.StatusKey), theme.CursorLine)
 	fr.bar(y, theme.Text, "")
 	width := max(8, (w-34)/2)
-	x := f.drawField(fr, f.what, !f.second, fr.g.Put(0, y, fr.Theme.Say(" Find "), key), y, width)
+	x := f.drawField(fr, f.what, !f.second, fr.g.Put(0, y, fr.Theme.Translate(" Find "), key), y, width)
 	if f.replacing {
-		x = fr.g.Put(x, y, fr.Theme.Say(" with "), key)
+		x = fr.g.Put(x, y, fr.Theme.Translate(" with "), key)
 		x = f.drawField(fr, f.with, f.second, x, y, width)
 	}
-	x = fr.g.Put(x+1, y, fr.Theme.Say(f.count(p.tab())), style)
+	x = fr.g.Put(x+1, y, fr.Theme.Translate(f.count(p.tab())), style)
 	letters := "^L aA"
 	if f.cases {
 		letters = "^L Aa!"
 	}
-	hint := fr.Theme.Say("  %s  Enter next  F3  Esc", letters)
+	hint := fr.Theme.Translate("  %s  Enter next  F3  Esc", letters)
 	if f.replacing {
-		hint = fr.Theme.Say("  %s  Tab field  ^R all  Esc", letters)
+		hint = fr.Theme.Translate("  %s  Tab field  ^R all  Esc", letters)
 	}
 	if x+cell.Width(hint) <= w {
 		fr.g.Put(x, y, hint, fr.Theme.On(fr.style(theme.Muted), theme.CursorLine))

@@ -88,9 +88,9 @@ func (d *driver) take(intents []pane.Intent) {
 		case pane.Save:
 			d.saved[i.File] = d.texts[i.File]
 			d.snapshot()
-		case pane.Tell:
+		case pane.ShowStatus:
 			d.told = append(d.told, i.Text.String())
-		case pane.Cure:
+		case pane.ApplyFix:
 			for _, e := range i.Fix.Edits {
 				text := d.texts[e.Place.File]
 				d.take(d.p.Update(pane.Replace{

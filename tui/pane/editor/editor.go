@@ -39,7 +39,7 @@ type Pane struct {
 	find     finder
 	choose   bool // keys answer the question about a change on disk
 	click    click
-	cures    pane.Cures
+	fixes    pane.Fixes
 	complete completer
 	stops    stops     // of the current snippet
 	shape    shape     // positions of the last frame
@@ -63,19 +63,19 @@ func New(o Options) *Pane {
 
 // tab is an open file.
 type tab struct {
-	file     string
-	buf      *text.Buffer
-	readOnly i18n.Text         // why the text cannot be changed
-	top      int               // first visible line
-	skip     int               // number of its rows above the window, if lines are wrapped
-	left     int               // first visible column
-	reveal   bool              // scroll to the cursor in the next frame
-	seek     source.Span       // with several selections, the one to scroll to; empty for the cursor
-	theirs   *workspace.Change // change on disk that the text does not include; nil if there is none
-	versions versions
-	acts     acts
-	look     look
-	flaws    flaws
+	file       string
+	buf        *text.Buffer
+	readOnly   i18n.Text         // why the text cannot be changed
+	top        int               // first visible line
+	skip       int               // number of its rows above the window, if lines are wrapped
+	left       int               // first visible column
+	reveal     bool              // scroll to the cursor in the next frame
+	seek       source.Span       // with several selections, the one to scroll to; empty for the cursor
+	theirs     *workspace.Change // change on disk that the text does not include; nil if there is none
+	versions   versions
+	acts       acts
+	highlights highlightCache
+	flaws      flaws
 }
 
 // ID returns the name of the pane.
@@ -353,7 +353,7 @@ func (p *Pane) act(do func(*tab)) []pane.Intent {
 // change is like act for edits. It shows the reason if the text is read-only.
 func (p *Pane) change(do func(*text.Buffer)) []pane.Intent {
 	if t := p.tab(); t != nil && t.readOnly != "" {
-		return []pane.Intent{pane.Tell{Text: t.readOnly, Problem: true}}
+		return []pane.Intent{pane.ShowStatus{Text: t.readOnly, Problem: true}}
 	}
 	return p.act(func(t *tab) { do(t.buf) })
 }
@@ -387,7 +387,7 @@ func (p *Pane) close() []pane.Intent {
 	p.choose = false
 	if p.dirty(t.file) {
 		return []pane.Intent{
-			pane.Tell{
+			pane.ShowStatus{
 				Text: i18n.Textf("%s has unsaved changes: open it and press ^S to save them.", path.Base(t.file)),
 			},
 		}

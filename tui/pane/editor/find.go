@@ -94,7 +94,7 @@ func (f *finder) key(p *Pane, key, typed string) (intents []pane.Intent, done bo
 		f.second = f.replacing && !f.second
 	case "ctrl+l":
 		f.cases = !f.cases
-		return f.look(p), true
+		return f.selectFirstMatch(p), true
 	case "ctrl+r":
 		if f.replacing {
 			return f.replaceAll(p), true
@@ -130,7 +130,7 @@ func (f *finder) edit(p *Pane, key, typed string) ([]pane.Intent, bool) {
 		return nil, false
 	}
 	if field.Version() != version && !f.second {
-		return f.look(p), true
+		return f.selectFirstMatch(p), true
 	}
 	return nil, true
 }
@@ -142,11 +142,11 @@ func (f *finder) paste(p *Pane, s string) []pane.Intent {
 	if f.second {
 		return nil
 	}
-	return f.look(p)
+	return f.selectFirstMatch(p)
 }
 
-// look selects the first match after the start of the search.
-func (f *finder) look(p *Pane) []pane.Intent {
+// selectFirstMatch selects the first match after the start of the search.
+func (f *finder) selectFirstMatch(p *Pane) []pane.Intent {
 	return f.goTo(p, func(q text.Query, s string, _ source.Span) (source.Span, bool) { return q.Next(s, f.from) })
 }
 
@@ -184,7 +184,7 @@ func (f *finder) replaceOne(p *Pane) []pane.Intent {
 func (f *finder) replaceAll(p *Pane) []pane.Intent {
 	n := 0
 	intents := p.change(func(b *text.Buffer) { n = b.ReplaceAll(f.query(), f.with.String()) })
-	return append(intents, pane.Tell{Text: i18n.Textf("%d replaced; ^Z undoes it.", n)})
+	return append(intents, pane.ShowStatus{Text: i18n.Textf("%d replaced; ^Z undoes it.", n)})
 }
 
 // matchLimit is the maximum number of matches that are counted.

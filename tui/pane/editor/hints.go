@@ -59,7 +59,7 @@ func (p *Pane) drawHints(f *frame, y int, r row, hints []string) {
 func (p *Pane) toggleHints() []pane.Intent {
 	p.hinting = !p.hinting
 	if p.hinting {
-		return []pane.Intent{pane.Tell{Text: "hints at line ends: inherited values, importers"}}
+		return []pane.Intent{pane.ShowStatus{Text: "hints at line ends: inherited values, importers"}}
 	}
 	return nil
 }

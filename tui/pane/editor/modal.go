@@ -40,16 +40,16 @@ func (p *Pane) modal(key, typed string) (intents []pane.Intent, done bool) {
 	if typed == "" {
 		return nil, key == "tab" && p.vim.Mode() == vim.Normal // Tab must not be typed in normal mode
 	}
-	wish := vim.Nothing
+	request := vim.Nothing
 	p.vim.Locked = t.readOnly != ""
 	p.vim.Clip = p.clip
-	intents = p.act(func(t *tab) { wish = p.vim.Type(t.buf, typed) })
+	intents = p.act(func(t *tab) { request = p.vim.Type(t.buf, typed) })
 	p.clip = p.vim.Clip
-	return append(intents, p.wished(wish)...), true
+	return append(intents, p.wished(request)...), true
 }
 
 // wished executes the request of a vim command that is not an edit.
-func (p *Pane) wished(w vim.Wish) []pane.Intent {
+func (p *Pane) wished(w vim.Request) []pane.Intent {
 	switch w {
 	case vim.Copied:
 		return []pane.Intent{pane.Copy{Text: p.clip.String()}}
@@ -76,7 +76,7 @@ func (p *Pane) wished(w vim.Wish) []pane.Intent {
 	case vim.Leave:
 		return p.command("wq")
 	case vim.Refused:
-		return []pane.Intent{pane.Tell{Text: p.tab().readOnly, Problem: true}}
+		return []pane.Intent{pane.ShowStatus{Text: p.tab().readOnly, Problem: true}}
 	}
 	return nil
 }
@@ -88,14 +88,14 @@ func (p *Pane) command(line string) []pane.Intent {
 	t := p.tab()
 	if !ok || t == nil {
 		problem := i18n.Textf("unknown command %s: use w, q, wq, x, wa, qa, a line number or e FILE", line)
-		return []pane.Intent{pane.Tell{Text: problem, Problem: true}}
+		return []pane.Intent{pane.ShowStatus{Text: problem, Problem: true}}
 	}
 	l.All = l.All || (l.Leave && !l.Drop && len(p.tabs) == 1)
 	switch {
 	case l.File != "":
 		return []pane.Intent{pane.Open{File: l.File}}
 	case l.Swap.Old != "":
-		told := pane.Tell{}
+		told := pane.ShowStatus{}
 		intents := p.change(func(b *text.Buffer) { told.Text = i18n.Textf("%d replaced; ^Z undoes it.", l.Swap.Do(b)) })
 		if told.Text == "" {
 			return intents // the text is read-only

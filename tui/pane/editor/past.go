@@ -15,7 +15,7 @@ import (
 func (p *Pane) past() []pane.Intent {
 	t := p.tab()
 	if t == nil {
-		return []pane.Intent{pane.Tell{Text: noFile}}
+		return []pane.Intent{pane.ShowStatus{Text: noFile}}
 	}
 	name := path.Base(t.file)
 	now := t.buf.Text().String()
@@ -34,7 +34,7 @@ func (p *Pane) past() []pane.Intent {
 		})
 	}
 	if list.Sights == nil {
-		return []pane.Intent{pane.Tell{Text: i18n.Textf("%s has not changed since it was opened", name)}}
+		return []pane.Intent{pane.ShowStatus{Text: i18n.Textf("%s has not changed since it was opened", name)}}
 	}
 	return []pane.Intent{list}
 }
@@ -51,7 +51,7 @@ func (p *Pane) bringBack(t *tab, r text.Revision) []pane.Intent {
 			t.versions.held[b.Revision()] = holds // it includes the same version on disk as then
 		}
 	})
-	return append(intents, pane.Tell{Text: "Restored the earlier version; ^Z undoes it."})
+	return append(intents, pane.ShowStatus{Text: "Restored the earlier version; ^Z undoes it."})
 }
 
 // done describes the edit that created a revision, and marks revisions that undo does not reach.
@@ -71,13 +71,13 @@ func done(r text.Revision, led bool) i18n.Text {
 
 // firstWords returns the first words of a text.
 func firstWords(s string) i18n.Text {
-	const most = 48
+	const limit = 48
 	s = strings.Join(strings.Fields(s), " ")
 	if s == "" {
 		return "blanks"
 	}
-	if r := []rune(s); len(r) > most {
-		s = string(r[:most])
+	if r := []rune(s); len(r) > limit {
+		s = string(r[:limit])
 	}
 	return i18n.Textf("%q", s)
 }

@@ -30,16 +30,16 @@ var kindRoles = map[langquery.Kind]theme.Role{
 // The sizes of the list and of the documentation beside it, in cells.
 const (
 	listRows = 8
-	leastRow = 20 // minimum width of a row, if there is room
-	mostRow  = 46
-	leastDoc = 28
-	mostDoc  = 60
+	minRow   = 20 // minimum width of a row, if there is room
+	maxRow   = 46
+	minDoc   = 28
+	maxDoc   = 60
 	docRows  = 8
 )
 
 // widthOf returns the width of the rows of a list. Only the best items of a long list count.
 func widthOf(items []langquery.Item) int {
-	w := leastRow
+	w := minRow
 	for _, it := range items[:min(len(items), 200)] {
 		n := cell.Width(it.Label) + 3
 		if it.Detail != "" {
@@ -47,7 +47,7 @@ func widthOf(items []langquery.Item) int {
 		}
 		w = max(w, n)
 	}
-	return min(w, mostRow)
+	return min(w, maxRow)
 }
 
 // drawCompletion draws the list below or above the cursor's line, where there is more room, and the documentation of
@@ -129,18 +129,18 @@ func (p *Pane) drawDoc(f *frame, area cell.Rect, line int) {
 	above := c.box.Y < line
 	right := area.X + area.W - box.X - box.W
 	left := box.X - area.X
-	r := cell.Rect{X: box.X + box.W, Y: box.Y, W: min(mostDoc, right)}
+	r := cell.Rect{X: box.X + box.W, Y: box.Y, W: min(maxDoc, right)}
 	rows := area.Y + area.H - r.Y
 	if above {
 		rows = line - r.Y
 	}
 	switch {
-	case right >= leastDoc:
-	case left >= leastDoc:
-		r.W = min(mostDoc, left)
+	case right >= minDoc:
+	case left >= minDoc:
+		r.W = min(maxDoc, left)
 		r.X = box.X - r.W
 	default:
-		r.W = min(mostDoc, area.W)
+		r.W = min(maxDoc, area.W)
 		r.X = max(area.X, min(box.X, area.X+area.W-r.W))
 		r.Y = box.Y + box.H
 		rows -= box.H

@@ -81,7 +81,7 @@ func (p *Pane) fixTitles() []string {
 	if !ok {
 		return nil
 	}
-	return p.cures.Titles(p.snap, d, p.options.Language)
+	return p.fixes.Titles(p.snap, d, p.options.Language)
 }
 
 // fix applies the only fix, or lets the user choose.
@@ -90,7 +90,7 @@ func (p *Pane) fix() []pane.Intent {
 	if !ok {
 		return nil
 	}
-	return pane.Cured(p.cures.Of(p.snap, d, p.options.Language), p.options.Language)
+	return pane.Cured(p.fixes.Of(p.snap, d, p.options.Language), p.options.Language)
 }
 
 // levelRole returns the colour role of a level.

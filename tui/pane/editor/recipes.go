@@ -15,11 +15,11 @@ type scheme interface {
 
 // lines returns the tints of a window. The whole text is highlighted once for each version.
 func (t *tab) lines(window source.Span, s scheme) []tint {
-	if version := t.buf.Version() + 1; t.look.version != version {
-		t.look.all = painted(t.look.all[:0], t.buf.String(), s)
-		t.look.version = version
+	if version := t.buf.Version() + 1; t.highlights.version != version {
+		t.highlights.all = painted(t.highlights.all[:0], t.buf.String(), s)
+		t.highlights.version = version
 	}
-	all := t.look.all
+	all := t.highlights.all
 	first, _ := slices.BinarySearchFunc(all, window.Start, func(a tint, at int) int { return a.span.End - at })
 	last, _ := slices.BinarySearchFunc(all, window.End, func(a tint, at int) int { return a.span.Start - at })
 	return all[first:max(first, last)]

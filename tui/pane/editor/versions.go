@@ -21,8 +21,8 @@ type version struct {
 	gone bool
 }
 
-// mostVersions limits the memory. Older versions are treated as the oldest one that is kept.
-const mostVersions = 20
+// maxVersions limits the memory. Older versions are treated as the oldest one that is kept.
+const maxVersions = 20
 
 // arrive adds a version that another program wrote. The text does not include it yet.
 func (v *versions) arrive(c workspace.Change) {
@@ -30,7 +30,7 @@ func (v *versions) arrive(c workspace.Change) {
 		*v = versions{all: []version{{text: c.Base}}, held: map[int]int{0: 0}}
 	}
 	v.all = append(v.all, version{c.Text, c.Removed})
-	if len(v.all) > mostVersions {
+	if len(v.all) > maxVersions {
 		v.all = v.all[1:]
 		v.at = max(0, v.at-1)
 		for r, n := range v.held {

@@ -83,14 +83,14 @@ func (p *Pane) Update(msg tea.Msg) []pane.Intent {
 	case pane.Snapshot:
 		p.take(msg.Now)
 		if !p.real() {
-			return p.look()
+			return p.evaluate()
 		}
 	case Observed:
 		return p.observe(msg)
 	case pane.Running:
 		if msg.View != p.view && !p.real() {
 			p.follow(msg.View)
-			return p.look()
+			return p.evaluate()
 		}
 	case tea.KeyPressMsg:
 		if intents, ok := pane.Press(p.Actions(), msg.String()); ok {
@@ -118,8 +118,8 @@ func (p *Pane) follow(v *live.View) {
 	}
 }
 
-// look evaluates the checks.
-func (p *Pane) look() []pane.Intent {
+// evaluate evaluates the checks.
+func (p *Pane) evaluate() []pane.Intent {
 	if p.o.Exercise == nil {
 		return nil
 	}
@@ -141,9 +141,9 @@ func (p *Pane) look() []pane.Intent {
 	p.seek = p.hints + 1
 	p.o.Success()
 	if p.o.Number == p.o.Of {
-		return []pane.Intent{pane.Tell{Text: "Solved! This was the last exercise."}}
+		return []pane.Intent{pane.ShowStatus{Text: "Solved! This was the last exercise."}}
 	}
-	return []pane.Intent{pane.Tell{Text: "Solved! For the next exercise, press ^K j, then n."}}
+	return []pane.Intent{pane.ShowStatus{Text: "Solved! For the next exercise, press ^K j, then n."}}
 }
 
 // scroll scrolls the text.
@@ -227,7 +227,7 @@ func (p *Pane) drawText(g *cell.Grid, t *theme.Theme, withGoals bool) {
 		task = parts[1] - 1
 	}
 	if withGoals {
-		rows = append(rows, row{}, row{runs: []run{{t.Say("To do"), theme.Strong}}})
+		rows = append(rows, row{}, row{runs: []run{{t.Translate("To do"), theme.Strong}}})
 		rows = append(rows, slices.Concat(p.goals(w-1)...)...)
 	}
 	p.rows = len(rows)

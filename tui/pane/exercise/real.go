@@ -31,7 +31,7 @@ func (p *Pane) observe(o Observed) []pane.Intent {
 	}
 	p.now.Weak = o.Weak
 	if !p.real() {
-		return p.look()
+		return p.evaluate()
 	}
 	p.reveal = p.reveal || (o.View == nil) != (p.seen.View == nil) // the page takes rows of the text
 	p.seen = o
@@ -40,7 +40,7 @@ func (p *Pane) observe(o Observed) []pane.Intent {
 		p.follow(o.View)
 		p.now.Run.Real = o.Real
 	}
-	return p.look()
+	return p.evaluate()
 }
 
 // engineRows returns the rows that say why the exercise cannot be done.
@@ -49,8 +49,8 @@ func (p *Pane) engineRows(width int, t *theme.Theme) (rows []row) {
 		return nil
 	}
 	const lead = "This exercise needs Docker or Podman. Press n to skip it."
-	rows = append(wrap([]run{{t.Say(lead), theme.Warning}}, 0, width), row{})
-	reason := strings.Join(strings.Fields(t.Say(p.seen.NoEngine)), " ")
+	rows = append(wrap([]run{{t.Translate(lead), theme.Warning}}, 0, width), row{})
+	reason := strings.Join(strings.Fields(t.Translate(p.seen.NoEngine)), " ")
 	return append(append(rows, wrap([]run{{reason, theme.Text}}, 0, width)...), row{})
 }
 
@@ -86,15 +86,15 @@ func (p *Pane) pageRows(w, h int, t *theme.Theme) (rows []row) {
 	if p.seen.View == nil {
 		return nil
 	}
-	most := min(max(3, h/7), h/3)
+	maximum := min(max(3, h/7), h/3)
 	text, role := p.page()
-	for line := range strings.Lines(t.Say(text)) {
-		if len(rows) < most {
-			line = cell.Cut(strings.Join(strings.Fields(line), " "), most*w, "")
+	for line := range strings.Lines(t.Translate(text)) {
+		if len(rows) < maximum {
+			line = cell.Cut(strings.Join(strings.Fields(line), " "), maximum*w, "")
 			rows = append(rows, wrap([]run{{line, role}}, 0, w-2)...)
 		}
 	}
-	return append(rows, make([]row, most)...)[:min(max(len(rows), most), most+1)]
+	return append(rows, make([]row, maximum)...)[:min(max(len(rows), maximum), maximum+1)]
 }
 
 // drawPage draws rows at the bottom, and returns the height above them.

@@ -35,7 +35,7 @@ func (p *Pane) text(width int, t *theme.Theme) (rows []row, parts []int) {
 	words := p.o.Exercise.In(p.o.Language)
 	add := func(title i18n.Text, role theme.Role, markdown string) {
 		parts = append(parts, len(rows))
-		rows = append(rows, wrap([]run{{t.Say(title), role}}, 0, width)...)
+		rows = append(rows, wrap([]run{{t.Translate(title), role}}, 0, width)...)
 		rows = append(rows, row{})
 		rows = append(append(rows, layout(markdown, width)...), row{})
 	}
@@ -67,15 +67,15 @@ func (p *Pane) goals(width int) (all [][]row) {
 }
 
 // todo returns the checks that fit into most rows, and whether those are all. Open ones go first, and none is cut.
-func (p *Pane) todo(width, most int) (rows []row, whole bool) {
+func (p *Pane) todo(width, limit int) (rows []row, whole bool) {
 	goals := p.goals(width)
 	whole = true
 	for _, met := range []bool{false, true} {
 		for i, lines := range goals {
 			switch {
 			case p.holds[i] != met:
-			case whole && len(lines) <= most:
-				most -= len(lines)
+			case whole && len(lines) <= limit:
+				limit -= len(lines)
 			default:
 				goals[i] = nil
 				whole = false

@@ -87,7 +87,7 @@ func (p *Pane) newScript(folder, name string) pane.Intent {
 		return create(rest)
 	case !known:
 		text := i18n.Textf("%s is not a component; type COMPONENT/scripts/start, or the name of a component", typed)
-		return pane.Tell{Text: text, Problem: true}
+		return pane.ShowStatus{Text: text, Problem: true}
 	case rest != "" && rest != recipe.Scripts:
 		return create(recipe.Scripts + "/" + rest)
 	}

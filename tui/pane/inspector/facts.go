@@ -48,22 +48,22 @@ func (p *Pane) fact(name, text i18n.Text, r theme.Role) {
 // running adds the facts about an instance of the run.
 func (p *Pane) running(s manager.Status) {
 	p.title(s.Component)
-	look := pane.LookAt(theme.Plain(), s)
-	p.facts = append(p.facts, fact{label: "state", value: explain.Word(s), role: look.Role, state: true})
+	style := pane.InstanceStyle(theme.Plain(), s)
+	p.facts = append(p.facts, fact{label: "state", value: explain.Word(s), role: style.Role, state: true})
 	p.broken(p.view.MachineOf(p.path))
 	p.rollout(s)
-	why := p.view.Present().Why(p.path)
+	reason := p.view.Present().Why(p.path)
 	var reasons []explain.Reason
-	for _, r := range why.Reasons {
+	for _, r := range reason.Reasons {
 		if r.Path == p.path && (r.Code == explain.Started || r.Code == explain.Done) { // the state says so
 			reasons = append(reasons, r.Behind...)
 		} else {
 			reasons = append(reasons, r)
 		}
 	}
-	why.Reasons = reasons
+	reason.Reasons = reasons
 	var name i18n.Text = "why"
-	for _, line := range why.Outline() {
+	for _, line := range reason.Outline() {
 		role := theme.Text
 		if line.Failed != "" {
 			role = theme.Severe

@@ -30,7 +30,7 @@ type Pane struct {
 	facts  []fact
 	rows   []row // one for each line at the current width
 	width  int
-	look   *theme.Theme // theme of the last frame, whose language the rows have
+	theme  *theme.Theme // theme of the last frame, whose language the rows have
 	column int          // column of the texts, after the longest name
 	list   widget.List
 }
@@ -140,8 +140,8 @@ func (p *Pane) target() pane.Target {
 // Draw draws the facts, with the names in a column.
 func (p *Pane) Draw(g *cell.Grid, f pane.Frame) {
 	w, h := g.Size()
-	if look := p.look; w != p.width || !f.Theme.Speaks(look) {
-		p.look = f.Theme
+	if theme := p.theme; w != p.width || !f.Theme.Speaks(theme) {
+		p.theme = f.Theme
 		p.lay(w)
 	}
 	if len(p.rows) == 0 {
@@ -192,7 +192,7 @@ func (p *Pane) lay(width int) {
 
 // said translates a fact. It removes the path of the selected instance from the start of a long value.
 func (p *Pane) said(f fact) row {
-	r := row{fact: f, name: p.look.Say(f.label), text: p.look.Say(f.value)}
+	r := row{fact: f, name: p.theme.Translate(f.label), text: p.theme.Translate(f.value)}
 	if f.long {
 		r.text = strings.TrimPrefix(sanitize.Plain(strings.TrimSpace(r.text)), p.path+" ")
 	}
@@ -207,18 +207,18 @@ func (p *Pane) drawRow(g *cell.Grid, y int, r row, t *theme.Theme) {
 	w--
 	more := t.Glyphs().Ellipsis
 	if r.heading {
-		look := theme.Title
+		style := theme.Title
 		if r.text != "" { // the selected instance itself
-			look = theme.Strong
+			style = theme.Strong
 		}
-		x := g.Put(0, y, cell.Cut(r.name, w, more), t.Style(look)) + 2
+		x := g.Put(0, y, cell.Cut(r.name, w, more), t.Style(style)) + 2
 		g.Put(x, y, cell.Cut(r.text, w-x, more), t.Style(r.role))
 		return
 	}
 	text := r.text
 	if r.state {
 		s, _ := p.view.Status(p.path)
-		text = pane.LookAt(t, s).Glyph + " " + text
+		text = pane.InstanceStyle(t, s).Glyph + " " + text
 	}
 	g.Put(1, y, cell.Cut(r.name, p.column-3, more), t.Style(theme.Muted))
 	g.Put(p.column, y, cell.Cut(text, w-p.column, more), t.Style(r.role))

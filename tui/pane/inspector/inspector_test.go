@@ -82,9 +82,9 @@ func with(t testing.TB, path string, running bool) *Pane {
 
 func TestScreens(t *testing.T) {
 	var b strings.Builder
-	show := func(name string, p *Pane, w, h int, look *theme.Theme) {
+	show := func(name string, p *Pane, w, h int, theme *theme.Theme) {
 		g := cell.New(w, h)
-		p.Draw(g, pane.Frame{Theme: look, Focused: true})
+		p.Draw(g, pane.Frame{Theme: theme, Focused: true})
 		fmt.Fprintf(&b, "== %s, %dx%d\n%s\n", name, w, h, g.Plain())
 	}
 	show("nothing is selected", New(), 60, 4, theme.Plain())
@@ -119,7 +119,7 @@ func TestLinesLeadOn(t *testing.T) {
 		t.Errorf("c: %v", got)
 	}
 	if got := tuitest.PressAll(p.Update, "enter"); len(got) != 1 ||
-		!strings.Contains(got[0].(pane.Tell).Text.String(), "no other instance") {
+		!strings.Contains(got[0].(pane.ShowStatus).Text.String(), "no other instance") {
 		t.Errorf("enter on a value: %v", got)
 	}
 }

@@ -11,7 +11,7 @@ import (
 
 // Actions returns the actions of the tree.
 func (p *Pane) Actions() []pane.Action {
-	r, why := p.target()
+	r, reason := p.target()
 	var text i18n.Text
 	if len(p.rows) == 0 {
 		text = "there are no instances"
@@ -49,7 +49,7 @@ func (p *Pane) Actions() []pane.Action {
 			Do:    func() []pane.Intent { return p.fold(true) },
 		},
 	}
-	target := pane.Target{Path: r.path, View: p.view, Off: why}
+	target := pane.Target{Path: r.path, View: p.view, Off: reason}
 	if r.head {
 		target.Service = r.group.Service
 		own[2].Off = pane.First(own[2].Off, "unfold the service, and select an instance")

@@ -107,7 +107,7 @@ const (
 func (p *Pane) drawRow(g *cell.Grid, y int, r row, column int, t *theme.Theme) {
 	w, _ := g.Size()
 	w-- // column of the scroll bar
-	look := pane.LookAt(t, r.status)
+	style := pane.InstanceStyle(t, r.status)
 	fold := " "
 	if r.children {
 		fold = t.Glyphs().Open
@@ -116,14 +116,14 @@ func (p *Pane) drawRow(g *cell.Grid, y int, r row, column int, t *theme.Theme) {
 		}
 	}
 	x := g.Put(2*r.depth, y, fold, t.Style(theme.Muted))
-	x = g.Put(x, y, look.Glyph+" ", t.Style(look.Role))
+	x = g.Put(x, y, style.Glyph+" ", t.Style(style.Role))
 	name := theme.Text
 	if r.machine {
 		name = theme.Strong
 	}
-	word := look.Word
+	word := style.Word
 	if r.missing {
-		word = t.Say(p.missingWord())
+		word = t.Translate(p.missingWord())
 	}
 	x = g.Put(x, y, cell.Cut(r.name, w-x, t.Glyphs().Ellipsis), t.Style(name))
 	if tag, role := pane.RolloutTag(t, r.status); tag != "" && x+1 < w {
@@ -137,7 +137,7 @@ func (p *Pane) drawRow(g *cell.Grid, y int, r row, column int, t *theme.Theme) {
 		return // in a narrow pane, only the glyph shows the state
 	}
 	if p.view != nil {
-		x = g.Put(at, y, word, t.Style(look.Role))
+		x = g.Put(at, y, word, t.Style(style.Role))
 	} else {
 		x = g.Put(at, y, cell.Cut(r.component, w-at, t.Glyphs().Ellipsis), t.Style(theme.SynType))
 	}

@@ -115,7 +115,7 @@ func asked(intents []pane.Intent) string {
 			all = append(all, strings.ToLower(i.Title.String()))
 		case pane.Deletes:
 			all = append(all, "delete "+i.Path)
-		case pane.Tell:
+		case pane.ShowStatus:
 			all = append(all, i.Text.String())
 		}
 	}

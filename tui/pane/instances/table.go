@@ -80,7 +80,7 @@ func (p *Pane) drawTable(g *cell.Grid, f pane.Frame) {
 		widths = fitColumns(rows, room, f.Theme)
 		var header tableRow
 		for c, heading := range headings {
-			header.figures[c] = span{f.Theme.Say(heading), theme.Muted}
+			header.figures[c] = span{f.Theme.Translate(heading), theme.Muted}
 		}
 		header.draw(g, 0, stateAt, widths, f.Theme)
 	}
@@ -98,10 +98,10 @@ func fitColumns(rows []tableRow, room int, t *theme.Theme) (widths [figureColumn
 	var needed [figureColumns]int
 	var warns [figureColumns]bool
 	for c, heading := range headings {
-		least := max(cell.Width(t.Say(heading)), figureRoom)
+		minimum := max(cell.Width(t.Translate(heading)), figureRoom)
 		for _, r := range rows {
 			if f := r.figures[c]; f.text != "" {
-				needed[c] = max(needed[c], 1+least, 1+cell.Width(f.text))
+				needed[c] = max(needed[c], 1+minimum, 1+cell.Width(f.text))
 				warns[c] = warns[c] || f.role == theme.Warning
 			}
 		}
@@ -140,12 +140,12 @@ func (r tableRow) draw(g *cell.Grid, y, stateAt int, widths [figureColumns]int, 
 }
 
 func (p *Pane) tableRow(r *row, t *theme.Theme) (out tableRow) {
-	look := pane.LookAt(t, r.status)
-	out.name = p.nameOf(r, look, t)
-	out.urgent = look.Role != theme.StateStarted || r.status.Job
-	out.state = []span{{look.Word, look.Role}}
+	style := pane.InstanceStyle(t, r.status)
+	out.name = p.nameOf(r, style, t)
+	out.urgent = style.Role != theme.StateStarted || r.status.Job
+	out.state = []span{{style.Word, style.Role}}
 	if r.missing {
-		out.state[0].text = t.Say(p.missingWord())
+		out.state[0].text = t.Translate(p.missingWord())
 	} else if reason := pane.Reason(t, p.present, r.status); reason != "" {
 		out.state = append(out.state, span{"  " + reason, theme.Muted})
 	}
@@ -157,18 +157,18 @@ func (p *Pane) tableRow(r *row, t *theme.Theme) (out tableRow) {
 	build, role := pane.BuildOf(p.snap, p.view, software[0].path, software[0].component)
 	switch {
 	case p.view.Builds[software[0].component] == live.NoBuild:
-		out.figures[buildColumn] = span{t.Say(build), role}
-	case r.missing || look.Role == theme.StateStarted:
-		out.state = []span{{t.Say(build), role}}
+		out.figures[buildColumn] = span{t.Translate(build), role}
+	case r.missing || style.Role == theme.StateStarted:
+		out.state = []span{{t.Translate(build), role}}
 		out.urgent = true
 	default:
-		out.state = append([]span{{t.Say(build) + "  ", role}}, out.state...)
+		out.state = append([]span{{t.Translate(build) + "  ", role}}, out.state...)
 	}
 	return out
 }
 
 // nameOf returns the signs and the name of a row, its copies or its part in a rollout, and its unread errors.
-func (p *Pane) nameOf(r *row, look pane.Look, t *theme.Theme) []span {
+func (p *Pane) nameOf(r *row, style pane.StateStyle, t *theme.Theme) []span {
 	fold := strings.Repeat(" ", r.depth+1)
 	role := theme.Text
 	tag, tagRole := pane.RolloutTag(t, r.status)
@@ -188,7 +188,7 @@ func (p *Pane) nameOf(r *row, look pane.Look, t *theme.Theme) []span {
 	}
 	const longestName = 20
 	name := cell.Cut(r.name, longestName, t.Glyphs().Ellipsis)
-	spans := []span{{fold, theme.Muted}, {look.Glyph + " ", look.Role}, {name, role}}
+	spans := []span{{fold, theme.Muted}, {style.Glyph + " ", style.Role}, {name, role}}
 	unread := 0
 	if tag != "" {
 		spans = append(spans, span{" " + tag, tagRole})

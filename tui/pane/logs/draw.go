@@ -218,7 +218,7 @@ func (p *Pane) Draw(g *cell.Grid, f pane.Frame) {
 			*f.Cursor = pane.Point{X: x + at, Y: h - 1, Show: true}
 		}
 		if p.filter.Problem != "" {
-			g.Put(x+at+3, h-1, f.Theme.Say(p.filter.Problem), f.Theme.Style(theme.Muted))
+			g.Put(x+at+3, h-1, f.Theme.Translate(p.filter.Problem), f.Theme.Style(theme.Muted))
 		}
 		body = g.Sub(cell.Rect{W: w, H: h - 1})
 	}

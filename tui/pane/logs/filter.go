@@ -108,5 +108,5 @@ func (p *Pane) nextError(step int) []pane.Intent {
 			return nil
 		}
 	}
-	return []pane.Intent{pane.Tell{Text: "these lines have no error"}}
+	return []pane.Intent{pane.ShowStatus{Text: "these lines have no error"}}
 }

@@ -70,8 +70,8 @@ func screen(p *Pane, w, h int, t *theme.Theme) string {
 
 func TestScreens(t *testing.T) {
 	var b strings.Builder
-	show := func(name string, p *Pane, w, h int, look *theme.Theme) {
-		fmt.Fprintf(&b, "== %s, %dx%d: %s [%s]\n%s", name, w, h, p.Title(), p.Note(), screen(p, w, h, look))
+	show := func(name string, p *Pane, w, h int, theme *theme.Theme) {
+		fmt.Fprintf(&b, "== %s, %dx%d: %s [%s]\n%s", name, w, h, p.Title(), p.Note(), screen(p, w, h, theme))
 	}
 	show("nothing runs", New(), 80, 5, theme.Plain())
 	simulated := New()
@@ -151,8 +151,8 @@ func TestFollow(t *testing.T) {
 		t.Errorf("a filter moved the choice to %q", got.Text)
 	}
 	keys(p, "esc")
-	more(live.Most)
-	if got, _ := p.chosen(); p.list.At != 0 || got.Text != "noise" || len(p.rows) != live.Most {
+	more(live.Max)
+	if got, _ := p.chosen(); p.list.At != 0 || got.Text != "noise" || len(p.rows) != live.Max {
 		t.Errorf("after everything was forgotten: line %d of %d, %q", p.list.At, len(p.rows), got.Text)
 	}
 	keys(p, "f")
@@ -180,7 +180,7 @@ func TestKeys(t *testing.T) {
 
 func full() *live.Log {
 	l := &live.Log{}
-	for i := range live.Most {
+	for i := range live.Max {
 		l.Add(live.Line{Path: "/app1/tomcat", Source: "start", Text: fmt.Sprintf("request %d took %d ms", i, i%97)})
 	}
 	return l

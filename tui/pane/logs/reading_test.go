@@ -73,9 +73,9 @@ func TestLogsOfAServiceBeginAtItsError(t *testing.T) {
 func TestMatchIsHighlightedAsPrintedOrAsShown(t *testing.T) {
 	for _, filter := range []string{"site-packages", "app.py:17"} {
 		g := cell.New(80, 4)
-		look := theme.Dark()
-		filtered(raised(t), filter).Draw(g, pane.Frame{Theme: look})
-		if _, style := g.At(strings.Index(g.Plain(), filter), 0); style != look.Style(theme.Match) {
+		th := theme.Dark()
+		filtered(raised(t), filter).Draw(g, pane.Frame{Theme: th})
+		if _, style := g.At(strings.Index(g.Plain(), filter), 0); style != th.Style(theme.Match) {
 			t.Errorf("%s:\n%s", filter, g.Plain())
 		}
 	}

@@ -28,7 +28,7 @@ type Pane struct {
 	stepped bool
 	// language is the language of the messages.
 	language diag.Language
-	cures    pane.Cures
+	fixes    pane.Fixes
 	runs     bool // the application runs
 }
 
@@ -141,13 +141,13 @@ func (p *Pane) Actions() []pane.Action {
 	if some && chosen.Place.IsZero() {
 		place = "this problem has no location in a file"
 	}
-	if some && len(p.cures.Titles(p.snap, chosen, p.language)) == 0 {
+	if some && len(p.fixes.Titles(p.snap, chosen, p.language)) == 0 {
 		fix = "there is no quick fix for this problem"
 	}
 	return []pane.Action{
 		{ID: "problems.open", Key: "enter", Title: "Go to it", Off: place, Main: true, Do: p.open},
 		{ID: "problems.fix", Key: "f7", Title: "Quick fix", Off: fix, Do: func() []pane.Intent {
-			return pane.Cured(p.cures.Of(p.snap, chosen, p.language), p.language)
+			return pane.Cured(p.fixes.Of(p.snap, chosen, p.language), p.language)
 		}},
 		pane.EditAction("problems", place),
 		{ID: "problems.copy", Key: "c", Title: "Copy", Off: none, Do: func() []pane.Intent {
@@ -229,12 +229,12 @@ func (p *Pane) help(w int, t *theme.Theme) []line {
 			lines = append(lines, line{x, part, theme.Text})
 		}
 	}
-	for _, title := range p.cures.Titles(p.snap, chosen, p.language) {
-		lines = append(lines, line{x, t.Say("F7: %s", title), theme.Link})
+	for _, title := range p.fixes.Titles(p.snap, chosen, p.language) {
+		lines = append(lines, line{x, t.Translate("F7: %s", title), theme.Link})
 	}
 	for _, r := range chosen.Related {
 		see := i18n.Textf("see %s:%d %s", r.Place.File, r.Range.Start.Line, r.Message.In(p.language))
-		lines = append(lines, line{x, t.Say(see), theme.Muted})
+		lines = append(lines, line{x, t.Translate(see), theme.Muted})
 	}
 	return lines
 }
@@ -246,7 +246,7 @@ func (p *Pane) sentence(pr diag.Problem) string {
 
 // split returns the column and the width of the message. The code of the problem follows it if there is room.
 func split(t *theme.Theme, w int, pr diag.Problem) (x, room int) {
-	x = max(3+cell.Width(t.Say(where(pr)))+2, min(24, w/3))
+	x = max(3+cell.Width(t.Translate(where(pr)))+2, min(24, w/3))
 	room = w - x - 2
 	if code := len(pr.Code); room > code+40 {
 		room -= code + 2
@@ -258,7 +258,7 @@ func drawRow(g *cell.Grid, y int, pr diag.Problem, text string, t *theme.Theme) 
 	w, _ := g.Size()
 	role, sign := Mark(t, pr.Level())
 	g.Put(1, y, sign, t.Style(role))
-	g.Put(3, y, t.Say(where(pr)), t.Style(theme.Muted))
+	g.Put(3, y, t.Translate(where(pr)), t.Style(theme.Muted))
 	x, room := split(t, w, pr)
 	if code := string(pr.Code); room < w-x-2 {
 		g.Put(w-len(code)-2, y, code, t.Style(theme.Muted))

@@ -92,7 +92,7 @@ func TestKeys(t *testing.T) {
 		!strings.HasSuffix(got[0].(pane.Copy).Text, " [RM_UNRESOLVABLE_VARIABLE]") {
 		t.Errorf("c: %v", got)
 	}
-	if got := keys(p, "f7"); len(got) != 1 || got[0].(pane.Cure).Fix.Title.String() != "Import Tomcat.port" {
+	if got := keys(p, "f7"); len(got) != 1 || got[0].(pane.ApplyFix).Fix.Title.String() != "Import Tomcat.port" {
 		t.Errorf("one fix is done at once: %v", got)
 	}
 	got := keys(p, "down", "f7")
@@ -100,20 +100,20 @@ func TestKeys(t *testing.T) {
 		t.Fatalf("two fixes are asked about: %v", got)
 	}
 	second := got[0].(pane.Choose).Options[1]
-	if cure := second.Do()[0].(pane.Cure); second.Key != "2" || cure.Fix.Title.String() != "Make it a comment" {
-		t.Errorf("the second fix: %+v", cure)
+	if fix := second.Do()[0].(pane.ApplyFix); second.Key != "2" || fix.Fix.Title.String() != "Make it a comment" {
+		t.Errorf("the second fix: %+v", fix)
 	}
 	if got := keys(p, "down", "f7"); len(got) != 1 ||
-		!strings.Contains(got[0].(pane.Tell).Text.String(), "no quick fix") {
+		!strings.Contains(got[0].(pane.ShowStatus).Text.String(), "no quick fix") {
 		t.Errorf("no fix: %v", got)
 	}
 	if got := keys(p, "end", "enter"); len(got) != 1 ||
-		!strings.Contains(got[0].(pane.Tell).Text.String(), "no location") {
+		!strings.Contains(got[0].(pane.ShowStatus).Text.String(), "no location") {
 		t.Errorf("no place: %v", got)
 	}
 	for _, key := range []string{"enter", "f7", "c"} {
 		if got := keys(with(nil), key); len(got) != 1 ||
-			!strings.Contains(got[0].(pane.Tell).Text.String(), "there is no problem") {
+			!strings.Contains(got[0].(pane.ShowStatus).Text.String(), "there is no problem") {
 			t.Errorf("%s without problems: %v", key, got)
 		}
 	}

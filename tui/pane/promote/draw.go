@@ -71,7 +71,7 @@ func (p *Pane) drawPlaces(g *cell.Grid, f pane.Frame, brief bool) int {
 	if p.looking {
 		title = "Looking for destinations..."
 	}
-	g.Put(1, 0, t.Say(title), t.Style(theme.Strong))
+	g.Put(1, 0, t.Translate(title), t.Style(theme.Strong))
 	for i, at := range p.all {
 		y := firstPlace + i
 		x := sign(g, t, 1, y, at.Ready())
@@ -81,18 +81,18 @@ func (p *Pane) drawPlaces(g *cell.Grid, f pane.Frame, brief bool) int {
 		}
 		end := w - 1
 		if text, role := p.mark(at); text != "" {
-			mark := t.Say(text)
+			mark := t.Translate(text)
 			end -= cell.Width(mark) + 1
 			g.Put(end+1, y, mark, t.Style(role))
 		}
-		g.Put(x, y, cell.Cut(t.Say(at.Title), end-x, t.Glyphs().Ellipsis), t.Style(theme.Text))
+		g.Put(x, y, cell.Cut(t.Translate(at.Title), end-x, t.Glyphs().Ellipsis), t.Style(theme.Text))
 		if i == p.list.At {
 			widget.Row(g, y, t, f.Focused)
 		}
 	}
 	y := firstPlace + len(p.all)
 	if p.setup {
-		g.Put(1, y, cell.Cut("+ "+t.Say(addTitle), w-2, t.Glyphs().Ellipsis), t.Style(theme.Link))
+		g.Put(1, y, cell.Cut("+ "+t.Translate(addTitle), w-2, t.Glyphs().Ellipsis), t.Style(theme.Link))
 		if p.atAdd() {
 			widget.Row(g, y, t, f.Focused)
 		}
@@ -153,23 +153,23 @@ func (p *Pane) drawOpen(g *cell.Grid, t *theme.Theme, y int, brief bool) int {
 		y = paragraph(g, t, 1, y, i18n.Raw(text), role)
 	}
 	y = p.drawBackups(g, t, y)
-	most := 5
+	maximum := 5
 	if _, h := g.Size(); brief { // the steps are below them
-		most = min(most, max(1, (h-y)/3))
+		maximum = min(maximum, max(1, (h-y)/3))
 		if len(p.steps()) > 0 {
-			most = min(most, 2)
+			maximum = min(maximum, 2)
 		}
 	}
-	return p.drawReleases(g, t, p.drawDrifts(g, t, y), most)
+	return p.drawReleases(g, t, p.drawDrifts(g, t, y), maximum)
 }
 
 // listError says why the destinations are not listed. Severe problems are not quoted: their pane has them.
 func (p *Pane) listError() i18n.Text {
-	why := i18n.FromError(p.found.Err)
+	reason := i18n.FromError(p.found.Err)
 	if p.invalid {
-		why = "fix the severe problems first"
+		reason = "fix the severe problems first"
 	}
-	return i18n.Textf("Cannot list the destinations: %s", why)
+	return i18n.Textf("Cannot list the destinations: %s", reason)
 }
 
 // explains reports whether listError already says why a destination has no plan.
@@ -196,7 +196,7 @@ func drawNeeds(g *cell.Grid, t *theme.Theme, y int, title i18n.Text, needs []api
 	if !brief {
 		y++
 	}
-	g.Put(1, y, t.Say(title), t.Style(theme.Strong))
+	g.Put(1, y, t.Translate(title), t.Style(theme.Strong))
 	y++
 	for _, n := range needs {
 		x := sign(g, t, 1, y, n.Fine())
@@ -214,7 +214,7 @@ func drawNeeds(g *cell.Grid, t *theme.Theme, y int, title i18n.Text, needs []api
 // paragraph draws a wrapped text and returns the next free line.
 func paragraph(g *cell.Grid, t *theme.Theme, x, y int, text i18n.Text, role theme.Role) int {
 	w, _ := g.Size()
-	for _, line := range cell.Wrap(t.SayPlain(text), max(w-x-1, 10)) {
+	for _, line := range cell.Wrap(t.TranslatePlain(text), max(w-x-1, 10)) {
 		g.Put(x, y, line, t.Style(role))
 		y++
 	}
@@ -234,7 +234,7 @@ func (p *Pane) drawSteps(g *cell.Grid, t *theme.Theme) {
 	table := p.timeline(t, w-2)
 	p.room = max(h-2, 0)
 	p.rows = len(lines) + len(table)
-	x := g.Put(1, 0, t.Say(p.heading()), t.Style(theme.Strong)) + 2
+	x := g.Put(1, 0, t.Translate(p.heading()), t.Style(theme.Strong)) + 2
 	if p.executing() && p.view != nil {
 		p.drawBar(g, t, x)
 	}
@@ -294,7 +294,7 @@ func (p *Pane) drawFoot(g *cell.Grid, t *theme.Theme, foot ...i18n.Text) {
 	if more := p.rows - p.top - p.room; more > 0 {
 		foot = slices.Insert(foot, 0, i18n.Textf("%d more: PgDn", more))
 	}
-	g.Put(1, h-1, cell.Cut(t.Say(i18n.Join("  ", foot...)), w-2, t.Glyphs().Ellipsis), t.Style(theme.Link))
+	g.Put(1, h-1, cell.Cut(t.Translate(i18n.Join("  ", foot...)), w-2, t.Glyphs().Ellipsis), t.Style(theme.Link))
 }
 
 // hasPhases reports whether the steps are phases, which are wrapped because their gates are at their end.
@@ -356,16 +356,16 @@ func (p *Pane) wrapped(t *theme.Theme, w int) (rows []stepRow) {
 // wrapLine wraps a line of a plan. The last column of a step continues below itself; that of another line is indented.
 func wrapLine(line string, isStep bool, w int) (rows []string) {
 	const indent = "  "
-	what, why := columns(line)
-	if why == "" {
+	what, reason := columns(line)
+	if reason == "" {
 		return cell.Wrap(what, w)
 	}
-	margin := strings.TrimSuffix(line, why)
+	margin := strings.TrimSuffix(line, reason)
 	if !isStep {
 		rows = cell.Wrap(what, w)
 		margin = indent
 	}
-	for _, part := range cell.Wrap(why, max(w-cell.Width(margin), 10)) {
+	for _, part := range cell.Wrap(reason, max(w-cell.Width(margin), 10)) {
 		rows = append(rows, margin+part)
 		margin = strings.Repeat(" ", cell.Width(margin))
 	}
@@ -381,13 +381,13 @@ type translation struct {
 
 func (c *translation) of(t *theme.Theme, lines []planline.Line) []string {
 	if texts := planline.Texts(lines); c.lang != t.Language() || !slices.Equal(c.texts, texts) {
-		*c = translation{t.Language(), texts, planline.Format(lines, t.SayPlain)}
+		*c = translation{t.Language(), texts, planline.Format(lines, t.TranslatePlain)}
 	}
 	return c.lines
 }
 
 // columns splits a line of a plan into the step and its reason.
-func columns(line string) (what, why string) {
+func columns(line string) (what, reason string) {
 	if at := strings.LastIndex(line, "  "); at > 0 {
 		return strings.TrimRight(line[:at], " "), line[at+2:]
 	}
@@ -478,18 +478,18 @@ func (p *Pane) drawStep(g *cell.Grid, t *theme.Theme, y int, row stepRow) {
 	if p.executing() {
 		// An instance works before its phase too, which would look like progress.
 		if s, ok := p.statusOf(row.step); ok && !(p.phased && pane.Works(s)) {
-			look := pane.LookAt(t, s)
-			g.Put(x, y, look.Glyph, t.Style(look.Role))
+			style := pane.InstanceStyle(t, s)
+			g.Put(x, y, style.Glyph, t.Style(style.Role))
 		}
 		x += 2
 	}
-	what, why := columns(row.text)
+	what, reason := columns(row.text)
 	if p.hasPhases() { // they have no column of reasons
 		what = row.text
-		why = ""
+		reason = ""
 	}
 	x = g.Put(x, y, cell.Cut(what, w-x-1, t.Glyphs().Ellipsis), t.Style(theme.Text)) + 2
 	if w-x > 8 {
-		g.Put(x, y, cell.Cut(why, w-x-1, t.Glyphs().Ellipsis), t.Style(theme.Muted))
+		g.Put(x, y, cell.Cut(reason, w-x-1, t.Glyphs().Ellipsis), t.Style(theme.Muted))
 	}
 }

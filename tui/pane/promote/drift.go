@@ -38,7 +38,7 @@ func (p *Pane) drawDrifts(g *cell.Grid, t *theme.Theme, y int) int {
 	if len(p.drifted.List) == 0 {
 		return y
 	}
-	g.Put(1, y, t.Say("Changed by others"), t.Style(theme.Strong))
+	g.Put(1, y, t.Translate("Changed by others"), t.Style(theme.Strong))
 	y++
 	for _, d := range p.drifted.List {
 		x := sign(g, t, 1, y, false)

@@ -41,7 +41,7 @@ func (p *Pane) drawOutlook(g *cell.Grid, t *theme.Theme) *cell.Grid {
 	}
 	for _, line := range lines {
 		if line.Kind == planline.Output {
-			g.Put(1, y, cell.Cut(t.SayPlain(line.Text), w-2, t.Glyphs().Ellipsis), t.Style(theme.Muted))
+			g.Put(1, y, cell.Cut(t.TranslatePlain(line.Text), w-2, t.Glyphs().Ellipsis), t.Style(theme.Muted))
 			y++
 		} else {
 			y = paragraph(g, t, 1, y, line.Text, theme.Text)

@@ -18,11 +18,11 @@ import (
 
 // The messages between this pane and the root.
 type (
-	// Look asks the root to list the destinations again.
-	Look struct{}
+	// RefreshDestinations asks the root to list the destinations again.
+	RefreshDestinations struct{}
 	// Go applies a plan at a destination. Steps are those that the user has seen; nil for none.
 	Go struct {
-		Place
+		DestinationID
 		Steps       []planline.Line
 		Unrequested bool // the user did not ask for the plan, see Requested
 	}
@@ -38,19 +38,19 @@ type (
 	Applied struct{ Err error }
 	// Back returns a deployment to a release; for 0, to the last good one.
 	Back struct {
-		Place
+		DestinationID
 		Release int
 	}
 	// Open shows a deployment, and changes nothing of it.
-	Open struct{ Place }
+	Open struct{ DestinationID }
 	// Changed reports that the open deployment has changed, which outdates its plan.
 	Changed struct{}
 	// Replan asks the root for the plan of the open deployment.
 	Replan struct{}
 	// Destroy removes a deployment.
-	Destroy struct{ Place }
+	Destroy struct{ DestinationID }
 	// Destroyed reports that, before the destinations are listed again.
-	Destroyed Place
+	Destroyed DestinationID
 	// Opened contains the open lab or environment. It replaces the listed destination.
 	Opened struct {
 		live.Destination
@@ -70,10 +70,10 @@ type (
 	}
 )
 
-// Place identifies a destination, as in live.Destination.
-type Place struct{ Lab, Environment string }
+// DestinationID identifies a destination, as in live.Destination.
+type DestinationID struct{ Lab, Environment string }
 
-func placeOf(d live.Destination) Place { return Place{d.Lab, d.Environment} }
+func placeOf(d live.Destination) DestinationID { return DestinationID{d.Lab, d.Environment} }
 
 // Pane lists the destinations on the left and the plan of the selected one next to them. Create it with New.
 type Pane struct {
@@ -121,7 +121,7 @@ func (p *Pane) Title() i18n.Text { return "Promote" }
 // Update handles keys, the mouse and notices.
 func (p *Pane) Update(msg tea.Msg) []pane.Intent {
 	switch msg := msg.(type) {
-	case Look:
+	case RefreshDestinations:
 		p.looking = true
 		p.found.Err = nil
 		p.history.shown = false
@@ -157,7 +157,7 @@ func (p *Pane) Update(msg tea.Msg) []pane.Intent {
 		p.chosen = true
 		p.merge()
 	case Destroyed:
-		p.destroyed(Place(msg))
+		p.destroyed(DestinationID(msg))
 	case Added:
 		p.added(string(msg))
 	case Released:
@@ -236,7 +236,7 @@ func (p *Pane) keepRollout() {
 	}
 }
 
-func (p *Pane) destroyed(at Place) {
+func (p *Pane) destroyed(at DestinationID) {
 	if i := p.index(at); i >= 0 {
 		p.all[i].Deployed = ""
 		p.all[i].Rollout = status.RolloutStatus{}
@@ -296,11 +296,11 @@ func (p *Pane) merge() {
 	}
 }
 
-func (p *Pane) index(at Place) int {
+func (p *Pane) index(at DestinationID) int {
 	return slices.IndexFunc(p.all, func(d live.Destination) bool { return placeOf(d) == at })
 }
 
-func (p *Pane) choose(at Place) {
+func (p *Pane) choose(at DestinationID) {
 	if i := p.index(at); i >= 0 {
 		p.list.Select(i)
 	}
@@ -389,7 +389,7 @@ func (p *Pane) Actions() []pane.Action {
 	deploy := do(Go{placeOf(at), seen, !p.requested})
 	refresh := func() []pane.Intent {
 		p.requested = true
-		return []pane.Intent{Look{}}
+		return []pane.Intent{RefreshDestinations{}}
 	}
 	scroll := func(pages int) func() []pane.Intent {
 		return func() []pane.Intent { return p.scroll(pages * max(p.room-1, 1)) }

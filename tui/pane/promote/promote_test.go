@@ -36,7 +36,7 @@ func TestLooksAgain(t *testing.T) {
 	p.Update(Looked{Preflight: live.Preflight{Destinations: []live.Destination{{Title: "staging"}}}})
 	g := cell.New(80, 10)
 	for want, msg := range map[string]any{
-		"Looking for destinations...": Look{},
+		"Looking for destinations...": RefreshDestinations{},
 		"Destinations":                Looked{Preflight: p.found.Preflight},
 	} {
 		p.Update(msg)
@@ -122,9 +122,9 @@ func TestProgressEnds(t *testing.T) {
 // A refusal is shown up to its remedy, and Enter is not offered for it.
 func TestRefusedPlan(t *testing.T) {
 	p := New()
-	why := i18n.Textf("the name of an application cannot change, it is %s; %s",
+	reason := i18n.Textf("the name of an application cannot change, it is %s; %s",
 		"lamp", i18n.Text("create the application again from its files"))
-	refusal := planline.Warningf(" cannot %s", i18n.Textf("change the name to %s", "shop")).With(why)
+	refusal := planline.Warningf(" cannot %s", i18n.Textf("change the name to %s", "shop")).With(reason)
 	p.Update(Opened{
 		Planned:     true,
 		Destination: live.Destination{Title: "lab", Remarks: 1, Steps: []planline.Line{refusal}},
@@ -156,7 +156,7 @@ func TestVolumesCanBeRemovedRightAfterDestroy(t *testing.T) {
 func TestNewDestinationIsOpenedDuringTheCheck(t *testing.T) {
 	p := New()
 	p.Update(Added("staging"))
-	p.Update(Look{})
+	p.Update(RefreshDestinations{})
 	if p.deployOff() != "" {
 		t.Error(p.deployOff())
 	}

@@ -89,8 +89,8 @@ func (p *Pane) compared(c Compared) {
 		h.title = "The changes are not known"
 		h.lines = []present.DiffLine{{Kind: present.DiffMissing, Text: c.Err}}
 	}
-	if why := p.selected().Reason; why != "" {
-		h.lines = slices.Insert(h.lines, 0, present.DiffLine{Kind: present.DiffMissing, Text: why})
+	if reason := p.selected().Reason; reason != "" {
+		h.lines = slices.Insert(h.lines, 0, present.DiffLine{Kind: present.DiffMissing, Text: reason})
 	}
 }
 
@@ -100,7 +100,7 @@ func (p *Pane) historyAction() pane.Action {
 		p.history.shown = !p.history.shown
 		p.top = 0
 		if !p.history.shown {
-			return []pane.Intent{pane.Tell{}}
+			return []pane.Intent{pane.ShowStatus{}}
 		}
 		p.history.list.Select(1)
 		if len(p.open.Steps) > 0 && !p.executing() {
@@ -115,7 +115,7 @@ func (p *Pane) historyAction() pane.Action {
 }
 
 // backAction returns to the selected release, otherwise to the last good one.
-func (p *Pane) backAction(at Place, off i18n.Text) pane.Action {
+func (p *Pane) backAction(at DestinationID, off i18n.Text) pane.Action {
 	r := p.selected()
 	if p.history.shown && (r.Number == 0 || r.Current) {
 		off = cmp.Or(off, "select an earlier release")
@@ -153,7 +153,7 @@ func (p *Pane) drawHistory(g *cell.Grid, f pane.Frame) {
 	from, to := h.list.Fit(h.area.H)
 	for i := from; i < to; i++ {
 		if i == 0 {
-			list.Put(6, 0, t.Say("your saved files"), t.Style(theme.Text))
+			list.Put(6, 0, t.Translate("your saved files"), t.Style(theme.Text))
 		} else {
 			p.drawRelease(list, t, i-from, p.releases[len(p.releases)-i])
 		}
@@ -190,7 +190,7 @@ var diffRoles = map[present.DiffKind]theme.Role{
 func diffRows(t *theme.Theme, lines []present.DiffLine, w int) (rows []diffRow) {
 	expand := func(s string) string { return strings.ReplaceAll(s, "\t", "    ") }
 	for _, l := range lines {
-		text := t.SayPlain(l.Text.MapRaw(expand))
+		text := t.TranslatePlain(l.Text.MapRaw(expand))
 		role := diffRoles[l.Kind]
 		if l.Kind == present.DiffMissing {
 			for _, part := range cell.Wrap(text, w) {
@@ -216,13 +216,13 @@ func diffRows(t *theme.Theme, lines []present.DiffLine, w int) (rows []diffRow) 
 }
 
 // drawReleases draws the last releases, the newest first. It returns the next free line.
-func (p *Pane) drawReleases(g *cell.Grid, t *theme.Theme, y, most int) int {
+func (p *Pane) drawReleases(g *cell.Grid, t *theme.Theme, y, limit int) int {
 	if len(p.releases) == 0 {
 		return y
 	}
-	x := g.Put(1, y, t.Say("Releases"), t.Style(theme.Strong))
-	g.Put(x+2, y, t.Say("h: what they change"), t.Style(theme.Link))
-	for _, r := range slices.Backward(p.releases[max(0, len(p.releases)-most):]) {
+	x := g.Put(1, y, t.Translate("Releases"), t.Style(theme.Strong))
+	g.Put(x+2, y, t.Translate("h: what they change"), t.Style(theme.Link))
+	for _, r := range slices.Backward(p.releases[max(0, len(p.releases)-limit):]) {
 		y++
 		p.drawRelease(g, t, y, r)
 	}
@@ -234,15 +234,15 @@ func (p *Pane) drawRelease(g *cell.Grid, t *theme.Theme, y int, r api.Release) {
 	const roomForSummary = 34
 	w, _ := g.Size()
 	x := g.Put(1, y, fmt.Sprintf("%3d  ", r.Number), t.Style(theme.Text))
-	g.Put(x, y, t.Say(stateOf(r)), t.Style(resultRole(r.Result)))
+	g.Put(x, y, t.Translate(stateOf(r)), t.Style(resultRole(r.Result)))
 	widest := 0
 	for _, other := range p.releases {
-		widest = max(widest, cell.Width(t.Say(stateOf(other))))
+		widest = max(widest, cell.Width(t.Translate(stateOf(other))))
 	}
 	x += widest + 2
 	end := w - 2
 	applied := r.Applied.Local()
-	long := t.SayPlain(i18n.Raw(r.By + "  " + applied.Format("2006-01-02 15:04")))
+	long := t.TranslatePlain(i18n.Raw(r.By + "  " + applied.Format("2006-01-02 15:04")))
 	for _, facts := range []string{long, applied.Format("01-02 15:04")} {
 		if at := end - cell.Width(facts); at-x >= roomForSummary+cell.Width(facts)/2 {
 			g.Put(at, y, facts, t.Style(theme.Muted))
@@ -250,7 +250,7 @@ func (p *Pane) drawRelease(g *cell.Grid, t *theme.Theme, y int, r api.Release) {
 			break
 		}
 	}
-	g.Put(x, y, cell.Cut(t.SayPlain(present.ReleaseSummary(r)), max(end-x, 0), t.Glyphs().Ellipsis),
+	g.Put(x, y, cell.Cut(t.TranslatePlain(present.ReleaseSummary(r)), max(end-x, 0), t.Glyphs().Ellipsis),
 		t.Style(theme.Text))
 }
 

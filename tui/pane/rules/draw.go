@@ -69,7 +69,7 @@ func (p *Pane) Draw(g *cell.Grid, f pane.Frame) {
 func (p *Pane) rows(t *theme.Theme, chartWidth int) (rows []row) {
 	a := p.automation()
 	for _, text := range a.AlarmWords() {
-		note := t.Say(manager.Alarm{Text: text}.Words())
+		note := t.Translate(manager.Alarm{Text: text}.Words())
 		rows = append(rows, row{sign: t.Glyphs().Problem, role: theme.Severe, note: note})
 	}
 	for _, r := range a.Rules {
@@ -115,8 +115,10 @@ func (c columns) draw(g *cell.Grid, t *theme.Theme, y int, r row) {
 	g.Put(c.note(r), y, cell.Cut(r.note, w-c.note(r)-1, dots), t.Style(role))
 }
 
-// sayAll translates texts and joins them.
-func sayAll(t *theme.Theme, texts []i18n.Text) string { return t.Say(i18n.Join("; ", texts...)) }
+// translateAll translates texts and joins them.
+func translateAll(t *theme.Theme, texts []i18n.Text) string {
+	return t.Translate(i18n.Join("; ", texts...))
+}
 
 // lastRun says when a rule or a job ran, and how that ended. The reason of a failure is in its alarm.
 func (p *Pane) lastRun(began time.Time, r manager.Result) (notes []i18n.Text) {
@@ -141,7 +143,7 @@ func (p *Pane) lastRun(began time.Time, r manager.Result) (notes []i18n.Text) {
 func (p *Pane) ruleRow(t *theme.Theme, r manager.RuleStatus) row {
 	glyphs := t.Glyphs()
 	out := row{sign: glyphs.Started, role: theme.Good, name: r.Name}
-	out.what = t.Say("%s %s %s", r.WhenWords(), glyphs.ArrowR, strings.Join(r.Commands, ", "))
+	out.what = t.Translate("%s %s %s", r.WhenWords(), glyphs.ArrowR, strings.Join(r.Commands, ", "))
 	switch {
 	case len(r.Asks) > 0, r.Result.Ending == manager.CommandFailed:
 		out.sign = glyphs.Problem
@@ -164,9 +166,9 @@ func (p *Pane) ruleRow(t *theme.Theme, r manager.RuleStatus) row {
 	}
 	if r.Scale != nil {
 		first, second = second, first // what it waits for matters more, and the line may be cut
-		out.what, notes = t.Say(r.Scale.ReadingWords()), []i18n.Text{r.Scale.SizeWords()}
+		out.what, notes = t.Translate(r.Scale.ReadingWords()), []i18n.Text{r.Scale.SizeWords()}
 	}
-	out.note = sayAll(t, slices.Concat(notes, first, second))
+	out.note = translateAll(t, slices.Concat(notes, first, second))
 	out.probe = p.measuring(r)
 	return out
 }
@@ -193,15 +195,15 @@ func (p *Pane) jobRow(t *theme.Theme, j manager.JobStatus) row {
 		out.sign = t.Glyphs().Problem
 		out.role = theme.Severe
 	}
-	out.note = sayAll(t, append(p.lastRun(j.Last, j.Result), next))
+	out.note = translateAll(t, append(p.lastRun(j.Last, j.Result), next))
 	return out
 }
 
 func (p *Pane) runRow(t *theme.Theme, c manager.CommandStatus) row {
 	out := row{sign: t.Glyphs().Moving, role: theme.Link, name: c.Command, note: c.Line}
-	out.what = t.Say(c.RunBy())
+	out.what = t.Translate(c.RunBy())
 	if c.Started.IsZero() {
-		out.sign, out.note = t.Glyphs().Waiting, t.Say("waits for its turn")
+		out.sign, out.note = t.Glyphs().Waiting, t.Translate("waits for its turn")
 	}
 	return out
 }

@@ -39,14 +39,14 @@ func (p *Pane) probeRow(t *theme.Theme, s *manager.ProbeStatus, chartWidth int) 
 	}
 	notes := s.NotesWords()
 	if n := s.Numbers; n != nil && n.Count > 1 && !s.Code() {
-		least := status.Figure(n.Min)
-		most := status.Figure(n.Max)
-		notes = append(notes, i18n.Textf("mean of %d, min %s, max %s", n.Count, least, most))
+		minimum := status.Figure(n.Min)
+		maximum := status.Figure(n.Max)
+		notes = append(notes, i18n.Textf("mean of %d, min %s, max %s", n.Count, minimum, maximum))
 	}
 	if s.Instances > 0 {
 		notes = append(notes, i18n.Textf("checked at %s", p.moment(s.At)))
 	}
-	out.note = sayAll(t, notes)
+	out.note = translateAll(t, notes)
 	means, _ := s.Series(chartWidth, p.view.Time)
 	lines, _, _ := widget.Chart(glyphs, means, 1)
 	out.chart = lines[0]
@@ -79,7 +79,7 @@ func (p *Pane) drawChart(g *cell.Grid, t *theme.Theme, y int, s *manager.ProbeSt
 	if h-y-1 > 2*lowestChart {
 		y++
 	}
-	title := t.Say("mean of the last %d min", span/time.Minute)
+	title := t.Translate("mean of the last %d min", span/time.Minute)
 	g.Put(3, y, strings.TrimSpace(s.Component+" "+s.Quantity)+t.Colon()+title, t.Style(theme.Muted))
 	lines, low, high := widget.Chart(t.Glyphs(), means, min(h-y-1, highestChart))
 	marks := map[int]string{0: status.Figure(high), len(lines) - 1: status.Figure(low)}

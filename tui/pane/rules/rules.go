@@ -229,7 +229,7 @@ func (p *Pane) run(name string) []pane.Intent {
 		Then: func(text string) []pane.Intent {
 			given := command.ParseParameters(text)
 			if given == nil {
-				return []pane.Intent{pane.Tell{Text: "write NAME=VALUE, separated by commas", Problem: true}}
+				return []pane.Intent{pane.ShowStatus{Text: "write NAME=VALUE, separated by commas", Problem: true}}
 			}
 			return []pane.Intent{pane.Operate{Op: manager.RunCommand{Command: name, Given: given}}}
 		},
@@ -298,16 +298,16 @@ func (p *Pane) askLoad() []pane.Intent {
 		Then: func(value string) []pane.Intent {
 			story, err := scenario.Parse("", "load "+path+" "+quantity+" "+value)
 			if len(story.Acts) == 1 && err == nil {
-				if l, is := story.Acts[0].Step.(scenario.Load); is {
+				if l, ok := story.Acts[0].Step.(scenario.Load); ok {
 					return []pane.Intent{pane.Load{Load: l}}
 				}
 			}
 			// The form of a whole line of a scenario is no help, because only its end is typed here.
 			var invalid *phrase.Mistake
 			if errors.As(err, &invalid) && !invalid.Syntax {
-				return []pane.Intent{pane.Tell{Text: invalid.Message, Problem: true}}
+				return []pane.Intent{pane.ShowStatus{Text: invalid.Message, Problem: true}}
 			}
-			return []pane.Intent{pane.Tell{Text: "write a number, such as 300", Problem: true}}
+			return []pane.Intent{pane.ShowStatus{Text: "write a number, such as 300", Problem: true}}
 		},
 	}}
 }

@@ -29,7 +29,7 @@ func TestParameters(t *testing.T) {
 	if got := ask.Then("path=/db")[0]; !reflect.DeepEqual(got, want) {
 		t.Errorf("got %+v", got)
 	}
-	if told, is := ask.Then("/db")[0].(pane.Tell); !is || !told.Problem {
+	if told, ok := ask.Then("/db")[0].(pane.ShowStatus); !ok || !told.Problem {
 		t.Error("a value without a name is accepted")
 	}
 }

@@ -309,10 +309,10 @@ func (p *Pane) Actions() []pane.Action {
 func (p *Pane) marks(seq int) []pane.Intent {
 	if p.mark == seq {
 		p.mark = -1
-		return []pane.Intent{pane.Tell{Text: "no moment is marked"}}
+		return []pane.Intent{pane.ShowStatus{Text: "no moment is marked"}}
 	}
 	p.mark = seq
-	return []pane.Intent{pane.Tell{Text: "marked; to compare, select another moment and press c"}}
+	return []pane.Intent{pane.ShowStatus{Text: "marked; to compare, select another moment and press c"}}
 }
 
 // following selects the last entry and returns to the present.
@@ -418,7 +418,7 @@ func (p *Pane) drawRow(g *cell.Grid, y int, e trace.Entry, c columns, t *theme.T
 	if e.Problem {
 		style = t.Style(theme.Severe)
 	}
-	if text := t.Say(e.Words); text != word {
+	if text := t.Translate(e.Words); text != word {
 		g.Put(x, y, cell.Cut(text, w-x, t.Glyphs().Ellipsis), style)
 	}
 	if p.inPast() && e.Seq > p.view.Past.Entry { // after the moment that is shown
@@ -430,10 +430,10 @@ func (p *Pane) drawRow(g *cell.Grid, y int, e trace.Entry, c columns, t *theme.T
 func happened(t *theme.Theme, e trace.Entry) (sign, word string, role theme.Role) {
 	switch {
 	case e.Kind == trace.State && e.Problem && e.To != lifecycle.Problem.String():
-		return t.Glyphs().Problem, t.Say("failed"), theme.StateProblem
+		return t.Glyphs().Problem, t.Translate("failed"), theme.StateProblem
 	case e.Kind == trace.State:
-		look := pane.LookNamed(t, e.To)
-		return look.Glyph, look.Word, look.Role
+		style := pane.StyleByName(t, e.To)
+		return style.Glyph, style.Word, style.Role
 	case e.Problem:
 		sign = t.Glyphs().Problem
 		role = theme.Severe
@@ -441,9 +441,9 @@ func happened(t *theme.Theme, e trace.Entry) (sign, word string, role theme.Role
 		role = theme.Muted
 	}
 	if format, ok := recipeEvents[e.To]; ok && e.Kind == trace.Recipe {
-		return sign, t.Say(format, e.From), role
+		return sign, t.Translate(format, e.From), role
 	}
-	return sign, t.Say(KindName(e.Kind)), role
+	return sign, t.Translate(KindName(e.Kind)), role
 }
 
 var (

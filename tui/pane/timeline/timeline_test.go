@@ -252,7 +252,7 @@ func TestKeysAndMouse(t *testing.T) {
 		t.Errorf("enter: %v", got)
 	}
 	if got := keys(p, "home", "w"); len(got) != 1 ||
-		!strings.Contains(got[0].(pane.Tell).Text.String(), "not about an instance") {
+		!strings.Contains(got[0].(pane.ShowStatus).Text.String(), "not about an instance") {
 		t.Errorf("w on an operation: %v", got)
 	}
 	if got := p.Update(tea.MouseClickMsg{Y: 5, Button: tea.MouseLeft}); len(got) != 1 ||
@@ -261,7 +261,7 @@ func TestKeysAndMouse(t *testing.T) {
 	}
 	for _, key := range []string{"enter", "w", "/", "f"} {
 		if got := keys(New(), key); len(got) != 1 ||
-			!strings.Contains(got[0].(pane.Tell).Text.String(), "nothing has run yet") {
+			!strings.Contains(got[0].(pane.ShowStatus).Text.String(), "nothing has run yet") {
 			t.Errorf("%s before a run: %v", key, got)
 		}
 	}

@@ -184,7 +184,7 @@ func (p *Pane) drawButton(g *cell.Grid, t *theme.Theme) {
 		return
 	}
 	if d.held != "" && d.over != "" && d.over != d.held {
-		g.Put(1, 0, t.Say("release to connect %s to %s", d.held, d.over), t.Style(theme.Link))
+		g.Put(1, 0, t.Translate("release to connect %s to %s", d.held, d.over), t.Style(theme.Link))
 		return
 	}
 	w, h := g.Size()
@@ -192,7 +192,7 @@ func (p *Pane) drawButton(g *cell.Grid, t *theme.Theme) {
 		d.button = cell.Rect{W: w, H: h}
 		return
 	}
-	text := t.Say("[+ add]")
+	text := t.Translate("[+ add]")
 	r := cell.Rect{X: w - cell.Width(text) - 1, W: cell.Width(text), H: 1}
 	if p.serviceAt(r.X, 0) == nil && p.serviceAt(w-2, 0) == nil {
 		d.button = r

@@ -23,14 +23,14 @@ func (p *Pane) Draw(g *cell.Grid, f pane.Frame) {
 	if w < 4 || h < 3 {
 		return
 	}
-	if !f.Theme.Speaks(p.look) {
-		p.look = f.Theme
+	if !f.Theme.Speaks(p.theme) {
+		p.theme = f.Theme
 		p.drawn = scene.Key{}
 		p.refresh()
 	}
 	defer p.drawButton(g, f.Theme)
-	if reason, cure := p.nothing(); reason != "" {
-		widget.Empty(g, f.Theme, reason, cure)
+	if reason, fix := p.nothing(); reason != "" {
+		widget.Empty(g, f.Theme, reason, fix)
 		return
 	}
 	foot := 0
@@ -61,7 +61,7 @@ func (p *Pane) Draw(g *cell.Grid, f pane.Frame) {
 }
 
 // nothing explains why there is no picture, and how to get one.
-func (p *Pane) nothing() (reason, cure i18n.Text) {
+func (p *Pane) nothing() (reason, fix i18n.Text) {
 	switch {
 	case p.app == nil:
 		return "No application is open.", "Press ^O to open one"
@@ -131,7 +131,7 @@ func (b *brush) boxes() {
 
 func (b *brush) box(i int, box *diagram.Box) {
 	state, running := b.p.state(box.ID)
-	look := pane.LookAt(b.t, state)
+	style := pane.InstanceStyle(b.t, state)
 	for _, t := range box.Texts {
 		style := b.t.Style(theme.Muted)
 		switch t.Kind {
@@ -159,11 +159,11 @@ func (b *brush) box(i int, box *diagram.Box) {
 	case !running:
 		b.put(box.Mark, "+", b.t.Style(theme.Muted)) // exists in the files, not in the run
 	default:
-		b.put(box.Mark, look.Glyph, b.t.Style(look.Role))
+		b.put(box.Mark, style.Glyph, b.t.Style(style.Role))
 	}
 	for k := range box.DotCount {
 		if s, ok := b.p.state(box.Hidden[k]); ok {
-			inner := pane.LookAt(b.t, s)
+			inner := pane.InstanceStyle(b.t, s)
 			b.put(diagram.Point{X: box.Dots.X + k, Y: box.Dots.Y}, inner.Glyph, b.t.Style(inner.Role))
 		}
 	}
@@ -237,7 +237,8 @@ func (p *Pane) below(g *cell.Grid, f pane.Frame) {
 		return
 	}
 	if len(p.pic.Boxes) == 0 {
-		g.Put(0, 0, cell.Cut(f.Theme.Say("No matches. Press Esc to clear the filter."), w, f.Theme.Glyphs().Ellipsis),
+		g.Put(0, 0, cell.Cut(f.Theme.Translate("No matches. Press Esc to clear the filter."),
+			w, f.Theme.Glyphs().Ellipsis),
 			f.Theme.Style(theme.Warning))
 		return
 	}
@@ -275,12 +276,14 @@ func (p *Pane) facts(t *theme.Theme) []fact {
 		return p.serviceFacts(t)
 	}
 	if p.sel == "" {
-		return []fact{{t.Say(p.tally()), theme.Muted}, {t.Say("arrows select  + - zoom  / filter"), theme.Muted}}
+		return []fact{{
+			t.Translate(p.tally()), theme.Muted,
+		}, {t.Translate("arrows select  + - zoom  / filter"), theme.Muted}}
 	}
 	out := []fact{{p.sel, theme.Strong}}
 	if s, ok := p.statuses[p.sel]; ok && p.subject == instances {
-		look := pane.LookAt(t, s)
-		out = append(out, fact{look.Glyph + " " + look.Word, look.Role})
+		style := pane.InstanceStyle(t, s)
+		out = append(out, fact{style.Glyph + " " + style.Word, style.Role})
 		if reason := pane.Reason(t, p.view.Present(), s); reason != "" {
 			out = append(out, fact{reason, theme.Muted})
 		}
@@ -291,10 +294,10 @@ func (p *Pane) facts(t *theme.Theme) []fact {
 // relations returns what a box needs, and what needs it.
 func (p *Pane) relations(t *theme.Theme, id string) (out []fact) {
 	if needs := p.neighbours(id, importsFrom); needs != "" {
-		out = append(out, fact{t.Say("needs %s", needs), theme.Text})
+		out = append(out, fact{t.Translate("needs %s", needs), theme.Text})
 	}
 	if users := p.neighbours(id, exportsTo); users != "" {
-		out = append(out, fact{t.Say("needed by %s", users), theme.Muted})
+		out = append(out, fact{t.Translate("needed by %s", users), theme.Muted})
 	}
 	return out
 }
@@ -342,7 +345,7 @@ func (p *Pane) Spoken() (lines []i18n.Text) {
 
 // neighbours lists the boxes at the other end of a box's edges, without duplicates.
 func (p *Pane) neighbours(id string, ends func(diagram.Edge) (here, there string)) string {
-	const most = 3
+	const limit = 3
 	var out []string
 	seen := map[string]bool{}
 	for _, e := range p.graph.Edges {
@@ -350,13 +353,13 @@ func (p *Pane) neighbours(id string, ends func(diagram.Edge) (here, there string
 		if here == id && there != id && !seen[there] {
 			seen[there] = true
 			if there == scene.Visitors {
-				there = p.look.SayPlain("visitors")
+				there = p.theme.TranslatePlain("visitors")
 			}
 			out = append(out, there)
 		}
 	}
-	if more := len(out) - most; more > 0 {
-		out = append(out[:most], fmt.Sprintf("%d more", more))
+	if more := len(out) - limit; more > 0 {
+		out = append(out[:limit], fmt.Sprintf("%d more", more))
 	}
 	return strings.Join(out, ", ")
 }

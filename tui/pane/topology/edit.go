@@ -118,8 +118,8 @@ func (p *Pane) addCopy() []pane.Intent {
 }
 
 // named asks for a name below a parent. The suggestion is a name that neither the files nor the run use.
-func (p *Pane) named(title i18n.Text, parent, wish string, do func(name string) pane.Intent) []pane.Intent {
-	name := pane.Fresh(wish, func(name string) bool {
+func (p *Pane) named(title i18n.Text, parent, request string, do func(name string) pane.Intent) []pane.Intent {
+	name := pane.Fresh(request, func(name string) bool {
 		return p.knows(parent+"/"+name) ||
 			refactor.Taken(p.result, parent, name)
 	})

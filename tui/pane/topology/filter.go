@@ -30,7 +30,7 @@ func parseFilter(text string) filter {
 		w.text, w.not = strings.CutPrefix(w.text, "!")
 		w.text, w.state = strings.CutPrefix(w.text, "state:")
 		f.live = f.live || w.state
-		if expr, is := strings.CutPrefix(strings.TrimPrefix(field, "!"), "re:"); is {
+		if expr, ok := strings.CutPrefix(strings.TrimPrefix(field, "!"), "re:"); ok {
 			re, err := regexp.Compile(expr)
 			if err != nil {
 				continue // the word is incomplete

@@ -131,14 +131,14 @@ func urgency(s *manager.Status) int {
 
 // mostUrgent returns the first of the states that need the most attention.
 func mostUrgent(list []manager.Status) (s manager.Status, ok bool) {
-	most := -1
+	maximum := -1
 	for i := range list {
-		if u := urgency(&list[i]); u > most {
+		if u := urgency(&list[i]); u > maximum {
 			s = list[i]
-			most = u
+			maximum = u
 		}
 	}
-	return s, most >= 0
+	return s, maximum >= 0
 }
 
 // stateOfCopy returns the status that says most about a copy: its own, that of a part, or that of a machine on which

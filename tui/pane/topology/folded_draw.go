@@ -75,7 +75,7 @@ func (b *brush) notes() {
 // remarkLines returns the text of the selected mark for the free rows below the picture; nil if there are too few.
 func (p *Pane) remarkLines(t *theme.Theme) []string {
 	if mark := p.marks[p.node(p.sel)]; mark.Text != "" && p.subject == folded {
-		if lines := cell.Wrap(t.Say(mark.Text), p.w); len(lines) <= p.sight()+p.at.Y-p.pic.H {
+		if lines := cell.Wrap(t.Translate(mark.Text), p.w); len(lines) <= p.sight()+p.at.Y-p.pic.H {
 			return lines
 		}
 	}
@@ -97,11 +97,11 @@ func (b *brush) badge(box int, t diagram.Text) {
 	case t.Kind == diagram.States:
 		shown := sample(b.p.statesOf(id), len(t.Text))
 		for k := range len(t.Text) {
-			look := pane.Look{Glyph: "+", Role: theme.Muted} // exists in the files, not in the run
+			style := pane.StateStyle{Glyph: "+", Role: theme.Muted} // exists in the files, not in the run
 			if k < len(shown) {
-				look = pane.LookAt(b.t, shown[k])
+				style = pane.InstanceStyle(b.t, shown[k])
 			}
-			b.put(diagram.Point{X: t.X + k, Y: t.Y}, look.Glyph, b.t.Style(look.Role))
+			b.put(diagram.Point{X: t.X + k, Y: t.Y}, style.Glyph, b.t.Style(style.Role))
 		}
 		return
 	case t.Kind == diagram.Alert:
@@ -162,7 +162,7 @@ func (p *Pane) serviceFacts(t *theme.Theme) []fact {
 	if id == "" {
 		n := len(p.services.Services)
 		tally := i18n.Plural(n, "%d service", "%d services")
-		return []fact{{t.Say(tally), theme.Muted}, {t.Say("arrows select  Enter unfolds"), theme.Muted}}
+		return []fact{{t.Translate(tally), theme.Muted}, {t.Translate("arrows select  Enter unfolds"), theme.Muted}}
 	}
 	out := []fact{{id, theme.Strong}}
 	mark := p.marks[id]
@@ -172,21 +172,21 @@ func (p *Pane) serviceFacts(t *theme.Theme) []fact {
 	}
 	if shares := sharesOf(states); len(shares) > 0 && (shares[0].urgency > 0 || mark.Text == "") {
 		for _, s := range shares {
-			look := pane.LookAt(t, *s.first)
+			style := pane.InstanceStyle(t, *s.first)
 			if len(states) > 1 {
-				look.Word += times(t, fmt.Sprintf(" ×%d", s.n))
+				style.Word += times(t, fmt.Sprintf(" ×%d", s.n))
 			}
-			out = append(out, fact{look.Glyph + " " + look.Word, look.Role})
+			out = append(out, fact{style.Glyph + " " + style.Word, style.Role})
 		}
 		if reason := pane.Reason(t, p.view.Present(), *shares[0].first); reason != "" {
 			out = slices.Insert(out, 2, fact{reason, theme.Muted})
 		}
 	}
 	if missing := p.missing(id); missing != "" {
-		out = append(out, fact{t.Say(missing), theme.Severe})
+		out = append(out, fact{t.Translate(missing), theme.Severe})
 	}
 	if mark.Text != "" {
-		out = append(out, fact{t.Say(mark.Text), roleOf(mark)})
+		out = append(out, fact{t.Translate(mark.Text), roleOf(mark)})
 	}
 	return append(out, p.relations(t, id)...)
 }

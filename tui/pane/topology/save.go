@@ -28,7 +28,7 @@ func (p *Pane) save() []pane.Intent {
 		Then: func(file string) []pane.Intent {
 			write, err := export.ForFile(file)
 			if err != nil {
-				return []pane.Intent{pane.Tell{Text: i18n.FromError(err), Problem: true}}
+				return []pane.Intent{pane.ShowStatus{Text: i18n.FromError(err), Problem: true}}
 			}
 			return []pane.Intent{pane.Write{File: file, Data: func(w io.Writer) error {
 				return write(w, g, export.Options{Title: title, Zoom: zoom, Overview: flat})

@@ -58,7 +58,7 @@ type Pane struct {
 	on       []bool                 // by index of the box: whether it is part of way
 	messages []passing
 	still    bool         // animations are disabled
-	look     *theme.Theme // theme with the language of the details; nil for English
+	theme    *theme.Theme // theme with the language of the details; nil for English
 
 	w, h int           // size of the window in the last frame, without the line below
 	foot int           // number of rows that the explanation of way needs
@@ -174,19 +174,19 @@ func (p *Pane) refresh() {
 	if p.view != nil && p.subject != types {
 		for _, s := range p.view.Statuses {
 			present := scene.Present{Path: s.Path, Component: s.Component, For: strings.Join(s.For, ", ")}
-			present.Tag, _ = pane.RolloutTag(p.look, s)
+			present.Tag, _ = pane.RolloutTag(p.theme, s)
 			key.Present = append(key.Present, present)
 		}
 	}
 	if key.Equal(p.drawn) && p.fold.Shows(p.app) {
 		return
 	}
-	p.drawn, p.fold, p.states = key, key.Fold(p.look.SayPlain), nil
+	p.drawn, p.fold, p.states = key, key.Fold(p.theme.TranslatePlain), nil
 	p.services = p.fold.Services
 	if p.subject == folded {
 		p.setGraph(p.foldedGraph())
 	} else {
-		p.setGraph(key.GraphIn(p.look.SayPlain))
+		p.setGraph(key.GraphIn(p.theme.TranslatePlain))
 	}
 	if p.unfolded != "" && p.fold.Copies[p.unfolded] == nil {
 		p.unfolded = p.fold.NodeOf[p.sel]

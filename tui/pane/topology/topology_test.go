@@ -285,7 +285,7 @@ func TestRequestsInARun(t *testing.T) {
 	d := drive(t, 80, 24)
 	d.send(pane.Selected{Instance: "/app1/tomcat"})
 	d.keys("s")
-	if progress, ok := d.out[0].(pane.Tell); !ok || !strings.Contains(progress.Text.String(), "F5") {
+	if progress, ok := d.out[0].(pane.ShowStatus); !ok || !strings.Contains(progress.Text.String(), "F5") {
 		t.Errorf("without a run: %#v", d.out)
 	}
 	d.send(pane.Running{View: run(d.p.app)})
@@ -301,7 +301,7 @@ func TestRequestsInARun(t *testing.T) {
 	}
 	d.send(pane.Selected{Instance: "/back/mysql"})
 	d.keys("s")
-	if progress, ok := d.out[0].(pane.Tell); !ok || !strings.Contains(progress.Text.String(), "it is started") {
+	if progress, ok := d.out[0].(pane.ShowStatus); !ok || !strings.Contains(progress.Text.String(), "it is started") {
 		t.Errorf("start of a started one: %#v", d.out)
 	}
 }

@@ -63,10 +63,10 @@ func (p *Pane) showWay(from, to string) []pane.Intent {
 	if steps == nil {
 		steps = p.graph.Chains(to)[from]
 		if steps == nil {
-			return []pane.Intent{pane.Tell{Text: i18n.Textf("neither %s nor %s depends on the other", from, to)}}
+			return []pane.Intent{pane.ShowStatus{Text: i18n.Textf("neither %s nor %s depends on the other", from, to)}}
 		}
 		told = []pane.Intent{
-			pane.Tell{Text: i18n.Textf("%s does not depend on %s; it is the other way round", from, to)},
+			pane.ShowStatus{Text: i18n.Textf("%s does not depend on %s; it is the other way round", from, to)},
 		}
 		from, to = to, from
 	}
@@ -138,16 +138,16 @@ func (p *Pane) aside(box int) bool { return p.way != nil && box < len(p.on) && !
 func (p *Pane) words(g *cell.Grid, t *theme.Theme) {
 	w, h := g.Size()
 	line := func(y int, facts ...fact) { putFacts(g.Sub(cell.Rect{Y: y, W: w, H: 1}), t, facts) }
-	title := t.Say("%s depends on %s", p.way.from, p.way.to)
-	line(0, fact{title, theme.Strong}, fact{t.Say("Esc: close"), theme.Muted})
+	title := t.Translate("%s depends on %s", p.way.from, p.way.to)
+	line(0, fact{title, theme.Strong}, fact{t.Translate("Esc: close"), theme.Muted})
 	for i, s := range p.way.steps[:min(h-1, len(p.way.steps))] {
-		facts := []fact{{"  " + t.Glyphs().ArrowR + " " + t.Say(p.sentence(s)), theme.Text}}
+		facts := []fact{{"  " + t.Glyphs().ArrowR + " " + t.Translate(p.sentence(s)), theme.Text}}
 		if state, ok := p.state(s.To); ok {
-			look := pane.LookAt(t, state)
-			facts = append(facts, fact{look.Glyph + " " + look.Word, look.Role})
+			style := pane.InstanceStyle(t, state)
+			facts = append(facts, fact{style.Glyph + " " + style.Word, style.Role})
 		}
 		if s.Others > 0 {
-			facts = append(facts, fact{t.Say("%d more could give it", s.Others), theme.Muted})
+			facts = append(facts, fact{t.Translate("%d more could give it", s.Others), theme.Muted})
 		}
 		line(i+1, facts...)
 	}

@@ -65,9 +65,9 @@ func (p *Pane) Draw(g *cell.Grid, f pane.Frame) {
 // lines returns all lines, and the range of those of the selected row.
 func (p *Pane) lines(w int, t *theme.Theme) (lines []line, first, end int) {
 	r := p.state.Report
-	rows := r.Table(w, func(text i18n.Text) string { return t.Say(text) }, cell.Wrap)
+	rows := r.Table(w, func(text i18n.Text) string { return t.Translate(text) }, cell.Wrap)
 	for _, text := range totals(r) {
-		rows = append(rows, cell.Wrap(t.Say(text), max(w, 10)))
+		rows = append(rows, cell.Wrap(t.Translate(text), max(w, 10)))
 	}
 	for row, texts := range rows {
 		role := theme.Text
@@ -86,7 +86,7 @@ func (p *Pane) lines(w int, t *theme.Theme) (lines []line, first, end int) {
 		}
 		if isLoss {
 			for _, d := range p.details(r.Losses[row]) {
-				for _, text := range cell.Wrap(t.Say(d.text), max(w-4, 10)) {
+				for _, text := range cell.Wrap(t.Translate(d.text), max(w-4, 10)) {
 					lines = append(lines, line{row, "    " + text, d.role})
 				}
 			}

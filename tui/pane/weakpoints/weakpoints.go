@@ -40,8 +40,8 @@ type (
 	Play struct{ Loss weak.Loss }
 	// PlayOnPage is Play after a question for the page to request.
 	PlayOnPage struct{ Loss weak.Loss }
-	// NextPlace turns to the next environment, or to the lab.
-	NextPlace struct{}
+	// NextDestination turns to the next environment, or to the lab.
+	NextDestination struct{}
 )
 
 // Pane is the list. The zero value waits for its first State.
@@ -139,7 +139,7 @@ func (p *Pane) Actions() []pane.Action {
 		{ID: "weak.fix", Key: "F", Title: "Fix it", Off: pane.First(off, p.state.FixOff(fix)), Main: true, Do: apply},
 		{ID: "weak.play", Key: "p", Title: "Play the fault", Off: play, Main: true, Do: intent(Play{l})},
 		{ID: "weak.page", Key: "P", Title: "Play it with another page", Off: play, Do: intent(PlayOnPage{l})},
-		{ID: "weak.place", Key: "e", Title: "Analyse elsewhere", Do: intent(NextPlace{})},
+		{ID: "weak.place", Key: "e", Title: "Analyse elsewhere", Do: intent(NextDestination{})},
 		{ID: "weak.leave", Key: "esc", Title: "Go to the picture", Do: intent(pane.Focus{Pane: "topology"})},
 	}
 }

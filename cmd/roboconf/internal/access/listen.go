@@ -93,10 +93,10 @@ func writeListening(s cli.Streams, l api.Listening, format string) (err error) {
 	case format == "pem":
 		_, err = fmt.Fprint(s.Cleaned().Out, l.PEM)
 	case l.Address == "":
-		s.Say("the manager listens on no port")
+		s.Notify("the manager listens on no port")
 	default:
 		_, err = fmt.Fprintln(s.Out, s.Clean(l.Address))
-		sayFingerprint(s, l.Fingerprint)
+		printFingerprint(s, l.Fingerprint)
 	}
 	return err
 }

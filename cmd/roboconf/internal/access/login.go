@@ -69,13 +69,13 @@ func logIn(cmd *cobra.Command, s cli.Streams, n remote.Named, l client.Login) er
 	if err != nil {
 		return err
 	}
-	s.Say("logged in to %s at %s as %s, with the role %s, until %s",
+	s.Notify("logged in to %s at %s as %s, with the role %s, until %s",
 		n.Environment, l.Address, g.Name, g.Role, g.Expires.Local().Format(time.DateTime))
 	if os.Getenv(api.ManagerVariable) != "" {
-		s.Say("warning: commands do not use this login while %s is set", api.ManagerVariable)
+		s.Notify("warning: commands do not use this login while %s is set", api.ManagerVariable)
 	}
 	if err := client.Post(cmd.Context(), m.Client(), api.GetPing, api.None{}); err != nil && n.Dir != "" {
-		s.Say("warning: %v", err)
+		s.Notify("warning: %v", err)
 	}
 	return nil
 }
@@ -96,7 +96,7 @@ func LogoutCommand(s cli.Streams) *cobra.Command {
 			if errors.Is(err, secret.ErrNone) {
 				return i18n.Errorf("there is no login for %s here; run this where you logged in", n.Environment)
 			} else if err == nil {
-				s.Say("logged out of %s", n.Environment)
+				s.Notify("logged out of %s", n.Environment)
 			}
 			return err
 		},

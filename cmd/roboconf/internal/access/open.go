@@ -78,14 +78,14 @@ func (o openOptions) run(ctx context.Context, s cli.Streams, h *reach.Host, path
 	if _, err := fmt.Fprintln(s.Out, url); err != nil {
 		return err
 	}
-	sayFingerprint(s, link.Fingerprint)
+	printFingerprint(s, link.Fingerprint)
 	if !o.print && cli.Browse(url) != nil {
-		s.Say("no browser could be started: open the link yourself; it works once, within 10 minutes")
+		s.Notify("no browser could be started: open the link yourself; it works once, within 10 minutes")
 	}
 	if tunnel == nil {
 		return nil
 	}
-	s.Say("the console is reached through a tunnel until you press Ctrl-C")
+	s.Notify("the console is reached through a tunnel until you press Ctrl-C")
 	if err := tunnel.Wait(); ctx.Err() == nil {
 		return err
 	}
@@ -111,8 +111,8 @@ func (o openOptions) link(
 	return link, tunnel, err
 }
 
-func sayFingerprint(s cli.Streams, fingerprint string) {
+func printFingerprint(s cli.Streams, fingerprint string) {
 	if fingerprint != "" {
-		s.Say("the manager made its own certificate, so browsers warn; its fingerprint is %s", fingerprint)
+		s.Notify("the manager made its own certificate, so browsers warn; its fingerprint is %s", fingerprint)
 	}
 }

@@ -84,7 +84,7 @@ func (o *secretOptions) set(cmd *cobra.Command, args []string) error {
 		err = x.Ask(cmd.Context(), o.s, args[0])
 	}
 	if err == nil && o.own() {
-		o.s.Say("stored %s; to roll it out, run %s", args[0], appdir.SelectorOf(o.dir(), o.at).Apply())
+		o.s.Notify("stored %s; to roll it out, run %s", args[0], appdir.SelectorOf(o.dir(), o.at).Apply())
 	} else if err == nil {
 		o.warnIfHidden(cmd, x, args[0])
 	}
@@ -104,7 +104,7 @@ func (o *secretOptions) warnIfHidden(cmd *cobra.Command, shared reach.Secrets, n
 		if at == "" {
 			args += " --lab"
 		}
-		o.s.Say("warning: the application has its own secret %s, which hides the shared one; to change it, run %s",
+		o.s.Notify("warning: the application has its own secret %s, which hides the shared one; to change it, run %s",
 			name, appdir.SelectorOf(o.dir(), at).CommandWith("secret set", args))
 	}
 }
@@ -120,7 +120,7 @@ func (o *secretOptions) list(cmd *cobra.Command, _ []string) error {
 		fmt.Fprintln(o.s.Out, name)
 	}
 	if len(fallbacks) > 0 {
-		o.s.Say("shared with other applications and environments: %s", strings.Join(fallbacks, ", "))
+		o.s.Notify("shared with other applications and environments: %s", strings.Join(fallbacks, ", "))
 	}
 	return err
 }

@@ -57,7 +57,7 @@ func showSecret(s cli.Streams, all []api.GeneratedSecret, args []string) error {
 	const none i18n.Text = "no secret was generated; that happens at the first recipe that needs one"
 	if len(args) == 0 {
 		if len(all) == 0 {
-			s.Say(none)
+			s.Notify(none)
 		}
 		for _, line := range secretNames(all) {
 			fmt.Fprintln(s.Out, line)

@@ -68,12 +68,12 @@ func tokenAddCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			if format == "json" {
 				return cli.WriteJSON(s.Out, c, "")
 			}
-			s.Say("the token %s has the role %s at %s until %s; it is not shown again",
+			s.Notify("the token %s has the role %s at %s until %s; it is not shown again",
 				c.Name, c.Role, c.Address, c.Expires.Local().Format(time.DateTime))
 			if strings.HasPrefix(c.Address, "http:") {
-				s.Say("only the host of the manager reaches that address; see roboconf manage listen --help")
+				s.Notify("only the host of the manager reaches that address; see roboconf manage listen --help")
 			}
-			sayFingerprint(s, c.Fingerprint)
+			printFingerprint(s, c.Fingerprint)
 			_, err = fmt.Fprintln(s.Out, c.Secret)
 			return err
 		},
@@ -104,7 +104,7 @@ func tokenListCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			case format == "json":
 				return cli.WriteJSON(s.Out, list, "")
 			case len(list) == 0:
-				s.Say("there is no token")
+				s.Notify("there is no token")
 				return nil
 			}
 			return writeTokens(s, list)
@@ -145,7 +145,7 @@ func tokenRemoveCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 				err = client.Post(cmd.Context(), d.Client, api.PostTokenRemoval, api.NamesRequest{Names: args})
 			}
 			if err == nil {
-				s.Say("no more access for %s", strings.Join(args, ", "))
+				s.Notify("no more access for %s", strings.Join(args, ", "))
 			}
 			return err
 		},

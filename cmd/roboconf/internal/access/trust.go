@@ -108,7 +108,7 @@ func trustAddCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 // writeUses prints how the application in a folder uses a host.
 func writeUses(s cli.Streams, folder string, uses []trust.Use) {
 	if len(uses) == 0 {
-		s.Say("%s does not use this host: it needs no permission", folder)
+		s.Notify("%s does not use this host: it needs no permission", folder)
 	}
 	for _, u := range uses {
 		s.Print("! %s", u)
@@ -176,7 +176,7 @@ func changeTrust(
 			targets = e.Manager.IsPod() && len(own) < len(deployment.TargetUses(e.Target))
 		}
 	} else if lines {
-		s.Say("a token leaves the permissions of the targets as they are")
+		s.Notify("a token leaves the permissions of the targets as they are")
 	}
 	if !targets && !lines {
 		return nil

@@ -23,7 +23,7 @@ func WarnOfEvent(s cli.Streams, scripts []model.Script, event string) {
 		return
 	}
 	if name, found := ruleReading(scripts, event); found {
-		s.Say("warning: the rule %s reads %s from the results of probes, so raising it changes nothing", name, event)
+		s.Notify("warning: the rule %s reads %s from the results of probes, so raising it changes nothing", name, event)
 		return
 	}
 	candidates := awaited
@@ -38,9 +38,9 @@ func WarnOfEvent(s cli.Streams, scripts []model.Script, event string) {
 		hint = "; " + s.Text(awaitedText, strings.Join(awaited, ", "))
 	}
 	if known {
-		s.Say("warning: no rule waits for the event %s%s", event, hint)
+		s.Notify("warning: no rule waits for the event %s%s", event, hint)
 	} else {
-		s.Say("warning: no rule or probe knows the event %s, so nothing happens%s", event, hint)
+		s.Notify("warning: no rule or probe knows the event %s, so nothing happens%s", event, hint)
 	}
 }
 
@@ -66,7 +66,7 @@ func WarnOfEvents(s cli.Streams, scripts []model.Script, story *scenario.Story) 
 	seen := map[string]bool{}
 	for _, a := range story.Acts {
 		do, _ := a.Step.(scenario.Do)
-		if raise, is := do.Op.(manager.Raise); is && !seen[raise.Event] {
+		if raise, ok := do.Op.(manager.Raise); ok && !seen[raise.Event] {
 			seen[raise.Event] = true
 			WarnOfEvent(s, scripts, raise.Event)
 		}

@@ -52,7 +52,7 @@ func Read(s cli.Streams, dir string) (*model.Application, error) {
 func ReadFS(s cli.Streams, dir string, files fs.FS) (*model.Application, error) {
 	result, problems := check.Dir(files, load.Options{})
 	if check.Blocked(problems) {
-		s.Say("%s: %s; see roboconf check. The output may be incomplete", dir, report.Count(problems, s.Language()))
+		s.Notify("%s: %s; see roboconf check. The output may be incomplete", dir, report.Count(problems, s.Language()))
 	}
 	if !result.HasGraph {
 		return nil, i18n.Errorf("read %s: it has no graph; see roboconf check", dir)
@@ -145,9 +145,9 @@ func warnOf(s cli.Streams, dir string, problems []diag.Problem, shown func(diag.
 			continue
 		}
 		p.Place.File = filepath.ToSlash(filepath.Join(dir, p.Place.File))
-		s.Say("%s", locale.FindingLine(s.Language(), p))
+		s.Notify("%s", locale.FindingLine(s.Language(), p))
 		for _, fix := range p.Fixes {
-			s.Say("  %s", fix.Title.In(s.Language()))
+			s.Notify("  %s", fix.Title.In(s.Language()))
 		}
 	}
 }
@@ -156,8 +156,8 @@ func warnOf(s cli.Streams, dir string, problems []diag.Problem, shown func(diag.
 // template is nil if it could not be read.
 func Template(s cli.Streams, dir, shownDir string) (*template.Template, error) {
 	t, err := template.Read(workspace.ProjectOf(dir))
-	refused, is := errors.AsType[*template.Refused](err)
-	if !is {
+	refused, ok := errors.AsType[*template.Refused](err)
+	if !ok {
 		return t, nil // the server reports other errors
 	}
 	if err := onlyProcfile(dir); err != nil {
@@ -165,7 +165,7 @@ func Template(s cli.Streams, dir, shownDir string) (*template.Template, error) {
 	}
 	for _, p := range refused.Problems {
 		if check.Blocks(p) {
-			s.Say("%s", locale.FindingLine(s.Language(), p))
+			s.Notify("%s", locale.FindingLine(s.Language(), p))
 		}
 	}
 	return nil, i18n.Errorf("run %s: it has %s; fix them first, see %s", dir,

@@ -59,17 +59,17 @@ func (o changeOptions) change(ctx context.Context, s cli.Streams, ask bool, do f
 		return err
 	}
 	for _, note := range c.Notes {
-		s.Say("%s", note)
+		s.Notify("%s", note)
 	}
 	for _, caution := range c.Cautions {
-		s.Say("%s", s.ErrStyles().Sign(theme.Severe, s.Text("! %s", caution)))
+		s.Notify("%s", s.ErrStyles().Sign(theme.Severe, s.Text("! %s", caution)))
 	}
 	switch {
 	case len(c.Files) == 0:
-		s.Say("nothing to change")
+		s.Notify("nothing to change")
 		return nil
 	case o.dryRun:
-		s.Say("dry run: nothing was written")
+		s.Notify("dry run: nothing was written")
 		return nil
 	case !o.yes && (ask || len(c.Cautions) > 0):
 		if err := cli.Confirm(ctx, s, "Write these changes?"); errors.Is(err, cli.ErrRefused) {
@@ -81,7 +81,7 @@ func (o changeOptions) change(ctx context.Context, s cli.Streams, ask bool, do f
 	if err := c.Write(ctx); err != nil {
 		return err
 	}
-	s.Say("the files are written; roboconf sim simulates them, roboconf up runs them")
+	s.Notify("the files are written; roboconf sim simulates them, roboconf up runs them")
 	return nil
 }
 

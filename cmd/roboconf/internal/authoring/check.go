@@ -118,7 +118,7 @@ func (o checkOptions) run(ctx context.Context, s cli.Streams, h *reach.Host, dir
 		}
 	}
 	for _, dir := range dirs {
-		projects.TellIfOutdated(ctx, s, dir)
+		projects.WarnIfOutdated(ctx, s, dir)
 	}
 	if o.watch {
 		return o.follow(ctx, s, h, g, g.Watch(ctx))
@@ -150,7 +150,7 @@ func (o checkOptions) applyFixes(ctx context.Context, s cli.Streams, g *checker.
 	}
 	return g.Fix(ctx, checker.FixOptions{
 		Codes: o.only, DryRun: o.dryRun, Patch: s.Out, Language: s.Language(),
-		Progress: func(line string) { s.Say("%s", line) },
+		Progress: func(line string) { s.Notify("%s", line) },
 	})
 }
 
@@ -185,7 +185,7 @@ func (o checkOptions) report(s cli.Streams, h *reach.Host, all []checker.Result)
 // printer returns a printer of findings that writes to the streams.
 func printer(s cli.Streams) report.Printer {
 	return report.Printer{
-		Out: s.Out, Say: func(format string, args ...any) { s.Say("%s", fmt.Sprintf(format, args...)) },
+		Out: s.Out, Summary: func(format string, args ...any) { s.Notify("%s", fmt.Sprintf(format, args...)) },
 		Language: s.Language(), Width: cli.TerminalWidth(s.Out),
 		Bold: s.Bold, Paint: s.Styles().Excerpt,
 	}

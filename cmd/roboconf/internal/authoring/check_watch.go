@@ -16,7 +16,7 @@ const clearScreen = "\x1b[H\x1b[2J\x1b[3J"
 
 // follow checks at each value of looks, and prints only changed results. It returns the verdict of the last check.
 func (o checkOptions) follow(
-	ctx context.Context, s cli.Streams, h *reach.Host, g *checker.Checker, looks <-chan watch.Look,
+	ctx context.Context, s cli.Streams, h *reach.Host, g *checker.Checker, scans <-chan watch.Rescan,
 ) error {
 	all, err := cli.Interruptible(ctx, g.Check)
 	if err != nil {
@@ -25,20 +25,20 @@ func (o checkOptions) follow(
 	if err := o.report(s, h, all); err != nil {
 		return err
 	}
-	s.Say("watching for changes; press Ctrl-C to stop")
+	s.Notify("watching for changes; press Ctrl-C to stop")
 	var polling i18n.Text // why changes may be detected late
 	for {
 		select {
 		case <-ctx.Done():
 			return o.verdict(all)
-		case look, open := <-looks:
+		case scan, open := <-scans:
 			if !open {
 				return o.verdict(all)
 			}
-			if look.Polling != "" && look.Polling != polling {
-				s.Say("%s", look.Polling)
+			if scan.Polling != "" && scan.Polling != polling {
+				s.Notify("%s", scan.Polling)
 			}
-			polling = look.Polling
+			polling = scan.Polling
 		}
 		now, err := cli.Interruptible(ctx, g.Check)
 		if err != nil {
@@ -53,7 +53,7 @@ func (o checkOptions) follow(
 		if err := o.report(s, h, now); err != nil {
 			return err
 		}
-		s.Say("%s", checker.Difference(s.Language(), all, now))
+		s.Notify("%s", checker.Difference(s.Language(), all, now))
 		all = now
 	}
 }

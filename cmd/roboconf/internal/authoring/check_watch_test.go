@@ -31,7 +31,7 @@ type watched struct {
 }
 
 // startWatching runs check --watch on a folder. A nil channel stands for the real disk.
-func startWatching(t *testing.T, graph string, looks <-chan watch.Look) *watched {
+func startWatching(t *testing.T, graph string, scans <-chan watch.Rescan) *watched {
 	t.Helper()
 	w := &watched{t: t, done: make(chan error, 1)}
 	w.dir = clitest.Folder(t, map[string]string{
@@ -49,10 +49,10 @@ func startWatching(t *testing.T, graph string, looks <-chan watch.Look) *watched
 		t.Fatal(err)
 	}
 	go func() {
-		if looks == nil {
-			looks = g.Watch(ctx)
+		if scans == nil {
+			scans = g.Watch(ctx)
 		}
-		w.done <- o.follow(ctx, s, reachtest.Host(), g, looks)
+		w.done <- o.follow(ctx, s, reachtest.Host(), g, scans)
 		w.said.End(errors.New("the check has ended"))
 	}()
 	return w
@@ -77,27 +77,27 @@ func (w *watched) write(graph string) {
 // Each change is checked; the difference is said; nothing is printed when nothing differs. At the end the verdict is
 // the last one.
 func TestWatching(t *testing.T) {
-	looks := make(chan watch.Look)
-	w := startWatching(t, soundGraph, looks)
+	scans := make(chan watch.Rescan)
+	w := startWatching(t, soundGraph, scans)
 	w.until("watching for changes; press Ctrl-C to stop")
 
 	w.write(brokenGraph)
-	looks <- watch.Look{}
+	scans <- watch.Rescan{}
 	if said := w.until("fixed 0, new "); !strings.Contains(said, "P_PROPERTY_ENDS_WITH_SEMI_COLON") {
 		t.Errorf("it printed:\n%s", said)
 	}
-	looks <- watch.Look{Polling: "looks come every two seconds"} // nothing differs
+	scans <- watch.Rescan{Polling: "looks come every two seconds"} // nothing differs
 	w.until("looks come every two seconds")
 	w.write("# A machine.\n" + brokenGraph)
-	looks <- watch.Look{Polling: "looks come every two seconds"}
+	scans <- watch.Rescan{Polling: "looks come every two seconds"}
 	if said := w.until("same findings, at other places"); strings.Contains(said, "looks come") {
 		t.Errorf("it said twice why changes are seen late:\n%s", said)
 	}
 	w.write(soundGraph)
-	looks <- watch.Look{}
+	scans <- watch.Rescan{}
 	w.until(", new 0")
 	w.write(brokenGraph)
-	looks <- watch.Look{}
+	scans <- watch.Rescan{}
 	w.until("fixed 0, new ")
 	w.quit()
 	if err := <-w.done; err != cli.ErrProblems {

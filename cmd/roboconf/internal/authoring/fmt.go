@@ -92,14 +92,14 @@ func (o fmtOptions) one(ctx context.Context, s cli.Streams, file string) (bool, 
 	}
 	if isModel(file) {
 		if place, broken := firstError(before, s.Language()); broken {
-			s.Say("%s:%s (not formatted)", file, place)
+			s.Notify("%s:%s (not formatted)", file, place)
 			return false, nil
 		}
 	}
 	if strings.EqualFold(filepath.Ext(file), rollout.Ext) {
 		if found := rollout.Parse(file, before).Problems; found != nil {
 			at := source.NewLines(before).Position(found[0].Place.Span.Start)
-			s.Say("%s:%s (not formatted)", file,
+			s.Notify("%s:%s (not formatted)", file,
 				fmt.Sprintf("%d:%d: %s", at.Line, at.Column, found[0].Message(s.Language())))
 			return false, nil
 		}
@@ -116,7 +116,7 @@ func (o fmtOptions) one(ctx context.Context, s cli.Streams, file string) (bool, 
 			return true, nil
 		}
 		data, _ := form.Encode(after)
-		s.Say("formatted %s", file)
+		s.Notify("formatted %s", file)
 		return true, workspace.ReplaceFile(file, string(data))
 	}
 	_, err = io.WriteString(s.Out, after)

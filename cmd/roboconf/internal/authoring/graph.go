@@ -78,7 +78,7 @@ func (o graphOptions) run(ctx context.Context, s cli.Streams, dir string) error 
 		return err
 	}
 	if !o.types && len(app.Instances) == 0 {
-		s.Say("%s has no instances: drawing its components", dir)
+		s.Notify("%s has no instances: drawing its components", dir)
 		o.types = true
 		o.services = false
 	}

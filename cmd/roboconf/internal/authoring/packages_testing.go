@@ -86,7 +86,7 @@ func (o testPackagesOptions) run(ctx context.Context, s cli.Streams, h *reach.Ho
 	for _, p := range list {
 		fmt.Fprintln(s.Out, s.Styles().Paint(theme.Strong, p.Name+" "+p.Version.String()))
 		summary, err := packagetest.Run(ctx, p, options)
-		sayKept(s, summary)
+		reportKept(s, summary)
 		if err != nil {
 			return err
 		}
@@ -111,13 +111,13 @@ func (o testPackagesOptions) run(ctx context.Context, s cli.Streams, h *reach.Ho
 	return nil
 }
 
-func sayKept(s cli.Streams, summary packagetest.Summary) {
+func reportKept(s cli.Streams, summary packagetest.Summary) {
 	if summary.Kept == "" {
 		return
 	}
-	s.Say("the application is kept in %s", summary.Kept)
+	s.Notify("the application is kept in %s", summary.Kept)
 	if of := appdir.SelectorOf(summary.Kept, ""); summary.Deployed {
-		s.Say("see %s; to remove its machines: %s --volumes", of.Command("status"), of.Removal())
+		s.Notify("see %s; to remove its machines: %s --volumes", of.Command("status"), of.Removal())
 	}
 }
 

@@ -151,7 +151,7 @@ func listCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 
 func writeList(s cli.Streams, list []api.DataBackup) error {
 	if len(list) == 0 {
-		s.Say("there is no backup yet")
+		s.Notify("there is no backup yet")
 	}
 	w := tabwriter.NewWriter(s.Out, 0, 0, 2, ' ', 0)
 	seen := map[string]bool{}
@@ -201,7 +201,7 @@ func (x Server) Fetch(ctx context.Context, id, file string) error {
 			q := api.BackupRequest{ID: id, Key: key}
 			return client.Stream(ctx, x.Client, api.PostBackupFetch, q, func(c api.BackupChunk) error {
 				if c.Backup != nil {
-					x.Streams.Say("reading the backup %s", c.Backup.ID)
+					x.Streams.Notify("reading the backup %s", c.Backup.ID)
 				}
 				_, err := w.Write(c.Data)
 				return err

@@ -58,7 +58,7 @@ func (x Server) access(ctx context.Context, q api.BackupAccessRequest) (api.Back
 func (x Server) giveKey(ctx context.Context, to io.Writer, line string) error {
 	_, err := fmt.Fprintln(to, line)
 	if err == nil {
-		x.Streams.Say(present.BackupKeyAdvice)
+		x.Streams.Notify(present.BackupKeyAdvice)
 		_, err = x.access(ctx, api.BackupAccessRequest{KeyGiven: true})
 	}
 	return err
@@ -86,7 +86,7 @@ func (x Server) OfferKey(ctx context.Context) {
 	case cli.CanAsk(s) && cli.IsTerminal(s.Err) && os.Getenv("CI") == "":
 		_ = x.giveKey(ctx, s.Err, s.Text("the key of the backups of %s: %s", x.Environment, a.Key))
 	default:
-		s.Say(offsite.KeyReminder(x.Environment))
+		s.Notify(offsite.KeyReminder(x.Environment))
 	}
 }
 

@@ -147,7 +147,7 @@ func (c Result) Fixes(p diag.Problem) []diag.Fix {
 // Fixable reports whether --fix can fix a finding.
 func (c Result) Fixable(p diag.Problem) bool {
 	return c.manageable() &&
-		!refactor.Cure(c.snapshot([]diag.Problem{p}, diag.English), "", "").Empty()
+		!refactor.ApplyFixes(c.snapshot([]diag.Problem{p}, diag.English), "", "").Empty()
 }
 
 // WrongExample checks the wrong example of a page. The result has only the findings that the page explains.

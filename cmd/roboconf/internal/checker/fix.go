@@ -144,10 +144,10 @@ func (m *fixer) check() Result {
 func (m *fixer) change(c Result) source.Change {
 	g := c.snapshot(m.open(c), diag.English)
 	if len(m.Codes) == 0 {
-		return m.new(refactor.Cure(g, "", ""))
+		return m.new(refactor.ApplyFixes(g, "", ""))
 	}
 	for _, code := range m.Codes {
-		if change := m.new(refactor.Cure(g, code, "")); !change.Empty() {
+		if change := m.new(refactor.ApplyFixes(g, code, "")); !change.Empty() {
 			return change
 		}
 	}
@@ -167,7 +167,7 @@ func (m *fixer) open(c Result) []diag.Problem {
 		if len(m.Codes) > 0 {
 			code = p.Code
 		}
-		name, touched := m.touches(refactor.Cure(c.snapshot([]diag.Problem{p}, diag.English), code, ""))
+		name, touched := m.touches(refactor.ApplyFixes(c.snapshot([]diag.Problem{p}, diag.English), code, ""))
 		if touched {
 			m.skipped[name] = true
 		}

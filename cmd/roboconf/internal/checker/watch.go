@@ -13,19 +13,19 @@ import (
 )
 
 // Watch returns a channel that receives a value when files may have changed.
-func (g *Checker) Watch(ctx context.Context) <-chan watch.Look {
-	looks := make(chan watch.Look, 1)
+func (g *Checker) Watch(ctx context.Context) <-chan watch.Rescan {
+	scans := make(chan watch.Rescan, 1)
 	for _, f := range g.folders {
 		go func() {
-			for look := range watch.Start(ctx, f.dir) {
+			for scan := range watch.Start(ctx, f.dir) {
 				select {
-				case looks <- look:
+				case scans <- scan:
 				default: // one pending value is enough
 				}
 			}
 		}()
 	}
-	return looks
+	return scans
 }
 
 // Same reports whether the findings are the same, places included.

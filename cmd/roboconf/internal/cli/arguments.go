@@ -27,8 +27,9 @@ func MaximumNArgs(n int) cobra.PositionalArgs {
 }
 
 // RangeArgs is cobra.RangeArgs.
-func RangeArgs(least, most int) cobra.PositionalArgs {
-	return worded(cobra.RangeArgs(least, most), i18n.Textf("accepts between %d and %d arg(s), received", least, most))
+func RangeArgs(minimum, limit int) cobra.PositionalArgs {
+	return worded(cobra.RangeArgs(minimum, limit),
+		i18n.Textf("accepts between %d and %d arg(s), received", minimum, limit))
 }
 
 func worded(validate cobra.PositionalArgs, beforeCount i18n.Text) cobra.PositionalArgs {
@@ -103,7 +104,7 @@ func asTyped(name, letters string) string {
 
 // valueAdvice says what a flag takes, in place of the errors of strconv and encoding/csv.
 func valueAdvice(e *pflag.InvalidValueError) i18n.Text {
-	if cause, is := e.Unwrap().(i18n.Worded); is {
+	if cause, ok := e.Unwrap().(i18n.Worded); ok {
 		return cause.Words()
 	}
 	switch strings.TrimRight(e.GetFlag().Value.Type(), "0123456789") {

@@ -59,7 +59,7 @@ func languageOf(env func(string) string) diag.Language {
 // FindLanguage reads --lang ahead of the other flags, because their parser stops at the first mistake.
 func (s Streams) FindLanguage(args []string) {
 	for i := 0; s.lang != nil && i < len(args) && args[i] != "--"; i++ {
-		if word, is := strings.CutPrefix(args[i], "--lang="); is || (i > 0 && args[i-1] == "--lang") {
+		if word, ok := strings.CutPrefix(args[i], "--lang="); ok || (i > 0 && args[i-1] == "--lang") {
 			_ = s.lang.Set(word) // the parser reports an unknown language
 		}
 	}

@@ -14,8 +14,8 @@ import (
 
 // CanAsk reports whether a user can answer. /dev/null would agree to everything.
 func CanAsk(s Streams) bool {
-	in, is := s.In.(*os.File)
-	return is && term.IsTerminal(in.Fd())
+	in, ok := s.In.(*os.File)
+	return ok && term.IsTerminal(in.Fd())
 }
 
 // Confirm asks a question. Without a terminal, the user has to add --yes.

@@ -69,7 +69,7 @@ func readHidden(ctx context.Context, s Streams, prompt string, limit int) (strin
 		defer term.Restore(terminal.Fd(), before) //nolint:errcheck // there is nothing else to do
 
 		fmt.Fprintf(s.Err, "%s: ", prompt)
-		defer s.Say("")
+		defer s.Notify("")
 
 		read = func() result {
 			line, err := term.ReadPassword(terminal.Fd())

@@ -54,8 +54,8 @@ func IsTerminal(stream any) bool {
 	return err == nil && info.Mode()&os.ModeCharDevice != 0
 }
 
-// Say prints a message to Err. Unsafe escape sequences in its arguments are removed.
-func (s Streams) Say(text i18n.Text, args ...any) {
+// Notify prints a message to Err. Unsafe escape sequences in its arguments are removed.
+func (s Streams) Notify(text i18n.Text, args ...any) {
 	fmt.Fprintln(cleanWriter{s.Err, sanitize.Colored}, s.Text(text, args...))
 }
 
@@ -141,7 +141,7 @@ func TerminalWidth(out any) int {
 }
 
 // Report prints what takes time.
-func (s Streams) Report(text i18n.Text) { s.Say(text) }
+func (s Streams) Report(text i18n.Text) { s.Notify(text) }
 
 // ExitCode is the exit code of the program that ran in the shell. It is returned without a message.
 type ExitCode int

@@ -43,11 +43,11 @@ func (s Styles) of(r theme.Role) lipgloss.Style {
 	if s.theme == nil {
 		return style
 	}
-	look := s.theme.Style(r)
-	if look.Fg != nil {
-		style = style.Foreground(look.Fg)
+	appearance := s.theme.Style(r)
+	if appearance.Fg != nil {
+		style = style.Foreground(appearance.Fg)
 	}
-	return style.Bold(look.Attrs&uv.AttrBold != 0).Faint(look.Attrs&uv.AttrFaint != 0)
+	return style.Bold(appearance.Attrs&uv.AttrBold != 0).Faint(appearance.Attrs&uv.AttrFaint != 0)
 }
 
 // Paint gives a text the look of a role.
@@ -77,14 +77,14 @@ func (s Styles) Table(w io.Writer, head []string, rows [][]string, role func(row
 		BorderTop(false).BorderBottom(false).BorderLeft(false).BorderRight(false).BorderHeader(false).
 		BorderColumn(false).BorderRow(false).
 		StyleFunc(func(row, column int) lipgloss.Style {
-			look := theme.Text
+			style := theme.Text
 			switch {
 			case row == table.HeaderRow:
-				look = theme.Muted
+				style = theme.Muted
 			case role != nil:
-				look = role(row, column)
+				style = role(row, column)
 			}
-			return s.of(look).PaddingRight(2)
+			return s.of(style).PaddingRight(2)
 		})
 	for line := range strings.SplitSeq(t.String(), "\n") {
 		if _, err := io.WriteString(w, strings.TrimRight(line, " ")+"\n"); err != nil {

@@ -8,10 +8,10 @@ import (
 	"github.com/roboconf/workbench/runtime/api"
 )
 
-// SaySkipped reports the lines before a line that the reader has missed.
-func SaySkipped(s cli.Streams, l api.LogLine) {
+// ReportSkipped reports the lines before a line that the reader has missed.
+func ReportSkipped(s cli.Streams, l api.LogLine) {
 	if l.Skipped > 0 {
-		s.Say("lines that are missing here, because the log was full before they were read: %d", l.Skipped)
+		s.Notify("lines that are missing here, because the log was full before they were read: %d", l.Skipped)
 	}
 }
 

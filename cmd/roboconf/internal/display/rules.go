@@ -136,18 +136,18 @@ func probeRows(s cli.Streams, probes []manager.ProbeStatus, now time.Time) (rows
 	const chartWidth = 15
 	glyphs := theme.Choose(os.Getenv, true).Glyphs()
 	for _, p := range probes {
-		var quantity, least, most string
+		var quantity, minimum, maximum string
 		if p.Event != "" {
 			quantity = p.Quantity
 		}
 		if n := p.Numbers; n != nil && n.Count > 1 {
-			least = status.Figure(n.Min)
-			most = status.Figure(n.Max)
+			minimum = status.Figure(n.Min)
+			maximum = status.Figure(n.Max)
 		}
 		means, _ := p.Series(chartWidth, now)
 		chart, _, _ := widget.Chart(glyphs, means, 1)
 		rows = append(rows, row{cells: []string{
-			p.Name(), p.Component, quantity, fmt.Sprintf("%.30s", cmp.Or(p.Value(), "-")), least, most,
+			p.Name(), p.Component, quantity, fmt.Sprintf("%.30s", cmp.Or(p.Value(), "-")), minimum, maximum,
 			strconv.Itoa(p.Instances), Ago(p.At), chart[0], s.Text(i18n.Join("; ", p.NotesWords()...)),
 		}})
 	}

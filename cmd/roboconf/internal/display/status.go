@@ -297,7 +297,7 @@ func Ago(since time.Time) string {
 }
 
 // StateRole returns the role of a state.
-func StateRole(s lifecycle.State) theme.Role { return pane.LookOf(theme.Plain(), s).Role }
+func StateRole(s lifecycle.State) theme.Role { return pane.StyleOf(theme.Plain(), s).Role }
 
 // NamesCause reports whether the text of a failure has the line of its cause, as for the program of an image.
 func NamesCause(failure i18n.Text, c lifecycle.Cause) bool {

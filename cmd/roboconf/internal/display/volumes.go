@@ -9,32 +9,32 @@ import (
 	"github.com/roboconf/workbench/runtime/api"
 )
 
-// SayVolumes says which volumes a removal has kept, and how to remove those that cost.
-func SayVolumes(s cli.Streams, of appdir.Selector, r api.Removal) {
+// ReportKeptVolumes says which volumes a removal has kept, and how to remove those that cost.
+func ReportKeptVolumes(s cli.Streams, of appdir.Selector, r api.Removal) {
 	if r.Environment == "" {
 		of = appdir.Selector{}
 	}
 	list := strings.TrimSpace(of.CommandWith("volume list", ""))
 	if r.Volumes > len(r.CloudVolumes)+len(r.HostVolumes) {
-		s.Say("its volumes are kept: see %s", list)
+		s.Notify("its volumes are kept: see %s", list)
 	}
 	var names []string
 	for _, v := range r.CloudVolumes {
 		names = append(names, v.Name)
-		s.Say("the volume %s of %s is kept for the next push, and costs until it is removed", v.Name, v.Path)
+		s.Notify("the volume %s of %s is kept for the next push, and costs until it is removed", v.Name, v.Path)
 	}
 	for _, v := range r.HostVolumes {
 		if v.Stays != "" {
-			s.Say("the volume %s of %s stays: %s", v.Name, v.Path, v.Stays)
+			s.Notify("the volume %s of %s stays: %s", v.Name, v.Path, v.Stays)
 			continue
 		}
 		names = append(names, v.Name)
-		s.Say("the volume %s of %s is kept for the next push", v.Name, v.Path)
+		s.Notify("the volume %s of %s is kept for the next push", v.Name, v.Path)
 	}
 	if names != nil {
-		s.Say("to remove the data for good: %s", of.CommandWith("volume remove", shellword.Join(names...)))
+		s.Notify("to remove the data for good: %s", of.CommandWith("volume remove", shellword.Join(names...)))
 	}
 	if r.VolumesUnknown != "" {
-		s.Say("warning: it is not known whether volumes are kept, and cost: %s; see %s", r.VolumesUnknown, list)
+		s.Notify("warning: it is not known whether volumes are kept, and cost: %s; see %s", r.VolumesUnknown, list)
 	}
 }

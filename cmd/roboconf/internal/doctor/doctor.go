@@ -87,9 +87,9 @@ func Check(ctx context.Context, h Host) []api.Requirement {
 // terminal checks the size and the character set of the terminal.
 func (h Host) terminal() api.Requirement {
 	n := api.Requirement{Name: "terminal"}
-	w, height, is := h.size()
+	w, height, ok := h.size()
 	switch {
-	case !is:
+	case !ok:
 		n.Found = "this is not a terminal; commands do not need one"
 	case w < 60 || height < 15:
 		n.Problem = i18n.Textf("its size is %d by %d; the workbench needs 60 by 15", w, height)

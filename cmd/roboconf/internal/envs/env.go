@@ -121,7 +121,7 @@ func describeEnvironment(ctx context.Context, a setup.Application, name string) 
 
 func writeEnvironments(s cli.Streams, dir string, list []listedEnvironment) error {
 	if len(list) == 0 {
-		s.Say("There is no environment. To add one: %s", appdir.AddCommand(dir, "NAME"))
+		s.Notify("There is no environment. To add one: %s", appdir.AddCommand(dir, "NAME"))
 		return nil
 	}
 	lang := s.Language()
@@ -144,7 +144,7 @@ func writeEnvironments(s cli.Streams, dir string, list []listedEnvironment) erro
 	err := s.Styles().Table(s.Cleaned().Out, nil, rows, nil)
 	for _, l := range list {
 		if l.Problem != "" {
-			s.Say("%s: %s", l.Name, l.Problem)
+			s.Notify("%s: %s", l.Name, l.Problem)
 		}
 	}
 	return err
@@ -162,7 +162,7 @@ func envPricesCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 				return err
 			}
 			c, err := a.FetchPrices(cmd.Context(), args[0])
-			sayChanges(s, "wrote %s", c)
+			printChanges(s, "wrote %s", c)
 			return err
 		},
 	}
@@ -181,7 +181,7 @@ func envRemoveCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			}
 			e, _ := environment.Open(a.Dir, args[0]) // Remove reports errors
 			c, err := a.Remove(cmd.Context(), args[0])
-			sayChanges(s, "deleted %s", c)
+			printChanges(s, "deleted %s", c)
 			switch at := appdir.SelectorOf(a.Dir, args[0]); {
 			case errors.Is(err, setup.ErrDeployed):
 				return i18n.Errorf("%w: %s", err, at.Command("destroy"))
@@ -195,8 +195,8 @@ func envRemoveCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	}
 }
 
-// sayChanges prints a line for each file, then the notes.
-func sayChanges(s cli.Streams, verb i18n.Text, c setup.Changes) {
+// printChanges prints a line for each file, then the notes.
+func printChanges(s cli.Streams, verb i18n.Text, c setup.Changes) {
 	out := s.Cleaned().Out
 	for _, file := range c.Files {
 		fmt.Fprintln(out, s.Text(verb, file))

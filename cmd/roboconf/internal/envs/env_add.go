@@ -148,7 +148,7 @@ type interview struct {
 func (in *interview) add(ctx context.Context, kind setup.Kind) error {
 	if terminal := cli.TerminalOf(in.s.In); terminal != nil {
 		in.lines = bufio.NewReader(terminal)
-		in.s.Say("%s: reading the defaults...", locale.In(in.app.Language, kind.Title))
+		in.s.Notify("%s: reading the defaults...", locale.In(in.app.Language, kind.Title))
 	}
 	d := setup.Draft{Kind: kind, Reviewed: in.lines != nil && !in.yes}
 	d.OffersProtection = d.Reviewed
@@ -166,9 +166,9 @@ func (in *interview) add(ctx context.Context, kind setup.Kind) error {
 	if err != nil {
 		return err
 	}
-	sayChanges(in.s, "wrote %s", c)
+	printChanges(in.s, "wrote %s", c)
 	next := appdir.SelectorOf(in.app.Dir, d.Value(setup.TopicName)).Apply()
-	_, err = fmt.Fprintf(in.s.Cleaned().Out, "%s\n  %s\n", in.say("To see the plan and deploy:"), next)
+	_, err = fmt.Fprintf(in.s.Cleaned().Out, "%s\n  %s\n", in.translate("To see the plan and deploy:"), next)
 	return err
 }
 
@@ -185,7 +185,7 @@ func (in *interview) review(ctx context.Context, d setup.Draft) (accepted bool, 
 		return false, withFlag(d.Err)
 	default:
 		if mistake.Err != nil || !mistake.Missing {
-			in.s.Say("%v", d.Err)
+			in.s.Notify("%v", d.Err)
 		}
 		return false, in.ask(ctx, wrong)
 	}
@@ -193,7 +193,7 @@ func (in *interview) review(ctx context.Context, d setup.Draft) (accepted bool, 
 		return true, err
 	}
 	for {
-		answer, err := in.read(ctx, in.say("Add it? Enter accepts, a number changes that line, n cancels:"))
+		answer, err := in.read(ctx, in.translate("Add it? Enter accepts, a number changes that line, n cancels:"))
 		switch n, _ := strconv.Atoi(answer); {
 		case err != nil:
 			return false, err
@@ -245,18 +245,18 @@ func (in *interview) ask(ctx context.Context, f setup.Field) (err error) {
 		in.answers[f.Topic], err = cli.ReadSecret(ctx, in.s, f.Label)
 		return err
 	}
-	const most = 15
+	const limit = 15
 	var rows [][]string
-	for _, c := range f.Choices[:min(len(f.Choices), most)] {
+	for _, c := range f.Choices[:min(len(f.Choices), limit)] {
 		rows = append(rows, []string{"", c.Value, c.Detail})
 	}
 	if err := in.s.Styles().Table(in.s.Cleaned().Out, nil, rows, nil); err != nil {
 		return err
 	}
-	if more := len(f.Choices) - most; more > 0 {
-		in.s.Say("  %s", in.say("and %d more", more))
+	if more := len(f.Choices) - limit; more > 0 {
+		in.s.Notify("  %s", in.translate("and %d more", more))
 	}
-	answer, err := in.read(ctx, in.say("%s (%s):", f.Label, f.Hint))
+	answer, err := in.read(ctx, in.translate("%s (%s):", f.Label, f.Hint))
 	setup.Answer(in.answers, f.Topic, answer)
 	return err
 }
@@ -273,17 +273,17 @@ func (in *interview) read(ctx context.Context, prompt string) (string, error) {
 	case err != nil:
 		return "", err // the pending read still uses line
 	case errors.Is(failed, io.EOF):
-		in.s.Say("")
+		in.s.Notify("")
 		return "", in.cancelled()
 	}
 	return strings.TrimSpace(line), failed
 }
 
 func (in *interview) cancelled() error {
-	in.s.Say("Nothing was written.")
+	in.s.Notify("Nothing was written.")
 	return cli.ErrProblems
 }
 
-func (in *interview) say(text i18n.Text, args ...any) string {
+func (in *interview) translate(text i18n.Text, args ...any) string {
 	return locale.In(in.app.Language, text, args...)
 }

@@ -131,12 +131,12 @@ func (e *excerpt) lines(p source.Place, r source.Range, level diag.Level) {
 
 // near shortens a very long line to the part around the words.
 func near(text string, from, to int) (string, int, int) {
-	const most, cut = 2000, "…"
-	if len(text) <= most {
+	const limit, cut = 2000, "…"
+	if len(text) <= limit {
 		return text, from, to
 	}
-	start := max(0, from-most/4)
-	end := min(len(text), from+most/2)
+	start := max(0, from-limit/4)
+	end := min(len(text), from+limit/2)
 	for start > 0 && !utf8.RuneStart(text[start]) {
 		start--
 	}

@@ -85,14 +85,14 @@ func window(line string, start, end, room int) (shown string, from, to int) {
 
 // brief shortens words in a sentence that are too long to read, such as a name of several megabytes.
 func brief(sentence string) string {
-	const most = 2000
-	if len(sentence) <= most {
+	const limit = 2000
+	if len(sentence) <= limit {
 		return sentence
 	}
 	words := strings.Split(sentence, " ")
 	for i, w := range words {
-		if len(w) > most/10 {
-			words[i] = strings.ToValidUTF8(w[:most/10], "") + "…"
+		if len(w) > limit/10 {
+			words[i] = strings.ToValidUTF8(w[:limit/10], "") + "…"
 		}
 	}
 	return strings.Join(words, " ")

@@ -106,7 +106,7 @@ func Markdown(page string) string {
 			return m[1] + " (" + path.Join("docs/start", m[2]) + ")"
 		})
 		for paragraph := range strings.SplitSeq(strings.TrimSpace(part), "\n\n") {
-			if list, is := strings.CutPrefix(paragraph, "* "); is {
+			if list, ok := strings.CutPrefix(paragraph, "* "); ok {
 				for item := range strings.SplitSeq(list, "\n* ") {
 					b.WriteString(wrap("* ", 2, item))
 				}

@@ -57,7 +57,7 @@ func CollectGenerated(
 			err = g.collect(ctx, began)
 		}
 		if err != nil && !errors.Is(err, errNoContainers) {
-			s.Say("files that the command has written may be only in the container: %s", err)
+			s.Notify("files that the command has written may be only in the container: %s", err)
 		}
 	}
 }
@@ -87,9 +87,9 @@ func (g *generated) collect(ctx context.Context, since time.Time) error {
 	ignored := sync.OnceValues(func() (func(string) bool, error) { return gitfiles.Ignored(ctx, g.project) })
 	var unknown error
 	files, err := g.engine.WrittenSince(ctx, g.container, since, func(place string) bool {
-		file, is := g.route.SourceOf(place)
+		file, ok := g.route.SourceOf(place)
 		name, inside := route.Inside(g.project, file)
-		if !is || !inside {
+		if !ok || !inside {
 			return false
 		}
 		ignores, err := ignored()
@@ -101,11 +101,11 @@ func (g *generated) collect(ctx context.Context, since time.Time) error {
 	for _, f := range files {
 		switch created, err := createSource(g.project, names[f.Path], f); {
 		case err != nil:
-			g.s.Say("%s was written only in the container: %s; to get it: roboconf exec %s -- cat %q",
+			g.s.Notify("%s was written only in the container: %s; to get it: roboconf exec %s -- cat %q",
 				names[f.Path], err, g.instance, f.Path)
 			continue
 		case created:
-			g.s.Say("copied %s into the project", names[f.Path])
+			g.s.Notify("copied %s into the project", names[f.Path])
 		}
 		saved = append(saved, f)
 	}

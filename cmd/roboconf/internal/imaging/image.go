@@ -96,7 +96,7 @@ func cleanBases(ctx context.Context, s cli.Streams, e *docker.Engine, images []d
 			continue
 		}
 		if err := e.CleanBase(ctx, r, s.Report); errors.Is(err, docker.ErrNoClean) {
-			s.Say("%v: building the normal base image instead", err)
+			s.Notify("%v: building the normal base image instead", err)
 		} else if err != nil {
 			return i18n.Errorf("build a clean base image: %w", err)
 		}
@@ -220,7 +220,7 @@ func imageSave(s cli.Streams) *cobra.Command {
 					if err != nil {
 						return err
 					} else if tag != "" && tag != i.Tag {
-						s.Say("%s is saved in place of %s, and serves only hosts with the system of this one",
+						s.Notify("%s is saved in place of %s, and serves only hosts with the system of this one",
 							tag, i.Tag)
 					}
 					tags = append(tags, cmp.Or(tag, i.Tag))
@@ -270,7 +270,7 @@ func imageRemove(s cli.Streams) *cobra.Command {
 					if err := e.Forget(cmd.Context(), tag); err != nil {
 						return err
 					}
-					s.Say("removed %s", tag)
+					s.Notify("removed %s", tag)
 				}
 				return nil
 			})

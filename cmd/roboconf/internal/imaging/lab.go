@@ -150,8 +150,8 @@ func (l *lab) Open(ctx context.Context, container string) (saves.Container, erro
 
 func (l *lab) OpenStage(ctx context.Context, component, stage string) (saves.Scratch, error) {
 	t, err := template.Read(l.Dir)
-	root, wrong := deployment.Root(os.Getenv)
-	if err = cmp.Or(err, wrong); err != nil {
+	root, invalid := deployment.Root(os.Getenv)
+	if err = cmp.Or(err, invalid); err != nil {
 		return nil, err
 	}
 	e, err := l.connect(ctx, t.Name)

@@ -72,7 +72,7 @@ func removeCommand(s cli.Streams) *cobra.Command {
 			}
 			defer e.Close()
 			n, err := e.RemoveTags(cmd.Context(), build.StepPrefix)
-			s.Say("build steps removed: %d", n)
+			s.Notify("build steps removed: %d", n)
 			if err != nil {
 				return err
 			}

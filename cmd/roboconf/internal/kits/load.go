@@ -137,7 +137,7 @@ func (l loader) importImages(ctx context.Context, e engine, k *kitfile.Kit, want
 	for _, i := range wanted {
 		manifests[i.Name] = i.Manifest
 	}
-	l.Say("loading %d MB of images", sizeOf(wanted)/1e6)
+	l.Notify("loading %d MB of images", sizeOf(wanted)/1e6)
 	return e.Import(ctx, manifests, k.Blob)
 }
 

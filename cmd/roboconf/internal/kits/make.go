@@ -214,7 +214,7 @@ func onceEach(report func(i18n.Text)) func(i18n.Text) {
 
 // collect gets the images of a subject.
 func (m *maker) collect(ctx context.Context, e *docker.Builder, of subject, into build.Collection) error {
-	m.Say("collecting the images of %s", of.name)
+	m.Notify("collecting the images of %s", of.name)
 	n, err := of.needs(ctx, m.work)
 	if err != nil {
 		return err

@@ -123,7 +123,7 @@ func (m *maker) addImages(ctx context.Context, e *docker.Engine, w *kitfile.Writ
 
 // write writes the kit, and describes it.
 func (m *maker) write(ctx context.Context, e *docker.Engine, images map[string]string) error {
-	m.Say("saving %s", m.file)
+	m.Notify("saving %s", m.file)
 	var fingerprint string
 	err := cli.WriteWhole(m.file, func(to io.Writer) error {
 		w, err := kitfile.NewWriter(to)

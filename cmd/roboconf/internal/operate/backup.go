@@ -101,10 +101,10 @@ func (o *backupOptions) backUp(cmd *cobra.Command, s cli.Streams, h *reach.Host,
 		return i18n.Errorf("write %s: %w", file, err)
 	}
 	if passphrase == "" {
-		s.Say("the file has passwords and keys, and is not encrypted; --passphrase-file does that")
+		s.Notify("the file has passwords and keys, and is not encrypted; --passphrase-file does that")
 	}
 	if m.Immovable != "" {
-		s.Say("it can only be restored with --without-machines: %s", m.Immovable)
+		s.Notify("it can only be restored with --without-machines: %s", m.Immovable)
 	}
 	_, err = fmt.Fprintln(s.Out, s.Clean(s.Text("%s has the backup of %s", file,
 		deployment.In(m.Application, m.Environment))))
@@ -191,7 +191,7 @@ func (o *backupOptions) restore(cmd *cobra.Command, s cli.Streams, h *reach.Host
 		if err := b.writeFiles(dir); err != nil {
 			return i18n.Errorf("write the files of %s: %w", b.Application, err)
 		}
-		s.Say("%s has the files of %s from the backup", dir, b.Application)
+		s.Notify("%s has the files of %s from the backup", dir, b.Application)
 	}
 	c, disconnect, err := connectRestored(cmd.Context(), s, h, dir, environment)
 	if err != nil {
@@ -202,7 +202,7 @@ func (o *backupOptions) restore(cmd *cobra.Command, s cli.Streams, h *reach.Host
 	if err := b.send(cmd.Context(), *c, o.withoutMachines, s.Report); err != nil {
 		return err
 	}
-	return b.sayRestored(cmd.Context(), s, h, c, dir)
+	return b.reportRestored(cmd.Context(), s, h, c, dir)
 }
 
 func (b backupFile) place() i18n.Text {
@@ -247,7 +247,7 @@ func connectRestored(
 	end = func() {
 		if takeBack != nil {
 			if err := takeBack(context.WithoutCancel(ctx)); err != nil {
-				s.Say("%v", err)
+				s.Notify("%v", err)
 			}
 		}
 		_ = r.Close() // as above
@@ -279,7 +279,9 @@ func (b backupFile) send(ctx context.Context, c client.Client, withoutMachines b
 	}
 }
 
-func (b backupFile) sayRestored(ctx context.Context, s cli.Streams, h *reach.Host, c *client.Client, dir string) error {
+func (b backupFile) reportRestored(
+	ctx context.Context, s cli.Streams, h *reach.Host, c *client.Client, dir string,
+) error {
 	v, err := c.View(ctx)
 	if err != nil {
 		return err
@@ -289,19 +291,21 @@ func (b backupFile) sayRestored(ctx context.Context, s cli.Streams, h *reach.Hos
 		deployment.In(b.Application, b.Environment), b.Time.Local().Format(time.DateTime),
 		started[lifecycle.DeployedStarted], len(v.App.Statuses))))
 	if of := appdir.SelectorOf(dir, b.Environment); b.Environment == "" {
-		s.Say("%s deploys it", of.Command("up"))
+		s.Notify("%s deploys it", of.Command("up"))
 	} else {
-		s.Say("push your current files next; %s shows what differs", of.Command("plan"))
+		s.Notify("push your current files next; %s shows what differs", of.Command("plan"))
 	}
 	if root, err := deployment.Root(os.Getenv); err == nil && b.Environment != "" {
 		e, _ := environment.Open(dir, b.Environment) // it was read for the restore
 		if f, err := h.At(root).Find(deployment.In(dir, b.Environment)); err == nil &&
 			e.Manager != (environment.Host{}) {
-			s.Say("commands of this host reach the new manager after you delete the state of the former one: %s", f.Dir)
+			s.Notify("commands of this host reach the new manager after you delete the state of the former one: %s",
+				f.Dir)
 		}
 	}
 	if silent := v.App.SilentMachines(); silent != nil {
-		s.Say("the agents of %s have not answered, so their states are those of the backup", strings.Join(silent, ", "))
+		s.Notify("the agents of %s have not answered, so their states are those of the backup",
+			strings.Join(silent, ", "))
 		return cli.ErrProblems
 	}
 	return nil

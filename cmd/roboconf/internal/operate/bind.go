@@ -54,9 +54,9 @@ func BindCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 				return err
 			}
 			if none {
-				s.Say("%s gets %s from nobody now", f.Name, args[1])
+				s.Notify("%s gets %s from nobody now", f.Name, args[1])
 			} else {
-				s.Say("%s gets %s from %s", f.Name, args[1], strings.Join(to, ", "))
+				s.Notify("%s gets %s from %s", f.Name, args[1], strings.Join(to, ", "))
 			}
 			return nil
 		},
@@ -106,7 +106,7 @@ func listBindings(ctx context.Context, s cli.Streams, h *reach.Host, args []stri
 	if err != nil && len(folders) == 0 {
 		return err
 	} else if err != nil {
-		s.Say("skipped: %v", err)
+		s.Notify("skipped: %v", err)
 	}
 	all := []binding{}
 	for _, f := range folders {
@@ -122,7 +122,7 @@ func listBindings(ctx context.Context, s cli.Streams, h *reach.Host, args []stri
 		return cli.WriteJSON(s.Out, all, "")
 	}
 	if len(all) == 0 {
-		s.Say("no application here imports variables of others")
+		s.Notify("no application here imports variables of others")
 		return nil
 	}
 	var rows [][]string

@@ -20,7 +20,7 @@ import (
 
 type deadLettersOptions struct {
 	site, format string
-	most         int
+	limit        int
 }
 
 // LettersCommand returns roboconf dead-letters.
@@ -40,10 +40,10 @@ func LettersCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	list := &cobra.Command{
 		Use: "list", Short: "List dead letters, oldest first", Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return o.run(cmd.Context(), s, h, api.LetterRequest{Do: "list", Most: o.most})
+			return o.run(cmd.Context(), s, h, api.LetterRequest{Do: "list", Most: o.limit})
 		},
 	}
-	list.Flags().IntVar(&o.most, "most", 100, "maximum number to list")
+	list.Flags().IntVar(&o.limit, "most", 100, "maximum number to list")
 	show := &cobra.Command{
 		Use: "show REF...", Short: "Show dead letters and their content", Args: cli.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -106,7 +106,7 @@ func (o *deadLettersOptions) run(ctx context.Context, s cli.Streams, h *reach.Ho
 
 func listLetters(s cli.Streams, found api.Letters) error {
 	if len(found.List) == 0 {
-		s.Say("no dead letters")
+		s.Notify("no dead letters")
 		return nil
 	}
 	var rows [][]string

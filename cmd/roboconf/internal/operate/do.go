@@ -50,13 +50,13 @@ func DoCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			}
 			switch op.(type) {
 			case manager.PauseRollout:
-				s.Say("the rollout is paused; steps that have begun go on")
+				s.Notify("the rollout is paused; steps that have begun go on")
 			case manager.ContinueRollout, manager.PromoteRollout:
-				s.Say("the rollout goes on; status shows what it waits for")
+				s.Notify("the rollout goes on; status shows what it waits for")
 			case manager.AbortRollout:
-				s.Say("the rollout is aborted; status shows the way back")
+				s.Notify("the rollout is aborted; status shows the way back")
 			}
-			if raise, is := op.(manager.Raise); is {
+			if raise, ok := op.(manager.Raise); ok {
 				if v, err := f.View(cmd.Context()); err == nil { // the operation was accepted either way
 					appfiles.WarnOfEvent(s, v.App.Automation.Scripts, raise.Event)
 				}

@@ -82,7 +82,7 @@ func DoctorCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 func checkHost(ctx context.Context, s cli.Streams, h *reach.Host) ([]kits.Readiness, []api.Requirement) {
 	offline, err := kits.Survey(ctx)
 	if err != nil {
-		s.Say("warning: %s", err)
+		s.Notify("warning: %s", err)
 	}
 	host := doctor.Local(s.Out, reach.Programs(h.Progress))
 	host.HasKit = kits.InUse(offline)

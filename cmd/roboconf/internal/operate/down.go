@@ -76,7 +76,7 @@ func takeDown(cmd *cobra.Command, s cli.Streams, h *reach.Host, args []string, v
 	if !errors.Is(err, api.ErrNoDeployment) {
 		return errors.Join(err, disconnect())
 	}
-	s.Say("nothing to undeploy: %s", notDeployed(d.Selector()))
+	s.Notify("nothing to undeploy: %s", notDeployed(d.Selector()))
 	return errors.Join(disconnect(), leaveVolumes(cmd, s, h, what, volumes))
 }
 
@@ -94,16 +94,16 @@ func leaveVolumes(cmd *cobra.Command, s cli.Streams, h *reach.Host, what string,
 	stays := func(v api.Volume) bool { return v.Host != "" && (!remove || !v.Own || v.Stays != "") }
 	onHosts := api.KeptVolumes{}
 	onHosts.HostVolumes = slices.DeleteFunc(slices.Clone(all), func(v api.Volume) bool { return !stays(v) })
-	display.SayVolumes(s, appdir.SelectorOf(dir, name), api.Removal{Environment: name, KeptVolumes: onHosts})
+	display.ReportKeptVolumes(s, appdir.SelectorOf(dir, name), api.Removal{Environment: name, KeptVolumes: onHosts})
 	all = slices.DeleteFunc(all, func(v api.Volume) bool { return !v.Own || stays(v) })
 	if !remove {
 		kept := api.KeptVolumes{Volumes: len(all)}
 		kept.CloudVolumes = slices.DeleteFunc(all, func(v api.Volume) bool { return !v.Cloud })
-		display.SayVolumes(s, appdir.SelectorOf(dir, name), api.Removal{Environment: name, KeptVolumes: kept})
+		display.ReportKeptVolumes(s, appdir.SelectorOf(dir, name), api.Removal{Environment: name, KeptVolumes: kept})
 		return nil // there was nothing to undeploy, whatever the cloud says
 	}
 	if err != nil && name == "" { // no failure, because a host need not have an engine
-		s.Say("no volume was removed: %v", err)
+		s.Notify("no volume was removed: %v", err)
 		return nil
 	}
 	if err != nil || len(all) == 0 {
@@ -134,12 +134,12 @@ func remove(ctx context.Context, s cli.Streams, d reach.Deployed, q api.RemovalR
 	removal, err := d.Remove(ctx, q, s.Report)
 	switch {
 	case errors.Is(err, api.ErrMistaken):
-		s.Say("%v", err)
+		s.Notify("%v", err)
 		return cli.ErrProblems
 	case errors.Is(err, api.ErrNoDeployment):
 		return err
 	case err != nil && ctx.Err() != nil && d.Environment != "":
-		s.Say("machines may be left, and cost money; to remove them, run %s again", d.Selector().Removal())
+		s.Notify("machines may be left, and cost money; to remove them, run %s again", d.Selector().Removal())
 		return err
 	case errors.Is(err, api.ErrHostsAway):
 		flag := shellword.Join("--lost", api.Arg(err, "hosts"))
@@ -154,7 +154,7 @@ func remove(ctx context.Context, s cli.Streams, d reach.Deployed, q api.RemovalR
 	if _, err := fmt.Fprintln(s.Out, s.Text(format, removal.Name)); err != nil {
 		return err
 	}
-	display.SayVolumes(s, d.Selector(), removal)
+	display.ReportKeptVolumes(s, d.Selector(), removal)
 	if err == nil && removal.Unclean != nil && removal.Environment != "" {
 		return cli.ErrProblems
 	}
@@ -201,7 +201,8 @@ func defaultToRemove(ctx context.Context, s cli.Streams, h *reach.Host, here str
 		return "", i18n.Errorf("find the folder: %w", err)
 	}
 	for _, f := range all {
-		s.Say("%s is not deployed on this host, but %s (%s) is; to remove that one, run %s", dir, f.Name, f.Reference(),
+		s.Notify("%s is not deployed on this host, but %s (%s) is; to remove that one, run %s",
+			dir, f.Name, f.Reference(),
 			appdir.SelectorOf(f.Source, f.Environment).Removal())
 	}
 	return "", cli.ErrProblems

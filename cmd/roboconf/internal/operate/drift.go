@@ -121,7 +121,7 @@ func awaitMachine(ctx context.Context, s cli.Streams, f reach.Deployed, path str
 
 func writeDrifts(s cli.Streams, list []api.Drift) error {
 	if len(list) == 0 {
-		s.Say("no drift: the machines are as they were made")
+		s.Notify("no drift: the machines are as they were made")
 	}
 	for _, d := range list {
 		if _, err := fmt.Fprintln(s.Out, s.Text(present.Drift(d))); err != nil {

@@ -65,8 +65,8 @@ func ExecCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 				// it may have ended
 				context.AfterFunc(cmd.Context(), func() { _ = session.Send(execwire.Interrupt, nil) })
 			})
-			if failure, is := errors.AsType[*execwire.Failure](err); is && failure.Code != 0 {
-				s.Say("%s: %s", cmd.CommandPath(), err)
+			if failure, ok := errors.AsType[*execwire.Failure](err); ok && failure.Code != 0 {
+				s.Notify("%s: %s", cmd.CommandPath(), err)
 				return cli.ExitCode(failure.Code)
 			}
 			return err
@@ -94,9 +94,9 @@ func execTarget(ctx context.Context, s cli.Streams, d reach.Deployed, name strin
 	case found[0].Machine:
 		return "", i18n.Errorf("the machine %s has no instance; use roboconf shell %[1]s", found[0].Path)
 	case found[0].State == lifecycle.Unresolved:
-		s.Say("%s waits for imports, whose variables are missing; see roboconf why %[1]s", found[0].Path)
+		s.Notify("%s waits for imports, whose variables are missing; see roboconf why %[1]s", found[0].Path)
 	case len(found) > 1:
-		s.Say("in %s, one of %d copies", found[0].Path, len(found))
+		s.Notify("in %s, one of %d copies", found[0].Path, len(found))
 	}
 	return found[0].Path, nil
 }

@@ -81,7 +81,7 @@ func (o faultOptions) run(cmd *cobra.Command, s cli.Streams, h *reach.Host, word
 		return cli.WriteJSON(s.Out, append([]api.Fault{}, st.Faults...), "")
 	}
 	if len(st.Faults) == 0 {
-		s.Say(i18n.Join("; ", done, i18n.Textf("%s has no active faults", f.Name)))
+		s.Notify(i18n.Join("; ", done, i18n.Textf("%s has no active faults", f.Name)))
 		return nil
 	}
 	var rows [][]string

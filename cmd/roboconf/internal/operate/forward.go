@@ -163,7 +163,7 @@ func forward(ctx context.Context, s cli.Streams, f *forwarder, ports []portPair,
 			}
 		}
 	}
-	s.Say("Ctrl-C ends the forwarding")
+	s.Notify("Ctrl-C ends the forwarding")
 	serving, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
 	var all sync.WaitGroup

@@ -95,7 +95,7 @@ func (f *forwarder) serve(ctx context.Context, l net.Listener, port uint16) erro
 			if err == nil {
 				_, err = session.Run(conn, conn, io.Discard)
 			}
-			if tcp, is := conn.(*net.TCPConn); is && err != nil {
+			if tcp, ok := conn.(*net.TCPConn); ok && err != nil {
 				_ = tcp.SetLinger(0) // a reset, so that the client does not take half of an answer for the whole
 			}
 		})

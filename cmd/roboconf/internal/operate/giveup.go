@@ -36,11 +36,11 @@ func GiveUpCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			s.Say("the host %s is given up, and its machine %s has ended", lost.Host, lost.Path)
+			s.Notify("the host %s is given up, and its machine %s has ended", lost.Host, lost.Path)
 			if lost.Folders != nil {
-				s.Say("its data stay on that host: %s", strings.Join(lost.Folders, ", "))
+				s.Notify("its data stay on that host: %s", strings.Join(lost.Folders, ", "))
 			}
-			s.Say("to give it another host: %s", d.Selector().Command("push"))
+			s.Notify("to give it another host: %s", d.Selector().Command("push"))
 			return nil
 		},
 	}

@@ -70,11 +70,11 @@ func (o logsOptions) run(ctx context.Context, s cli.Streams, h *reach.Host, path
 	printed := false
 	write := func(l api.LogLine) error {
 		if l.Note != "" {
-			s.Say("%s", l.Note)
+			s.Notify("%s", l.Note)
 			return nil
 		}
 		printed = true
-		display.SaySkipped(s, l)
+		display.ReportSkipped(s, l)
 		if o.format == "json" {
 			return cli.WriteJSON(s.Out, l, "")
 		}
@@ -87,16 +87,16 @@ func (o logsOptions) run(ctx context.Context, s cli.Streams, h *reach.Host, path
 		return nil // stopped with Ctrl-C
 	}
 	if err == nil && !printed && o.actions {
-		s.Say("nobody did anything yet")
+		s.Notify("nobody did anything yet")
 	} else if err == nil && !printed {
 		st, unread := f.Status(ctx)
 		if err := checkInstance(st, path); err != nil && unread == nil { // the log was read, also without a status
 			return err
 		}
 		if st.Recipes == deployment.Simulated {
-			s.Say("no output yet: recipes are only simulated; to run them, use roboconf up --recipes run")
+			s.Notify("no output yet: recipes are only simulated; to run them, use roboconf up --recipes run")
 		} else {
-			s.Say("no output yet")
+			s.Notify("no output yet")
 		}
 	}
 	return err

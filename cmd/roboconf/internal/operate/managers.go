@@ -29,7 +29,7 @@ func ManagersCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 		Example: "  roboconf manage\n  roboconf manage --all",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			list, wrong := managedFromHere(s, h, all)
+			list, invalid := managedFromHere(s, h, all)
 			for _, f := range list {
 				if f.Environment == "" || f.Superseded {
 					continue
@@ -40,12 +40,12 @@ func ManagersCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 					fresh, err = d.Manage(cmd.Context(), api.ManagerRequest{Known: true}, s.Report)
 				}
 				if err != nil {
-					wrong = errors.Join(wrong, i18n.Errorf("%s: %w", deployment.In(f.Name, f.Environment), err))
+					invalid = errors.Join(invalid, i18n.Errorf("%s: %w", deployment.In(f.Name, f.Environment), err))
 				} else if fresh {
-					s.Say("%s is managed again", deployment.In(f.Name, f.Environment))
+					s.Notify("%s is managed again", deployment.In(f.Name, f.Environment))
 				}
 			}
-			return wrong
+			return invalid
 		},
 	}
 	manage.Flags().BoolVar(&all, "all", false, "start the managers of all projects")
@@ -67,7 +67,7 @@ func managedFromHere(s cli.Streams, h *reach.Host, all bool) ([]deployment.Recor
 
 	scope, err := h.CurrentScope()
 	if slices.ContainsFunc(scope.Others, func(f deployment.Record) bool { return f.Environment != "" }) {
-		s.Say("the environments of other projects are skipped; --all includes them")
+		s.Notify("the environments of other projects are skipped; --all includes them")
 	}
 
 	return scope.Own, errors.Join(err, scope.Damaged)

@@ -82,7 +82,7 @@ func CleanCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			if err := client.Post(cmd.Context(), d.Client, api.PostClean, q); err != nil {
 				return err
 			}
-			s.Say("removed: %d", len(q.Orphans))
+			s.Notify("removed: %d", len(q.Orphans))
 			return nil
 		},
 	}
@@ -118,7 +118,7 @@ func writeOrphans(s cli.Streams, format string, list []api.Orphan, listErr error
 	case format == "json":
 		return cli.WriteJSON(s.Out, append([]api.Orphan{}, list...), "")
 	case len(list) == 0 && listErr == nil:
-		s.Say("there are none")
+		s.Notify("there are none")
 	}
 	for _, o := range list {
 		if _, err := fmt.Fprintln(s.Out, describeOrphan(s.Language(), o)); err != nil {

@@ -72,7 +72,7 @@ func listReleases(ctx context.Context, s cli.Streams, f reach.Deployed, format s
 	case format == "json":
 		return cli.WriteJSON(s.Out, list, "")
 	case len(list) == 0:
-		s.Say("no release yet; the next change of the files makes the first one")
+		s.Notify("no release yet; the next change of the files makes the first one")
 		return nil
 	}
 	f.Project.NameSources(ctx, list)

@@ -225,9 +225,9 @@ func (o runOptions) await(ctx context.Context, s cli.Streams, f reach.Deployed, 
 
 // somePaths joins the first paths of a list.
 func somePaths(paths []string) i18n.Text {
-	const most = 5
-	if len(paths) > most {
-		return i18n.Textf("%s and %d more", strings.Join(paths[:most], ", "), len(paths)-most)
+	const limit = 5
+	if len(paths) > limit {
+		return i18n.Textf("%s and %d more", strings.Join(paths[:limit], ", "), len(paths)-limit)
 	}
 	return i18n.Raw(strings.Join(paths, ", "))
 }

@@ -71,7 +71,7 @@ func (o statusOptions) run(ctx context.Context, s cli.Streams, h *reach.Host, ar
 		return unread
 	}
 	if len(all) == 0 {
-		s.Say("nothing is deployed on this host; start with roboconf up DIR%s",
+		s.Notify("nothing is deployed on this host; start with roboconf up DIR%s",
 			environment.ElsewhereHint(appdir.Current()))
 	}
 	if o.format == "text" {
@@ -85,7 +85,7 @@ func (o statusOptions) run(ctx context.Context, s cli.Streams, h *reach.Host, ar
 		missing = missing || !display.Complete(st)
 	}
 	if unread != nil {
-		s.Say("skipped: %v", unread)
+		s.Notify("skipped: %v", unread)
 	}
 	if missing || unread != nil {
 		return cli.ErrProblems

@@ -68,7 +68,7 @@ func volumeListCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			}
 			err = s.Styles().Table(s.Out, nil, rows, nil)
 			if hidden := len(all) - len(shown); hidden > 0 {
-				s.Say("volumes of other users: %d; --all lists them", hidden)
+				s.Notify("volumes of other users: %d; --all lists them", hidden)
 			}
 			return err
 		},
@@ -115,10 +115,10 @@ func confirmOwners(ctx context.Context, s cli.Streams, c *client.Client, names [
 		case !slices.Contains(names, v.Name):
 		case v.Foreign:
 			foreign = true
-			s.Say("the volume %s belongs to the user %s (%s)", v.Name, v.User, deploymentOf(v))
+			s.Notify("the volume %s belongs to the user %s (%s)", v.Name, v.User, deploymentOf(v))
 		case v.Owner == "" && !v.Cloud && !v.Own && cli.TerminalOf(s.In) != nil:
 			unknown = true
-			s.Say("the volume %s does not name its user, and may not be yours", v.Name)
+			s.Notify("the volume %s does not name its user, and may not be yours", v.Name)
 		}
 	}
 	if foreign || unknown {
@@ -131,7 +131,7 @@ func confirmOwners(ctx context.Context, s cli.Streams, c *client.Client, names [
 func removeVolumes(cmd *cobra.Command, s cli.Streams, c *client.Client, q api.VolumeRemovalRequest) error {
 	reach.AnswerQuestions(cmd, s, c)
 	removed := func(name string) error {
-		s.Say("removed %s", name)
+		s.Notify("removed %s", name)
 		return nil
 	}
 	return client.Stream(cmd.Context(), c, api.PostVolumeRemoval, q, removed)

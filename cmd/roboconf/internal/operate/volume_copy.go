@@ -95,7 +95,7 @@ func exportFolder(s cli.Streams, run folderScript, file string) error {
 		return checkArchive(io.TeeReader(r, to))
 	})
 	if err == nil {
-		s.Say("exported to %s", file)
+		s.Notify("exported to %s", file)
 	}
 	return err
 }
@@ -124,12 +124,12 @@ func importFolder(s cli.Streams, run folderScript, file string) error {
 	var kept strings.Builder
 	exit, err := run(importScript, f, &kept)
 	if exit == keptFiles {
-		s.Say("imported %s, except for what exists with another content: %s", file,
+		s.Notify("imported %s, except for what exists with another content: %s", file,
 			strings.ReplaceAll(strings.TrimSpace(kept.String()), "\n", ", "))
 		return cli.ErrProblems
 	}
 	if err == nil {
-		s.Say("imported %s", file)
+		s.Notify("imported %s", file)
 	}
 	return err
 }

@@ -253,29 +253,29 @@ func initLine(root string) string {
 	return "roboconf init " + shellword.File(root)
 }
 
-// TellIfOutdated says in one line that the files of a project no longer match its model. It returns that line; "" if
+// WarnIfOutdated says in one line that the files of a project no longer match its model. It returns that line; "" if
 // they match.
-func TellIfOutdated(ctx context.Context, s cli.Streams, model string) i18n.Text {
+func WarnIfOutdated(ctx context.Context, s cli.Streams, model string) i18n.Text {
 	if file := LacksModel(model); file != "" {
-		s.Say("this project has no model yet; create it from its %s with: %s", file, initLine(model))
+		s.Notify("this project has no model yet; create it from its %s with: %s", file, initLine(model))
 	}
-	return cmp.Or(tellIfInitOutdated(ctx, s, model), tellIfAppOutdated(ctx, s, model))
+	return cmp.Or(warnIfInitOutdated(ctx, s, model), warnIfAppOutdated(ctx, s, model))
 }
 
-// tellIfInitOutdated is TellIfOutdated for what init wrote.
-func tellIfInitOutdated(ctx context.Context, s cli.Streams, model string) i18n.Text {
+// warnIfInitOutdated is WarnIfOutdated for what init wrote.
+func warnIfInitOutdated(ctx context.Context, s cli.Streams, model string) i18n.Text {
 	line := scaffold.Outdated(ctx, model, os.LookupEnv)
 	if line != "" {
 		line = i18n.Textf("%s; update the model with: %s", line, initLine(workspace.RootOf(model)))
-		s.Say("%s", line)
+		s.Notify("%s", line)
 	}
 	return line
 }
 
-// OfferUpdate is TellIfOutdated, and asks whether to update the model.
+// OfferUpdate is WarnIfOutdated, and asks whether to update the model.
 func OfferUpdate(ctx context.Context, s cli.Streams, model string) (outdated i18n.Text, err error) {
-	added := tellIfAppOutdated(ctx, s, model)
-	outdated = tellIfInitOutdated(ctx, s, model)
+	added := warnIfAppOutdated(ctx, s, model)
+	outdated = warnIfInitOutdated(ctx, s, model)
 	if outdated == "" {
 		return added, nil
 	}
@@ -308,11 +308,11 @@ func ForTerminal(s cli.Streams, offered string) *tui.Projects {
 	return &tui.Projects{Offered: offered, Plan: plan, LacksModel: lacks}
 }
 
-// tellIfAppOutdated is TellIfOutdated for the images that add app wrote.
-func tellIfAppOutdated(ctx context.Context, s cli.Streams, model string) i18n.Text {
+// warnIfAppOutdated is WarnIfOutdated for the images that add app wrote.
+func warnIfAppOutdated(ctx context.Context, s cli.Streams, model string) i18n.Text {
 	line := edit.Outdated(ctx, model)
 	if line != "" {
-		s.Say("%s", line)
+		s.Notify("%s", line)
 	}
 	return line
 }

@@ -78,7 +78,7 @@ func (o newOptions) run(s cli.Streams, dir string) error {
 	if err := Created(s, dir, scaffold.FromSample(dir, o.from)); err != nil {
 		return err
 	}
-	s.Say("created %s; open it with: roboconf %s", dir, shellword.File(dir))
+	s.Notify("created %s; open it with: roboconf %s", dir, shellword.File(dir))
 	return nil
 }
 
@@ -93,6 +93,6 @@ func createEmpty(s cli.Streams, dir string) error {
 	if filepath.Clean(dir) != "." {
 		next = "cd " + shellword.File(dir) + " && " + next
 	}
-	s.Say("created an empty application in %s; add to it, as with: %s", dir, next)
+	s.Notify("created an empty application in %s; add to it, as with: %s", dir, next)
 	return nil
 }

@@ -27,9 +27,9 @@ func (o newOptions) fromCompose(ctx context.Context, s cli.Streams, dir string) 
 		return err
 	}
 	for _, line := range s.Texts(scaffold.Summary(app)...) {
-		s.Say("%s", line)
+		s.Notify("%s", line)
 	}
-	s.Say("created %s; open it with: roboconf %s", dir, shellword.File(dir))
+	s.Notify("created %s; open it with: roboconf %s", dir, shellword.File(dir))
 	return nil
 }
 

@@ -157,7 +157,7 @@ func (h *Host) Connect(
 	dir := d.Source
 	name := d.Environment
 	if name != "" {
-		check := func(ctx context.Context) error { return h.checkFormerServer(ctx, dir, name) }
+		check := func(ctx context.Context) error { return h.checkPreviousServer(ctx, dir, name) }
 		d.Transport = doubtingAbsence(d.Transport, check)
 	}
 	return d.withProject(), disconnect, nil
@@ -192,7 +192,7 @@ func (h *Host) ConnectFiles(cmd *cobra.Command, s cli.Streams, dir, environment 
 	if takeBack != nil {
 		h.closers = append(h.closers, func() error {
 			if err := takeBack(context.WithoutCancel(ctx)); err != nil {
-				s.Say("%v", err) // the result of the command counts
+				s.Notify("%v", err) // the result of the command counts
 			}
 			return nil
 		})

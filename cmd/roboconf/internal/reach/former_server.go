@@ -54,18 +54,19 @@ func doubtingAbsence(next client.Transport, check func(context.Context) error) c
 	}
 }
 
-// checkFormerServer refuses an environment without one server if its cloud or one of its first hosts has that. So a new
-// clone notices a removed line too. What cannot be asked counts as no server, because most environments never had one.
-func (h *Host) checkFormerServer(ctx context.Context, dir, name string) error {
-	const mostHosts, timeout = 8, 10 * time.Second
+// checkPreviousServer refuses an environment without one server if its cloud or one of its first hosts has that. So a
+// new clone notices a removed line too. What cannot be asked counts as no server, because most environments never had
+// one.
+func (h *Host) checkPreviousServer(ctx context.Context, dir, name string) error {
+	const maxHosts, timeout = 8, 10 * time.Second
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	e, _ := environment.Open(dir, name) // without files, it has no possible servers
 	possible := e.PossibleServers()
-	found := make([]string, mostHosts)
+	found := make([]string, maxHosts)
 	app := sync.OnceValue(func() string { return remote.NameOf(dir) })
 	var all sync.WaitGroup
-	for n, e := range possible[:min(len(possible), mostHosts)] {
+	for n, e := range possible[:min(len(possible), maxHosts)] {
 		all.Go(func() {
 			if e.Manager.InCloud() {
 				if server, err := h.CloudServer(dir, name); err == nil {

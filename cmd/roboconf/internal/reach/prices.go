@@ -30,15 +30,15 @@ func (h *Host) Prices(dir string, s *weak.Subject, r *weak.Report) (list []weak.
 
 // price is unknown if the files have mistakes, which check reports.
 func (h *Host) price(dir, name string, app *model.Application, scales []weak.Capacity) weak.Price {
-	var bill, most price.Bill
+	var bill, maximum price.Bill
 	switch e, err := environment.Read(dir, name); {
 	case err != nil:
 	case e.OneServer():
 		bill.Add(h.partsOf(dir, e.Server, true))
 	default:
-		bill, most = h.machineBills(dir, e, app, slices.Clone(scales))
+		bill, maximum = h.machineBills(dir, e, app, slices.Clone(scales))
 	}
-	p := weak.Price{Environment: name, Month: bill.Month, Most: max(bill.Month, most.Month)}
+	p := weak.Price{Environment: name, Month: bill.Month, Most: max(bill.Month, maximum.Month)}
 	p.Currency = bill.Currency
 	p.Date = bill.Date
 	p.Unknown = bill.Unknown
@@ -48,10 +48,10 @@ func (h *Host) price(dir, name string, app *model.Application, scales []weak.Cap
 // machineBills returns the bill of the declared machines, and that with all the copies that scales add.
 func (h *Host) machineBills(
 	dir string, e environment.Environment, app *model.Application, scales []weak.Capacity,
-) (bill, most price.Bill) {
+) (bill, maximum price.Bill) {
 	p, err := h.Platforms().ForEnvironment(e.Target)
 	if _, missing := os.Stat(dir + "/" + price.Folder); err != nil || missing != nil {
-		return bill, most
+		return bill, maximum
 	}
 	provider := p.Open(platform.Deployment{Target: e.Target})
 	defer provider.Close()
@@ -59,16 +59,16 @@ func (h *Host) machineBills(
 	for m := range platform.ModelMachines(&template.Template{App: app, Targets: targets}) {
 		table, parts := h.partsOf(dir, provider.Properties(m, nil), false)
 		bill.Add(table, parts)
-		most.Add(table, parts)
+		maximum.Add(table, parts)
 		for _, i := range model.Walk([]*model.Instance{model.Find(app.Instances, m.Path)}) {
 			for k := range scales { // a scale copies the first machine of its component
 				for c := &scales[k]; c.Component == i.Component && c.Declared < c.Reached; c.Declared++ {
-					most.Add(table, parts)
+					maximum.Add(table, parts)
 				}
 			}
 		}
 	}
-	return bill, most
+	return bill, maximum
 }
 
 // partsOf returns the parts of a machine of a cloud, with their prices.
@@ -78,12 +78,12 @@ func (h *Host) partsOf(dir string, machine map[string]string, oneServer bool) (p
 		return price.Table{}, nil
 	}
 	handler := h.NewHandler(kind.Name)
-	if open, is := handler.(interface{ Close() }); is {
+	if open, ok := handler.(interface{ Close() }); ok {
 		defer open.Close()
 	}
 	table, err := price.Read(os.DirFS(dir), kind.Name)
-	priced, is := handler.(target.Priced)
-	if err != nil || !is {
+	priced, ok := handler.(target.Priced)
+	if err != nil || !ok {
 		return price.Table{}, nil
 	}
 	if oneServer {

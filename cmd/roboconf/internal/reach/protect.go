@@ -54,7 +54,7 @@ func AnswerQuestions(cmd *cobra.Command, s cli.Streams, c *client.Client) {
 			if n > 0 && n <= count { // the steps follow a heading
 				line = "  " + s.ErrStyles().Sign(theme.Severe, strings.TrimSpace(line))
 			}
-			s.Say("%s", strings.TrimSuffix(line, "\n"))
+			s.Notify("%s", strings.TrimSuffix(line, "\n"))
 		}
 		const text i18n.Text = "This will %s in %s. To do it, type %[2]s: "
 		fmt.Fprint(s.Err, s.Clean(s.Text(text, api.ArgText(question, "action"), environment)))

@@ -77,7 +77,7 @@ func (c *copier) begin(ctx context.Context, routes []*route.Route) {
 		if kept := before[r.Image]; kept != nil && kept.has == 0 {
 			c.compilers[r.Image] = kept
 			delete(before, r.Image)
-		} else if stage, has := r.Flow.Compiler(); has {
+		} else if stage, ok := r.Flow.Compiler(); ok {
 			c.compilers[r.Image] = startCompiler(ctx, c.lab, r.Component, stage)
 		}
 	}
@@ -256,7 +256,7 @@ func (c *copier) compile(ctx context.Context, r *round, t *task) bool {
 	var err error
 	compiler := c.compilers[t.route.Image]
 	t.programs, err = compiler.run(ctx, r.last, r.since(cmp.Or(compiler.has, r.built), t.route))
-	if failed, is := errors.AsType[*docker.ScriptError](err); is {
+	if failed, ok := errors.AsType[*docker.ScriptError](err); ok {
 		// go build names each package in a line that begins with #.
 		errs := slices.DeleteFunc(lines(failed.Output), func(line string) bool { return line[0] == '#' })
 		r.Fail("not compiled: %s", strings.Join(errs[:min(1, len(errs))], ""))

@@ -17,7 +17,7 @@ import (
 // does not report, because a folder is read again after its watch has begun.
 type files struct {
 	// watch is watch.Changes.Watch.
-	watch   func(folders []string, interval time.Duration) (why i18n.Text)
+	watch   func(folders []string, interval time.Duration) (reason i18n.Text)
 	trees   map[string]*tree
 	of      map[string][]*tree // by component
 	folders map[string]bool    // those that are watched
@@ -84,7 +84,7 @@ func (f *files) update(ctx context.Context, b watch.Burst) (err error) {
 
 // Where the system reports no changes, scans take at most a fifth of the time.
 const (
-	leastInterval  = 500 * time.Millisecond
+	minInterval    = 500 * time.Millisecond
 	intervalFactor = 4
 )
 
@@ -102,7 +102,7 @@ func (f *files) watchFolders(scan time.Duration) (more bool) {
 			}
 		}
 	}
-	f.polling = f.watch(list, max(leastInterval, intervalFactor*scan))
+	f.polling = f.watch(list, max(minInterval, intervalFactor*scan))
 	return more
 }
 
@@ -112,10 +112,10 @@ func (f *files) since(save int, r *route.Route) (list []change) {
 	for _, t := range f.of[r.Component] {
 		for name, at := range t.changed { // sorted below
 			if at > save {
-				s, has := t.files[name]
+				s, ok := t.files[name]
 				other, twice := found[t.path(name)]
 				found[t.path(name)] = change{
-					save: max(at, other.save), removed: !has && (!twice || other.removed),
+					save: max(at, other.save), removed: !ok && (!twice || other.removed),
 					filled: other.filled || s.size > 0 || s.emptied,
 				}
 			}

@@ -64,7 +64,7 @@ func (c *copier) recipeTask(r *round, m *machine, i Instance, of *route.Route, w
 	}
 	for _, change := range t.changes {
 		for k, p := range change.Places {
-			change.Places[k] = dockerfile.Place{
+			change.Places[k] = dockerfile.ImageFile{
 				Path:  path.Join(m.programs[at].Source, p.Path),
 				Owner: m.programs[at].Owner,
 			}

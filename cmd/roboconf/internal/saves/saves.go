@@ -145,11 +145,11 @@ func (s *Session) Built(routes []*route.Route) {
 func (s *Session) follow(routes []*route.Route) {
 	s.routes = routes
 	s.recipes.Store(slices.ContainsFunc(routes, isRecipe))
-	s.tell(s.files.follow(s.ctx, routes))
+	s.reportOnce(s.files.follow(s.ctx, routes))
 }
 
-// tell reports once why saves are late or unknown.
-func (s *Session) tell(failure error) {
+// reportOnce reports once why saves are late or unknown.
+func (s *Session) reportOnce(failure error) {
 	var notes [2]i18n.Text
 	if s.files.polling != "" {
 		notes[0] = i18n.Textf("some saves are noticed late: %s", s.files.polling)
@@ -172,7 +172,7 @@ func (s *Session) watch() {
 			return
 		}
 		s.mu.Lock()
-		s.tell(s.files.update(s.ctx, b))
+		s.reportOnce(s.files.update(s.ctx, b))
 		s.notice(b.At, s.files.last-1)
 		s.mu.Unlock()
 	}

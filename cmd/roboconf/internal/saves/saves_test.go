@@ -228,7 +228,7 @@ func TestSaveDoesTheLeast(t *testing.T) {
 	l.want("saved app.js: web: crashed (0.00 s)", "hold web release")
 	l.write(".env", "KEY=secret")
 	l.want("rebuild", "")
-	if _, has := l.held("web")["/.env"]; has {
+	if _, ok := l.held("web")["/.env"]; ok {
 		t.Error(".env was copied")
 	}
 }

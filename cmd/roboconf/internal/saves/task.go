@@ -32,7 +32,7 @@ type task struct {
 }
 
 // as returns the present state of a file for one of its places.
-func (c change) as(p dockerfile.Place) patch.File {
+func (c change) as(p dockerfile.ImageFile) patch.File {
 	f := patch.File{Path: p.Path, Owner: p.Owner}
 	switch info, err := os.Lstat(c.file); {
 	case c.removed || err != nil || !isFile(info.Mode()):
@@ -91,8 +91,8 @@ func (m *machine) copy(ctx context.Context, save int, tasks []*task) {
 // decide takes the result of the copy, and returns the commands that have to run.
 func (t *task) decide(result patch.Result) (commands [][]string) {
 	changed := func(name string) bool {
-		_, is := slices.BinarySearch(result.Changed, name)
-		return is
+		_, ok := slices.BinarySearch(result.Changed, name)
+		return ok
 	}
 	t.compiled = !t.Job && slices.ContainsFunc(t.programs, func(f patch.File) bool { return changed(f.Path) })
 	for _, c := range t.changes {

@@ -17,7 +17,7 @@ func (m *machine) applyWhole(ctx context.Context, tasks []*task) (result patch.R
 	patience, cancel := context.WithTimeout(ctx, writeTime)
 	defer cancel()
 	for tick := time.Tick(10 * time.Millisecond); ; <-tick {
-		before, whole := look(tasks)
+		before, whole := scanSavedFiles(tasks)
 		last := patience.Err() != nil
 		if !whole && !last {
 			continue
@@ -29,14 +29,14 @@ func (m *machine) applyWhole(ctx context.Context, tasks []*task) (result patch.R
 		}
 		result, err = m.conn.Apply(ctx, files)
 		result.Changed = append(result.Changed, earlier...)
-		if after, _ := look(tasks); last || slices.Equal(before, after) {
+		if after, _ := scanSavedFiles(tasks); last || slices.Equal(before, after) {
 			return result, err
 		}
 	}
 }
 
-// look returns the stamps of the newly saved files, and whether all seem complete.
-func look(tasks []*task) (stamps []stamp, whole bool) {
+// scanSavedFiles returns the stamps of the newly saved files, and whether all seem complete.
+func scanSavedFiles(tasks []*task) (stamps []stamp, whole bool) {
 	whole = true
 	for _, t := range tasks {
 		for _, c := range t.changes {

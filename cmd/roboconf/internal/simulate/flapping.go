@@ -35,7 +35,7 @@ func (o simOptions) findFlapping(
 		if err := workspace.ReplaceFile(o.save, report.Findings[0].Story.String()); err != nil {
 			return err
 		}
-		s.Say("saved as %s; after a change, try it with roboconf sim --scenario %s %s", o.save,
+		s.Notify("saved as %s; after a change, try it with roboconf sim --scenario %s %s", o.save,
 			shellword.File(o.save), shellword.File(dir))
 	}
 	return cli.ErrProblems

@@ -118,7 +118,7 @@ func (o simOptions) run(ctx context.Context, s cli.Streams, h *reach.Host, dir s
 		if err != nil {
 			return err
 		}
-		s.Say("%s", text)
+		s.Notify("%s", text)
 	}
 	if !report.OK() {
 		return cli.ErrProblems

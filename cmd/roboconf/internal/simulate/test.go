@@ -126,7 +126,7 @@ func (o testOptions) run(ctx context.Context, s cli.Streams, h *reach.Host, dir 
 	for _, f := range result.Findings {
 		result.Files[f.Kind], err = saveFinding(o.save, f)
 		if err != nil {
-			s.Say("the story of the finding %q is not saved: %v; choose a folder with --save", f.Kind, err)
+			s.Notify("the story of the finding %q is not saved: %v; choose a folder with --save", f.Kind, err)
 		}
 		first = cmp.Or(first, &tui.Record{Name: string(f.Kind), Trace: f.Trace})
 	}
@@ -159,9 +159,9 @@ func (o testOptions) search(
 	switch {
 	case !cli.IsTerminal(s.Err):
 	case o.overtime > 0:
-		s.Say("searching for %s, or up to %s if the directed stories need it", o.time, o.overtime)
+		s.Notify("searching for %s, or up to %s if the directed stories need it", o.time, o.overtime)
 	case o.time > 0:
-		s.Say("searching for up to %s", o.time)
+		s.Notify("searching for up to %s", o.time)
 	}
 	if os.Getenv("GOGC") == "" && simulator.Memory(app) < smallWorld {
 		defer debug.SetGCPercent(debug.SetGCPercent(400)) // stories leave much garbage; this saves a third of the time
@@ -193,7 +193,7 @@ func playScenarios(
 		switch {
 		case strings.HasPrefix(name, "."), strings.HasSuffix(name, ".md"):
 		case e.IsDir() || filepath.Ext(name) != scenarioExt:
-			s.Say("%s is not played: a scenario is a file that ends with %s", file, scenarioExt)
+			s.Notify("%s is not played: a scenario is a file that ends with %s", file, scenarioExt)
 		default:
 			stories[name], err = appfiles.ParseStory(ctx, s, file)
 			if err != nil {
@@ -250,7 +250,7 @@ func (o testOptions) write(s cli.Streams, r explore.Result, dir string) (err err
 		_, err = io.WriteString(s.Cleaned().Out, r.Text(func(t i18n.Text) string { return s.Text(t) }))
 	}
 	if k := slices.IndexFunc(r.Findings, func(f *explore.Finding) bool { return r.Files[f.Kind] != "" }); k >= 0 {
-		s.Say("play it again with roboconf sim --seed %d --scenario %s %s", o.seed,
+		s.Notify("play it again with roboconf sim --seed %d --scenario %s %s", o.seed,
 			shellword.File(r.Files[r.Findings[k].Kind]), shellword.File(dir))
 	}
 	if err != nil || o.junit == "" {

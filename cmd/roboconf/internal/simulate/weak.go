@@ -35,14 +35,14 @@ type weakOptions struct {
 
 // The time of the analysis grows with the square of the number of instances.
 const (
-	mostAnalyzed = 1000 // larger applications are refused
+	maxAnalyzed  = 1000 // larger applications are refused
 	slowAnalysis = 300  // for larger ones, the user is warned
 )
 
 func (o weakOptions) chosen() bool { return o.all || o.fix != "" }
 
 func (o weakOptions) run(ctx context.Context, s cli.Streams, h *reach.Host, what string) error {
-	options := weak.Options{Seed: o.seed, MaxInstances: mostAnalyzed}
+	options := weak.Options{Seed: o.seed, MaxInstances: maxAnalyzed}
 	dir, lastBackup, err := o.readDeployment(ctx, h, what, &options)
 	if err != nil {
 		return err
@@ -57,7 +57,7 @@ func (o weakOptions) run(ctx context.Context, s cli.Streams, h *reach.Host, what
 		return err
 	}
 	if count > slowAnalysis {
-		s.Say("simulating the losses of %d instances; this can take several minutes", count)
+		s.Notify("simulating the losses of %d instances; this can take several minutes", count)
 	}
 
 	options.Limits = settings.Limits

@@ -129,7 +129,7 @@ func try(
 	if now != nil { // the deployment has its own
 		settings.Limits = now.App.Automation.Limits
 		if slices.ContainsFunc(now.App.Statuses, func(st manager.Status) bool { return st.Unknown }) {
-			s.Say("the present state is not known; the simulation begins with the last known one")
+			s.Notify("the present state is not known; the simulation begins with the last known one")
 		}
 	}
 	world := func() *simulator.World {

@@ -84,7 +84,7 @@ func (o whyOptions) run(ctx context.Context, s cli.Streams, h *reach.Host, named
 		return i18n.Errorf("find %s in %s: no such instance; there are %s", path, dir, strings.Join(paths(app), ", "))
 	}
 	settings.Seed = o.seed
-	v, err := why(ctx, app, settings, path)
+	v, err := explainInstance(ctx, app, settings, path)
 	return o.answer(s, v, write, err)
 }
 
@@ -173,10 +173,10 @@ func (v *whyView) addInstances(ctx context.Context, c *client.Client) error {
 
 // paths returns the paths of all instances, shortened if there are many.
 func paths(app *model.Application) []string {
-	const most = 12
+	const limit = 12
 	var all []string
 	for path := range model.Walk(app.Instances) {
-		if len(all) == most {
+		if len(all) == limit {
 			return append(all, "...")
 		}
 		all = append(all, path)
@@ -219,7 +219,7 @@ type needView struct {
 	From     []string `json:"from"`
 }
 
-func why(ctx context.Context, app *model.Application, o simulator.Options, path string) (whyView, error) {
+func explainInstance(ctx context.Context, app *model.Application, o simulator.Options, path string) (whyView, error) {
 	i := model.Find(app.Instances, path)
 	v := whyView{
 		Path: path, Component: i.Component, Parent: model.Parent(path),
@@ -247,15 +247,15 @@ func why(ctx context.Context, app *model.Application, o simulator.Options, path 
 	for _, a := range answer.Advice {
 		v.Advice = append(v.Advice, a.Words())
 	}
-	cure, err := cli.Interruptible(ctx, func() whatif.Cure {
+	fix, err := cli.Interruptible(ctx, func() whatif.Fix {
 		c, _ := whatif.Shortest(func() whatif.World { return deployed() }, app.Graph, path, func() bool {
 			return ctx.Err() != nil
 		})
 		return c
 	})
-	for _, c := range cure.Changes {
+	for _, c := range fix.Changes {
 		v.Cure = append(v.Cure, i18n.Textf("%s", c))
-		v.CureAfter = strings.TrimSpace(trace.Seconds(cure.After))
+		v.CureAfter = strings.TrimSpace(trace.Seconds(fix.After))
 	}
 	return v, err
 }

@@ -24,9 +24,9 @@ import (
 
 const newPlan i18n.Text = "the files or the deployment changed after the plan was shown; this is the new plan:"
 
-// bring prints the plan, asks for what it needs, then lets the manager begin it. If the plan is another one by then, it
-// begins again.
-func (u *runner) bring(ctx context.Context) error {
+// planAndApply prints the plan, asks for what it needs, then lets the manager begin it. If the plan is another one by
+// then, it begins again.
+func (u *runner) planAndApply(ctx context.Context) error {
 	pushing, cancel := context.WithCancel(ctx)
 	defer cancel()
 	for {
@@ -54,7 +54,7 @@ func (u *runner) bring(ctx context.Context) error {
 		} else if !errors.Is(err, api.ErrOtherPlan) || u.apply != "" {
 			return u.adviseConsent(ctx, err)
 		}
-		u.out.say(newPlan)
+		u.out.notify(newPlan)
 	}
 }
 
@@ -87,10 +87,10 @@ func (u *runner) propose(ctx context.Context) (api.Plan, error) {
 	}
 	u.out.plan(p, u.rehearse(ctx, u.c, p))
 	if p.New && u.recipes == deployment.Simulated {
-		u.out.say("recipes are only simulated; to run them, use --recipes run")
+		u.out.notify("recipes are only simulated; to run them, use --recipes run")
 	}
 	if p.New && len(p.Unused) > 0 {
-		u.out.say("machines are processes of this host: recipes use its programs, not those of %s",
+		u.out.notify("machines are processes of this host: recipes use its programs, not those of %s",
 			strings.Join(p.Unused, ", "))
 	}
 	return p, u.agree(ctx, p)
@@ -102,8 +102,8 @@ func (u *runner) agree(ctx context.Context, p api.Plan) error {
 		return i18n.Errorf("this is no terminal; add --yes or --upgrade")
 	}
 
-	in, is := u.out.s.In.(*os.File)
-	if u.confirm == "" || !is {
+	in, ok := u.out.s.In.(*os.File)
+	if u.confirm == "" || !ok {
 		return nil
 	}
 	var harm i18n.Text = "This stops something that runs"
@@ -208,19 +208,19 @@ func (u *runner) send(ctx context.Context, p api.Plan, pushImages func() error) 
 		u.applying = u.applying || (part.Plan != nil && part.Plan.Digest == p.Digest)
 		u.begun = cmp.Or(part.Release, u.begun)
 		if part.Kind == api.PartWaiting {
-			u.out.say(part.Text)
+			u.out.notify(part.Text)
 		}
 		return nil
 	})
 	if u.begun != 0 { // the manager has stored it, whatever happened to the response
 		return nil
 	}
-	u.sayDetached(ctx, err)
+	u.reportDetached(ctx, err)
 	return err
 }
 
-func (u *runner) sayStuck(st api.Status) {
-	u.out.say(i18n.Textf("%s: %s, no more progress; see %s, or run %s again to retry", u.name,
+func (u *runner) notifyStuck(st api.Status) {
+	u.out.notify(i18n.Textf("%s: %s, no more progress; see %s, or run %s again to retry", u.name,
 		display.StartedCount(st),
 		u.out.of.Command("status"), u.out.of.Apply()))
 }
@@ -237,12 +237,12 @@ func (u *runner) offerBack(ctx context.Context) error {
 		return nil
 	}
 	u.begun = 0
-	err := u.bring(ctx)
+	err := u.planAndApply(ctx)
 	if err == nil {
 		err = u.follow(ctx, u.begun, true)
 	}
 	if errors.Is(err, cli.ErrRefused) {
-		u.out.say("to return to the last good version later, run %s", u.out.of.Command("back"))
+		u.out.notify("to return to the last good version later, run %s", u.out.of.Command("back"))
 		return nil
 	} else if err != nil {
 		return err

@@ -34,7 +34,7 @@ func (u *runner) reportGate(ctx context.Context) (stop func()) {
 			case u.out.json:
 				u.out.line(jsonLine{Gate: &g})
 			default:
-				u.out.say(display.Gate(u.out.s, g))
+				u.out.notify(display.Gate(u.out.s, g))
 			}
 		}
 	})

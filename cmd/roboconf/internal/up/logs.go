@@ -27,7 +27,7 @@ func (p *logPrinter) follow(ctx context.Context, c *client.Client) {
 		err = client.Stream(context.WithoutCancel(ctx), c, api.GetLogs, api.LogQuery{After: p.after}, p.print)
 	}
 	if err != nil {
-		p.out.say("output of recipes may be missing: %s", err)
+		p.out.notify("output of recipes may be missing: %s", err)
 	}
 }
 

@@ -56,7 +56,7 @@ func (o options) showPlan(ctx context.Context, s cli.Streams, dir string) error 
 	}
 	out.plan(p, o.rehearse(ctx, c, p))
 	if p.Blocked() != nil || len(p.Refused) > 0 {
-		out.say("this plan is refused, for the reasons that it lists")
+		out.notify("this plan is refused, for the reasons that it lists")
 		return cli.ErrProblems
 	}
 	if !out.json && !p.Empty {
@@ -71,7 +71,7 @@ func (w *writer) showDiff(ctx context.Context, c *client.Client, p api.Plan) err
 	if !p.New && !p.Same {
 		d, err := client.Get(ctx, c, api.GetDiff, api.DiffQuery{Digest: p.Digest})
 		if err != nil {
-			w.say("the changed lines are not available: %s", err)
+			w.notify("the changed lines are not available: %s", err)
 		} else if len(d.Files)+len(d.Values)+len(d.Images) > 0 {
 			w.diff = &d
 		}

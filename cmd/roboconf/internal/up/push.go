@@ -106,7 +106,7 @@ func (o *options) push(cmd *cobra.Command, s cli.Streams, dir, to string, yes bo
 	}
 	o.environment = to
 	o.noRollback = cmd.Flags().Changed("or-back") && !o.orBack
-	o.outdated = projects.TellIfOutdated(cmd.Context(), s, dir)
+	o.outdated = projects.WarnIfOutdated(cmd.Context(), s, dir)
 	if !yes && !o.upgrade && o.apply == "" && !o.plan {
 		if !cli.IsTerminal(s.In) {
 			return i18n.Errorf("push: this is no terminal; add --yes, --upgrade, " +

@@ -89,7 +89,8 @@ func (o restoreOptions) restore(cmd *cobra.Command, s cli.Streams) error {
 		return err
 	}
 	if err = o.run(cmd.Context(), s, dir); err != nil {
-		s.Say("the data are restored, but the application does not run yet; continue with %s", o.selector(dir).Apply())
+		s.Notify("the data are restored, but the application does not run yet; continue with %s",
+			o.selector(dir).Apply())
 	}
 	return err
 }

@@ -31,7 +31,7 @@ func (u *runner) follow(ctx context.Context, release int, started bool) error {
 	}
 	returned, err := u.printRollout(ctx, api.RolloutQuery{Release: release, Started: started})
 	u.returned = returned
-	u.sayDetached(ctx, err)
+	u.reportDetached(ctx, err)
 	return err
 }
 
@@ -42,8 +42,8 @@ func (u *runner) printRollout(ctx context.Context, q api.RolloutQuery) (returned
 	err = client.Stream(ctx, u.c, api.GetRollout, q, func(part api.ApplyPart) error {
 		switch {
 		case part.Kind == api.PartGate:
-			u.out.say(part.Text)
-			u.out.say(present.PromotionAdvice(u.out.of.CommandWith))
+			u.out.notify(part.Text)
+			u.out.notify(present.PromotionAdvice(u.out.of.CommandWith))
 			leaveGate()
 			leaveGate = u.reportGate(ctx)
 		case part.Text != "":
@@ -55,7 +55,7 @@ func (u *runner) printRollout(ctx context.Context, q api.RolloutQuery) (returned
 		case part.Back != nil:
 			u.awaitPrinted(ctx, stuck.Status.Revision)
 			if stuck.Status.Rollout.State != manager.RolloutAborted { // an abort was printed with its reason
-				u.out.say("%s: %s, no more progress; rolling back", u.name, display.StartedCount(*stuck.Status))
+				u.out.notify("%s: %s, no more progress; rolling back", u.name, display.StartedCount(*stuck.Status))
 			}
 			u.out.stuck(*stuck.Status)
 			u.out.plan(*part.Back, nil)
@@ -78,14 +78,14 @@ func (u *runner) printRollout(ctx context.Context, q api.RolloutQuery) (returned
 	case err == nil && stuck != nil:
 		return returned, api.ErrStuck
 	case err != nil && !interrupted && (stuck != nil || errors.Is(err, api.ErrReplaced)):
-		u.out.say(i18n.FromError(err))
+		u.out.notify(i18n.FromError(err))
 		return returned, cli.ErrProblems
 	}
 	return returned, err
 }
 
-// sayDetached says after the end of a response whether the manager goes on without this command.
-func (u *runner) sayDetached(ctx context.Context, err error) {
+// reportDetached says after the end of a response whether the manager goes on without this command.
+func (u *runner) reportDetached(ctx context.Context, err error) {
 	left := ctx.Err() != nil || errors.Is(err, client.ErrConnection)
 	u.applying = u.applying && (left || errors.Is(err, api.ErrEnded))
 	if u.applying && left && u.until != "" {
@@ -94,7 +94,7 @@ func (u *runner) sayDetached(ctx context.Context, err error) {
 			text = i18n.Textf("%s; while its rollout is open, %s undoes it", text,
 				u.out.of.CommandWith("do", "abort rollout"))
 		}
-		u.out.say(text)
+		u.out.notify(text)
 	}
 }
 
@@ -113,11 +113,11 @@ func (u *runner) report(ctx context.Context, release int, save present.Save) (st
 			err = u.reportStarted(ctx) // it prints the result; stay notices the end of the manager
 		}
 		if returned != "" {
-			u.out.say(returned)
+			u.out.notify(returned)
 		}
-		u.sayReleased(ctx, save, err == nil && returned == "")
+		u.reportReleased(ctx, save, err == nil && returned == "")
 		if u.watch && !save.Rebuild && ctx.Err() == nil {
-			u.out.say("watching for changes")
+			u.out.notify("watching for changes")
 		}
 	})
 	return func() {
@@ -149,7 +149,7 @@ func (u *runner) reportStuck(ctx context.Context) error {
 		return err
 	}
 	u.awaitPrinted(ctx, st.Revision)
-	u.sayStuck(st)
+	u.notifyStuck(st)
 	return u.explainStuck(ctx)
 }
 
@@ -161,9 +161,9 @@ func (u *runner) explainStuck(ctx context.Context) error {
 	}
 	u.out.stuck(st)
 	if st.Rollout.Failed && u.neverGood(ctx) {
-		u.out.say("there is no good release to return to")
+		u.out.notify("there is no good release to return to")
 	} else if advice := present.RolloutAdvice(st.Rollout, u.out.of.CommandWith); advice != "" {
-		u.out.say(advice)
+		u.out.notify(advice)
 		u.suggestRollback(st)
 	}
 	if st.Rollout.State == manager.RolloutPaused && !st.Rollout.Failed { // a user wants it so
@@ -173,7 +173,7 @@ func (u *runner) explainStuck(ctx context.Context) error {
 		return cli.ErrProblems
 	}
 	if err := u.offerBack(ctx); err != nil {
-		u.out.say("the way back failed: %s", err)
+		u.out.notify("the way back failed: %s", err)
 	}
 	return cli.ErrProblems
 }
@@ -186,7 +186,7 @@ func (u *runner) suggestRollback(st api.Status) {
 
 	changes, err := environment.ReadChanges(u.dir, u.environment)
 	if err == nil && changes.Rollback == environment.RollbackUnset {
-		u.out.say("to roll back automatically from now on, write rollback = true into %s",
+		u.out.notify("to roll back automatically from now on, write rollback = true into %s",
 			config.Path(config.Environments, u.environment))
 	}
 }

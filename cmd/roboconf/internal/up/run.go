@@ -67,20 +67,20 @@ type runner struct {
 }
 
 const (
-	// mostBrief is how many managers in a row may end unexpectedly within a short time before up gives up.
-	mostBrief = 10
-	brief     = 10 * time.Second
+	// maxQuickCrashes is how many managers in a row may end unexpectedly within a short time before up gives up.
+	maxQuickCrashes = 10
+	brief           = 10 * time.Second
 )
 
 func (u *runner) run(ctx context.Context) (err error) {
 	u.out.faults = u.faults
 	u.output = logPrinter{out: u.out, begun: time.Now()}
 	if u.watch && u.restart {
-		u.out.say("live reload is on: a save upgrades the instances that it changes; --restart=false turns it off")
+		u.out.notify("live reload is on: a save upgrades the instances that it changes; --restart=false turns it off")
 	} else if u.watch {
-		u.out.say("live reload is off: saved files are applied, but only rollouts and services restart instances")
+		u.out.notify("live reload is off: saved files are applied, but only rollouts and services restart instances")
 	}
-	for ended := 0; ended < mostBrief; ended++ {
+	for ended := 0; ended < maxQuickCrashes; ended++ {
 		begun := time.Now()
 		if err = u.awaitBuild(ctx, u.start(ctx)); err == nil {
 			err = u.connected(ctx)
@@ -92,9 +92,9 @@ func (u *runner) run(ctx context.Context) (err error) {
 			ended = 0
 		}
 		if u.replaced(ctx) {
-			u.out.say("another version of roboconf manages the deployment now")
+			u.out.notify("another version of roboconf manages the deployment now")
 		} else {
-			u.out.say("the manager ended unexpectedly; starting it again")
+			u.out.notify("the manager ended unexpectedly; starting it again")
 		}
 	}
 	return err
@@ -105,7 +105,7 @@ func (u *runner) start(ctx context.Context) (err error) {
 	u.fresh, err = u.c.Manage(ctx, u.manager, u.out.progress)
 	for errors.Is(err, api.ErrRestart) || (errors.Is(err, api.ErrOtherPlan) && u.agreed != nil && u.apply == "") {
 		if u.agreed != nil {
-			u.out.say(newPlan)
+			u.out.notify(newPlan)
 		}
 		var p api.Plan
 		installs := api.Arg(err, api.ArgInstalls) != ""
@@ -130,7 +130,7 @@ func (u *runner) start(ctx context.Context) (err error) {
 		u.fresh, err = u.c.Manage(u.answered(ctx), q, u.out.progress)
 	}
 	if err == nil && !u.fresh && u.reports != "" {
-		u.out.say("--reports does not change a manager that runs; for other folders, run roboconf down first")
+		u.out.notify("--reports does not change a manager that runs; for other folders, run roboconf down first")
 	}
 	return u.adviseConsent(ctx, err)
 }
@@ -198,7 +198,7 @@ func (u *runner) connected(ctx context.Context) error {
 	work.Go(func() {
 		err := u.c.Events(following, api.EventQuery{Since: st.Revision}, u.print) // it ends with the manager
 		if errors.Is(err, api.ErrMissed) {
-			u.out.say("further changes are not shown, because the output was read too slowly; see roboconf status")
+			u.out.notify("further changes are not shown, because the output was read too slowly; see roboconf status")
 		}
 	})
 	if u.logs {
@@ -262,32 +262,32 @@ func (u *runner) lost(ctx context.Context, err error) error {
 
 // work applies the files once. If no other up attends the deployment, it then stays until Ctrl-C.
 func (u *runner) work(ctx context.Context) error {
-	var looks <-chan watch.Look
+	var scans <-chan watch.Rescan
 	if u.watch { // before the files are read: applying them may take long
 		watching, stop := context.WithCancel(ctx)
 		defer stop()
-		looks = watch.StartScoped(watching, u.dir, u.scope)
-		<-looks // the watch is active
+		scans = watch.StartScoped(watching, u.dir, u.scope)
+		<-scans // the watch is active
 	}
 	if !u.done {
 		if err := u.c.AwaitAgents(ctx, u.out.progress); err != nil {
 			return err
 		}
-		if err := u.bring(ctx); err != nil {
+		if err := u.planAndApply(ctx); err != nil {
 			return err
 		}
 		u.done = true
 	}
 	if u.alone && u.until == "" {
 		if u.existed && !u.keep {
-			u.out.say("Ctrl-C removes %s with its machines; to leave it running, close this terminal", u.name)
+			u.out.notify("Ctrl-C removes %s with its machines; to leave it running, close this terminal", u.name)
 		}
-		return u.stay(ctx, looks)
+		return u.stay(ctx, scans)
 	}
 	err := u.follow(ctx, u.begun, u.until != "")
 	switch {
 	case u.returned != "" && errors.Is(err, api.ErrStuck): // the manager went back by itself, and that was shown
-		defer u.out.say(u.returned)
+		defer u.out.notify(u.returned)
 		return cmp.Or(u.reportStarted(ctx), cli.ErrProblems)
 	case errors.Is(err, api.ErrStuck) && u.until != "":
 		return cmp.Or(u.failedStop(ctx), u.reportStuck(ctx))
@@ -300,11 +300,11 @@ func (u *runner) work(ctx context.Context) error {
 		return u.explainStuck(ctx)
 	}
 	if err == nil && len(u.unapplied) > 0 {
-		u.out.say("the deployment still differs from the files; cannot %s", i18n.Join("; cannot ", u.unapplied...))
+		u.out.notify("the deployment still differs from the files; cannot %s", i18n.Join("; cannot ", u.unapplied...))
 		return cli.ErrProblems
 	}
 	if err == nil && u.outdated != "" && !u.back {
-		u.out.say("the deployment still differs from the project: %s", u.outdated)
+		u.out.notify("the deployment still differs from the project: %s", u.outdated)
 		return cli.ErrProblems
 	}
 	return err
@@ -348,18 +348,18 @@ func (u *runner) reportStarted(ctx context.Context) error {
 	if ctx.Err() != nil || (err != nil && !errors.Is(err, api.ErrStuck)) {
 		return err
 	}
-	st, wrong := u.c.Status(ctx)
-	if wrong != nil {
-		return wrong
+	st, invalid := u.c.Status(ctx)
+	if invalid != nil {
+		return invalid
 	}
 	u.awaitPrinted(ctx, st.Revision)
 	if err != nil {
-		u.sayStuck(st)
+		u.notifyStuck(st)
 		return err
 	}
-	u.out.say("%s: %s", u.name, display.StartedCount(st))
+	u.out.notify("%s: %s", u.name, display.StartedCount(st))
 	if st.Outdated() > 0 && !st.Rollout.Open() {
-		u.out.say(display.AdviseUpgrade(u.out.of))
+		u.out.notify(display.AdviseUpgrade(u.out.of))
 	}
 	if st.Environment != "" && u.until != "" {
 		u.started = &st
@@ -367,17 +367,17 @@ func (u *runner) reportStarted(ctx context.Context) error {
 	}
 	for _, i := range st.Instances {
 		for _, a := range display.Addresses(i.Published) {
-			u.out.say("  %s %s", i.Path, a)
+			u.out.notify("  %s %s", i.Path, a)
 		}
 	}
 	if st.Recipes == deployment.Simulated {
-		u.out.say("this was only simulated: no program of the application runs")
+		u.out.notify("this was only simulated: no program of the application runs")
 	}
 	return nil
 }
 
 // stay waits for Ctrl-C, or for the end of the manager. It applies the files at each look.
-func (u *runner) stay(ctx context.Context, looks <-chan watch.Look) error {
+func (u *runner) stay(ctx context.Context, scans <-chan watch.Rescan) error {
 	u.trust = false // --trust is only valid for the first plan
 	stop := u.report(ctx, u.begun, present.Save{})
 	defer func() { stop() }()
@@ -392,9 +392,9 @@ func (u *runner) stay(ctx context.Context, looks <-chan watch.Look) error {
 				return errors.Join(api.ErrManagerEnded, err)
 			}
 			return nil
-		case _, open := <-looks:
+		case _, open := <-scans:
 			if !open {
-				looks = nil
+				scans = nil
 				continue
 			}
 			if u.yields() {
@@ -419,12 +419,12 @@ func (u *runner) stay(ctx context.Context, looks <-chan watch.Look) error {
 
 // end removes the deployment after Ctrl-C, unless it should stay. A second Ctrl-C exits at once, while the manager
 // continues. why is the error so far.
-func (u *runner) end(ctx context.Context, why error) error {
+func (u *runner) end(ctx context.Context, cause error) error {
 	if errors.Is(context.Cause(ctx), errTerminalGone) {
 		return nil
 	}
-	if errors.Is(why, api.ErrManagerEnded) {
-		return why
+	if errors.Is(cause, api.ErrManagerEnded) {
+		return cause
 	}
 	signals := make(chan os.Signal, 1)
 	signal.Notify(signals, os.Interrupt, syscall.SIGTERM)
@@ -438,28 +438,28 @@ func (u *runner) end(ctx context.Context, why error) error {
 		removal, err = u.c.Remove(confirmed, api.RemovalRequest{}, func(i18n.Text) {}) // its progress comes as events
 		return err
 	}
-	if why != nil && (ctx.Err() == nil || (u.until != "" && !u.applying)) { // a failure, or Ctrl-C at a question
+	if cause != nil && (ctx.Err() == nil || (u.until != "" && !u.applying)) { // a failure, or Ctrl-C at a question
 		if st, err := u.c.Status(last); err == nil && len(st.Instances) == 0 && u.fresh { // only the broker was started
-			return errors.Join(why, down())
+			return errors.Join(cause, down())
 		}
 	}
-	if why == nil && ctx.Err() == nil && u.until == "" { // another terminal removed it
-		u.out.say("%s is undeployed and its machines are removed", u.name)
+	if cause == nil && ctx.Err() == nil && u.until == "" { // another terminal removed it
+		u.out.notify("%s is undeployed and its machines are removed", u.name)
 		return nil
 	}
-	if u.keep || u.until != "" || (why != nil && ctx.Err() == nil) {
+	if u.keep || u.until != "" || (cause != nil && ctx.Err() == nil) {
 		// Most tokens may not remove them.
-		if (why == nil || ctx.Err() != nil) && !reach.UsesLogin(deployment.In(u.dir, u.environment)) {
-			u.out.say("the machines keep running; to remove them, run %s", u.out.of.Removal())
+		if (cause == nil || ctx.Err() != nil) && !reach.UsesLogin(deployment.In(u.dir, u.environment)) {
+			u.out.notify("the machines keep running; to remove them, run %s", u.out.of.Removal())
 		}
-		return why
+		return cause
 	}
-	u.out.say("undeploying %s; press Ctrl-C to exit at once", u.name)
+	u.out.notify("undeploying %s; press Ctrl-C to exit at once", u.name)
 	if err := down(); err != nil {
 		return i18n.Errorf("undeploy %s: %w; retry with %s", u.name, err, u.out.of.Removal())
 	}
-	u.out.say("%s is undeployed and its machines are removed", u.name)
-	display.SayVolumes(u.out.s, u.out.of, removal)
+	u.out.notify("%s is undeployed and its machines are removed", u.name)
+	display.ReportKeptVolumes(u.out.s, u.out.of, removal)
 	if u.returned != "" && !u.watch {
 		return cli.ErrProblems
 	}

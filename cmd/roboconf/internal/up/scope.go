@@ -19,11 +19,11 @@ type modelScope struct {
 }
 
 func (u *runner) scope(ctx context.Context, dir string) (modelScope, bool) {
-	scope, has := sources.ScopeWithoutImages(ctx, dir)
-	if !has {
+	scope, ok := sources.ScopeWithoutImages(ctx, dir)
+	if !ok {
 		scope = &sources.Scope{}
 	}
-	return modelScope{Scope: scope, dir: dir, whole: !has, session: u.session}, true
+	return modelScope{Scope: scope, dir: dir, whole: !ok, session: u.session}, true
 }
 
 func (s modelScope) InSource(path string, created bool) bool {

@@ -30,7 +30,7 @@ func (u *runner) askSecrets(ctx context.Context, names []string) error {
 			missing = append(missing, set)
 			continue
 		}
-		s.Say("the application needs ${secret:%s}, which is not stored yet; %s changes it later", name, set)
+		s.Notify("the application needs ${secret:%s}, which is not stored yet; %s changes it later", name, set)
 		if err := (reach.Secrets{Client: u.c}).Ask(ctx, s, name); err != nil {
 			return err
 		}

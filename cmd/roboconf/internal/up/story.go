@@ -53,7 +53,7 @@ func (o *runner) play(ctx context.Context, g *server.Gateway) error {
 		_ = here.Feed().Follow(context.WithoutCancel(ctx), here.Feed().Revision(), feed.Burst, show)
 	}()
 	p := &scenarioRun{o.scenario, story}
-	asTold, err := p.tell(ctx, here, out, o.beat, func(c deployment.Plan) error {
+	asTold, err := p.play(ctx, here, out, o.beat, func(c deployment.Plan) error {
 		allowed, err := o.askPermission(ctx, out.s, here.Source, c.Summary(), here.DownRequested())
 		if allowed != nil {
 			err = here.Trust(c, allowed)
@@ -63,13 +63,13 @@ func (o *runner) play(ctx context.Context, g *server.Gateway) error {
 	if o.keep || (err != nil && ctx.Err() == nil) {
 		err = errors.Join(err, here.Leave(context.WithoutCancel(ctx)))
 	} else {
-		out.say("undeploying %s", here.Name)
+		out.notify("undeploying %s", here.Name)
 		if err = here.Down(context.WithoutCancel(ctx), removal.LabTimeout,
-			func(r api.Report) { out.say(r.Text) }); err == nil {
-			out.say("%s is undeployed and its machines are removed", here.Name)
+			func(r api.Report) { out.notify(r.Text) }); err == nil {
+			out.notify("%s is undeployed and its machines are removed", here.Name)
 			var removal api.Removal
 			removal.KeptVolumes, err = here.Current().Volumes().Leave(context.WithoutCancel(ctx), false)
-			display.SayVolumes(out.s, out.of, removal)
+			display.ReportKeptVolumes(out.s, out.of, removal)
 		}
 	}
 	<-told
@@ -79,9 +79,9 @@ func (o *runner) play(ctx context.Context, g *server.Gateway) error {
 	return err
 }
 
-// tell plays the scenario, on a new deployment or on what an earlier command left. It reports whether all
+// play plays the scenario, on a new deployment or on what an earlier command left. It reports whether all
 // expectations were met.
-func (p *scenarioRun) tell(
+func (p *scenarioRun) play(
 	ctx context.Context, here *deployment.Running, out *writer, beat time.Duration, permit func(deployment.Plan) error,
 ) (asTold bool, err error) {
 	changes, err := here.Plan(ctx)
@@ -109,8 +109,8 @@ func (p *scenarioRun) tell(
 		}
 	}()
 	failed, err := player.Play(playing, p.story, here, player.Options{
-		Quiet: time.Second + 5*beat, // an agent is lost after three missed heartbeats
-		Tell:  func(step string) { out.say(i18n.Textf("story: %s", step)) },
+		Quiet:  time.Second + 5*beat, // an agent is lost after three missed heartbeats
+		OnStep: func(step string) { out.notify(i18n.Textf("story: %s", step)) },
 	})
 	for _, f := range failed {
 		out.failed(i18n.Textf("%s: %s", p.file, f))

@@ -115,7 +115,7 @@ func Command(s cli.Streams, h *reach.Host) *cobra.Command {
 				return err
 			}
 			if o.plan {
-				projects.TellIfOutdated(cmd.Context(), s, dir)
+				projects.WarnIfOutdated(cmd.Context(), s, dir)
 				o.flagsOfPlan = flagsOfPlan(cmd)
 				return o.showPlan(cmd.Context(), s, dir)
 			}

@@ -35,7 +35,7 @@ func (u *runner) wantsCopies(ctx context.Context, p api.Plan) (bool, error) {
 	}
 
 	if wanted {
-		u.out.say("copying %s, so the new volumes do start with these data", sources)
+		u.out.notify("copying %s, so the new volumes do start with these data", sources)
 	}
 
 	return wanted, nil

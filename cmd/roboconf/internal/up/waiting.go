@@ -24,8 +24,8 @@ const (
 	sameWaiting      = 30 * time.Second // while nothing changes
 )
 
-// mostWaitingLines is how many lines of a terminal say what machines wait for.
-const mostWaitingLines = 8
+// maxWaitingLines is how many lines of a terminal say what machines wait for.
+const maxWaitingLines = 8
 
 // waitingLog decides what a log says while machines wait. The zero value has said nothing.
 type waitingLog struct {
@@ -76,17 +76,17 @@ func (w *writer) waiting(waiting api.Waiting, now time.Time) {
 		return
 	}
 	for _, line := range news {
-		w.say(line)
+		w.notify(line)
 	}
 	activities := present.Activities(waiting, now)
 	if width := cli.TerminalWidth(w.s.Err); width > 1 && w.s.ColorErr {
-		lines := w.s.Texts(activities[:min(len(activities), mostWaitingLines)]...)
+		lines := w.s.Texts(activities[:min(len(activities), maxWaitingLines)]...)
 		for i, line := range lines {
 			lines[i] = cell.Cut(sanitize.Plain(line), width-1, "...")
 		}
 		w.showLast(lines)
 	} else if w.waits.due(waiting, now) {
-		w.say(i18n.Join("; ", activities...))
+		w.notify(i18n.Join("; ", activities...))
 	}
 }
 
@@ -117,17 +117,17 @@ func (w *writer) address(st api.Status) {
 			endpoints = append(endpoints, "  "+i.Path+" "+e)
 		}
 		if i.Access != "" {
-			w.say("%s: %s", i.Path, i.Access)
+			w.notify("%s: %s", i.Path, i.Access)
 		}
 		if i.PublicAddress != "" {
 			machines = append(machines, i.Path+" "+i.PublicAddress)
 		}
 	}
 	if st.Expires.After(time.Now()) {
-		w.say("machines expire at %s", st.Expires.Local().Format("2006-01-02 15:04"))
+		w.notify("machines expire at %s", st.Expires.Local().Format("2006-01-02 15:04"))
 	}
 	if len(endpoints) > 1 {
-		w.say("%s", strings.Join(endpoints, "\n"))
+		w.notify("%s", strings.Join(endpoints, "\n"))
 	}
 	switch {
 	case st.Endpoint != "" && w.json:
@@ -135,6 +135,6 @@ func (w *writer) address(st api.Status) {
 	case st.Endpoint != "":
 		w.print("%s", st.Endpoint)
 	case machines != nil:
-		w.say("machine.ports names no port for visitors, but services may be open at: %s", api.Few(machines))
+		w.notify("machine.ports names no port for visitors, but services may be open at: %s", api.Few(machines))
 	}
 }

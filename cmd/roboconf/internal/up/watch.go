@@ -27,9 +27,9 @@ func (u *runner) watchProject(ctx context.Context) (end func()) {
 			return
 		}
 		for _, line := range s.Output {
-			u.out.say("  | %s", sanitize.Plain(line))
+			u.out.notify("  | %s", sanitize.Plain(line))
 		}
-		u.out.say(s.Line().MapRaw(sanitize.Plain))
+		u.out.notify(s.Line().MapRaw(sanitize.Plain))
 	})
 	session.Pause(false)
 	u.observer = session
@@ -44,30 +44,30 @@ func (u *runner) yields() bool {
 	}
 	other := u.session.Yields()
 	if other != "" {
-		u.out.say(other)
+		u.out.notify(other)
 	}
 	return other != ""
 }
 
-// sayReleased ends the lines of a save that needed a plan. It says nothing for the zero value.
-func (u *runner) sayReleased(ctx context.Context, s present.Save, started bool) {
+// reportReleased ends the lines of a save that needed a plan. It says nothing for the zero value.
+func (u *runner) reportReleased(ctx context.Context, s present.Save, started bool) {
 	if s.Rebuild && ctx.Err() == nil {
-		u.out.say(s.Released(time.Now(), started).MapRaw(sanitize.Plain))
+		u.out.notify(s.Released(time.Now(), started).MapRaw(sanitize.Plain))
 	}
 }
 
 // rebuild is reload for a save of the project.
 func (u *runner) rebuild(ctx context.Context, s present.Save) (release int) {
-	projects.TellIfOutdated(ctx, u.out.s, u.dir)
+	projects.WarnIfOutdated(ctx, u.out.s, u.dir)
 	u.told = ""
 	release = u.reload(ctx)
 	switch {
 	case release != 0:
 	case u.invalid != "":
-		u.out.say(s.Refused(time.Now(), u.refused).MapRaw(sanitize.Plain))
+		u.out.notify(s.Refused(time.Now(), u.refused).MapRaw(sanitize.Plain))
 	default:
 		s.Took = time.Since(s.At)
-		u.out.say(s.Line().MapRaw(sanitize.Plain))
+		u.out.notify(s.Line().MapRaw(sanitize.Plain))
 	}
 	return release
 }
@@ -85,7 +85,7 @@ func (u *runner) reload(ctx context.Context) (release int) {
 	mended := u.invalid != "" && err == nil
 	switch {
 	case err == nil && (p.Empty || p.Same) && mended:
-		u.out.say("the files are valid again, and equal to those that run")
+		u.out.notify("the files are valid again, and equal to those that run")
 	case err == nil && !p.Empty && !p.Same:
 		u.out.plan(p, u.rehearse(ctx, u.c, p))
 		q := api.ApplyRequest{PlanQuery: u.planQuery(), Detach: true}
@@ -119,7 +119,7 @@ func (u *runner) reload(ctx context.Context) (release int) {
 		u.refused = failure
 		u.invalid = i18n.Textf("%s: %s", failure, err)
 		if u.invalid != said { // one save may cause two looks
-			u.out.say(u.invalid)
+			u.out.notify(u.invalid)
 		}
 		u.told = u.invalid
 	}

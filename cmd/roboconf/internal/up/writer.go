@@ -86,17 +86,17 @@ func (w *writer) print(format i18n.Text, args ...any) {
 	w.s.Print(format, args...)
 }
 
-func (w *writer) say(text i18n.Text, args ...any) {
+func (w *writer) notify(text i18n.Text, args ...any) {
 	w.lock()
 	defer w.mu.Unlock()
-	w.s.Say(text, args...)
+	w.s.Notify(text, args...)
 }
 
 // progress prints what takes time.
-func (w *writer) progress(text i18n.Text) { w.say(text) }
+func (w *writer) progress(text i18n.Text) { w.notify(text) }
 
 // advise prints a text of the manager, with commands that name this deployment.
-func (w *writer) advise(text i18n.Text) { w.say("%s", w.of.Complete(w.s.Text(text))) }
+func (w *writer) advise(text i18n.Text) { w.notify("%s", w.of.Complete(w.s.Text(text))) }
 
 // plan prints the plan before it is applied. A rehearsal comes before steps, and after phases.
 func (w *writer) plan(p api.Plan, r *api.Rehearsal) {
@@ -105,8 +105,8 @@ func (w *writer) plan(p api.Plan, r *api.Rehearsal) {
 		return
 	}
 	if p.Conflict != nil && p.Phases == 0 {
-		for k, cure := range p.Conflict.Cures {
-			if cure.Kind == api.CurePushAtOnce && w.of.Environment == "" {
+		for k, fix := range p.Conflict.Cures {
+			if fix.Kind == api.CurePushAtOnce && w.of.Environment == "" {
 				p.Conflict.Cures[k].Text = i18n.Raw("up --at-once")
 			}
 		}
@@ -171,7 +171,7 @@ func (w *writer) event(e feed.Event) {
 	at := w.s.Styles().Paint(theme.Muted, e.Time.Local().Format("15:04:05.000"))
 	switch {
 	case e.What == feed.Progress:
-		w.say(e.Text)
+		w.notify(e.Text)
 	case e.What == feed.Said && e.Machine != "" && e.Op == "":
 		w.probe(at, e)
 	case e.Path == "" &&
@@ -193,7 +193,7 @@ func (w *writer) probe(at string, e feed.Event) {
 	last := w.raised[key]
 	w.raised[key] = e.Time
 	if e.Time.Sub(last) > time.Minute {
-		w.say("%s %s %s", at, e.Machine, e.Text)
+		w.notify("%s %s %s", at, e.Machine, e.Text)
 	}
 }
 
@@ -203,7 +203,7 @@ func (w *writer) change(at string, e feed.Event) {
 	fresh := e.Failure != nil && !w.told[e.Path].at.Equal(e.Failure.Time)
 	if e.From == e.To && !fresh && e.To != lifecycle.Problem {
 		if e.Why == message.WhyRestarting && w.retried[e.Path] == "" {
-			w.say("%s %s %s", at, e.Path, e.Cause)
+			w.notify("%s %s %s", at, e.Path, e.Cause)
 		}
 		return
 	}
@@ -319,7 +319,7 @@ func failureOf(e feed.Event) i18n.Text {
 // printed prints a line of a recipe's output.
 func (w *writer) printed(l api.LogLine) {
 	w.lock()
-	display.SaySkipped(w.s, l)
+	display.ReportSkipped(w.s, l)
 	w.mu.Unlock()
 	if w.json {
 		w.line(jsonLine{Output: &l})

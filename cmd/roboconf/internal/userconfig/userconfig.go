@@ -145,10 +145,10 @@ func (p Store) Watch(ctx context.Context) func() tea.Cmd {
 	if p.file == "" || os.MkdirAll(filepath.Dir(p.file), 0o700) != nil {
 		return nil
 	}
-	looks := watch.Start(ctx, filepath.Dir(p.file))
+	scans := watch.Start(ctx, filepath.Dir(p.file))
 	return func() tea.Cmd {
 		return func() tea.Msg {
-			if _, open := <-looks; !open {
+			if _, open := <-scans; !open {
 				return nil
 			}
 			return p.Settings()

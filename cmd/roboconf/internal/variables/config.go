@@ -108,7 +108,7 @@ func (sc *scope) warnOfLab() {
 
 	current, _ := sc.host.CurrentScope() // the files were changed either way
 	if f, found := current.Default(); found && f.Environment != "" {
-		sc.s.Say("no environment was named: this changed the lab, which does not run; for %s, add --at %[1]s",
+		sc.s.Notify("no environment was named: this changed the lab, which does not run; for %s, add --at %[1]s",
 			f.Environment)
 	}
 }
@@ -197,7 +197,7 @@ func (sc *scope) edit(change func(text string) string) error {
 	return nil
 }
 
-func (sc *scope) sayHowToApply() {
+func (sc *scope) printHowToApply() {
 	sc.s.Print("saved in %s; to apply it: %s", sc.file(), sc.selector().Apply())
 	sc.warnOfLab()
 }

@@ -59,14 +59,14 @@ on the host of the manager; the file only gets a reference.`,
 // parseAssignments parses the arguments of set. Its errors quote none, because it may be a secret.
 func parseAssignments(args []string, secret bool) (list []assignment, err error) {
 	for k, arg := range args {
-		name, value, has := strings.Cut(arg, "=")
+		name, value, ok := strings.Cut(arg, "=")
 		switch {
-		case secret && (has || k > 0):
+		case secret && (ok || k > 0):
 			return nil, i18n.Errorf("--secret takes one name without a value, because the history of the shell would " +
 				"keep it; type it at the prompt, or pipe it in")
-		case !secret && !has && k == 0:
+		case !secret && !ok && k == 0:
 			return nil, i18n.Errorf("the = is missing: write NAME=VALUE, without blanks around the =")
-		case !secret && !has:
+		case !secret && !ok:
 			return nil, i18n.Errorf("argument %d is not NAME=VALUE; put quotes around a value with blanks", k+1)
 		}
 		list = append(list, assignment{name, value, secret})
@@ -115,17 +115,17 @@ func (sc *scope) imported(values map[string]string, allSecret bool) (list []assi
 	written, err := sc.written()
 	known, _ := sc.list(written) // the import may be the cure of the mistakes
 	for _, name := range slices.Sorted(maps.Keys(values)) {
-		former, has := written[sc.variable(name)]
+		previous, ok := written[sc.variable(name)]
 		fixed := func(v build.Variable) bool {
 			return v.Name == name && v.Fixed && (sc.component != "" || sc.template.IsProgram(v.Component))
 		}
 		switch value := values[name]; {
-		case !has && slices.ContainsFunc(known, fixed) && !sc.interpolated(name):
+		case !ok && slices.ContainsFunc(known, fixed) && !sc.interpolated(name):
 			sc.s.Print("left out %s, because the model sets it; roboconf config set overrides that", name)
 		case len(sc.users(name)) == 0:
 			sc.s.Print("left out %s, because no component would get it", name)
 		default:
-			secret := allSecret || secret.IsLikely(name, value) || model.HasSecretRef(former)
+			secret := allSecret || secret.IsLikely(name, value) || model.HasSecretRef(previous)
 			list = append(list, assignment{name, value, secret && value != ""})
 		}
 	}
@@ -189,11 +189,11 @@ func (sc *scope) set(list []assignment) error {
 			sc.s.Print("%s is set for %s", a.name, users)
 		}
 		if !a.secret && !model.HasSecretRef(a.value) && secret.IsLikely(a.name, a.value) {
-			sc.s.Say("warning: %s looks like a secret, and the file has it in clear; set it again with --secret",
+			sc.s.Notify("warning: %s looks like a secret, and the file has it in clear; set it again with --secret",
 				a.name)
 		}
 	}
-	sc.sayHowToApply()
+	sc.printHowToApply()
 	return nil
 }
 
@@ -234,14 +234,14 @@ func (sc *scope) unset(names []string) error {
 		return err
 	}
 	written, err := sc.written()
-	if _, has := written[sc.variable(names[0])]; err == nil && !has { // else the model may have lost the component
+	if _, ok := written[sc.variable(names[0])]; err == nil && !ok { // else the model may have lost the component
 		err = sc.load()
 	}
 	if err != nil {
 		return err
 	}
 	for _, name := range names {
-		if _, has := written[sc.variable(name)]; !has {
+		if _, ok := written[sc.variable(name)]; !ok {
 			return i18n.Errorf("%s has no line %s; to see where a value comes from: %s", sc.file(),
 				sc.variable(name).Key(), sc.selector().CommandWith("config", "list"))
 		}
@@ -255,7 +255,7 @@ func (sc *scope) unset(names []string) error {
 	if err != nil {
 		return err
 	}
-	sc.sayHowToApply()
+	sc.printHowToApply()
 	for _, name := range names {
 		for ref := range model.SecretRefs(written[sc.variable(name)]) {
 			sc.s.Print("the secret %s stays stored for earlier releases; roboconf secret remove deletes it", ref.Name)

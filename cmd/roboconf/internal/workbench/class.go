@@ -86,7 +86,7 @@ func teach(ctx context.Context, s cli.Streams, args []string, o trainer.Options,
 		err = classview.Show(ctx, cfg, server.Moved, s.In, s.Out)
 	}
 	if err = errors.Join(err, server.Close()); err == nil {
-		s.Say("the class is saved; students can work on, and catch up when you open it again")
+		s.Notify("the class is saved; students can work on, and catch up when you open it again")
 	}
 	return err
 }

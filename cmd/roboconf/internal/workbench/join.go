@@ -66,7 +66,7 @@ func (f *joinFlags) run(cmd *cobra.Command, s cli.Streams, c *tui.Course, plain 
 	if f.leave {
 		text, err := client.Leave(cmd.Context())
 		if err == nil {
-			s.Say(text)
+			s.Notify(text)
 		}
 		return false, err
 	}
@@ -79,12 +79,12 @@ func (f *joinFlags) run(cmd *cobra.Command, s cli.Streams, c *tui.Course, plain 
 	if err != nil {
 		return false, i18n.Errorf("%w; give yours with --name", err)
 	}
-	s.Say(class.Disclosure)
+	s.Notify(class.Disclosure)
 	if err := client.Join(cmd.Context(), code, name); err != nil {
 		return false, err
 	}
 	m, _ = client.Membership()
-	s.Say(m.Words())
+	s.Notify(m.Words())
 	c.JustJoined = !plain
 	open = plain || (cli.TerminalOf(s.In) != nil && cli.TerminalOf(s.Out) != nil)
 	if !open && m.Silent {

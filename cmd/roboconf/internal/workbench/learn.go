@@ -204,7 +204,7 @@ func learnCheck(s cli.Streams) *cobra.Command {
 					failed = true
 					continue
 				}
-				s.Say("%s: %s, no problems", path, howMany(c))
+				s.Notify("%s: %s, no problems", path, howMany(c))
 			}
 			if failed {
 				return cli.ErrProblems
@@ -223,7 +223,7 @@ func proven(s cli.Streams, path string) (*course.Course, error) {
 	for _, e := range c.Exercises {
 		err = errors.Join(err, e.Prove(s.Language()))
 		if lines := e.Untried(); lines != nil {
-			s.Say("%s: not tried, because that needs containers; play the exercise: %s",
+			s.Notify("%s: not tried, because that needs containers; play the exercise: %s",
 				e.Name, strings.Join(lines, "; "))
 		}
 	}
@@ -257,7 +257,7 @@ func learnPack(s cli.Streams) *cobra.Command {
 				func(w io.Writer) error { return course.Pack(w, os.DirFS(args[0])) }); err != nil {
 				return i18n.Errorf("pack %s: %w", args[0], err)
 			}
-			s.Say("created %s with %s; open it with: roboconf learn %[1]s", out, howMany(c))
+			s.Notify("created %s with %s; open it with: roboconf learn %[1]s", out, howMany(c))
 			return nil
 		},
 	}
@@ -284,7 +284,7 @@ func learnUnpack(s cli.Streams) *cobra.Command {
 			if err := course.Lay(args[1], files); err != nil {
 				return err
 			}
-			s.Say("created %s; check it with: roboconf learn check %[1]s", args[1])
+			s.Notify("created %s; check it with: roboconf learn check %[1]s", args[1])
 			return nil
 		},
 	}

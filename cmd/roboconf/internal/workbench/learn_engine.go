@@ -89,7 +89,7 @@ func (c *courseEngine) openElsewhere(e *course.Exercise) bool {
 }
 
 // addEngine lets the course of a terminal use the engine. Call sayKept once the terminal is closed.
-func addEngine(ctx context.Context, h *reach.Host, cfg *tui.Config) (sayKept func(cli.Streams)) {
+func addEngine(ctx context.Context, h *reach.Host, cfg *tui.Config) (reportKept func(cli.Streams)) {
 	var opened atomic.Pointer[tui.Course]
 	add := func(c *tui.Course) *tui.Course {
 		if desk, err := deskOf(c.Course); err == nil { // otherwise no exercise opens
@@ -113,7 +113,7 @@ func addEngine(ctx context.Context, h *reach.Host, cfg *tui.Config) (sayKept fun
 	return func(s cli.Streams) {
 		if c := opened.Load(); c != nil {
 			for _, e := range c.Engine.Deployed(c.Exercises) {
-				s.Say("Exercise %d still has containers. To remove them, open it and quit.",
+				s.Notify("Exercise %d still has containers. To remove them, open it and quit.",
 					slices.Index(c.Exercises, e)+1)
 			}
 		}
@@ -127,8 +127,8 @@ func missingEngine(ctx context.Context, c *course.Course) i18n.Text {
 	}
 	ctx, cancel := context.WithTimeout(ctx, 300*time.Millisecond)
 	defer cancel()
-	if why := new(courseEngine).Missing(ctx); ctx.Err() == nil {
-		return why
+	if reason := new(courseEngine).Missing(ctx); ctx.Err() == nil {
+		return reason
 	}
 	return ""
 }

@@ -100,13 +100,13 @@ func badInto(t *testing.T, s *Server, agent bool) {
 		client, listener = open(t, s.Settings, id)
 	}
 	ids := message.NewIDs(rand.Text(), 1)
-	text := func(say string) string {
+	text := func(text string) string {
 		e := &message.Envelope{
 			ID:     ids.Next(),
 			Time:   time.Now(),
 			Domain: domain,
 			From:   message.From{Kind: message.FromManager, Epoch: "e", Seq: 1},
-			Body:   &message.Ping{Text: say, Nonce: "n"},
+			Body:   &message.Ping{Text: text, Nonce: "n"},
 		}
 		body, err := message.Encode(e)
 		if err != nil {

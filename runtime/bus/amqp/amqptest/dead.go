@@ -187,7 +187,9 @@ func ExpiredMessagesAreDeadLetters(t *testing.T, p *Server) {
 
 // expired returns the dead letters of a message with a short time to live. On a busy machine the message may expire
 // before it is sent: then it is sent again with a longer time to live.
-func expired(t *testing.T, f *brokerFixture, domain string, say func(n int, life time.Duration)) (list []amqp.Letter) {
+func expired(
+	t *testing.T, f *brokerFixture, domain string, report func(n int, life time.Duration),
+) (list []amqp.Letter) {
 	t.Helper()
 	letters, err := amqp.OpenDeadLetters(f.config(), domain)
 	if err != nil {
@@ -201,7 +203,7 @@ func expired(t *testing.T, f *brokerFixture, domain string, say func(n int, life
 			n++
 			life = 2 * life
 			next = time.Now().Add(4 * life)
-			say(n, life)
+			report(n, life)
 		}
 		if list, err = letters.List(t.Context(), 10); err != nil {
 			t.Fatal(err)
@@ -223,7 +225,7 @@ func ExpiredHeartbeatsAreNoLetters(t *testing.T, p *Server) {
 	mEars.Wait("the connection", func(h *bustest.Heard) bool { return h.Connected > 0 })
 	a := f.openClient(t, bus.Identity{Domain: domain, App: "shop", Scope: "/a"}, listener, bustest.Options{})
 	defer shut(t, a)
-	say := func(n int, life time.Duration, body message.Body) {
+	report := func(n int, life time.Duration, body message.Body) {
 		now := time.Now()
 		if err := a.Publish(message.Manager("shop"), &message.Envelope{
 			ID:      fmt.Sprintf("0197a1f0-6f3e-7c21-9a57-2f1d0c9be0%02d", n),
@@ -236,14 +238,14 @@ func ExpiredHeartbeatsAreNoLetters(t *testing.T, p *Server) {
 			t.Fatal(err)
 		}
 	}
-	say(10, time.Minute, &message.AgentHeartbeat{Address: "127.0.0.1"})
+	report(10, time.Minute, &message.AgentHeartbeat{Address: "127.0.0.1"})
 	mEars.Wait("a heartbeat", func(h *bustest.Heard) bool { return len(h.Delivered) == 1 })
 	shut(t, m)
 	for n := range 5 {
-		say(20+n, 200*time.Millisecond, &message.AgentHeartbeat{Address: "127.0.0.1"})
+		report(20+n, 200*time.Millisecond, &message.AgentHeartbeat{Address: "127.0.0.1"})
 	}
 	// This message expires last.
-	list := expired(t, f, domain, func(n int, life time.Duration) { say(30+n, life, &message.Pong{Nonce: "n"}) })
+	list := expired(t, f, domain, func(n int, life time.Duration) { report(30+n, life, &message.Pong{Nonce: "n"}) })
 	if slices.ContainsFunc(list, func(l amqp.Letter) bool { return l.Type != "pong" }) {
 		t.Errorf("letters: %+v", list)
 	}

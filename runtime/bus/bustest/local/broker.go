@@ -17,8 +17,8 @@ import (
 // Broker connects the clients of one process. Create it with New. Queues outlive their clients, but not the broker.
 type Broker struct {
 	mu          sync.Mutex
-	queues      map[place]*queue
-	bindings    map[place][]*queue // in order of binding
+	queues      map[address]*queue
+	bindings    map[address][]*queue // in order of binding
 	dead        map[string][]Letter
 	connections map[*connection]bool
 	away        bool
@@ -28,16 +28,16 @@ type Broker struct {
 // New returns a broker without clients.
 func New() *Broker {
 	return &Broker{
-		queues:      map[place]*queue{},
-		bindings:    map[place][]*queue{},
+		queues:      map[address]*queue{},
+		bindings:    map[address][]*queue{},
 		dead:        map[string][]Letter{},
 		connections: map[*connection]bool{},
 	}
 }
 
-// place is a target in a domain. The queue of a client belongs to its own target, that of the manager to
+// address is a target in a domain. The queue of a client belongs to its own target, that of the manager to
 // message.Manager("").
-type place struct {
+type address struct {
 	domain string
 	to     message.Target
 }
@@ -128,7 +128,7 @@ func (b *Broker) Block(reason string) {
 func (b *Broker) Inject(domain string, to message.Target, body []byte) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	return b.route(place{domain, to}, item{body: body})
+	return b.route(address{domain, to}, item{body: body})
 }
 
 // item is a message in a queue.
@@ -140,17 +140,17 @@ type item struct {
 
 // queue is a durable queue with a single active consumer.
 type queue struct {
-	own       place
+	own       address
 	items     []item
 	out       map[uint64]item // delivered and not acknowledged, by number
 	numbers   []uint64        // of out, in order
 	last      uint64
 	consumers []*connection // the first one is active
-	bound     []place
+	bound     []address
 }
 
 // route appends a message to every queue that is bound to a target. The lock is held.
-func (b *Broker) route(to place, m item) bool {
+func (b *Broker) route(to address, m item) bool {
 	queues := b.bindings[to]
 	for _, q := range queues {
 		q.items = append(q.items, m)
@@ -166,7 +166,7 @@ func (b *Broker) serve(q *queue) {
 	}
 }
 
-func (b *Broker) bind(q *queue, to place) {
+func (b *Broker) bind(q *queue, to address) {
 	for _, other := range q.bound {
 		if other == to {
 			return
@@ -176,7 +176,7 @@ func (b *Broker) bind(q *queue, to place) {
 	b.bindings[to] = append(b.bindings[to], q)
 }
 
-func (b *Broker) unbind(q *queue, to place) {
+func (b *Broker) unbind(q *queue, to address) {
 	q.bound = without(q.bound, to)
 	b.bindings[to] = without(b.bindings[to], q)
 	if len(b.bindings[to]) == 0 {

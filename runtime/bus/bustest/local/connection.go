@@ -117,7 +117,7 @@ func (l *connection) wakeUp() {
 	}
 }
 
-func (l *connection) place(to message.Target) place { return place{l.id.Domain, to} }
+func (l *connection) place(to message.Target) address { return address{l.id.Domain, to} }
 
 // Configure implements reconnect.Conn.
 func (l *connection) Configure(ctx context.Context, bound []message.Target, passive func(error)) error {

@@ -48,7 +48,7 @@ func (p *pair) open(t *testing.T, id bus.Identity, l *bustest.Recorder) *Client 
 	return c
 }
 
-func (p *pair) say(t *testing.T, text string) {
+func (p *pair) sendText(t *testing.T, text string) {
 	t.Helper()
 	body := &message.Ping{Text: text, Nonce: "n"}
 	if err := p.a.Publish(message.Manager(""), &message.Envelope{
@@ -93,7 +93,7 @@ func TestFaultsMS80(t *testing.T) {
 			p := newPair(t)
 			p.faulty(c.fault)
 			for i := range 3 {
-				p.say(t, strconv.Itoa(i+1))
+				p.sendText(t, strconv.Itoa(i+1))
 			}
 			p.mEars.Wait("all", func(h *bustest.Heard) bool { return len(h.Delivered) >= len(c.want) })
 			var got []string
@@ -116,7 +116,7 @@ func TestPartitionMS80(t *testing.T) {
 	p.b.SetFaults(Faults{Cut: func(id bus.Identity) bool { return id == agent }})
 	p.b.CutOff(agent)
 	p.listener.Wait("the loss", func(h *bustest.Heard) bool { return h.Lost > 0 })
-	p.say(t, "1")
+	p.sendText(t, "1")
 	if s := p.a.State(); s.Status == bus.Ready || s.Outbox != 1 {
 		t.Errorf("cut off, the agent is %+v", s)
 	}
@@ -137,7 +137,7 @@ func TestRandomFaultsLoseNothingMS72(t *testing.T) {
 	const n = 1000
 	var want []string
 	for i := range n {
-		p.say(t, fmt.Sprint(i))
+		p.sendText(t, fmt.Sprint(i))
 		want = append(want, fmt.Sprint(i))
 		if i%100 == 50 {
 			p.b.Restart()

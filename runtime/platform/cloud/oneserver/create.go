@@ -90,7 +90,7 @@ func (c *session) start(ctx context.Context, progress func(i18n.Text)) error {
 	running, err := target.Converge(ctx, c.cloud, spec, target.Up, target.Options{})
 	if err == nil && !complete { // the labels are those of the request that has won
 		err = retry(ctx, target.MayRetry, func() error {
-			if err := c.look(ctx); err != nil || c.exists() {
+			if err := c.findServer(ctx); err != nil || c.exists() {
 				return err
 			}
 			return notYet(i18n.Errorf("its cloud does not list it"))
@@ -133,13 +133,13 @@ func (c *session) awaitLogin(ctx context.Context, label keyLabel) error {
 
 // console returns the last lines that the server has printed, each after a line break.
 func (c *session) console(ctx context.Context) string {
-	const most = 10
+	const limit = 10
 	text := ""
-	if reader, is := target.As[target.ConsoleReader](c.cloud, c.spec.Properties); is {
+	if reader, ok := target.As[target.ConsoleReader](c.cloud, c.spec.Properties); ok {
 		text, _ = reader.Console(ctx, c.spec) // it only adds to an error
 	}
 	lines := strings.Split(strings.TrimSpace(sanitize.Plain(text)), "\n")
-	return strings.TrimRight("\n  "+strings.Join(lines[max(0, len(lines)-most):], "\n  "), "\n ")
+	return strings.TrimRight("\n  "+strings.Join(lines[max(0, len(lines)-limit):], "\n  "), "\n ")
 }
 
 // settle replaces the host key of the user data, which others may read, sets the end and mounts the volume.

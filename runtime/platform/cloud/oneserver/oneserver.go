@@ -73,7 +73,7 @@ func (s Server) with(
 		return err
 	}
 	c.spec.Properties[target.PortsKey] = strings.Join(openPorts(e), ", ")
-	if err := c.look(ctx); err != nil {
+	if err := c.findServer(ctx); err != nil {
 		return err
 	}
 	return do(c)
@@ -89,8 +89,8 @@ func openPorts(e environment.Environment) []string {
 	return ports
 }
 
-// look finds the server by its labels.
-func (c *session) look(ctx context.Context) error {
+// findServer finds the server by its labels.
+func (c *session) findServer(ctx context.Context) error {
 	all, err := c.cloud.List(ctx, c.spec.Properties, "")
 	if err != nil {
 		return err
@@ -248,6 +248,6 @@ func (c cleaner) Remove(ctx context.Context, _ map[string]string, l target.Lefto
 
 // hasVolume reports whether the cloud has volumes. Otherwise the data are on the disk of the machine.
 func (c *session) hasVolume() bool {
-	_, has := target.As[target.VolumeAttacher](c.cloud, c.spec.Properties)
-	return has
+	_, ok := target.As[target.VolumeAttacher](c.cloud, c.spec.Properties)
+	return ok
 }

@@ -185,8 +185,8 @@ func (r *review) describeExpenses() {
 			r.Lines = append(r.Lines, planline.Line{Kind: planline.Note, Topic: planline.Cost, Text: text})
 		}
 	}
-	for _, why := range e.Refused {
-		r.add(planline.Refusalf(why))
+	for _, reason := range e.Refused {
+		r.add(planline.Refusalf(reason))
 	}
 }
 

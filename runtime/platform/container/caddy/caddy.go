@@ -154,10 +154,10 @@ func (s Site) Serve(ctx context.Context, with ingress.Settings) error {
 	if err != nil {
 		return err
 	}
-	former := all[wanted.ID]
+	previous := all[wanted.ID]
 	if taken := wanted.conflicts(all); taken != nil {
 		return i18n.Errorf(taken[0])
-	} else if former.text() == wanted.text() && uncertified(ctx, with.Names) == "" {
+	} else if previous.text() == wanted.text() && uncertified(ctx, with.Names) == "" {
 		return nil
 	}
 	if pem != nil {
@@ -165,15 +165,15 @@ func (s Site) Serve(ctx context.Context, with ingress.Settings) error {
 			return i18n.Errorf("configure the proxy: %w", err)
 		}
 	}
-	both := wanted.keeping(former)
+	both := wanted.keeping(previous)
 	began := time.Now()
 	if err = s.load(ctx, p, both); err == nil {
 		err = s.awaitCertificates(ctx, p, wanted, began)
 	}
-	if err != nil && former.text() != both.text() {
+	if err != nil && previous.text() != both.text() {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), undoTimeout)
 		defer cancel()
-		return errors.Join(err, s.load(ctx, p, former))
+		return errors.Join(err, s.load(ctx, p, previous))
 	} else if err != nil || both.text() == wanted.text() {
 		return err
 	}
@@ -199,16 +199,16 @@ func (s Site) Route(ctx context.Context, ready []upstream.Server) error {
 	if err != nil {
 		return err
 	}
-	var former upstream.Routes
+	var previous upstream.Routes
 	file := "routes/" + s.id() + upstream.RoutesSuffix
 	if len(ready) == 0 {
 		text, _, err := p.Run(ctx, readScript, "", file)
 		if err != nil {
 			return err
 		}
-		_ = json.Unmarshal([]byte(text), &former) // a new site has none
+		_ = json.Unmarshal([]byte(text), &previous) // a new site has none
 	}
-	text, err := json.Marshal(former.With(ready, time.Now()))
+	text, err := json.Marshal(previous.With(ready, time.Now()))
 	if err == nil {
 		_, _, err = p.Run(ctx, writeScript, string(text), file)
 	}

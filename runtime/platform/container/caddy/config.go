@@ -32,9 +32,9 @@ func (f siteFile) opens(port uint16) bool { return slices.Contains(front.Site(f)
 
 // keeping returns a site that also has the other names of a former one, its trusted proxies, and the certificates that
 // an authority has yet to replace.
-func (f siteFile) keeping(former siteFile) siteFile {
+func (f siteFile) keeping(previous siteFile) siteFile {
 	f.Hosts = slices.Clone(f.Hosts)
-	for _, h := range former.Hosts {
+	for _, h := range previous.Hosts {
 		served := cmp.Or(h.Former, h.Pair) // a manager may have ended during a change
 		if at := f.index(h.Name); at < 0 {
 			f.Hosts = append(f.Hosts, h)
@@ -42,7 +42,7 @@ func (f siteFile) keeping(former siteFile) siteFile {
 			f.Hosts[at].Former = served
 		}
 	}
-	for _, network := range former.Trusted {
+	for _, network := range previous.Trusted {
 		if !slices.Contains(f.Trusted, network) {
 			f.Trusted = append(slices.Clip(f.Trusted), network)
 		}

@@ -62,12 +62,12 @@ func FuzzOutputOfTheProxy(f *testing.F) {
 }
 
 func TestFormerCertificateStaysForAnotherAuthority(t *testing.T) {
-	former := siteOf("shop", "a.test")
+	previous := siteOf("shop", "a.test")
 	with, _ := ingress.Read(map[string]string{"domain": "a.test"})
 	next, _, _ := Site{}.wanted(with)
 	const file = "/data/caddy/certificates/acme-v02.api.letsencrypt.org-directory/a.test/a.test.crt"
-	h := next.keeping(next.keeping(former)).Hosts[0] // the first attempt was interrupted
-	if h.Pair.Certificate != file || h.Former != former.Hosts[0].Pair {
+	h := next.keeping(next.keeping(previous)).Hosts[0] // the first attempt was interrupted
+	if h.Pair.Certificate != file || h.Former != previous.Hosts[0].Pair {
 		t.Errorf("the host is %+v", h)
 	}
 }

@@ -87,7 +87,7 @@ func (c *Cloud) manage(r *http.Request) *http.Response {
 	if no != nil {
 		return Refusal(r, no.status, no.code, no.message)
 	}
-	if list, is := body.([]any); is {
+	if list, ok := body.([]any); ok {
 		body = page(r, list)
 	}
 	answer := respond(r, status, body)

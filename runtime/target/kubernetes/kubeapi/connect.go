@@ -131,7 +131,7 @@ func (c *Client) configure(properties map[string]string) (*rest.Config, error) {
 // load reads a kubeconfig, or those of kubectl for "".
 func load(path string) (*clientcmdapi.Config, error) {
 	home, _ := os.UserHomeDir() // without one, the file is reported as missing
-	if below, is := strings.CutPrefix(path, "~/"); is {
+	if below, ok := strings.CutPrefix(path, "~/"); ok {
 		path = filepath.Join(home, below)
 	}
 	usual := cmp.Or(os.Getenv(clientcmd.RecommendedConfigPathEnvVar), filepath.Join(home, ".kube", "config"))

@@ -38,7 +38,7 @@ const RoleAdvice = "roboconf env role ENV prints the Role for an administrator"
 
 // ReasonOf returns the reason in an error of a Client; "" if the API server gave none.
 func ReasonOf(err error) Reason {
-	if e, is := errors.AsType[*target.Error](err); is {
+	if e, ok := errors.AsType[*target.Error](err); ok {
 		return Reason(e.Code)
 	}
 	return ""
@@ -61,7 +61,7 @@ func (r request) failure() *target.Error {
 
 // unanswered describes a request without a usable answer. The server may have executed it.
 func (c *Client) unanswered(r request, err error) error {
-	if wrapped, is := errors.AsType[*url.Error](err); is {
+	if wrapped, ok := errors.AsType[*url.Error](err); ok {
 		err = wrapped.Err
 	}
 	e := r.failure()

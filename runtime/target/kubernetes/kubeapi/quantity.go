@@ -25,10 +25,10 @@ func Milli(n int64) Quantity {
 
 // Milli returns the amount in thousandths, at most those of 1Pi so that sums do not overflow; 0 if it is no quantity.
 func (q Quantity) Milli() int64 {
-	const most = 1 << 50
+	const limit = 1 << 50
 	parsed, _ := resource.ParseQuantity(string(q))
-	if parsed.CmpInt64(most) > 0 {
-		return most * 1000
+	if parsed.CmpInt64(limit) > 0 {
+		return limit * 1000
 	}
 	return parsed.MilliValue()
 }

@@ -178,7 +178,7 @@ func (c *Client) Apply(ctx context.Context, o Object) error { return c.do(ctx, a
 // DryRun is Apply without storing anything. For a pod it is Create, because the Role does not allow patching pods.
 func (c *Client) DryRun(ctx context.Context, o Object) error {
 	r := application(o)
-	if _, is := o.(*Pod); is {
+	if _, ok := o.(*Pod); ok {
 		r = creation(o)
 	}
 	r.query.Set("dryRun", "All")

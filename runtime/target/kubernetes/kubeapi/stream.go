@@ -94,7 +94,7 @@ func (c *Client) dial(ctx context.Context, r request) (*websocket.Conn, error) {
 		return nil, c.unanswered(r, err)
 	}
 	err = c.refused(r, answer)
-	if e, is := errors.AsType[*target.Error](err); is && e.Code == "" && answer.StatusCode < 500 {
+	if e, ok := errors.AsType[*target.Error](err); ok && e.Code == "" && answer.StatusCode < 500 {
 		e.Fix = "running a command needs Kubernetes 1.30 or later, and proxies that pass WebSockets"
 	}
 	return nil, err

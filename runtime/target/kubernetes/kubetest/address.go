@@ -25,18 +25,18 @@ func keptAddress(s *site) {
 	first := s.onlyService(m)
 	port := fmt.Sprint(first.Spec.Ports[0].NodePort)
 	for _, ports := range []string{"8080:80, 8443:443", "8080:81"} {
-		former := m
+		previous := m
 		m.Key.Gen++
 		m.Properties[target.PortsKey] = ports
 		planned := m
-		planned.ID = nameOf(former)
+		planned.ID = nameOf(previous)
 		if r := s.review(planned); r.Blockers != nil || strings.Contains(fmt.Sprint(r.Notes), "Service "+nameOf(m)) {
 			s.Errorf("the plan is %v", r)
 		}
-		s.converge(former, target.Gone)
-		s.must(h.Destroy(s.Context(), former))
+		s.converge(previous, target.Gone)
+		s.must(h.Destroy(s.Context(), previous))
 		s.converge(m, target.Up)
-		s.must(h.Destroy(s.Context(), former))
+		s.must(h.Destroy(s.Context(), previous))
 		s.equal(s.onlyService(m).UID, first.UID)
 		s.says(fmt.Sprint(h.Facts(s.Context(), m)), " "+port+" ")
 		s.equal(fmt.Sprint(h.Compare(s.Context(), m)), "[] <nil>")

@@ -15,7 +15,7 @@ import (
 // A manager that ran gets its former pod back if the new one does not start.
 func (p *Pod) Install(ctx context.Context, progress func(i18n.Text)) error {
 	announce := sync.OnceFunc(func() { progress(i18n.Textf("installing the manager in %s", p.String())) })
-	former, err := p.running(ctx)
+	previous, err := p.running(ctx)
 	if err != nil {
 		return err
 	}
@@ -25,21 +25,21 @@ func (p *Pod) Install(ctx context.Context, progress func(i18n.Text)) error {
 	if err != nil {
 		return err
 	}
-	if former == nil {
+	if previous == nil {
 		if err = p.poll(ctx, p.limits().Creating, progress, p.obstacle); err != nil {
 			progress(i18n.Textf("the objects of the manager stay until roboconf destroy --at %s", p.Environment))
 		}
 		return err
 	}
-	notes := former.Meta.Annotations
+	notes := previous.Meta.Annotations
 	set := p.set(notes[addressNote])
 	if set.Spec.Template.Meta.Annotations[revisionNote] == notes[revisionNote] {
 		return nil
 	}
 	progress("replacing the pod of the manager, because its settings have changed; machines go on")
 	err = p.poll(ctx, p.limits().Creating, progress, func(ctx context.Context) (kubeapi.Obstacle, bool, error) {
-		why, lasts, err := p.obstacle(ctx)
-		return why, lasts || why.Image != "", err
+		reason, lasts, err := p.obstacle(ctx)
+		return reason, lasts || reason.Image != "", err
 	})
 	if err == nil {
 		return nil
@@ -47,13 +47,13 @@ func (p *Pod) Install(ctx context.Context, progress func(i18n.Text)) error {
 	progress("restoring the former pod of the manager")
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), movePatience) // also after Ctrl-C
 	defer cancel()
-	set.Spec.Template = *former
+	set.Spec.Template = *previous
 	return errors.Join(err, p.api.Apply(ctx, set))
 }
 
 // running returns the description of the pod if that runs; nil otherwise.
 func (p *Pod) running(ctx context.Context) (*kubeapi.PodTemplate, error) {
-	if why, _, err := p.obstacle(ctx); why.Text != "" || err != nil {
+	if reason, _, err := p.obstacle(ctx); reason.Text != "" || err != nil {
 		return nil, err
 	}
 	var set kubeapi.StatefulSet
@@ -171,17 +171,17 @@ func (p *Pod) Remove(ctx context.Context, keepFiles bool, progress func(i18n.Tex
 // delete removes the object of a kind if a push has made it, and waits until it is gone.
 func (p *Pod) delete(ctx context.Context, o kubeapi.Object, progress func(i18n.Text)) error {
 	name := p.name()
-	if _, is := o.(*kubeapi.Pod); is {
+	if _, ok := o.(*kubeapi.Pod); ok {
 		name = kubeapi.PodName(name)
 	}
 	return p.poll(ctx, p.limits().Deleting, progress, func(ctx context.Context) (kubeapi.Obstacle, bool, error) {
 		if found, err := p.api.Get(ctx, name, o); !found || !p.owns(o) {
 			return kubeapi.Obstacle{}, false, err
 		}
-		why := kubeapi.Obstacle{Text: i18n.Textf("waiting for its %s to end", o.Resource().Kind)}
-		if pod, is := o.(*kubeapi.Pod); is { // it goes with its StatefulSet
-			return cmp.Or(pod.Obstacle(), why), false, nil
+		reason := kubeapi.Obstacle{Text: i18n.Textf("waiting for its %s to end", o.Resource().Kind)}
+		if pod, ok := o.(*kubeapi.Pod); ok { // it goes with its StatefulSet
+			return cmp.Or(pod.Obstacle(), reason), false, nil
 		}
-		return why, false, p.api.Delete(ctx, o)
+		return reason, false, p.api.Delete(ctx, o)
 	})
 }

@@ -72,22 +72,22 @@ func (p *Pod) find(ctx context.Context, o kubeapi.Object) (found bool, err error
 
 // obstacle says why the pod does not run as its StatefulSet describes it, if so. lasts is set if waiting is
 // of no use.
-func (p *Pod) obstacle(ctx context.Context) (why kubeapi.Obstacle, lasts bool, err error) {
+func (p *Pod) obstacle(ctx context.Context) (reason kubeapi.Obstacle, lasts bool, err error) {
 	var set kubeapi.StatefulSet
 	found, err := p.find(ctx, &set)
 	if !found || set.Spec.Replicas == 0 {
 		return kubeapi.Obstacle{Text: i18n.Textf("its StatefulSet is missing or scaled to 0; roboconf push --to "+
 			"%s restores it", p.Environment)}, true, err
 	}
-	pod, why, err := p.api.PodOf(ctx, &set)
-	if pod != nil && (why.Text == "" || why.Image != "") &&
+	pod, reason, err := p.api.PodOf(ctx, &set)
+	if pod != nil && (reason.Text == "" || reason.Image != "") &&
 		pod.Annotations[revisionNote] != set.Spec.Template.Meta.Annotations[revisionNote] {
-		why = kubeapi.Obstacle{Text: "waiting for a pod with its new settings"}
+		reason = kubeapi.Obstacle{Text: "waiting for a pod with its new settings"}
 	}
-	if why.Image != "" {
-		why.Text = i18n.Textf("%s; check kubernetes.manager.image or engine.image, then push again", why.Text)
+	if reason.Image != "" {
+		reason.Text = i18n.Textf("%s; check kubernetes.manager.image or engine.image, then push again", reason.Text)
 	}
-	return why, false, err
+	return reason, false, err
 }
 
 // movePatience is how long a command waits for a pod that may be moving to another node.
@@ -102,40 +102,40 @@ func (p *Pod) Await(ctx context.Context, progress func(i18n.Text)) error {
 // away.
 func (p *Pod) poll(
 	ctx context.Context, limit time.Duration, progress func(i18n.Text),
-	obstacle func(context.Context) (why kubeapi.Obstacle, lasts bool, err error),
+	obstacle func(context.Context) (reason kubeapi.Obstacle, lasts bool, err error),
 ) error {
 	const pause, moment = 200 * time.Millisecond, 3 * time.Second
 	began := time.Now()
 	told := map[kubeapi.Obstacle]bool{}
 	for last, since := (kubeapi.Obstacle{}), began; ; {
-		why, lasts, err := obstacle(ctx)
+		reason, lasts, err := obstacle(ctx)
 		if err != nil && target.MayRetry(err) && ctx.Err() == nil {
-			why = kubeapi.Obstacle{Text: i18n.FromError(err)}
+			reason = kubeapi.Obstacle{Text: i18n.FromError(err)}
 			lasts = false
 			err = nil
 		}
 		switch {
-		case err != nil, why.Text == "":
+		case err != nil, reason.Text == "":
 			return err
 		case lasts, time.Since(began) > limit:
-			return i18n.Errorf("the manager in %s: %s", p, why.Text)
-		case why != last:
-			last = why
+			return i18n.Errorf("the manager in %s: %s", p, reason.Text)
+		case reason != last:
+			last = reason
 			since = time.Now()
-		case !told[why] && time.Since(since) > moment:
-			told[why] = true
-			progress(i18n.Textf("the manager: %s", why.Text))
+		case !told[reason] && time.Since(since) > moment:
+			told[reason] = true
+			progress(i18n.Textf("the manager: %s", reason.Text))
 		}
 		if err := target.Pause(ctx, min(max(pause, time.Since(began)/20), moment)); err != nil {
-			return i18n.Errorf("the manager in %s: %s: %w", p, why.Text, err)
+			return i18n.Errorf("the manager in %s: %s: %w", p, reason.Text, err)
 		}
 	}
 }
 
 // Unused reports whether the pod does not run and has no machines, as after a first push that failed.
 func (p *Pod) Unused(ctx context.Context) (bool, error) {
-	why, _, err := p.obstacle(ctx)
-	if why.Text == "" || err != nil {
+	reason, _, err := p.obstacle(ctx)
+	if reason.Text == "" || err != nil {
 		return false, err
 	}
 	machines, err := p.machines.List(ctx, p.Target, p.Domain)

@@ -72,14 +72,14 @@ func (s standIn) Remove(ctx context.Context, properties map[string]string, l tar
 
 // remainingVolume names a claim whose data may need the secrets of the manager. lasts is set unless it is being
 // deleted. It reads all claims, because the leftovers lack those that are mounted or have lost their labels.
-func (p *Pod) remainingVolume(ctx context.Context) (why kubeapi.Obstacle, lasts bool, err error) {
+func (p *Pod) remainingVolume(ctx context.Context) (reason kubeapi.Obstacle, lasts bool, err error) {
 	claims, err := kubeapi.List[kubeapi.PersistentVolumeClaim](ctx, p.api, kubeapi.Selector{})
 	for _, claim := range claims {
 		if k, ours := target.KeyOf(claim.Annotations); ours && k.Domain == p.Domain && !lasts {
-			why.Text = i18n.Textf("its secrets stay, because the volume %s may need them; remove that volume first",
+			reason.Text = i18n.Textf("its secrets stay, because the volume %s may need them; remove that volume first",
 				claim.Name)
 			lasts = !claim.Deleted()
 		}
 	}
-	return why, lasts, err
+	return reason, lasts, err
 }

@@ -317,10 +317,10 @@ func orNull[T comparable](value T) any {
 }
 
 // SetQuota limits servers, addresses and volumes.
-func (c *Cloud) SetQuota(most int) {
+func (c *Cloud) SetQuota(limit int) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.quota = most
+	c.quota = limit
 }
 
 // DropFilters makes lists of volumes and ports ignore their filters. Cinder does that with those that its

@@ -160,7 +160,7 @@ func (c *Cloud) compute() {
 
 // listServers returns three servers at a time.
 func (c *Cloud) listServers(r *http.Request) (int, any) {
-	const most = 3
+	const limit = 3
 	page := []any{}
 	marker := r.URL.Query().Get("marker")
 	var next []any
@@ -168,7 +168,7 @@ func (c *Cloud) listServers(r *http.Request) (int, any) {
 		if s.ID <= marker || s.Status == "SOFT_DELETED" {
 			continue
 		}
-		if len(page) == most {
+		if len(page) == limit {
 			next = []any{map[string]any{"rel": "next", "href": c.server.URL + r.URL.Path + "?marker=" + marker}}
 			break
 		}

@@ -162,14 +162,14 @@ func (c *Cloud) serveNetworks() {
 
 // page returns three entries of a list at a time.
 func (c *Cloud) page(r *http.Request, field string, all []map[string]any) (int, any) {
-	const most = 3
+	const limit = 3
 	all = slices.DeleteFunc(all, func(e map[string]any) bool { return e["id"].(string) <= r.URL.Query().Get("marker") })
-	if len(all) <= most {
+	if len(all) <= limit {
 		return http.StatusOK, map[string]any{field: all}
 	}
-	next := c.server.URL + r.URL.Path + "?marker=" + all[most-1]["id"].(string)
+	next := c.server.URL + r.URL.Path + "?marker=" + all[limit-1]["id"].(string)
 	links := []any{map[string]any{"rel": "next", "href": next}}
-	return http.StatusOK, map[string]any{field: all[:most], field + "_links": links}
+	return http.StatusOK, map[string]any{field: all[:limit], field + "_links": links}
 }
 
 // used returns what counts for the quotas of Neutron.
@@ -182,17 +182,17 @@ func (c *Cloud) used() map[string]int {
 
 // limit returns a quota of Neutron. Ten is its default for groups and routers (neutron/conf/quota.py).
 func (c *Cloud) limit(kind string) int {
-	if most, set := c.limits[kind]; set {
-		return most
+	if maximum, set := c.limits[kind]; set {
+		return maximum
 	}
 	return map[string]int{"network": 100, "router": 10, "security_group": 10, "floatingip": c.quota}[kind]
 }
 
 // Limit sets a quota of Neutron, such as "router".
-func (c *Cloud) Limit(kind string, most int) {
+func (c *Cloud) Limit(kind string, limit int) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.limits[kind] = most
+	c.limits[kind] = limit
 }
 
 func (c *Cloud) full(kind string, more int) bool { return c.used()[kind]+more > c.limit(kind) }

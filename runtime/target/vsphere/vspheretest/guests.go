@@ -78,9 +78,9 @@ func (*guests) PutObject(*simulator.Context, mo.Reference) {}
 
 // UpdateObject implements simulator.RegisterObject. The caller holds the lock of the object.
 func (all *guests) UpdateObject(_ *simulator.Context, changed mo.Reference, changes []types.PropertyChange) {
-	vm, is := changed.(*mo.VirtualMachine)
+	vm, ok := changed.(*mo.VirtualMachine)
 	for _, c := range changes {
-		if !is || c.Name != powerState {
+		if !ok || c.Name != powerState {
 			continue
 		}
 		userData, err := UserData(vm.Config)

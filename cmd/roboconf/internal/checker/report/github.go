@@ -42,7 +42,7 @@ func (t Printer) GitHub(all []checker.Result) error {
 	_, err := fmt.Fprint(t.Out, b.String())
 	if logged > 0 {
 		const text i18n.Text = "%d findings are only in the log: GitHub shows at most %d annotations per level and step"
-		t.Say("%s", locale.In(lang, text, logged, annotations))
+		t.Summary("%s", locale.In(lang, text, logged, annotations))
 	}
 	return err
 }

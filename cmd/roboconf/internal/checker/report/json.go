@@ -16,14 +16,14 @@ type (
 		Code     string `json:"code"`
 		Level    string `json:"level"`
 		Category string `json:"category"`
-		jsonPlace
+		jsonLocation
 		Message string        `json:"message"`
 		Details []jsonDetail  `json:"details"`
 		Related []jsonRelated `json:"related"`
 		Fixes   []jsonFix     `json:"fixes"`
 	}
-	// jsonPlace is empty if there is no place. Lines and columns start at 1.
-	jsonPlace struct {
+	// jsonLocation is empty if there is no place. Lines and columns start at 1.
+	jsonLocation struct {
 		File      string `json:"file,omitempty"`
 		Line      int    `json:"line,omitempty"`
 		Column    int    `json:"column,omitempty"`
@@ -35,7 +35,7 @@ type (
 		Text string `json:"text"`
 	}
 	jsonRelated struct {
-		jsonPlace
+		jsonLocation
 		Message string `json:"message"`
 	}
 	jsonFix struct {
@@ -56,7 +56,7 @@ type (
 		To   string `json:"to"`
 	}
 	jsonEdit struct {
-		jsonPlace
+		jsonLocation
 		With string `json:"with"`
 	}
 )
@@ -73,8 +73,8 @@ func JSON(c checker.Result, lang diag.Language) JSONReport {
 func problemJSON(c checker.Result, p diag.Problem, lang diag.Language) jsonProblem {
 	out := jsonProblem{
 		Code: string(p.Code), Level: p.Level().String(), Category: p.Category().String(), Message: p.Message(lang),
-		jsonPlace: placed(p.Place, p.Range),
-		Details:   []jsonDetail{}, Related: []jsonRelated{}, Fixes: []jsonFix{},
+		jsonLocation: placed(p.Place, p.Range),
+		Details:      []jsonDetail{}, Related: []jsonRelated{}, Fixes: []jsonFix{},
 	}
 	for _, d := range p.Details {
 		out.Details = append(out.Details, jsonDetail{string(d.Kind), d.Text})
@@ -98,18 +98,18 @@ func problemJSON(c checker.Result, p diag.Problem, lang diag.Language) jsonProbl
 	return out
 }
 
-func placed(p source.Place, r source.Range) jsonPlace {
+func placed(p source.Place, r source.Range) jsonLocation {
 	if p.IsZero() {
-		return jsonPlace{}
+		return jsonLocation{}
 	}
-	return jsonPlace{p.File, r.Start.Line, r.Start.Column, r.End.Line, r.End.Column}
+	return jsonLocation{p.File, r.Start.Line, r.Start.Column, r.End.Line, r.End.Column}
 }
 
 // editPlace returns the place of an edit. In a file that does not exist yet, it is the start of the file.
-func editPlace(c checker.Result, p source.Place) jsonPlace {
+func editPlace(c checker.Result, p source.Place) jsonLocation {
 	_, lines := c.File(p.File)
 	if lines == nil {
-		return jsonPlace{p.File, 1, 1, 1, 1}
+		return jsonLocation{p.File, 1, 1, 1, 1}
 	}
 	return placed(p, lines.Range(p.Span))
 }

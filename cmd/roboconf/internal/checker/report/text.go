@@ -25,7 +25,7 @@ func inFiles(n int, lang diag.Language) string {
 // Printer prints findings and their explanations.
 type Printer struct {
 	Out      io.Writer
-	Say      func(format string, args ...any) // prints a line of a summary
+	Summary  func(format string, args ...any) // prints a line of a summary
 	Language diag.Language
 	Width    int // of the terminal; 0 for no limit
 	Bold     func(text string) string
@@ -98,9 +98,9 @@ func (t Printer) sum(all []checker.Result) {
 		if n := len(files(c.Problems)); n > 0 {
 			text += " " + inFiles(n, lang)
 		}
-		t.Say("%s: %s", c.Dir, text)
+		t.Summary("%s: %s", c.Dir, text)
 	}
-	t.sayHidden(all)
+	t.printHiddenCount(all)
 	list := findings(all, false)
 	if len(list) == 0 {
 		return
@@ -121,7 +121,7 @@ func (t Printer) sum(all []checker.Result) {
 
 // note prints a line below the numbers of findings.
 func (t Printer) note(text i18n.Text, args ...any) {
-	t.Say("  %s", locale.In(t.Language, text, args...))
+	t.Summary("  %s", locale.In(t.Language, text, args...))
 }
 
 // files returns the names of the files with findings.
@@ -135,8 +135,8 @@ func files(problems []diag.Problem) map[string]bool {
 	return names
 }
 
-// sayHidden prints how many findings are hidden by --max, --level or --code.
-func (t Printer) sayHidden(all []checker.Result) {
+// printHiddenCount prints how many findings are hidden by --max, --level or --code.
+func (t Printer) printHiddenCount(all []checker.Result) {
 	var left, hidden []diag.Problem
 	for _, c := range all {
 		left = append(left, c.OverLimit...)
@@ -165,7 +165,7 @@ func (t Printer) table(counts []tally) {
 		if c.fixable > 0 {
 			line += fmt.Sprintf("  --fix: %d", c.fixable)
 		}
-		t.Say("%s", strings.TrimRight(line, " "))
+		t.Summary("%s", strings.TrimRight(line, " "))
 	}
 }
 
